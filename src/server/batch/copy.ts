@@ -2,25 +2,26 @@
  * Copies one version to the target of a replicate job, and checks that the target has it. Unlike a replica, the target
  * has a history of its own: its null version is not the source's, and nothing that it has is deleted or unlocked.
  */
-import { createHash } from 'node:crypto';
+import { isLocked } from '../../shared/bucket/index.js';
 import {
-  isLocked,
-  legalHoldDocument,
-  lockOf,
-  retentionDocument,
-  taggingDocument,
-  tagsOf,
-} from '../../shared/bucket/index.js';
-import { loadVerify, md5Header, readText } from '../../shared/client/index.js';
-import { nsToMs, NULL_VERSION_ID, type DeleteMarker, type Version } from '../../shared/format/index.js';
-import { loadTransfer, type Destination, type OutgoingObject } from '../replication/index.js';
+  compareFieldsOf,
+  derivedVersionId,
+  describeMetadata,
+  differingFields,
+  missingLock,
+  sendMarker,
+  updateVersion,
+  type Destination,
+} from '../../shared/client/index.js';
+import { nsToMs, nsToRfc3339, NULL_VERSION_ID, type DeleteMarker, type Version } from '../../shared/format/index.js';
+import { loadTransfer, type OutgoingObject } from '../replication/index.js';
 import type { ReplicateDefinition } from './definition/definition.js';
 import { ItemDenied } from './permissions.js';
 import type { Run } from './run.js';
 import type { Copy, Found, Target } from './target.js';
 
 /** These do not describe the content. The KMS key is the target's choice. */
-const PROPERTIES = ['etag', 'tags', 'retention', 'legalHold', 'encryption', 'kmsKey'];
+const PROPERTIES = ['etag', 'tags', 'storageClass', 'retention', 'legalHold', 'encryption', 'kmsKey'];
 
 interface CopierOptions {
   readonly run: Run<ReplicateDefinition>;
@@ -90,8 +91,7 @@ export class Copier {
     if (found === 'unknown')
       throw new ItemDenied('a delete marker cannot be copied without s3:GetObject on the target');
     if (found !== 'absent') throw new ItemDenied('the target has an object with the ID of this delete marker');
-    const { writeDeleteMarker } = await loadTransfer();
-    await writeDeleteMarker(this.#destination, this.#key, { ...marker, versionId });
+    await sendMarker(this.#destination, this.#key, { versionId, modTime: nsToRfc3339(marker.modTimeNs) });
     // MinIO stores no marker for a key without versions.
     if ((await this.#target.find(this.#key, versionId)) !== 'marker' && (await hasCurrent()))
       throw new Error('the target accepted the delete marker, but does not have it');
@@ -125,9 +125,8 @@ export class Copier {
     { version, etag, size, encryption }: OutgoingObject,
     versionId: string | undefined,
   ): Promise<boolean> {
-    const { differingFields, compareFieldsOf } = await loadVerify();
-    const compareFields = compareFieldsOf({ etag, metadata: version.metaUser, tags: tagsOf(version), encryption });
-    const fields = differingFields(compareFields, copy.fields);
+    const { describeStored } = await loadTransfer();
+    const fields = differingFields(compareFieldsOf(describeStored({ version, encryption }), etag), copy.fields);
     const isEncrypted = copy.fields['encryption'] !== '';
     if (copy.size !== size || fields.some((name) => !PROPERTIES.includes(name))) return false;
     if (encryption !== undefined && !isEncrypted) return false;
@@ -140,31 +139,12 @@ export class Copier {
   /** Copies later changes of the tags and the lock. A lock is only ever added or extended. */
   async #update(copy: Copy, { version }: OutgoingObject, versionId: string | undefined): Promise<void> {
     const { s3, bucket, signal } = this.#destination;
-    const put = async (resource: string, document: string): Promise<void> => {
-      const body = Buffer.from(document);
-      const request = { query: { [resource]: '', versionId }, body, headers: md5Header(body), signal };
-      await readText((await s3.request({ method: 'PUT', bucket, key: this.#key, ...request })).body);
-    };
-    const tags = new URLSearchParams(tagsOf(version));
-    tags.sort();
-    if (tags.toString() !== copy.fields['tags']) await put('tagging', taggingDocument([...tags]));
-    const { retention, legalHold } = lockOf(version.metaUser);
-    if (legalHold === 'ON' && copy.lock.legalHold !== 'ON') await put('legal-hold', legalHoldDocument(legalHold));
-    if (retention === undefined || retention.untilMs <= this.#nowMs) return;
-    const held =
-      copy.lock.retention !== undefined && copy.lock.retention.untilMs > this.#nowMs ? copy.lock.retention : undefined;
-    const mode = held?.mode === 'COMPLIANCE' ? held.mode : retention.mode;
-    const untilMs = Math.max(retention.untilMs, held?.untilMs ?? 0);
-    // Some servers report the date in seconds.
-    if (held?.mode !== mode || untilMs - held.untilMs >= 1000)
-      await put('retention', retentionDocument({ mode, untilMs }));
+    const wanted = describeMetadata(version.metaUser);
+    const tags = compareFieldsOf(wanted)['tags'] === copy.fields['tags'] ? undefined : wanted.tags;
+    const lock = missingLock(wanted.lock, copy.lock, this.#nowMs);
+    await updateVersion({ s3, bucket, key: this.#key, versionId, signal }, { tags, lock });
   }
 }
 
-/** A version ID for a null version. It is the same in every job, so a repeated copy adds no version. */
-function derivedId(key: string, { kind, modTimeNs }: Version, etag: string): string {
-  const hex = createHash('sha256')
-    .update(JSON.stringify([key, kind, nsToMs(modTimeNs), etag]))
-    .digest('hex');
-  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-8${hex.slice(17, 20)}-${hex.slice(20, 32)}`;
-}
+const derivedId = (key: string, { kind, modTimeNs }: Version, etag: string): string =>
+  derivedVersionId(key, kind, nsToMs(modTimeNs), etag);

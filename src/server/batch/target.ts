@@ -1,9 +1,20 @@
 /** The target bucket of a replicate job, on another server or on this one, and the versions that it has. */
 import { isRejectionStatus, isStorageError, matchesWildcard } from '../../shared/base/index.js';
-import { keyVersioning, lockOf, tagsOf, type VersionLock } from '../../shared/bucket/index.js';
-import { isS3Error, knownSize, knownTime, loadVerify, type CompareFields, type S3 } from '../../shared/client/index.js';
+import { keyVersioning, lockOf, type VersionLock } from '../../shared/bucket/index.js';
+import {
+  compareFieldsOf,
+  compareFieldsOfHead,
+  INSPECTION_HEADERS,
+  isS3Error,
+  knownSize,
+  knownTime,
+  tagsOfHead,
+  type CompareFields,
+  type S3,
+} from '../../shared/client/index.js';
 import { clientEtag, clientSize, encryptionKind } from '../../engine/content/index.js';
 import { nsToMs } from '../../shared/format/index.js';
+import { loadTransfer } from '../replication/index.js';
 import type { RemoteBucket } from './remote.js';
 import type { BatchTools } from './types.js';
 
@@ -34,7 +45,6 @@ const BY_STATUS: Readonly<Record<number, Found>> = { 404: 'absent', 405: 'marker
 /** Throws BatchError. */
 export async function remoteTarget(remote: RemoteBucket, signal: AbortSignal): Promise<Target> {
   const { s3, bucket } = remote;
-  const { compareFieldsOfHead, INSPECTION_HEADERS, tagsOfHead } = await loadVerify();
   const { isVersioned, excludedPrefixes, server } = await remote.check();
   return {
     s3,
@@ -76,16 +86,11 @@ export function localTarget({ store, kms }: BatchTools, bucket: string, s3: S3):
     async find(key, versionId) {
       try {
         const info = await store.stat(bucket, key, versionId === undefined ? {} : { versionId });
-        const { compareFieldsOf } = await loadVerify();
+        const { describeStored } = await loadTransfer();
         const etag = await clientEtag(info, { bucket, key }, { kms });
         return {
           size: clientSize(info),
-          fields: compareFieldsOf({
-            etag,
-            metadata: info.metaUser,
-            tags: tagsOf(info),
-            encryption: encryptionKind(info.metaSys),
-          }),
+          fields: compareFieldsOf(describeStored({ version: info, encryption: encryptionKind(info.metaSys) }), etag),
           lock: lockOf(info.metaUser),
           hasTime: (ns) => nsToMs(ns) === nsToMs(info.modTimeNs),
         };

@@ -15,4 +15,4 @@ export type * from './status.js';
 export { targetName, type RemoteTarget } from './targets.js';
 /** The transfer of one version to another server. */
 export const loadTransfer = () => import('./transfer/index.js');
-export type { Destination, OutgoingObject } from './transfer/index.js';
+export type { OutgoingObject } from './transfer/index.js';

@@ -11,12 +11,12 @@ import {
   REPLICATED_PROPERTIES,
   siteArns,
   statusOf,
-  tagsOf,
   withChangeTime,
   withStatus,
   type BucketSettings,
 } from '../../shared/bucket/index.js';
 import {
+  compareFieldsOf,
   loadVerify,
   type Difference,
   type ListedVersion,
@@ -25,12 +25,20 @@ import {
   type VerifyLine,
   type VerifyOptions,
 } from '../../shared/client/index.js';
-import { clientSize, encryptionKind, kmsKeyName, type Kms } from '../../engine/content/index.js';
-import { decodeVersion, isHidden, isPurged, msToNs, nsToMs, type Version } from '../../shared/format/index.js';
+import { clientSize, encryptionKind, type Kms } from '../../engine/content/index.js';
+import {
+  decodeVersion,
+  findName,
+  isHidden,
+  isPurged,
+  msToNs,
+  nsToMs,
+  type Version,
+} from '../../shared/format/index.js';
 import { exportVersion, type RecordedChange, type Store } from '../../engine/store/index.js';
 import { keyPages, sizeOf } from './pending.js';
 import type { RemoteTarget } from './targets.js';
-import { openOutgoing } from './transfer/outgoing.js';
+import { describeStored, openOutgoing } from './transfer/outgoing.js';
 
 /** A target replaces a replica with another ETag, and updates these properties in place. */
 const REPAIRABLE: readonly string[] = ['etag', ...REPLICATED_PROPERTIES];
@@ -94,17 +102,15 @@ function localSide(context: VerifyContext, settings: BucketSettings, { prefix, s
       const version = decodeVersion(entry);
       if (version.kind !== 'object') return 'marker';
       if (encryptionKind(version.metaSys) === 'SSE-C') return 'sealed';
-      const { compareFieldsOf } = await loadVerify();
       const object = await openOutgoing(
         exportVersion(store, bucket, { ...version, key, isLatest: false }, signal),
         kms,
       );
-      const facts = compareFieldsOf({
-        ...object,
-        metadata: version.metaUser,
-        tags: tagsOf(version),
-        kmsKey: kmsKeyName(version.metaSys),
-      });
+      const facts = compareFieldsOf(
+        describeStored(object),
+        object.etag,
+        findName(version.metaUser, 'x-amz-replication-status'),
+      );
       return withBytes ? { ...facts, bytes: await digestOf(object.read({ start: 0, length: object.length })) } : facts;
     },
   };

@@ -29,7 +29,7 @@ export function fromHeader(value: string): string {
 export function readableHeaders(headers: IncomingHttpHeaders): IncomingHttpHeaders {
   const readable = { ...headers };
   for (const name in headers) {
-    const value = /^(?:x-amz-meta|content|cache)-/.test(name) ? headers[name] : undefined;
+    const value = /^(?:x-(?:amz|minio)-meta|content|cache)-/.test(name) ? headers[name] : undefined;
     if (typeof value === 'string') readable[name] = fromHeader(value);
   }
   return readable;

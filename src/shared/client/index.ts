@@ -19,6 +19,13 @@ export type * from './s3-types.js';
 export { encodeStrict, postPolicyFields } from './sign.js';
 export type { ConnectionOptions } from './http-types.js';
 export { Transport, type TlsOptions } from './transport.js';
+export * from './versions/description.js';
+export * from './versions/destination.js';
+export * from './versions/fields.js';
+export * from './versions/multipart-upload.js';
+export * from './versions/remote-version.js';
+export * from './versions/send-version.js';
+export * from './versions/update-version.js';
 export { childrenOf, escapeXml, parseResponse, textOf, type XmlElement } from './xml.js';
 export { metricsPath, type MetricKind, type MetricsEndpoint } from './metrics-path.js';
 /** Sent by the checks of `mts doctor`, some of which expect an error. */

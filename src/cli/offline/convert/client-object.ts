@@ -7,6 +7,8 @@ import {
   type ObjectInfo,
   type VersionSource,
 } from '../../../engine/store/index.js';
+import { loadTransfer } from '../../../server/replication/index.js';
+import type { ChecksumRecord } from '../../../shared/format/index.js';
 import { counted, type OnBytes } from '../content/counted.js';
 import type { KeysFor } from '../content/keys.js';
 import type { SourceStore } from './open-drives.js';
@@ -18,6 +20,7 @@ interface ClientObject {
   readonly etag: string;
   /** False if the ETag depends on secrets of the source server: at the target it would not match the content. */
   readonly isEtagKept: boolean;
+  readonly checksum: ChecksumRecord | undefined;
   readonly read: VersionSource['read'];
 }
 
@@ -33,12 +36,14 @@ export async function clientObject(
   requireOnDrives(version);
   const { read } = exportVersion(source, bucket, version);
   const stored: VersionSource['read'] = (range) => counted(read(range), onBytes);
+  const { checksumOf } = await loadTransfer();
   if (!isTransformed(version))
     return {
       size: version.size,
       parts: version.parts,
       etag: etagOf(version),
       isEtagKept: true,
+      checksum: checksumOf(version, undefined),
       read: stored,
     };
   const name = { bucket, key };
@@ -49,6 +54,7 @@ export async function clientObject(
     parts: content.parts,
     etag: await clientEtag(version, name, keys),
     isEtagKept: content.encryption === undefined || content.encryption === 'SSE-S3',
+    checksum: checksumOf(version, content),
     read: (range) => content.read(stored, range),
   };
 }

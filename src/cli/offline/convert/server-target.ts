@@ -7,7 +7,20 @@
 import type { BucketSettings } from '../../../shared/bucket/index.js';
 import { setMaxListeners } from 'node:events';
 import { digestOf, StorageError } from '../../../shared/base/index.js';
-import { isS3Error, knownTime, type Marker, type S3, type VersionEntry } from '../../../shared/client/index.js';
+import {
+  activeLock,
+  compareFieldsOf,
+  compareFieldsOfHead,
+  describeMetadata,
+  differingFields,
+  isMinioResponse,
+  isS3Error,
+  knownTime,
+  tagsOfHead,
+  type Marker,
+  type S3,
+  type VersionEntry,
+} from '../../../shared/client/index.js';
 import type { RemoteLocation } from '../../operations/index.js';
 import { NULL_VERSION_ID } from '../../../shared/format/index.js';
 import { loadTransfer } from '../../../server/replication/index.js';
@@ -26,10 +39,6 @@ export interface ServerTarget extends ConvertTarget {
   readonly isExact: boolean;
 }
 
-const KEPT =
-  /^(?:content-type|content-encoding|content-language|content-disposition|cache-control|expires|x-amz-meta-.*|x-amz-tagging|x-amz-storage-class|x-amz-website-redirect-location)$/;
-const LOCK = /^x-amz-object-lock-/;
-
 /** Throws S3Error, ConnectionError. */
 export async function openServerTarget(
   source: SourceStore,
@@ -39,8 +48,7 @@ export async function openServerTarget(
   const { s3 } = location;
   // All concurrent requests listen to this signal.
   setMaxListeners(0, signal);
-  const { headers } = await s3.request({ method: 'GET', signal });
-  const isExact = /^(?:minio|mts\b)/i.test(String(headers['server'] ?? ''));
+  const isExact = isMinioResponse(await s3.request({ method: 'GET', signal }));
   const toSuspend = new Set<string>();
   return {
     isExact,
@@ -155,11 +163,11 @@ async function writeChecked(
 ): Promise<string | undefined> {
   const { s3, bucket, key, isExact, signal } = work;
   const object = await clientObject(work.source, bucket, version, work.keysFor, work.onBytes);
-  const { size, read } = object;
+  const { size, checksum, read } = object;
   const parts = await partSizes(object, object.etag, (start, length) => read({ start, length }));
   const sentId = await sendPlain(
     { s3, bucket, protocol: isExact ? 'copy' : 'plain', signal },
-    { key, version, etag: object.isEtagKept ? object.etag : '', size, parts, read },
+    { key, version, etag: object.isEtagKept ? object.etag : '', size, parts, checksum, read },
   );
   const id = work.settings.versioning === 'unversioned' ? undefined : (versionId ?? sentId);
   if (!(await isSame(work, version, id)))
@@ -189,17 +197,11 @@ async function differencesOf(
   versionId: string | undefined,
 ): Promise<Difference[]> {
   const there = await s3.head(bucket, key, { versionId, signal });
-  const wanted = keptHeaders(version);
-  const tags = wanted['x-amz-tagging'];
-  const isOther = async ([name, value]: [string, string]): Promise<boolean> => {
-    if (name !== 'x-amz-tagging') return !LOCK.test(name) && there.headers[name] !== value;
-    const found = await s3.tagsOf(bucket, key, there.versionId);
-    return (
-      new URLSearchParams(tags).size !== Object.keys(found).length ||
-      [...new URLSearchParams(tags)].some(([tag, wantedValue]) => found[tag] !== wantedValue)
-    );
-  };
-  const others = await Promise.all(Object.entries(wanted).map(isOther));
+  const own = describeMetadata(version.metaUser);
+  const wanted = compareFieldsOf({ ...own, lock: activeLock(own.lock), encryption: undefined });
+  const tags = own.tags && (await tagsOfHead(s3, bucket, there, there.versionId));
+  // The target may add properties by default, such as a retention.
+  const isLost = differingFields(wanted, compareFieldsOfHead(there, tags)).some((name) => wanted[name]);
   const ownId = version.versionId === NULL_VERSION_ID ? undefined : version.versionId;
   const theirId = there.versionId === NULL_VERSION_ID ? undefined : there.versionId;
   const { etag } = await clientObject(source, bucket, version, keysFor);
@@ -209,19 +211,6 @@ async function differencesOf(
       ? []
       : (['time'] as const)),
     ...(ownId === theirId ? [] : (['version-id'] as const)),
-    ...(others.some(Boolean) ? (['metadata'] as const) : []),
+    ...(isLost ? (['metadata'] as const) : []),
   ];
-}
-
-/** Omits expired retention, which has no effect and which servers reject. */
-function keptHeaders({ metaUser }: ObjectInfo): Record<string, string> {
-  const all = [...metaUser].map(([name, value]): [string, string] => [name.toLowerCase(), value]);
-  const until = all.find(([name]) => name === 'x-amz-object-lock-retain-until-date')?.[1];
-  const isHeld = until !== undefined && Date.parse(until) > Date.now();
-  return Object.fromEntries(
-    all.filter(
-      ([name, value]) =>
-        (KEPT.test(name) && value !== '') || (LOCK.test(name) && (isHeld || name === 'x-amz-object-lock-legal-hold')),
-    ),
-  );
 }

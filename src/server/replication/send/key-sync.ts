@@ -34,7 +34,7 @@ import {
   withStatus,
   type BucketSettings,
 } from '../../../shared/bucket/index.js';
-import { isS3Error } from '../../../shared/client/index.js';
+import { isS3Error, TransferRefusal, type Destination } from '../../../shared/client/index.js';
 import type { Kms } from '../../../engine/content/index.js';
 import {
   decodeVersion,
@@ -48,7 +48,6 @@ import {
 import { exportVersion, type Store } from '../../../engine/store/index.js';
 import { pendingVersions, sizeOf, type PendingVersion } from '../pending.js';
 import type { Amount } from '../status.js';
-import { TransferRefusal, type Destination } from '../transfer/destination.js';
 import { openOutgoing, type OutgoingObject } from '../transfer/outgoing.js';
 import { syncPlainCopy } from './plain-sync.js';
 import type { TransferCounts } from './transfer-counts.js';

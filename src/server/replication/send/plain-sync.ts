@@ -1,9 +1,8 @@
 /** Makes one version match its state here on an S3 service that assigns its own version IDs. */
 import { isRejectionStatus } from '../../../shared/base/index.js';
 import { allRemoteVersions, remoteVersionOf } from '../../../shared/bucket/index.js';
-import { isS3Error } from '../../../shared/client/index.js';
+import { isS3Error, type Outcome } from '../../../shared/client/index.js';
 import { isPurged, NULL_VERSION_ID } from '../../../shared/format/index.js';
-import type { Outcome } from '../transfer/destination.js';
 import { inspectVersion, listedVersions } from '../transfer/inspect.js';
 import { deleteVersion, sendDeleteMarker } from '../transfer/send-deletion.js';
 import { putProperties } from '../transfer/send-metadata.js';

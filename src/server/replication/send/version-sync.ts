@@ -8,9 +8,8 @@ import {
   wasChanged,
   type ReplicatedProperty,
 } from '../../../shared/bucket/index.js';
-import { isS3Error, knownTime, type ObjectHead } from '../../../shared/client/index.js';
+import { isS3Error, knownTime, type Destination, type ObjectHead, type Outcome } from '../../../shared/client/index.js';
 import { isPurged, nsToMs, NULL_VERSION_ID, type ObjectVersion, type Version } from '../../../shared/format/index.js';
-import type { Destination, Outcome } from '../transfer/destination.js';
 import { inspectVersion, isOnMts, type Found } from '../transfer/inspect.js';
 import { compareNullVersion, deleteNullVersion, replaceNullVersion } from '../transfer/null-version.js';
 import type { OutgoingObject } from '../transfer/outgoing.js';

@@ -1,7 +1,12 @@
 /** What a destination has under a version ID. */
 import { randomUUID } from 'node:crypto';
-import { isS3Error, type Marker, type ObjectHead, type VersionEntry } from '../../../shared/client/index.js';
-import type { Destination } from './destination.js';
+import {
+  isS3Error,
+  type Destination,
+  type Marker,
+  type ObjectHead,
+  type VersionEntry,
+} from '../../../shared/client/index.js';
 
 /**
  * `marker`: a delete marker, or a version whose deletion there awaits replication. `sealed`: an SSE-C object, which

@@ -1,7 +1,14 @@
 /** The null version is the only one that can be replaced, so its ID and a status of 204 or 412 prove nothing. */
-import { knownTime, type ObjectHead } from '../../../shared/client/index.js';
+import {
+  exchange,
+  knownTime,
+  protocolHeaders,
+  TransferRefusal,
+  type Destination,
+  type ObjectHead,
+  type Outcome,
+} from '../../../shared/client/index.js';
 import { nsToMs, NULL_VERSION_ID } from '../../../shared/format/index.js';
-import { exchange, protocolHeaders, TransferRefusal, type Destination, type Outcome } from './destination.js';
 import { inspectVersion, isMarkerOnMinio, isOnMts, listedVersions, type Found } from './inspect.js';
 import type { OutgoingObject } from './outgoing.js';
 import { deleteVersion } from './send-deletion.js';

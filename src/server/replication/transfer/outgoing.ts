@@ -7,8 +7,19 @@ import {
   encryptionKind,
   isCompressed,
   isTransformed,
+  kmsContextText,
+  kmsKeyName,
+  plainKeyName,
   type Kms,
 } from '../../../engine/content/index.js';
+import {
+  describeMetadata,
+  evenParts,
+  TransferRefusal,
+  type VersionContent,
+  type VersionDescription,
+  type VersionPart,
+} from '../../../shared/client/index.js';
 import {
   CHECKSUM_RECORD_KEY,
   decodeChecksumRecords,
@@ -16,30 +27,23 @@ import {
   type ChecksumRecord,
   type ObjectVersion,
 } from '../../../shared/format/index.js';
-import type { ByteRange, VersionSource } from '../../../engine/store/index.js';
-import { TransferRefusal } from './destination.js';
+import type { VersionSource } from '../../../engine/store/index.js';
 
-const SPLIT_BYTES = 1024 ** 3;
-
-export interface OutgoingPart extends ByteRange {
-  readonly number: number;
-}
-
-export interface OutgoingObject {
-  readonly key: string;
+export interface OutgoingObject extends VersionContent {
   readonly version: ObjectVersion;
   readonly encryption: ReturnType<typeof encryptionKind>;
-  /** The one that clients see; for SSE-C the stored one. */
-  readonly etag: string;
-  /** The size that clients see. */
-  readonly size: number;
-  /** The bytes that are sent. */
-  readonly length: number;
-  /** Undefined for an object that is sent in one request. */
-  readonly parts: readonly OutgoingPart[] | undefined;
-  readonly checksum: ChecksumRecord | undefined;
-  /** Each buffer is valid until the next. */
-  readonly read: (range: ByteRange) => AsyncIterable<Uint8Array>;
+}
+
+export function describeStored({
+  version,
+  encryption: kind,
+}: Pick<OutgoingObject, 'version' | 'encryption'>): VersionDescription {
+  const { metaUser, metaSys } = version;
+  const key = kind === 'SSE-KMS' && {
+    kmsKey: `arn:aws:kms:${plainKeyName(kmsKeyName(metaSys))}`,
+    kmsContext: kmsContextText(metaSys),
+  };
+  return { ...describeMetadata(metaUser), encryption: kind === 'SSE-C' ? undefined : kind && { kind, ...key } };
 }
 
 /** Reads no data. Throws TransferRefusal, and what `Content.open` throws. */
@@ -75,13 +79,13 @@ export async function openOutgoing(
   };
 }
 
-function laidOut(parts: readonly { readonly number: number; readonly size: number }[]): OutgoingPart[] {
+function laidOut(parts: readonly { readonly number: number; readonly size: number }[]): VersionPart[] {
   let end = 0;
   return parts.map(({ number, size }) => ({ number, start: (end += size) - size, length: size }));
 }
 
 /** A record that cannot be read is left out, as in responses to clients. */
-function checksumOf(version: ObjectVersion, content: Content | undefined): ChecksumRecord | undefined {
+export function checksumOf(version: ObjectVersion, content: Content | undefined): ChecksumRecord | undefined {
   try {
     const bytes = content === undefined ? findName(version.metaSys, CHECKSUM_RECORD_KEY) : content.checksumRecord();
     return bytes && decodeChecksumRecords(bytes)[0];
@@ -89,12 +93,4 @@ function checksumOf(version: ObjectVersion, content: Content | undefined): Check
     if (isStorageError(error, 'metadata-corrupt', 'content-corrupt')) return undefined;
     throw error;
   }
-}
-
-export function evenParts(length: number): OutgoingPart[] {
-  return Array.from({ length: Math.ceil(length / SPLIT_BYTES) }, (_, index) => ({
-    number: index + 1,
-    start: index * SPLIT_BYTES,
-    length: Math.min(SPLIT_BYTES, length - index * SPLIT_BYTES),
-  }));
 }

@@ -1,7 +1,13 @@
 /** Sends a delete marker, or the permanent deletion of a version. */
-import { isS3Error } from '../../../shared/client/index.js';
+import {
+  exchange,
+  isS3Error,
+  protocolHeaders,
+  sendMarker,
+  type Destination,
+  type Outcome,
+} from '../../../shared/client/index.js';
 import { nsToRfc3339, type DeleteMarker } from '../../../shared/format/index.js';
-import { exchange, protocolHeaders, type Destination, type Outcome } from './destination.js';
 import { inspectVersion } from './inspect.js';
 
 /** Throws S3Error, ConnectionError. @param confirm called after the destination was found to lack it; throws to stop */
@@ -19,19 +25,8 @@ export async function sendDeleteMarker(
   const { versionId } = marker;
   if ((await inspectVersion(destination, key, versionId)) === 'marker') return { wasSent: false, versionId };
   await confirm?.();
-  await writeDeleteMarker(destination, key, marker);
+  await sendMarker(destination, key, { versionId, modTime: nsToRfc3339(marker.modTimeNs) });
   return { wasSent: true, versionId };
-}
-
-/** Only for a destination that is known to lack the marker. Throws S3Error, ConnectionError. */
-export async function writeDeleteMarker(destination: Destination, key: string, marker: DeleteMarker): Promise<void> {
-  const { versionId } = marker;
-  const headers = {
-    ...protocolHeaders(destination),
-    'x-minio-source-deletemarker': 'true',
-    'x-minio-source-mtime': nsToRfc3339(marker.modTimeNs),
-  };
-  await exchange(destination, key, { method: 'DELETE', query: { versionId }, headers, attempts: 1 });
 }
 
 /**

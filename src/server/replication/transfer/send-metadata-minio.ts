@@ -15,9 +15,8 @@ import {
   withLock,
   type ReplicatedProperty,
 } from '../../../shared/bucket/index.js';
-import { isS3Error, type ObjectHead } from '../../../shared/client/index.js';
+import { isS3Error, type Destination, type ObjectHead } from '../../../shared/client/index.js';
 import { msToNs, type ObjectVersion } from '../../../shared/format/index.js';
-import type { Destination } from './destination.js';
 import { inspectVersion } from './inspect.js';
 import type { OutgoingObject } from './outgoing.js';
 import { copyOntoItself, differences, putProperties } from './send-metadata.js';

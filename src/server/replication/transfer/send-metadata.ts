@@ -10,12 +10,22 @@ import {
   wasChanged,
   type ReplicatedProperty,
 } from '../../../shared/bucket/index.js';
-import { encodeStrict, md5Header, type ObjectHead } from '../../../shared/client/index.js';
+import {
+  acceptedBy,
+  descriptionHeaders,
+  encodeStrict,
+  exchange,
+  md5Header,
+  originHeaders,
+  protocolHeaders,
+  type Destination,
+  type Headers,
+  type ObjectHead,
+} from '../../../shared/client/index.js';
 import { nsToRfc3339, type ObjectVersion } from '../../../shared/format/index.js';
-import { exchange, protocolHeaders, type Destination, type Headers } from './destination.js';
-import { descriptiveHeaders, lockHeaders, originHeaders, TIME_HEADERS, timeHeaders } from './headers.js';
+import { TIME_HEADERS, timeHeaders } from './headers.js';
 import { inspectVersion } from './inspect.js';
-import type { OutgoingObject } from './outgoing.js';
+import { describeStored, type OutgoingObject } from './outgoing.js';
 
 /** The properties in which the destination's copy differs. */
 export function differences(version: ObjectVersion, { headers }: ObjectHead): ReplicatedProperty[] {
@@ -45,17 +55,17 @@ export async function copyOntoItself(
   const { version } = object;
   const { versionId } = version;
   const { bucket, key = object.key } = destination;
+  const description = acceptedBy(destination, describeStored(object));
   const headers: Headers = {
-    ...descriptiveHeaders(version),
     // Empty values remove a retention.
     ...(wasChanged(version, 'retention') && {
       'x-amz-object-lock-mode': '',
       'x-amz-object-lock-retain-until-date': '',
     }),
-    ...lockHeaders(version, destination),
+    ...descriptionHeaders({ headers: description.headers, lock: description.lock }),
     ...timeHeaders(version),
     ...protocolHeaders(destination),
-    ...originHeaders(destination, object),
+    ...originHeaders(destination, nsToRfc3339(version.modTimeNs), object.etag),
     'x-amz-copy-source': `${bucket}/${encodeStrict(key, true)}?versionId=${versionId}`,
     'x-amz-tagging': tagsOf(version),
     'x-amz-tagging-directive': 'REPLACE',

@@ -31,6 +31,7 @@ export const CAUSES = {
     'write the object again from the correct side, then delete this version',
   ),
   marker: harmless('it hides nothing that the other side shows'),
+  storageClass: harmless('the copy has the standard storage class, which a replication rule can choose'),
   folder: harmless('the folder object was written again with the same content'),
   encrypted: harmless(
     "the target has the unencrypted original, and the source's default encryption has encrypted the copy",

@@ -2,7 +2,7 @@
 import { compareKeys, errorMessage, mapInOrder } from '../../base/index.js';
 import { ConnectionError } from '../errors.js';
 import { CAUSES, unreadable } from './causes.js';
-import { differingFields } from './fields.js';
+import { differingFields } from '../versions/fields.js';
 import { MUTABLE_FIELDS, withRepair } from './repair.js';
 import type {
   CompareFields,
@@ -200,13 +200,14 @@ async function comparePair(comparison: Comparison, { key, own, copy, isRedundant
   if (copy?.size === 0) ignored.push('etag');
   const all = differingFields(here, there).filter((name) => !ignored.includes(name));
   const isOriginal = !isPlain && all.includes('encryption') && (await isUnencryptedOriginal(comparison, here, there));
-  const fields = isOriginal ? all.filter((name) => name !== 'encryption' && name !== 'kmsKey') : all;
+  const harmless = ['storageClass', ...(isOriginal ? ['encryption', 'kmsKey'] : [])];
+  const fields = all.filter((name) => !harmless.includes(name));
   if (fields.length > 0) return different([...listed, ...fields]);
   if (all.length + listed.length === 0) return 'same';
   return {
     difference: 'different',
     fields: [...listed, ...all],
-    ...CAUSES[isRewrittenFolder ? 'folder' : 'encrypted'],
+    ...CAUSES[isRewrittenFolder ? 'folder' : isOriginal ? 'encrypted' : 'storageClass'],
   };
 }
 

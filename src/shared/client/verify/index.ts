@@ -1,6 +1,5 @@
 /** Compares two versioned buckets version by version, in the server and on the command line. */
 export { compareBuckets, CONCURRENCY } from './compare.js';
-export * from './fields.js';
 export { s3Repairs } from './repair.js';
 export { s3Side } from './s3-side.js';
 export { verifyOnServer, type TargetLine } from './server.js';

@@ -1,22 +1,19 @@
 /** Sends a version again from one S3 server to another, through this process. Nothing is deleted, and no lock weakened. */
 import { errorMessage } from '../../base/index.js';
-import { legalHoldDocument, lockOf, retentionDocument, taggingDocument, weakensLock } from '../../bucket/index.js';
-import { readText } from '../body.js';
+import { weakensLock } from '../../bucket/index.js';
 import { isS3Error } from '../errors.js';
-import { md5Header, type S3 } from '../s3.js';
-import type { S3Body } from '../s3-request.js';
-import type { CompletedPart, ObjectHead } from '../s3-types.js';
+import type { S3 } from '../s3.js';
+import type { ObjectHead } from '../s3-types.js';
+import { describeHead, INSPECTION_HEADERS, tagsOfHead } from '../versions/description.js';
+import { headWithChecksum, remoteContent, remoteLayout } from '../versions/remote-version.js';
+import { sendMarker, sendVersion } from '../versions/send-version.js';
+import { updateVersion } from '../versions/update-version.js';
 import { CAUSES } from './causes.js';
-import { DESCRIPTIVE, INSPECTION_HEADERS, tagsOfHead } from './fields.js';
 import { s3Side } from './s3-side.js';
 import type { Difference, ListedVersion, RepairPlanner, VerifyOptions } from './types.js';
 
 /** They can change after a version was written. */
 export const MUTABLE_FIELDS: readonly string[] = ['tags', 'retention', 'legalHold'];
-
-const KEPT_HEADERS = /^x-amz-(object-lock-.+|server-side-encryption(-aws-kms-key-id|-context)?)$/;
-const FROM_SERVER = { 'x-minio-source-replication-request': 'true' };
-const AS_REPLICA = { ...FROM_SERVER, 'x-amz-replication-status': 'REPLICA' };
 
 interface Bucket {
   readonly s3: S3;
@@ -72,14 +69,10 @@ async function copyMarker(
   // The target lacks it also after it has removed it, and has sent that removal.
   const source = s3Side(from.s3, from.bucket, { prefix: key, withBytes: false, signal });
   if ((await source.describe(key, versionId, false)) !== 'marker') throw new Error('the marker was removed meanwhile');
-  const headers = {
-    ...AS_REPLICA,
-    'x-minio-source-deletemarker': 'true',
-    'x-minio-source-mtime': new Date(modifiedMs).toISOString(),
-  };
-  // On MinIO, a second request would remove the marker.
-  const request = { bucket: to.bucket, key, query: { versionId }, headers, signal, attempts: 1 };
-  await readText((await to.s3.request({ method: 'DELETE', ...request })).body);
+  await sendMarker({ ...to, protocol: 'replica', signal }, key, {
+    versionId,
+    modTime: new Date(modifiedMs).toISOString(),
+  });
 }
 
 async function copyObject(
@@ -90,7 +83,8 @@ async function copyObject(
 ): Promise<void> {
   const { versionId } = own;
   const reading = { versionId, signal, headers: INSPECTION_HEADERS };
-  const head = await from.s3.head(from.bucket, key, reading);
+  const source = { ...from, key, ...reading };
+  const head = await headWithChecksum(source);
   const { sizeBytes: totalBytes } = head;
   if (totalBytes === undefined) throw new Error('the source does not show the size of the object');
   const shownMs = Date.parse(head.headers['last-modified'] ?? '');
@@ -98,55 +92,21 @@ async function copyObject(
   const before = replaces ? await to.s3.head(to.bucket, key, reading) : undefined;
   if (Math.abs(shownMs - modifiedMs) >= 1000 || Date.parse(before?.headers['last-modified'] ?? '') > modifiedMs)
     throw new Error('the object was written again meanwhile');
-  const origin = {
-    'x-minio-source-mtime': new Date(modifiedMs).toISOString(),
-    // MinIO refuses a replica that names the ETag which it has.
-    'x-minio-source-etag': before?.etag === head.etag ? undefined : head.etag,
-  };
-  const kept = textHeaders(head).filter(
-    ([name, value]) => DESCRIPTIVE.test(name) || (KEPT_HEADERS.test(name) && value !== ''),
-  );
-  const tags = (await tagsOfHead(from.s3, from.bucket, head, versionId)) || undefined;
-  const creation = {
-    versionId,
-    signal,
-    headers: { ...Object.fromEntries(kept), ...AS_REPLICA, ...origin, 'x-amz-tagging': tags },
-  };
-  const bodyOf = (sizeBytes: number, partNumber?: number): S3Body => ({
-    sizeBytes,
-    async *open() {
-      const headers = { ...INSPECTION_HEADERS, 'if-match': `"${head.etag}"` };
-      yield* (await from.s3.get(from.bucket, key, { ...reading, headers, partNumber })).body as AsyncIterable<Buffer>;
+  const content = remoteContent(source, head.etag, totalBytes);
+  const { wasSent } = await sendVersion(
+    { ...to, protocol: 'replica', isRetried: true, signal },
+    {
+      ...content,
+      ...(await remoteLayout(source, head, content)),
+      description: describeHead(head, await tagsOfHead(from.s3, from.bucket, head, versionId)),
+      versionId,
+      modTime: new Date(modifiedMs).toISOString(),
+      // MinIO refuses a replica that names the ETag which it has.
+      etag: before?.etag === head.etag ? '' : head.etag,
     },
-  });
-  const partCount = Number(/-(\d+)$/.exec(head.etag)?.[1] ?? 0);
-  if (partCount === 0)
-    return void (await to.s3.put(to.bucket, key, totalBytes === 0 ? new Uint8Array() : bodyOf(totalBytes), creation));
-  const uploadId = await to.s3.createUpload(to.bucket, key, creation);
-  try {
-    const parts: CompletedPart[] = [];
-    let left = totalBytes;
-    for (let partNumber = 1; partNumber <= partCount; partNumber++) {
-      const { headers } = await from.s3.head(from.bucket, key, { ...reading, partNumber });
-      const size = Number(headers['content-length']);
-      const { etag } = await to.s3.uploadPart(to.bucket, key, uploadId, partNumber, bodyOf(size, partNumber), {
-        headers: FROM_SERVER,
-        signal,
-      });
-      parts.push({ partNumber, etag });
-      left -= size;
-    }
-    if (left !== 0) throw new Error('the parts on the source do not add up to the object; start a resync there');
-    const headers = { ...FROM_SERVER, ...origin, 'x-minio-replication-actual-object-size': String(totalBytes) };
-    await to.s3.completeUpload(to.bucket, key, uploadId, parts, { headers, signal });
-  } catch (error) {
-    await to.s3.dropUpload(to.bucket, key, uploadId);
-    throw error;
-  }
+  );
+  if (!wasSent) throw new Error('the target has received the version meanwhile');
 }
-
-const textHeaders = ({ headers }: ObjectHead): [string, string][] =>
-  Object.entries(headers).map(([name, value]) => [name, String(value)]);
 
 async function copyProperties(
   { from, to, signal }: Route,
@@ -156,31 +116,15 @@ async function copyProperties(
 ): Promise<void> {
   const read = ({ s3, bucket }: Bucket): Promise<ObjectHead> =>
     s3.head(bucket, key, { versionId, signal, headers: INSPECTION_HEADERS });
-  const put = async (resource: string, document: string): Promise<void> => {
-    const body = Buffer.from(document);
-    const request = {
-      bucket: to.bucket,
-      key,
-      query: { [resource]: '', versionId },
-      body,
-      headers: md5Header(body),
-      signal,
-    };
-    await readText((await to.s3.request({ method: 'PUT', ...request })).body);
-  };
   const [head, copy] = await Promise.all([read(from), read(to)]);
   if (/^(PENDING|FAILED)$/.test(String(copy.headers['x-amz-replication-status'])))
     throw new Error('the target has a change of this version that it has not sent yet');
-  const [wanted, current] = [lockOf(new Map(textHeaders(head))), lockOf(new Map(textHeaders(copy)))];
-  if (fields.includes('tags'))
-    await put(
-      'tagging',
-      taggingDocument([...new URLSearchParams(await tagsOfHead(from.s3, from.bucket, head, versionId))]),
-    );
+  const [wanted = {}, current = {}] = [head, copy].map((each) => describeHead(each, '').lock);
+  const tags = fields.includes('tags') ? await tagsOfHead(from.s3, from.bucket, head, versionId) : undefined;
   const locks = (['legalHold', 'retention'] as const).filter((name) => fields.includes(name));
   const stronger = locks.filter((name) => !weakensLock(current, wanted, name));
-  if (stronger.includes('legalHold')) await put('legal-hold', legalHoldDocument('ON'));
-  if (stronger.includes('retention') && wanted.retention) await put('retention', retentionDocument(wanted.retention));
+  const lock = Object.fromEntries(stronger.map((name) => [name, wanted[name]]));
+  await updateVersion({ ...to, key, versionId, signal }, { tags, lock });
   if (stronger.length < locks.length)
     throw new Error('the target has the stronger lock; release it there, or swap source and target');
 }

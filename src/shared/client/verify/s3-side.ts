@@ -3,7 +3,8 @@ import { digestOf } from '../../base/index.js';
 import { isS3Error } from '../errors.js';
 import type { S3 } from '../s3.js';
 import type { Marker, ObjectHead } from '../s3-types.js';
-import { compareFieldsOfHead, INSPECTION_HEADERS, tagsOfHead } from './fields.js';
+import { INSPECTION_HEADERS, tagsOfHead } from '../versions/description.js';
+import { compareFieldsOfHead } from '../versions/fields.js';
 import type { ListedKey, ListedVersion, Side, VerifyOptions } from './types.js';
 
 export function s3Side(s3: S3, bucket: string, verifyOptions: VerifyOptions): Side {

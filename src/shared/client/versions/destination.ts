@@ -1,6 +1,8 @@
 /** Where a version goes, and the requests that all parts of a transfer share. */
-import { readText, type S3, type S3Request } from '../../../shared/client/index.js';
 import type { IncomingHttpHeaders } from 'node:http';
+import { readText } from '../body.js';
+import type { S3 } from '../s3.js';
+import type { S3Request } from '../s3-request.js';
 
 export interface Destination {
   readonly s3: S3;
@@ -43,6 +45,11 @@ export function protocolHeaders({ protocol, headers }: Destination): Headers {
   if (protocol === 'plain') return {};
   const status = protocol === 'replica' ? 'REPLICA' : undefined;
   return { ...headers, 'x-minio-source-replication-request': 'true', 'x-amz-replication-status': status };
+}
+
+/** The headers with which a version keeps its time, in RFC 3339, and its ETag. */
+export function originHeaders({ protocol }: Pick<Destination, 'protocol'>, modTime: string, etag = ''): Headers {
+  return protocol === 'plain' ? {} : { 'x-minio-source-mtime': modTime, 'x-minio-source-etag': etag || undefined };
 }
 
 /** Sends a request and reads its response. By default it is repeated once, because a kept connection may have closed. */

@@ -1,0 +1,43 @@
+/** Compares descriptions, in a form that is equal on every server and can be sent between them. */
+import { fromHeader } from '../header-text.js';
+import type { ObjectHead } from '../s3-types.js';
+import type { CompareFields } from '../verify/types.js';
+import { describeHead, type VersionDescription } from './description.js';
+
+/** @param status the replication status */
+export function compareFieldsOf(description: VersionDescription, etag = '', status = ''): CompareFields {
+  const { headers, tags, storageClass = '', lock: { retention, legalHold = 'OFF' } = {}, encryption } = description;
+  const pairs = new URLSearchParams(tags);
+  pairs.sort();
+  return {
+    ...headers,
+    etag,
+    status,
+    tags: pairs.toString(),
+    storageClass,
+    retention: retention ? `${retention.mode} ${Math.floor(retention.untilMs / 1000)}` : '',
+    legalHold,
+    encryption: encryption?.kind ?? '',
+    kmsKey: encryption?.kmsKey?.replace(/^arn:aws:kms:/, '') ?? '',
+  };
+}
+
+export const compareFieldsOfHead = (head: ObjectHead, tags: string): CompareFields =>
+  compareFieldsOf(describeHead(head, tags), head.etag, head.headers['x-amz-replication-status']?.toString());
+
+/** The names of the facts in which a copy differs. A target may add a content type and encryption by default. */
+export function differingFields(original: CompareFields, copy: CompareFields): string[] {
+  const isDefault = (name: string): boolean =>
+    ['content-type', 'encryption', 'kmsKey'].includes(name) && !original[name];
+  return Object.keys({ ...original, ...copy }).filter((name) =>
+    // The lifecycle rules of each side choose the other classes.
+    name === 'storageClass'
+      ? original[name] === 'REDUCED_REDUNDANCY' && !copy[name]
+      : name !== 'status' && !isDefault(name) && normalized(name, original[name]) !== normalized(name, copy[name]),
+  );
+}
+
+/** Servers encode text and format dates in their own ways. */
+function normalized(name: string, value = ''): string | number {
+  return (name === 'expires' && Date.parse(value)) || (value.includes('=?') ? fromHeader(value) : value).trim();
+}
