@@ -49,6 +49,7 @@ export default class Cp extends TransferCommand<typeof Cp> {
       ...this.ages(flags),
       filter: await this.nameFilter(),
       followsLinks: flags['copy-links'],
+      isOneFileSystem: flags['one-file-system'],
       signal: this.signal,
     });
     const lock = await this.#lockHeaders();

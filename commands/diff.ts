@@ -1,15 +1,19 @@
 import { Flags } from '@oclif/core';
-import { RETRY_DEFAULT } from '../src/shared/client/index.js';
+import { RETRY_DEFAULT, type Encryption } from '../src/shared/client/index.js';
 import { resolve } from '../src/shared/platform/index.js';
 import { UsageError } from '../src/shared/base/index.js';
 import { kindOf, loadMirror, loadTransfers, type Location } from '../src/cli/operations/index.js';
 import {
   argument,
+  encryptionFrom,
   EXIT_HELP,
   Failure,
   linkFlags,
   ObjectCommand,
   printable,
+  readKeyFlags,
+  sizeFlags,
+  treeFlags,
   walkFlags,
 } from '../src/cli/framework/index.js';
 
@@ -33,12 +37,25 @@ export default class Diff extends ObjectCommand<typeof Diff> {
     download: Flags.boolean({
       description: 'read all content on both sides instead of using ETags and the cache; implies --exit-code',
     }),
+    versions: Flags.boolean({
+      exclusive: ['min-size', 'max-size'],
+      description: 'compare all versions and delete markers of two buckets, with their order, metadata and tags',
+    }),
+    ...readKeyFlags,
     ...linkFlags,
+    ...treeFlags,
     ...walkFlags,
+    ...sizeFlags,
   };
   static override examples = [
     { description: 'Compare a directory with a bucket.', command: '<%= config.bin %> diff ./photos local/photos' },
   ];
+
+  protected override readonly filterUse = 'look';
+
+  protected override encryption(paths: readonly string[]): Encryption | undefined {
+    return encryptionFrom(this.flags, paths);
+  }
 
   protected override get failureCode(): number {
     return this.#hasExitCode ? DIFF_EXIT.failed : super.failureCode;
@@ -53,23 +70,30 @@ export default class Diff extends ObjectCommand<typeof Diff> {
   async run(): Promise<void> {
     const [first = '', second = ''] = await this.given();
     const locations = [await this.#folder(first), await this.#folder(second)] as const;
-    const { compareFolders, DIFFERENCE, ListingError } = await loadMirror();
-    const { childLocation, parseRateLimit, transferContext } = await loadTransfers();
+    const { compareFolders, compareVersions, DIFFERENCE, ListingError } = await loadMirror();
+    const { childLocation, parseRateLimit, sourceName, transferContext } = await loadTransfers();
     const { dir } = this.session.aliases;
     const downloadLimit = parseRateLimit(this.flags['limit-download'], '--limit-download');
     const {
       download: isDownloading,
       'copy-links': followsLinks,
+      'one-file-system': isOneFileSystem,
       retries: attempts = RETRY_DEFAULT.attempts,
     } = this.flags;
-    const options = { filter: await this.nameFilter(), followsLinks, isDownloading, isStrict: this.#hasExitCode };
+    const options = {
+      filter: await this.nameFilter(),
+      followsLinks,
+      isOneFileSystem,
+      isDownloading,
+      isStrict: this.#hasExitCode,
+    };
     const urlOf = (folder: Location, name: string | undefined): string => {
       if (name === undefined) return '';
       const location = childLocation(folder, name);
-      return location.kind === 'local' ? resolve(location.text) : location.s3.plainUrl(location.bucket, location.key);
+      return location.kind === 'local' ? sourceName(location) : location.s3.plainUrl(location.bucket, location.key);
     };
     try {
-      for await (const { first: a, second: b, code } of compareFolders(
+      for await (const { first: a, second: b, code } of (this.flags.versions ? compareVersions : compareFolders)(
         ...locations,
         dir,
         transferContext(dir, this.signal, { downloadLimit, retry: { ...RETRY_DEFAULT, attempts } }),
@@ -85,8 +109,15 @@ export default class Diff extends ObjectCommand<typeof Diff> {
               ? this.paint.good('>')
               : this.paint.time('!');
         this.say(
-          { status: 'success', first: firstUrl, second: secondUrl, diff: code },
-          `${sign} ${printable(secondUrl || firstUrl)}`,
+          {
+            status: 'success',
+            first: firstUrl,
+            second: secondUrl,
+            diff: code,
+            firstVersionId: a?.versionId,
+            secondVersionId: b?.versionId,
+          },
+          `${sign} ${printable(secondUrl || firstUrl)}${this.flags.versions ? ` (versionId=${printable((b ?? a)?.versionId ?? '')})` : ''}`,
         );
         await this.outputReady();
       }
@@ -105,7 +136,13 @@ export default class Diff extends ObjectCommand<typeof Diff> {
     const kind = await kindOf(location, this.signal).catch((error: unknown) => {
       throw new Failure(`Unable to stat '${target}'.`, error);
     });
-    if (kind === 'nothing')
+    // A prefix whose objects are all deleted still has versions.
+    const hasVersions = async (): Promise<boolean> =>
+      this.flags.versions &&
+      location.kind === 'remote' &&
+      (await location.s3.listVersions(location.bucket, { prefix: location.key.replace(/\/?$/, '/'), maxKeys: 1 }))
+        .entries.length > 0;
+    if (kind === 'nothing' && !(await hasVersions()))
       throw new Failure(
         `Unable to stat '${target}'.`,
         new Error(

@@ -19,6 +19,7 @@ import {
   linkFlags,
   ObjectCommand,
   printable,
+  sizeFlags,
   targetArguments,
   walkFlags,
 } from '../src/cli/framework/index.js';
@@ -37,11 +38,14 @@ export default class Du extends ObjectCommand<typeof Du> {
     rewind: Flags.string({ description: 'use the state at this point in time, e.g. 7d10h or 2026.01.31' }),
     ...linkFlags,
     ...walkFlags,
+    ...sizeFlags,
   };
   static override examples = [
     { description: 'Show the total size of a bucket.', command: '<%= config.bin %> du local/photos' },
     { description: 'Show the size of each top-level prefix.', command: '<%= config.bin %> du -d 2 local/photos' },
   ];
+
+  protected override readonly filterUse = 'look';
 
   async run(): Promise<void> {
     const { rewind, versions, recursive, depth } = this.flags;
@@ -53,6 +57,7 @@ export default class Du extends ObjectCommand<typeof Du> {
       rewindTo,
       followsLinks: this.flags['copy-links'],
       filter: await this.nameFilter(),
+      onUnreadable: (error) => this.itemFailed('Unable to list folder.', error),
       signal: this.signal,
     };
     for (const target of await this.given()) {

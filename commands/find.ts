@@ -90,7 +90,8 @@ export default class Find extends ObjectCommand<typeof Find> {
     const { makeFilter, makePairTests, withDetails } = await loadFind();
     const { flags } = this;
     if (flags.exec?.trim() === '') throw new UsageError('--exec requires a command.');
-    if (flags.exec !== undefined) refuseEmptyFlags(flags, ['name', 'path', 'regex', 'ignore']);
+    if (flags.exec === undefined) this.filterUse = 'look';
+    else refuseEmptyFlags(flags, ['name', 'path', 'regex', 'ignore']);
     const ago = (text: string | undefined, flag: string): Date | undefined =>
       text === undefined ? undefined : parseCutoff(text, flag, Date.now());
     const filter = {
@@ -172,6 +173,7 @@ export default class Find extends ObjectCommand<typeof Find> {
       isRecursive: true,
       withVersions: flags.versions,
       withFolders: true,
+      onUnreadable: (error) => this.itemFailed('Unable to find.', error),
       followsLinks: flags['copy-links'],
       filter,
       signal,

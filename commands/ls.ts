@@ -8,6 +8,7 @@ import {
   listingObject,
   locationUrl,
   ObjectCommand,
+  sizeFlags,
   targetArguments,
   walkFlags,
 } from '../src/cli/framework/index.js';
@@ -27,6 +28,7 @@ export default class Ls extends ObjectCommand<typeof Ls> {
     summarize: Flags.boolean({ description: 'print the total number and size of objects' }),
     'storage-class': Flags.string({ aliases: ['sc'], description: 'list only objects of this storage class' }),
     ...walkFlags,
+    ...sizeFlags,
   };
   static override examples = [
     { description: 'List the buckets of a server.', command: '<%= config.bin %> ls local' },
@@ -40,6 +42,8 @@ export default class Ls extends ObjectCommand<typeof Ls> {
     },
   ];
 
+  protected override readonly filterUse = 'look';
+
   async run(): Promise<void> {
     const { recursive, versions, rewind, incomplete } = this.flags;
     const targets = await this.given();
@@ -50,6 +54,7 @@ export default class Ls extends ObjectCommand<typeof Ls> {
       rewindTo,
       incomplete,
       filter: await this.nameFilter(),
+      onUnreadable: (error) => this.itemFailed('Unable to list folder.', error),
       signal: this.signal,
     };
     for (const target of targets.length === 0 ? ['.'] : targets) {

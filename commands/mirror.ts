@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import type { Encryption } from '../src/shared/client/index.js';
-import { resolve } from '../src/shared/platform/index.js';
+import { resolve, withSlashes } from '../src/shared/platform/index.js';
 import { Flags } from '@oclif/core';
 import { monotonicMs, UsageError } from '../src/shared/base/index.js';
 import {
@@ -22,6 +22,9 @@ import {
   TransferCommand,
   transferLine,
 } from '../src/cli/framework/index.js';
+
+/** A time from a listing comes from the server's clock, which S3 allows to differ by this much. */
+const CLOCK_SKEW_MS = 15 * 60_000;
 
 export default class Mirror extends TransferCommand<typeof Mirror> {
   static override summary = 'Mirror (synchronize) a directory or bucket to another.';
@@ -61,6 +64,18 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     }),
     dangerous: Flags.boolean({ description: 'with --remove, allow an entire server as the target' }),
     watch: Flags.boolean({ char: 'w', description: 'keep mirroring changes until you press Ctrl-C' }),
+    rewind: Flags.string({
+      exclusive: ['watch'],
+      description: 'mirror the source as it was at this time; with the source as the target, roll it back',
+    }),
+    versions: Flags.boolean({
+      // Each of these would leave gaps in a history, or remove a part of it.
+      exclusive:
+        'rewind watch remove backup-dir update no-overwrite older-than newer-than min-size max-size exclude-bucket exclude-storageclass'.split(
+          ' ',
+        ),
+      description: 'copy all versions and delete markers in order, into a versioned bucket; implies --preserve',
+    }),
     'backup-dir': Flags.string({
       description:
         "keep the entries that are overwritten or removed in this directory, or prefix of the target's alias",
@@ -82,24 +97,26 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     ...linkFlags,
   };
 
-  protected override readonly filterUse = 'copy';
-
   protected override encryption(paths: readonly string[]): Encryption | undefined {
-    return super.encryption(paths.concat(this.flags['backup-dir'] ?? []));
+    const { 'backup-dir': backupDir } = this.flags;
+    const encryption = super.encryption(paths.concat(backupDir ?? []));
+    const prefixOf = (text = ''): string => withSlashes(text).replace(/\/*$/, '/');
+    if (backupDir !== undefined) encryption?.extendTo(prefixOf(backupDir), prefixOf(paths[1]));
+    return encryption;
   }
 
   async run(): Promise<void> {
     const [from = '', to = ''] = await this.given();
     const { remove, dangerous } = this.flags;
-    if (remove) refuseEmptyFlags(this.flags, ['include', 'exclude', 'exclude-bucket', 'exclude-storageclass']);
+    if (remove) refuseEmptyFlags(this.flags, ['exclude-bucket', 'exclude-storageclass']);
     const source = asFolder(this.location(from, 'source'));
     const target = asFolder(this.location(to, remove ? 'clear' : 'target', dangerous));
     await this.#checkSource(source, from);
-    const options = await this.#options();
+    const options = await this.#options(source, target);
     const context = await this.context(this.flags);
     const retrying = this.flags.retry ? { ...context, retry: { ...context.retry, attempts: 25 } } : context;
     const totals = this.startProgress({ action: 'copy', noun: 'file', kind: this.flags.watch ? 'log' : 'bulk' });
-    const { checkBackupDir, ListingError, runMirror, watchMirror } = await loadMirror();
+    const { checkBackupDir, ListingError, mirrorVersions, runMirror, watchMirror } = await loadMirror();
     const withSide = (what: string, error: unknown): [what: string, cause: unknown] =>
       error instanceof ListingError
         ? [`${what} Unable to list the ${error.side} \`${error.side === 'source' ? from : to}\`.`, error.cause]
@@ -108,7 +125,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     const startMs = monotonicMs();
     try {
       await checkBackupDir(source, target, options);
-      await this.#makeBuckets(source, target, options);
+      if (!this.flags.versions) await this.#makeBuckets(source, target, options);
       if (this.flags.watch) {
         const watching = {
           ...listener,
@@ -118,7 +135,8 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
         };
         await this.untilDone(watchMirror(source, target, options, retrying, watching, totals));
       } else {
-        await this.untilDone(runMirror(source, target, options, retrying, listener, totals));
+        const run = this.flags.versions ? mirrorVersions : runMirror;
+        await this.untilDone(run(source, target, options, retrying, listener, totals));
         this.printTotals(totals, startMs);
       }
     } catch (error) {
@@ -126,23 +144,40 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     }
   }
 
-  async #options(): Promise<MirrorRunOptions> {
+  async #options(source: Location, target: Location): Promise<MirrorRunOptions> {
     const { flags } = this;
     const { 'backup-dir': backupDir } = flags;
-    if (backupDir !== undefined && !flags.overwrite && !flags.remove)
+    const { addressOf } = await loadTransfers();
+    const rewindMs = this.rewindMs(flags.rewind);
+    if (rewindMs !== undefined && source.kind === 'local')
+      throw new UsageError('--rewind does not apply to a local source.');
+    if ((rewindMs ?? 0) > Date.now() + CLOCK_SKEW_MS)
+      throw new UsageError(`--rewind ${flags.rewind} is in the future.`, 'Check the time zone.');
+    const isRollback = rewindMs !== undefined && (await addressOf(source)) === (await addressOf(target));
+    // A rollback can be undone, so it is complete unless flags choose a part of it.
+    const isComplete = isRollback && !flags.overwrite && !flags.remove && !flags['no-overwrite'] && !flags.update;
+    if (isComplete) this.location(target.text, 'clear', flags.dangerous);
+    const [isOverwriting, isRemoving] = [flags.overwrite || flags.update || isComplete, flags.remove || isComplete];
+    this.filterUse = isRemoving ? 'sync' : 'copy';
+    if (backupDir !== undefined && !isOverwriting && !isRemoving)
       throw new UsageError('--backup-dir has nothing to keep without --overwrite or --remove.');
     return {
-      transfer: await this.runOptions(flags, false),
-      isOverwriting: flags.overwrite,
+      transfer: {
+        ...(await this.runOptions(flags, false)),
+        isPreserving: flags.preserve || flags.versions || isRollback,
+        omitsLock: isRollback && !flags.preserve,
+      },
+      rewindMs,
+      isRollback,
+      isOverwriting,
       isKeepingExisting: flags['no-overwrite'],
-      isRemoving: flags.remove,
+      isRemoving,
       deleteMax: flags['max-delete'],
-      include: flags.include,
-      rules: await this.nameRules(),
+      ...(await this.namePatterns()),
+      isOneFileSystem: flags['one-file-system'],
       followsLinks: flags['copy-links'],
       backupDir: backupDir === undefined ? undefined : asFolder(this.location(backupDir, 'target')),
       isSkippingErrors: flags['skip-errors'] || flags.watch,
-      exclude: flags.exclude ?? [],
       excludeBuckets: flags['exclude-bucket'] ?? [],
       excludeStorageClasses: flags['exclude-storageclass'] ?? [],
       ...this.ages(flags),
@@ -163,7 +198,8 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     }
     if (source.bucket === '') return;
     try {
-      const page = await source.s3.listObjects(source.bucket, { prefix: source.key, maxKeys: 1, signal: this.signal });
+      const list = this.flags.versions || this.flags.rewind !== undefined ? 'listVersions' : 'listObjects';
+      const page = await source.s3[list](source.bucket, { prefix: source.key, maxKeys: 1, signal: this.signal });
       if (source.key !== '' && page.entries.length === 0) throw new UsageError('Object does not exist.');
     } catch (error) {
       throw missing(error as Error);

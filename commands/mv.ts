@@ -1,6 +1,7 @@
 import { Flags } from '@oclif/core';
 import { loadTransfers } from '../src/cli/operations/index.js';
 import { copyFlags, EXIT_HELP, argument, TransferCommand } from '../src/cli/framework/index.js';
+import { UsageError } from '../src/shared/base/index.js';
 
 export default class Mv extends TransferCommand<typeof Mv> {
   static override summary = 'Move files and objects.';
@@ -21,11 +22,9 @@ export default class Mv extends TransferCommand<typeof Mv> {
     dangerous: Flags.boolean({ description: 'with -r, allow an entire server as the source' }),
   };
 
-  protected override readonly filterUse = 'remove';
-
   async run(): Promise<void> {
     const texts = await this.given();
-    const { locationName, CopyRun, sourceName } = await loadTransfers();
+    const { addressOf, CopyRun, sourceName } = await loadTransfers();
     const { flags } = this;
     const sourceUse = flags.recursive ? 'clear' : 'remove';
     const locations = texts.map((text, index) =>
@@ -34,14 +33,21 @@ export default class Mv extends TransferCommand<typeof Mv> {
     const target = locations.pop();
     if (!target) return;
     for (const source of locations) {
-      const [from, to] = [sourceName(source), target.kind === 'local' ? sourceName(target) : locationName(target)];
-      if (flags.recursive || from === to) this.refuseNesting(from, to);
+      const [from, to] = flags.recursive
+        ? [await addressOf(source), await addressOf(target)]
+        : [sourceName(source), sourceName(target)];
+      // Moving something into itself would remove it.
+      if (flags.recursive ? from.startsWith(to) || to.startsWith(from) : from === to)
+        throw new UsageError(
+          `The source ${sourceName(source)} and destination ${sourceName(target)} cannot be subdirectories of each other`,
+        );
     }
     const copies = new CopyRun(locations, target, {
       isRecursive: flags.recursive,
       isMove: true,
       ...this.ages(flags),
       filter: await this.nameFilter(),
+      isOneFileSystem: flags['one-file-system'],
       signal: this.signal,
     });
     const options = { ...(await this.runOptions(flags, true)), keepsExisting: flags['no-overwrite'] };

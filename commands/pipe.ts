@@ -41,6 +41,10 @@ export default class Pipe extends TransferCommand<typeof Pipe> {
     const [text = ''] = await this.given();
     const target = this.location(text, 'target');
     const size = await this.untilDone(this.#store(target)).catch((error: unknown) => {
+      if (!(error instanceof UsageError) && !this.signal.aborted)
+        this.warnOnce(
+          'No partial object or file was stored. Standard input cannot be resumed, so run the whole pipeline again.',
+        );
       throw new Failure('Unable to write to one or more targets.', error);
     });
     if (this.isDryRun) return this.sayWouldChange('Writing', text, { sizeBytes: size });

@@ -7,6 +7,7 @@ import {
   isBucketEmpty,
   kindOf,
   list,
+  loadTransfers,
   removeEmptiedBucket,
   type Location,
   type RemoteLocation,
@@ -92,6 +93,8 @@ export default class Rb extends ObjectCommand<typeof Rb> {
       throw new Failure(refused, error);
     });
     if (kind === undefined) return false;
+    if (location.kind === 'local' && /\/\.?$/.test(location.text))
+      await (await loadTransfers()).refuseDirectoryLink(location.text);
     if (kind !== 'folder') throw new Failure(refused, new Error(`Requested path \`${location.text}\` is not a folder`));
     if (!this.flags.force && !(await this.#isEmpty(location))) {
       throw new Failure(

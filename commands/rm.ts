@@ -14,6 +14,7 @@ import {
   Failure,
   formatTime,
   printable,
+  sizeFlags,
   statsFlags,
   targetArguments,
   TransferCommand,
@@ -27,8 +28,7 @@ export default class Rm extends TransferCommand<typeof Rm> {
   static override summary = 'Remove objects and files.';
   static override description =
     'Removes objects, all objects under a prefix, individual versions or incomplete multipart uploads. With -r, ' +
-    'a name matches only the object and the folder with exactly that name: `live-1` does not match `live-10`. If ' +
-    'neither exists, the name is treated as a prefix.\n' +
+    'a name matches only the object and the folder with exactly that name: `live-1` does not match `live-10`.\n' +
     'A path with an empty element, such as one produced by an unset shell variable, is rejected. To remove a ' +
     `bucket, use rb. ${EXIT_HELP}`;
   static override usage = 'rm [FLAGS] TARGET...';
@@ -42,6 +42,7 @@ export default class Rm extends TransferCommand<typeof Rm> {
   static override flags = {
     ...ageFlags,
     ...walkFlags,
+    ...sizeFlags,
     recursive: Flags.boolean({ char: 'r', description: 'remove everything under a prefix or directory' }),
     force: Flags.boolean({ description: 'confirm the removal of multiple objects' }),
     dangerous: Flags.boolean({ description: 'confirm the removal of everything on a server' }),
@@ -55,8 +56,6 @@ export default class Rm extends TransferCommand<typeof Rm> {
     stdin: Flags.boolean({ description: 'read names from standard input, one per line' }),
     bypass: Flags.boolean({ description: 'bypass governance retention' }),
   };
-
-  protected override readonly filterUse = 'remove';
 
   async run(): Promise<void> {
     const { flags } = this;

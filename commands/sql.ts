@@ -37,6 +37,8 @@ Format options are written like \`fh=USE,fd=;,rd=\\n\`: file header (fh: USE, IG
     },
   ];
 
+  protected override readonly filterUse = 'look';
+
   async run(): Promise<void> {
     const { flags } = this;
     const targets = await this.given();

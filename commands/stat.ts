@@ -56,6 +56,8 @@ export default class Stat extends ObjectCommand<typeof Stat> {
 
   #filter: Selection | undefined;
 
+  protected override readonly filterUse = 'look';
+
   async run(): Promise<void> {
     this.#filter = await this.recursiveFilter();
     for (const target of await this.given()) {

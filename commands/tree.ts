@@ -41,6 +41,8 @@ export default class Tree extends ObjectCommand<typeof Tree> {
     { description: 'Show two levels of a server, including objects.', command: '<%= config.bin %> tree -f -d 1 local' },
   ];
 
+  protected override readonly filterUse = 'look';
+
   async run(): Promise<void> {
     const { depth = -1 } = this.flags;
     if (depth === 0) throw new UsageError('--depth cannot be 0.', 'Use 1 or more, or -1 for all levels.');

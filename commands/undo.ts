@@ -72,9 +72,19 @@ export default class Undo extends ObjectCommand<typeof Undo> {
       }
       this.countChange(version.sizeBytes);
       const url = location.s3.plainUrl(location.bucket, whole);
+      const change = isDeleteMarker
+        ? `delete of \`${printable(key)}\``
+        : `upload of \`${printable(key)}\` (vid=${versionId})`;
       this.say(
-        { status: 'success', url, key, versionId, ...(isDeleteMarker && { isDeleteMarker }) },
-        `✓ Last ${isDeleteMarker ? `delete of \`${printable(key)}\`` : `upload of \`${printable(key)}\` (vid=${versionId})`} is reverted.`,
+        {
+          status: 'success',
+          url,
+          key,
+          versionId,
+          ...(isDeleteMarker && { isDeleteMarker }),
+          ...(isDryRun && { dryRun: true }),
+        },
+        isDryRun ? `DRYRUN: Reverting the last ${change}.` : `✓ Last ${change} is reverted.`,
       );
     }
     if (isEmpty) throw new Failure('Unable to find any object version to undo.');

@@ -38,6 +38,8 @@ export default class Verify extends RescueCommand<typeof Verify> {
     },
   ];
 
+  protected override readonly filterUse = 'look';
+
   async run(): Promise<void> {
     const words = await this.given();
     const [first = ''] = words;

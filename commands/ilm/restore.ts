@@ -44,6 +44,8 @@ export default class IlmRestore extends ObjectCommand<typeof IlmRestore> {
     return encryptionFrom(this.flags, paths);
   }
 
+  protected override readonly filterUse = 'copy';
+
   async run(): Promise<void> {
     const [target = ''] = await this.given();
     const { days, recursive: isRecursive, versions: withVersions, 'version-id': versionId } = this.flags;

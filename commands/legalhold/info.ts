@@ -24,6 +24,8 @@ export default class LegalholdInfo extends LockCommand<typeof LegalholdInfo> {
     },
   ];
 
+  protected override readonly filterUse = 'look';
+
   async run(): Promise<void> {
     const [target = ''] = await this.given();
     const { getLegalHold } = await loadObjectLock();

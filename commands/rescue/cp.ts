@@ -60,6 +60,8 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
     },
   ];
 
+  protected override readonly filterUse = 'copy';
+
   async run(): Promise<void> {
     const words = await this.given(3);
     const [drives, source, target] = [words.slice(0, -2), this.source(words.at(-2) ?? ''), words.at(-1) ?? ''];

@@ -32,6 +32,8 @@ export default class RescueLs extends RescueCommand<typeof RescueLs> {
     },
   ];
 
+  protected override readonly filterUse = 'look';
+
   async run(): Promise<void> {
     const { bucketsOf, clientSize, latestOf, openRescue, rescuedKeys, tierAloneOf } = await loadRescue();
     const words = await this.given();

@@ -36,6 +36,8 @@ export default class RetentionInfo extends LockCommand<typeof RetentionInfo> {
     },
   ];
 
+  protected override readonly filterUse = 'look';
+
   async run(): Promise<void> {
     const [target = ''] = await this.given();
     const { recursive, versions, rewind } = this.flags;

@@ -37,6 +37,8 @@ export default class ShareDownload extends ObjectCommand<typeof ShareDownload> {
     },
   ];
 
+  protected override readonly filterUse = 'copy';
+
   async run(): Promise<void> {
     const targets = await this.given();
     const { parseExpiry, shareDownload } = await loadShare();

@@ -16,6 +16,8 @@ export default class TagList extends TagCommand<typeof TagList> {
     },
   ];
 
+  protected override readonly filterUse = 'look';
+
   async run(): Promise<void> {
     const [target = ''] = await this.given();
     const { tagsOf } = await loadTags();

@@ -88,7 +88,9 @@ const onlyDigests: esbuild.Plugin = {
   name: 'only-digests',
   setup(build) {
     build.onResolve({ filter: /\/hash\/index\.js$/ }, ({ importer }) =>
-      withSlashes(importer).includes('/src/cli/operations/') ? { path: 'digests', namespace: 'digests' } : undefined,
+      /\/src\/(?:cli\/operations|shared\/client)\//.test(withSlashes(importer))
+        ? { path: 'digests', namespace: 'digests' }
+        : undefined,
     );
     build.onLoad({ filter: /./, namespace: 'digests' }, () => ({
       resolveDir: join(ROOT, 'src/shared/hash'),

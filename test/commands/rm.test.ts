@@ -57,8 +57,8 @@ describe('rm', () => {
     expect(dry.stdout).toBe('DRYRUN: Removing `loc/bkt/dir/a`.\nDRYRUN: Removing `loc/bkt/dir/b`.\n');
     await h.run('rm', '-r', '--force', 'loc/bkt/dir');
     expect(await h.keys()).toEqual(['directory/c', 'one']);
-    await h.run('rm', '-r', '--force', 'loc/bkt/direc');
-    expect(await h.keys()).toEqual(['one']);
+    expect((await h.run('rm', '-r', '--force', 'loc/bkt/dir')).code).toBe(1);
+    expect(await h.keys()).toEqual(['directory/c', 'one']);
   });
 
   it.each(['loc/bkt/live-1', 'loc/bkt/dir/live-1'])(
@@ -73,7 +73,7 @@ describe('rm', () => {
         stderr: expect.stringContaining(`\`${name}\` does not exist; longer names`) as string,
       });
       expect(await h.keys('bkt', kept)).toEqual([`${kept}/x`]);
-      await h.run('rm', '-r', '--force', name.slice(0, -1));
+      await h.run('rm', '-r', '--force', name.replace('live-1', ''), '--include', 'live-1*');
       expect(await h.keys('bkt', kept)).toEqual([]);
     },
   );

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { emptyBucket, isBucketEmpty } from '../../src/cli/operations/index.js';
 import { NameFilter } from '../../src/cli/operations/filter/name-filter.js';
-import { refuseAmbiguousFilters, type GivenFlag } from '../../src/cli/framework/command/filter-flags.js';
+import { refuseAmbiguousFilters, type GivenFlag } from '../../src/cli/operations/filter/spelling.js';
 import { answer, withServer, type Reply } from '../support/doubles/fake-server.js';
 import { Harness, type Ended } from '../support/clients/cp-harness.js';
 

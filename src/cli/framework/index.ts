@@ -37,7 +37,15 @@ export { CLUSTER_EXIT, CLUSTER_EXIT_HELP, EXIT, EXIT_HELP } from './command/exit
 export { convertSummary } from './drives/convert.js';
 export { ProgressCommand, statsFlags } from './progress/progress-command.js';
 export { ObjectCommand } from './objects/object-command.js';
-export { dryRunFlags, filterFlags, linkFlags, networkFlags, walkFlags } from './objects/object-flags.js';
+export {
+  dryRunFlags,
+  filterFlags,
+  linkFlags,
+  networkFlags,
+  sizeFlags,
+  treeFlags,
+  walkFlags,
+} from './objects/object-flags.js';
 export { Failure, failureSentence, failWith, parserMessage } from './command/failure.js';
 export { formatListingSize, formatPreciseSize, formatSize, formatTightSize } from './output/size.js';
 export { listingLine, listingObject, locationUrl } from './objects/listing.js';

@@ -10,6 +10,13 @@ const DESTROYING: readonly string[] = ['rm', 'rb', 'mv'];
 /** Commands that only mc has. */
 const MC_ONLY = ['od'];
 
+/** The commands of rclone and the AWS CLI that have another name here. */
+const FOREIGN: Readonly<Record<string, string>> = {
+  sync: 'Use `mts mirror --overwrite`. With --remove, it also removes what the source lacks; try --dry-run first.',
+  copy: 'Use `mts cp --recursive`, or `mts mirror` to copy only what is missing.',
+  check: 'Use `mts diff --exit-code`.',
+};
+
 /** Command names that mc has retired. */
 const RENAMED: Readonly<Record<string, string>> = {
   policy: 'anonymous',
@@ -49,6 +56,7 @@ export default unknownCommand;
 function absentCommand(typed: string): UsageError | undefined {
   const renamed = RENAMED[typed];
   if (renamed !== undefined) return new UsageError(`\`${typed}\` has been renamed.`, `Use \`mts ${renamed}\`.`);
+  if (Object.hasOwn(FOREIGN, typed)) return new UsageError(`\`${typed}\` is not a recognized command.`, FOREIGN[typed]);
   if (!MC_ONLY.includes(typed)) return undefined;
   return new UsageError(`mts does not support \`${typed}\`.`, `Use the MinIO client: \`mc ${typed}\`.`);
 }

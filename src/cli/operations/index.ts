@@ -31,7 +31,8 @@ export { PERF_OPS, runPerf, type PerfEndpoint, type PerfOp, type PerfResult, typ
 export const loadTransfers = () => import('./transfer/index.js');
 export const loadMirror = () => import('./mirror/index.js');
 export const loadFilters = () => import('./filter/index.js');
-export { selectionBelow, type Selection } from './filter/name-filter.js';
+export { selectionBelow, type NamePatterns, type Selection } from './filter/name-filter.js';
+export type { SelectionUse } from './filter/selection.js';
 export type { NameList } from './filter/name-list.js';
 export { relativeName } from './transfer/location.js';
 /** Modules that only one command needs. */
@@ -42,7 +43,10 @@ export type { Usage } from './objects/disk-usage.js';
 export const loadProbe = () => import('./session/probe.js');
 export const loadFind = () => import('./objects/find.js');
 export type { Found } from './objects/find.js';
-export { refuseCaseCollision } from './transfer/sink/case-collisions.js';
+export { writeFully } from './transfer/sink/block-writer.js';
+export { PRIVATE_MODE, writeLocalFile } from './transfer/sink/local-file.js';
+export { TargetTree } from './transfer/sink/target-tree.js';
+export { temporaryPath } from './transfer/sink/temporary-files.js';
 export const loadShare = () => import('./objects/share.js');
 export { ShareLinks, timeLeftMs, type ShareLink } from './objects/share-links.js';
 export const loadStat = () => import('./objects/stat.js');

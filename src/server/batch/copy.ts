@@ -8,9 +8,9 @@ import {
   derivedVersionId,
   describeMetadata,
   differingFields,
+  loadVersionUpdate,
   missingLock,
   sendMarker,
-  updateVersion,
   type Destination,
 } from '../../shared/client/index.js';
 import { nsToMs, nsToRfc3339, NULL_VERSION_ID, type DeleteMarker, type Version } from '../../shared/format/index.js';
@@ -142,6 +142,7 @@ export class Copier {
     const wanted = describeMetadata(version.metaUser);
     const tags = compareFieldsOf(wanted)['tags'] === copy.fields['tags'] ? undefined : wanted.tags;
     const lock = missingLock(wanted.lock, copy.lock, this.#nowMs);
+    const { updateVersion } = await loadVersionUpdate();
     await updateVersion({ s3, bucket, key: this.#key, versionId, signal }, { tags, lock });
   }
 }

@@ -41,6 +41,7 @@ interface ObjectRequest {
 
 export class Encryption {
   readonly #rules: readonly Rule[];
+  #copies: { readonly prefix: string; readonly of: string } | undefined;
 
   /** Throws a UsageError. */
   constructor({ s3, kms, customer }: EncryptionTexts) {
@@ -53,6 +54,11 @@ export class Encryption {
         return { prefix, write: withPrefix(SSE, key), key };
       }),
     ].sort((a, b) => b.prefix.length - a.prefix.length);
+  }
+
+  /** An object under `prefix` without a rule of its own gets that of the same name under `of`. */
+  extendTo(prefix: string, of: string): void {
+    this.#copies = { prefix, of };
   }
 
   /** The prefixes that cover no part of any of these paths. */
@@ -90,7 +96,10 @@ export class Encryption {
   }
 
   #ruleOf(location: string): Rule | undefined {
-    return this.#rules.find(({ prefix }) => location.startsWith(prefix));
+    const find = (name: string): Rule | undefined => this.#rules.find(({ prefix }) => name.startsWith(prefix));
+    const copies = this.#copies;
+    const isCopy = copies !== undefined && location.startsWith(copies.prefix);
+    return find(location) ?? (isCopy ? find(copies.of + location.slice(copies.prefix.length)) : undefined);
   }
 }
 

@@ -25,11 +25,12 @@ export * from './versions/fields.js';
 export * from './versions/multipart-upload.js';
 export * from './versions/remote-version.js';
 export * from './versions/send-version.js';
-export * from './versions/update-version.js';
 export { childrenOf, escapeXml, parseResponse, textOf, type XmlElement } from './xml.js';
 export { metricsPath, type MetricKind, type MetricsEndpoint } from './metrics-path.js';
 /** Sent by the checks of `mts doctor`, some of which expect an error. */
 export const DOCTOR_USER_AGENT = 'mts-doctor';
+/** Changes of tags and locks, which need the bucket documents. */
+export const loadVersionUpdate = () => import('./versions/update-version.js');
 /** Server information, healing, traces, logs and metrics. */
 export const loadAdmin = () => import('./admin/index.js');
 export type * from './admin/index.js';

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { readNames, readRules } from '../../../src/cli/operations/filter/index.js';
+import { readNames, readRules } from '../../../src/cli/operations/filter/read.js';
 import { temporaryFolder } from '../../support/folders.js';
 
 async function fromFile<T>(content: string | Buffer, read: (files: string[]) => Promise<T>): Promise<T> {

@@ -4,6 +4,7 @@ set -euo pipefail
 missing=()
 need() { command -v "$1" >/dev/null 2>&1 || missing+=("$2"); }
 need rclone rclone
+need rsync rsync
 need s3cmd s3cmd
 need restic restic
 need tmux tmux

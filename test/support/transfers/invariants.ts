@@ -97,8 +97,12 @@ function checkOtherNames(scene: Scene, side: 'source' | 'target', found: Snapsho
   for (const [name, content] of bystanders)
     if (!isSame(found.get(name), content)) scene.problems.push(`loss: ${name} is missing or has the wrong content`);
   const expected = new Set([...bystanders.keys(), ...scene.subjects.map((subject) => subject[side])]);
+  // --preserve stores the attributes of each directory in a folder object.
+  const isDirectory = (name: string): boolean =>
+    side === 'target' && scene.spec.flags.includes('--preserve') && name.endsWith('/') && found.get(name)?.length === 0;
   for (const name of found.keys())
-    if (!expected.has(name) && !mayHaveMore) scene.problems.push(`leak: ${name} is left in the ${side}`);
+    if (!expected.has(name) && !isDirectory(name) && !mayHaveMore)
+      scene.problems.push(`leak: ${name} is left in the ${side}`);
 }
 
 /** Output cannot be taken back, so only that of a successful command has to be correct. */

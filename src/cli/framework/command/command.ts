@@ -12,7 +12,6 @@ import type { CommandLine } from './command-line.js';
 import { countsOf } from './positionals.js';
 import { EXIT } from './exit-codes.js';
 import { Failure, failureObject, failureSentence, parserMessage } from './failure.js';
-import { refuseAmbiguousFilters, type GivenFlag } from './filter-flags.js';
 import { outageOptions } from './outage.js';
 import { refuseUnsupportedFlags } from './unsupported-flags.js';
 import { Output } from '../output/output.js';
@@ -92,7 +91,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   readonly #interrupt = new AbortController();
   readonly #cleanups = new Set<() => Promise<void>>();
   #arguments: string[] = [];
-  #givenFlags: readonly GivenFlag[] = [];
+  #givenFlags: readonly { readonly flag: string; readonly input: string }[] = [];
 
   /** Aborted by Ctrl-C and SIGTERM. */
   protected get signal(): AbortSignal {
@@ -125,13 +124,11 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     }
     // Keeps the typed order: `argv` is sorted by each string's first occurrence, even as a flag's value.
     this.#arguments = parsed.raw.flatMap((token) => (token.type === 'arg' ? [token.input] : []));
-    const given = parsed.raw.filter((token) => token.type === 'flag');
-    this.#givenFlags = given;
+    this.#givenFlags = parsed.raw.filter((token) => token.type === 'flag');
     this.terminal = describeTerminal(this.flags['no-color']);
     this.#output.hasColors = this.terminal.hasColour && !this.flags.json;
     this.paint = await loadPalette(this.#output.hasColors);
     this.session = new Session(this.#sessionOptions());
-    refuseAmbiguousFilters(given, this.#arguments);
   }
 
   protected get failureCode(): number {
@@ -315,7 +312,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   protected readonly waitsInOutage: boolean = true;
 
   #notice(text: string): void {
-    if (process.stderr.isTTY === true && !this.flags.quiet) process.stderr.write(`mts: ${forStandardError(text)}\n`);
+    if (!this.flags.quiet) this.note({ type: 'warning', message: text }, `mts: ${text}`);
   }
 
   #sessionOptions() {

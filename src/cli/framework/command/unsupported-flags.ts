@@ -1,4 +1,4 @@
-/** The flags of mc that mts does not implement, each with the reason or an alternative. */
+/** The flags of mc and other tools that mts does not implement, each with the reason or an alternative. */
 import { UsageError } from '../../../shared/base/index.js';
 
 type Refusals = readonly (readonly [flags: string, reason: string])[];
@@ -52,11 +52,27 @@ const UNSUPPORTED: Readonly<Record<string, Refusals>> = {
   stat: [['--verbose -v', 'To show the details of a bucket, run `mts stat ALIAS/BUCKET`.']],
 };
 
+/** The flags of rclone, rsync and the AWS CLI that have another name here. */
+const FOREIGN: Refusals = [
+  [
+    '--delete --delete-after --delete-before --delete-during',
+    'To remove what the source lacks, use `mts mirror --remove`.',
+  ],
+  ['--bwlimit', 'Use --limit-upload or --limit-download, such as --limit-upload 10MiB.'],
+  ['--dryrun', 'Use --dry-run.'],
+  ['--metadata', 'Use --preserve for file attributes, --attr to set metadata, or --metadata-files to download it.'],
+];
+const TRANSFERS = ['cat', 'cp', 'get', 'mirror', 'mv', 'pipe', 'put', 'rm'];
+
 /** Throws a UsageError if the arguments, which could not be parsed, contain such a flag. */
 export function refuseUnsupportedFlags(command: string, args: readonly string[]): void {
   const given = new Set(args.map((text) => /^--?([^=]+)/.exec(text)?.[1]));
   for (const [flags, reason] of [...(UNSUPPORTED[command] ?? []), DEADLINES]) {
     const flag = flags.split(' ').find((each) => given.has(each.replace(/^--?/, '')));
     if (flag !== undefined) throw new UsageError(`mc's flag ${flag} is not supported by \`mts ${command}\`.`, reason);
+  }
+  for (const [flags, hint] of TRANSFERS.includes(command) ? FOREIGN : []) {
+    const flag = flags.split(' ').find((each) => given.has(each.slice(2)));
+    if (flag !== undefined) throw new UsageError(`\`mts ${command}\` has no flag ${flag}.`, hint);
   }
 }

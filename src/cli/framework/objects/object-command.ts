@@ -2,27 +2,35 @@
 import type { Command } from '@oclif/core';
 import { plural, UsageError } from '../../../shared/base/index.js';
 import type { S3Options } from '../../../shared/client/index.js';
-import { loadFilters, type NameList, type Selection } from '../../operations/index.js';
+import {
+  loadFilters,
+  type Location,
+  type LocationUse,
+  type NameList,
+  type NamePatterns,
+  type Selection,
+  type SelectionUse,
+} from '../../operations/index.js';
 import { MtsCommand, type FlagValues } from '../command/command.js';
 import { EXIT } from '../command/exit-codes.js';
 import { parseIntervalMs } from '../command/interval.js';
 import { printable } from '../output/printable.js';
 import { formatPreciseSize } from '../output/size.js';
-import type { dryRunFlags, walkFlags } from './object-flags.js';
-
-const RULE_FLAGS = ['exclude-from', 'filter', 'filter-from'] as const;
-const LIST_FLAGS = ['files-from', 'files-from-raw', 'files-from0'] as const;
+import { filterFlags, sizeFlags, type dryRunFlags, type walkFlags } from './object-flags.js';
 
 /** A command may have only some of them. */
-type SharedFlags = Partial<FlagValues<typeof walkFlags & typeof dryRunFlags> & { recursive: boolean; stdin: boolean }>;
+type SharedFlags = Partial<
+  FlagValues<typeof walkFlags & typeof dryRunFlags> & { recursive: boolean; stdin: boolean; links: boolean }
+>;
 
 export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand<T> {
-  /** A filter that looks like a mistake is an error if it would remove everything, or back up nothing. */
-  protected readonly filterUse: 'look' | 'copy' | 'remove' = 'look';
+  /** Filters are validated as for a removal, unless a command states that it does less. */
+  protected filterUse: SelectionUse = 'remove';
   /** The content of the filter files that were pipes. */
   protected readonly pipedInput = new Map<string, Uint8Array>();
-  #rules: Promise<Selection | undefined> | undefined;
+  #patterns: Promise<NamePatterns | undefined> | undefined;
   #names: NameList | undefined;
+  readonly #warned = new Set<string>();
   readonly #planned = { count: 0, sizeBytes: 0 };
 
   get #flags(): SharedFlags {
@@ -48,12 +56,8 @@ export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand
 
   /** All filter flags together; undefined if there are none. */
   protected async nameFilter(): Promise<Selection | undefined> {
-    const { include = [], exclude = [] } = this.#flags;
-    if ([...include, ...exclude].includes(''))
-      throw new UsageError('A pattern of --include or --exclude is empty.', 'Check for an unset shell variable.');
-    const rules = await this.nameRules();
-    if (include.length + exclude.length === 0) return rules;
-    return new (await loadFilters()).NameFilter({ include, exclude, rules });
+    const patterns = await this.namePatterns();
+    return patterns && new (await loadFilters()).NameFilter(patterns, this.filterUse === 'remove');
   }
 
   /** Like `nameFilter`, for a command that walks a tree only with --recursive. */
@@ -63,40 +67,28 @@ export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand
     return filter;
   }
 
-  /** The filter flags other than --include and --exclude. */
-  protected nameRules(): Promise<Selection | undefined> {
-    return (this.#rules ??= this.#readRules());
+  protected namePatterns(): Promise<NamePatterns | undefined> {
+    return (this.#patterns ??= this.#readPatterns());
   }
 
-  async #readRules(): Promise<Selection | undefined> {
-    const flags = this.#flags;
-    for (const text of flags.exclude ?? [])
-      if (text.endsWith('/'))
-        this.#warn(`--exclude '${text}' does not exclude the directory's contents; '${text}*' does.`);
-    const [rule, list, pattern] = [RULE_FLAGS, LIST_FLAGS, ['include', 'exclude'] as const].map((names) =>
-      names.find((name) => flags[name] !== undefined),
-    );
-    if (rule === undefined && list === undefined) return undefined;
-    if (list !== undefined && (rule ?? pattern) !== undefined)
-      throw new UsageError(`--${list} cannot be combined with --${rule ?? pattern}.`, 'Filter the list itself.');
-    if (pattern === 'include')
-      throw new UsageError(
-        `--include cannot be combined with --${rule}, because their order would be ambiguous.`,
-        "Use --filter '+ PATTERN', and --filter '- **' as the last rule.",
-      );
-    const values = [...RULE_FLAGS, ...LIST_FLAGS].flatMap((name) => flags[name] ?? []);
-    if (values.includes('')) throw new UsageError('A filter flag is empty.', 'Check for an unset shell variable.');
-    if (values.filter((file) => file === '-' || file === '/dev/stdin').length > (flags.stdin === true ? 0 : 1))
-      throw new UsageError('Only one flag can read standard input.');
-    const { readNames, readRules } = await loadFilters();
-    if (list !== undefined) return (this.#names = await readNames(flags, this.pipedInput));
-    const rules = await readRules(flags, this.pipedInput);
-    if (rules.isOnlyIncluding) {
-      const message = "Rules with only `+` select everything. To exclude the rest, add the rule '- **'.";
-      if (this.filterUse === 'remove') throw new UsageError(message);
-      this.#warn(message);
-    }
-    return rules;
+  async #readPatterns(): Promise<NamePatterns | undefined> {
+    const { flags, args: paths } = this.commandLine;
+    if (!flags.some(({ name }) => name in filterFlags || name in sizeFlags)) return undefined;
+    const filters = await loadFilters();
+    const patterns = await filters.readSelection(this.#flags, {
+      use: this.filterUse,
+      given: flags.map(({ name, value }) => ({ flag: name, input: String(value) })),
+      paths,
+      piped: this.pipedInput,
+      warn: (message) => this.warnOnce(message),
+    });
+    if (patterns.rules instanceof filters.NameList) this.#names = patterns.rules;
+    return patterns;
+  }
+
+  protected override location(text: string, use?: LocationUse, isDangerous?: boolean): Location {
+    const location = super.location(text, use, isDangerous);
+    return location.kind === 'local' && this.#flags.links === true ? { ...location, keepsLinks: true } : location;
   }
 
   /** Reports one change of a dry run. @param action such as "Removing" */
@@ -118,6 +110,7 @@ export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand
   }
 
   protected override conclude(exitCode: number): void {
+    if (exitCode === this.failureCode || this.lineCount === 0) this.#explainWildcard();
     if (exitCode !== EXIT.ok) return this.summarize(exitCode);
     this.#reportUnmatchedNames();
     this.summarize(Number(process.exitCode ?? EXIT.ok));
@@ -134,6 +127,16 @@ export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand
       );
   }
 
+  #explainWildcard(): void {
+    // The flags are undefined if they could not be parsed.
+    const text = this.flags && this.commandLine.args.find((each) => each.includes('*') && each.includes('/'));
+    const [, folder, pattern] = /^([^*]*\/)(.*)$/s.exec(text ?? '') ?? [];
+    if (folder !== undefined && 'include' in this.ctor.flags)
+      this.warnOnce(
+        `\`*\` is not a wildcard in an argument. To select by pattern, specify \`${folder}\` with --include '${pattern}'.`,
+      );
+  }
+
   /** As in rclone, missing names are no failure, unless a copy finds none, as with a list of absolute paths. */
   #reportUnmatchedNames(): void {
     const names = this.#names?.unmatched() ?? [];
@@ -141,11 +144,14 @@ export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand
     const message =
       `${plural(names.length, 'listed name')} matched no file, such as \`${names[0]}\`. ` +
       'Names are relative to the source, and a directory does not stand for its contents.';
-    if (this.filterUse === 'copy' && this.#names?.hasMatch === false) this.itemFailed(message);
-    else this.#warn(message);
+    if (['copy', 'sync'].includes(this.filterUse) && this.#names?.hasMatch === false) this.itemFailed(message);
+    else this.warnOnce(message);
   }
 
-  #warn(message: string): void {
+  /** Prints one warning for each topic. */
+  protected warnOnce(message: string, topic = message): void {
+    if (this.#warned.has(topic)) return;
+    this.#warned.add(topic);
     this.note({ type: 'warning', message }, `mts: <WARN> ${message}`);
   }
 }

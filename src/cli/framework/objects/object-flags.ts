@@ -22,6 +22,23 @@ export const filterFlags = {
   'files-from0': filterFlag('FILE', 'like --files-from-raw, with NUL-separated names'),
 };
 
+const sizeFlag = (description: string) => Flags.string({ helpGroup: 'FILTER', helpValue: 'SIZE', description });
+
+export const sizeFlags = {
+  'min-size': sizeFlag('include only files of at least this size, e.g. 500B or 10M; as in rclone, a number counts KiB'),
+  'max-size': sizeFlag('include only files of at most this size'),
+};
+
+/** The flags of a command that copies or compares local trees. */
+export const treeFlags = {
+  links: Flags.boolean({
+    char: 'l',
+    exclusive: ['copy-links'],
+    description: 'keep symbolic links as links, which are stored as objects named NAME.rclonelink',
+  }),
+  'one-file-system': Flags.boolean({ char: 'x', description: 'skip local directories on other file systems' }),
+};
+
 export const linkFlags = {
   'copy-links': Flags.boolean({ char: 'L', description: 'follow symbolic links to local directories' }),
 };

@@ -2,8 +2,8 @@
  * The base of the commands that move data: flags, flag parsing and progress output.
  */
 import { Flags, type Command } from '@oclif/core';
-import { monotonicMs, UsageError } from '../../../shared/base/index.js';
-import { RETRY_DEFAULT, type Encryption } from '../../../shared/client/index.js';
+import { getOrInsert, isErrno, monotonicMs } from '../../../shared/base/index.js';
+import { isTransient, RETRY_DEFAULT, type Encryption } from '../../../shared/client/index.js';
 import {
   chooseVersion,
   loadTransfers,
@@ -18,14 +18,20 @@ import {
   type TransferTotals,
 } from '../../operations/index.js';
 import { standardOutput } from '../../../shared/platform/index.js';
+import type { CommandLine } from '../command/command-line.js';
+import { printable } from '../output/printable.js';
 import { ProgressCommand, statsFlags } from '../progress/progress-command.js';
 import { encryptionFlags, encryptionFrom } from './encryption-flags.js';
 import { Failure } from '../command/failure.js';
-import { dryRunFlags, filterFlags, walkFlags } from './object-flags.js';
+import { dryRunFlags, filterFlags, sizeFlags, treeFlags, walkFlags } from './object-flags.js';
 import { transferLine, transferTable, transferTotalsJson } from './transfer.js';
 
 /** The lines of this period are written together. */
 const FLUSH_MS = 20;
+
+const AFTER_FAILURE =
+  'A failed copy leaves its source, and no partial file or object under the name of its target. Run the same command ' +
+  'again: after an outage, a large file resumes from its incomplete upload or its hidden .part.mts file.';
 
 export const writeFlags = {
   attr: Flags.string({
@@ -51,12 +57,24 @@ export const bulkFlags = {
   ...writeFlags,
   ...ageFlags,
   ...walkFlags,
+  ...sizeFlags,
+  ...treeFlags,
   ...dryRunFlags,
   ...statsFlags,
   md5: Flags.boolean({ hidden: true, exclusive: ['checksum'], description: 'the same as --checksum MD5' }),
   preserve: Flags.boolean({
     char: 'a',
-    description: 'store file mode, owner and timestamps with objects, and restore them on download',
+    description:
+      'keep the owner, mode and times of files and directories, and the lock, storage class, encryption and checksum of objects',
+  }),
+  'metadata-files': Flags.boolean({
+    description:
+      'save the content type, metadata and tags of downloads in .mts-metadata/, from which uploads restore them',
+  }),
+  update: Flags.boolean({
+    char: 'u',
+    exclusive: ['no-overwrite'],
+    description: 'overwrite only targets that are older than their source',
   }),
   'max-workers': Flags.integer({
     min: 0,
@@ -84,6 +102,8 @@ interface TransferFlags {
   readonly 'storage-class'?: string | undefined;
   readonly 'disable-multipart'?: boolean;
   readonly preserve?: boolean;
+  readonly 'metadata-files'?: boolean;
+  readonly update?: boolean;
   readonly 'max-workers'?: number | undefined;
   readonly 'limit-upload'?: string | undefined;
   readonly 'limit-download'?: string | undefined;
@@ -98,6 +118,22 @@ interface LineOptions {
 }
 
 export abstract class TransferCommand<T extends typeof Command> extends ProgressCommand<T> {
+  /** The times that the flags meant when the command started. */
+  readonly #times = new Map<string, Date>();
+
+  /** A retry must select the same files later, so it gets absolute times. */
+  protected override get commandLine(): CommandLine {
+    const { flags, args } = super.commandLine;
+    return { flags: flags.map(({ name, value }) => ({ name, value: this.#times.get(name)?.toJSON() ?? value })), args };
+  }
+
+  #timeMs(flag: string, text: string | undefined): number | undefined {
+    if (text === undefined) return undefined;
+    const parse = (): Date =>
+      flag === 'rewind' ? parseRewind(text, Date.now()) : parseCutoff(text, `--${flag}`, Date.now());
+    return getOrInsert(this.#times, flag, parse).getTime();
+  }
+
   protected override encryption(paths: readonly string[]): Encryption | undefined {
     return encryptionFrom(this.flags as Parameters<typeof encryptionFrom>[0], paths);
   }
@@ -107,15 +143,14 @@ export abstract class TransferCommand<T extends typeof Command> extends Progress
     beforeMs: number | undefined;
     afterMs: number | undefined;
   } {
-    const [older, newer] = [flags['older-than'], flags['newer-than']];
     return {
-      beforeMs: older === undefined ? undefined : parseCutoff(older, '--older-than', Date.now()).getTime(),
-      afterMs: newer === undefined ? undefined : parseCutoff(newer, '--newer-than', Date.now()).getTime(),
+      beforeMs: this.#timeMs('older-than', flags['older-than']),
+      afterMs: this.#timeMs('newer-than', flags['newer-than']),
     };
   }
 
   protected rewindMs(text: string | undefined): number | undefined {
-    return text === undefined ? undefined : parseRewind(text, Date.now()).getTime();
+    return this.#timeMs('rewind', text);
   }
 
   protected async runOptions(flags: TransferFlags, isMove: boolean): Promise<RunOptions> {
@@ -125,6 +160,8 @@ export abstract class TransferCommand<T extends typeof Command> extends Progress
       tags: parseTags(flags.tags),
       storageClass: flags['storage-class'],
       isPreserving: flags.preserve ?? false,
+      writesMetadataFiles: flags['metadata-files'],
+      keepsNewer: flags.update,
       itemParallel: flags['max-workers'],
       isMove,
       dryRun: this.isDryRun ? new DryRun(this.signal) : undefined,
@@ -143,6 +180,11 @@ export abstract class TransferCommand<T extends typeof Command> extends Progress
       uploadLimit: parseRateLimit(flags['limit-upload'], '--limit-upload'),
       downloadLimit: parseRateLimit(flags['limit-download'], '--limit-download'),
       retry: { ...RETRY_DEFAULT, attempts, onRetry },
+      onLoss: (property, name, reason) =>
+        this.warnOnce(
+          `The copy \`${printable(name)}\` does not keep the ${property}: ${reason}. Further cases are not reported.`,
+          property,
+        ),
       ...parts,
     });
   }
@@ -249,7 +291,10 @@ export abstract class TransferCommand<T extends typeof Command> extends Progress
           transferLine(source, target),
         );
       },
-      onFailed: (item, error) => this.notCopied(`Failed to ${verb} \`${sourceName(item.source)}\`.`, error),
+      onFailed: (item, error) => {
+        this.notCopied(`Failed to ${verb} \`${sourceName(item.source)}\`.`, error);
+        if (!isSilent && (isTransient(error) || isErrno(error, 'ENOSPC', 'EDQUOT'))) this.warnOnce(AFTER_FAILURE);
+      },
     };
   }
 
@@ -269,13 +314,5 @@ export abstract class TransferCommand<T extends typeof Command> extends Progress
   protected notCopied(what: string, error: unknown): void {
     if (error instanceof Error && error.name === 'NoFile') this.mention('Skipped.', error);
     else this.itemFailed(what, error);
-  }
-
-  /** Moving something into itself would remove it. */
-  protected refuseNesting(source: string, target: string): void {
-    const [from, to] = [`${source.replace(/\/+$/, '')}/`, `${target.replace(/\/+$/, '')}/`];
-    if (from.startsWith(to) || to.startsWith(from)) {
-      throw new UsageError(`The source ${source} and destination ${target} cannot be subdirectories of each other`);
-    }
   }
 }

@@ -1,14 +1,14 @@
 /** Saves objects to a directory: one file per object, named by its key. */
-import { randomUUID } from 'node:crypto';
-import { mkdir, open, rm, stat, utimes, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { isErrno, StorageError, UsageError } from '../../../shared/base/index.js';
+import { createReadStream } from 'node:fs';
+import { lstat, open, rm, stat, type FileHandle } from 'node:fs/promises';
+import { dirname, join, relative } from 'node:path';
+import { digestOf, isErrno, orUndefined, StorageError, UsageError } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
-import { refuseCaseCollision } from '../../operations/index.js';
-import { salvagedRanges } from '../../../engine/store/index.js';
-import { fileNameProblem, rename } from '../../../shared/platform/index.js';
+import { PRIVATE_MODE, TargetTree, temporaryPath, writeFully, writeLocalFile } from '../../operations/index.js';
+import { EtagCheck, etagOf, salvagedRanges } from '../../../engine/store/index.js';
+import { fileNameProblem, resolve, withSlashes } from '../../../shared/platform/index.js';
 import { driveFinder } from '../drive-finder.js';
-import { readAround, readChecked } from './content.js';
+import { clientBytes, readAround, readChecked } from './content.js';
 import { writeOpened } from './partial-content.js';
 import type { CopyJob, CopySink, Hole } from './copy.js';
 
@@ -37,13 +37,22 @@ export async function refuseDriveAsTarget(folder: string, drives: readonly strin
 
 export function folderSink({ folder, withBucket, drives }: FolderSinkOptions): CopySink {
   const driveAround = driveFinder(drives);
-  const makeOutsideDrives = async (path: string): Promise<boolean> => {
-    const drive = await driveAround(path);
-    if (drive !== undefined) throw new Error(`${path} is on drive ${drive}; copy the object to another directory`);
-    return makeFolder(path);
+  const tree = new TargetTree(folder);
+  let checkedParent: string | undefined;
+  /** Creates the directories of a path, which may itself be one. */
+  const makeParent = async (path: string, isDirectory = false): Promise<void> => {
+    const parent = isDirectory ? path : dirname(path);
+    const drive = parent === checkedParent ? undefined : await driveAround(parent);
+    if (drive !== undefined) throw new Error(`${parent} is on drive ${drive}; copy the object to another directory`);
+    checkedParent = parent;
+    await tree.prepare(withSlashes(relative(folder, path)) + (isDirectory ? '/' : '')).catch((error: unknown) => {
+      if (error instanceof UsageError || !isErrno(error, 'ENOTDIR')) throw error;
+      throw new Error(
+        `cannot create directory ${parent} because a file has that name (one key is a prefix of another); copy to ` +
+          'a server, or copy this prefix to another directory',
+      );
+    });
   };
-  /** Maps parent directories to whether this run created them, in which case they hold no earlier output. */
-  const parents = new Map<string, Promise<boolean>>();
   const pathOf = ({ bucket, key, isLatest, modTime, read }: CopyJob): string => {
     const name = isLatest
       ? key
@@ -51,16 +60,6 @@ export function folderSink({ folder, withBucket, drives }: FolderSinkOptions): C
     const problem = fileNameProblem(withBucket ? `${bucket}/${name}` : name);
     if (problem !== undefined) throw new Error(`${problem}; copy the object to a server instead`);
     return join(folder, ...(withBucket ? [bucket] : []), name);
-  };
-  const makeParent = (path: string): Promise<boolean> => {
-    const parent = dirname(path);
-    let made = parents.get(parent);
-    if (made === undefined) {
-      if (parents.size > 10_000) parents.clear();
-      made = makeOutsideDrives(parent);
-      parents.set(parent, made);
-    }
-    return made;
   };
   return {
     passCount: 1,
@@ -71,12 +70,12 @@ export function folderSink({ folder, withBucket, drives }: FolderSinkOptions): C
           throw new Error(
             'the key ends with a slash and cannot be used as a file name; copy the object to a server instead',
           );
-        await makeOutsideDrives(path);
+        await makeParent(path, true);
         return { target: path, isPresent: false };
       }
-      const isNew = await makeParent(path);
-      if (!isNew && (await isThere(path, job))) return { target: path, isPresent: true };
-      await storeAs(path, job, (fresh) => writeAtomically(fresh, job));
+      await makeParent(path);
+      if ((await isThere(path, job)) && (await hasContent(path, job))) return { target: path, isPresent: true };
+      await storeAs(path, job, (file) => writeContent(file, job));
       return { target: path, isPresent: false };
     },
     async predict(job) {
@@ -87,51 +86,45 @@ export function folderSink({ folder, withBucket, drives }: FolderSinkOptions): C
       const path = `${pathOf(job)}.partial`;
       await makeParent(path);
       let holes: Hole[] = [];
-      await storeAs(path, job, async (fresh) => (holes = await writeRanges(fresh, job)));
-      await writeFile(
-        `${path}.holes`,
-        `${JSON.stringify({ bucket: job.bucket, key: job.key, versionId: job.read.version.versionId, size: job.read.size, holes })}\n`,
-      );
+      await storeAs(path, job, async (file) => (holes = await writeRanges(file, temporaryPath(path), job)));
+      const report = `${JSON.stringify({ bucket: job.bucket, key: job.key, versionId: job.read.version.versionId, size: job.read.size, holes })}\n`;
+      await writeLocalFile(resolve(`${path}.holes`), (file) => file.writeFile(report));
       return { target: path, holes };
     },
   };
 }
 
-/** Returns true if the directory was created. */
-async function makeFolder(path: string): Promise<boolean> {
-  try {
-    return (await mkdir(path, { recursive: true })) !== undefined;
-  } catch (error) {
-    if (!isErrno(error, 'EEXIST', 'ENOTDIR')) throw error;
-    throw new Error(
-      `cannot create directory ${path} because a file has that name (one key is a prefix of another); copy to ` +
-        'a server, or copy this prefix to another directory',
-    );
-  }
-}
-
 /** True if an earlier run wrote the file: it gets the object's mtime only once it is complete. */
 async function isThere(path: string, { read, modTime }: CopyJob): Promise<boolean> {
   try {
-    const found = await stat(path);
+    const found = await lstat(path);
     if (found.isDirectory()) throw folderInTheWay(path);
-    return found.size === read.size && Math.abs(found.mtimeMs - modTime.getTime()) < 1;
+    return found.isFile() && found.size === read.size && Math.abs(found.mtimeMs - modTime.getTime()) < 1;
   } catch (error) {
     if (isErrno(error, 'ENOENT', 'ENOTDIR')) return false;
     throw error;
   }
 }
 
-async function storeAs(path: string, { modTime }: CopyJob, write: (fresh: string) => Promise<unknown>): Promise<void> {
-  // Not derived from the file name, which may already have the maximum length.
-  const fresh = join(dirname(path), `.${randomUUID()}.part.mts`);
+/** A crash can leave a file with the right size and time, but without its data. The ETag spares failing drives a read. */
+async function hasContent(path: string, { read, signal }: CopyJob): Promise<boolean> {
+  const check = new EtagCheck(read.content?.encryption === undefined ? etagOf(read.version) : '', read);
+  if (check.isKnown) {
+    for await (const chunk of createReadStream(path, { signal })) check.update(chunk as Buffer);
+    return check.matches();
+  }
+  const stored = await orUndefined(digestOf(clientBytes(read, { signal })), 'content-corrupt');
+  return stored === (await digestOf(createReadStream(path, { signal })));
+}
+
+async function storeAs(
+  path: string,
+  { modTime }: CopyJob,
+  write: (file: FileHandle) => Promise<unknown>,
+): Promise<void> {
   try {
-    await write(fresh);
-    await utimes(fresh, modTime, modTime);
-    refuseCaseCollision(fresh, path);
-    await rename(fresh, path);
+    await writeLocalFile(resolve(path), write, { attributes: { mtimeMs: modTime.getTime() } });
   } catch (error) {
-    await rm(fresh, { force: true });
     throw isErrno(error, 'EISDIR', 'ENOTEMPTY') ? folderInTheWay(path) : error;
   }
 }
@@ -143,31 +136,17 @@ function folderInTheWay(path: string): Error {
   );
 }
 
-async function writeAtomically(path: string, job: CopyJob): Promise<void> {
+async function writeContent(file: FileHandle, job: CopyJob): Promise<void> {
   const { read, signal } = job;
-  if (read.size <= SMALL_BYTES_MAX) return writeFile(path, await smallContent(job));
-  const file = await open(path, 'w');
-  try {
-    const put = (bytes: Uint8Array): Promise<void> => writeAll(file, bytes);
-    if (await readChecked(read, put, signal)) return;
-    const right = await readAround(read, signal);
-    await file.truncate(0);
-    let at = 0;
-    await readChecked(
-      right,
-      async (bytes) => {
-        await file.write(bytes, 0, bytes.length, at);
-        at += bytes.length;
-      },
-      signal,
-    );
-  } finally {
-    await file.close();
-  }
-}
-
-async function writeAll(file: Awaited<ReturnType<typeof open>>, bytes: Uint8Array): Promise<void> {
-  for (let done = 0; done < bytes.length;) done += (await file.write(bytes, done)).bytesWritten;
+  if (read.size <= SMALL_BYTES_MAX) return file.writeFile(await smallContent(job));
+  const write = (from: CopyJob['read']): Promise<boolean> => {
+    let end = 0;
+    return readChecked(from, (bytes) => writeFully(file.fd, bytes, (end += bytes.length) - bytes.length), signal);
+  };
+  if (await write(read)) return;
+  const right = await readAround(read, signal);
+  await file.truncate(0);
+  await write(right);
 }
 
 /** A small object's bytes, checked. Throws read-quorum, checksum-mismatch. */
@@ -183,39 +162,30 @@ export async function smallContent({ read, signal }: CopyJob): Promise<Uint8Arra
 }
 
 /** A sparse file: holes read as zeros, and are listed. */
-async function writeRanges(path: string, job: CopyJob): Promise<Hole[]> {
+async function writeRanges(file: FileHandle, storedPath: string, job: CopyJob): Promise<Hole[]> {
   const { read, signal } = job;
   const { content } = read;
-  if (content === undefined) return writeStoredRanges(path, job);
-  const storedPath = `${path}.stored`;
+  if (content === undefined) return writeStoredRanges(file, job);
+  const stored = await open(storedPath, 'wx+', PRIVATE_MODE);
   try {
-    const storedHoles = await writeStoredRanges(storedPath, job);
-    const [file, stored] = [await open(path, 'w'), await open(storedPath)];
-    try {
-      await file.truncate(read.size);
-      return await writeOpened(file, { ...read, content }, stored, storedHoles, signal);
-    } finally {
-      await Promise.all([file.close(), stored.close()]);
-    }
+    const storedHoles = await writeStoredRanges(stored, job);
+    await file.truncate(read.size);
+    return await writeOpened(file, { ...read, content }, stored, storedHoles, signal);
   } finally {
+    await stored.close();
     await rm(storedPath, { force: true });
   }
 }
 
-async function writeStoredRanges(path: string, { read, signal }: CopyJob): Promise<Hole[]> {
+async function writeStoredRanges(file: FileHandle, { read, signal }: CopyJob): Promise<Hole[]> {
   const holes: { start: number; length: number }[] = [];
-  const file = await open(path, 'w');
-  try {
-    await file.truncate(read.version.size);
-    for await (const { start, length, bytes } of salvagedRanges(read)) {
-      if (signal?.aborted === true) throw new StorageError('aborted', 'The copy was interrupted');
-      const last = holes.at(-1);
-      if (bytes !== undefined) await file.write(bytes, 0, length, start);
-      else if (last !== undefined && last.start + last.length === start) last.length += length;
-      else holes.push({ start, length });
-    }
-    return holes;
-  } finally {
-    await file.close();
+  await file.truncate(read.version.size);
+  for await (const { start, length, bytes } of salvagedRanges(read)) {
+    if (signal?.aborted === true) throw new StorageError('aborted', 'The copy was interrupted');
+    const last = holes.at(-1);
+    if (bytes !== undefined) await writeFully(file.fd, bytes.subarray(0, length), start);
+    else if (last !== undefined && last.start + last.length === start) last.length += length;
+    else holes.push({ start, length });
   }
+  return holes;
 }

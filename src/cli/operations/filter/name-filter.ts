@@ -3,10 +3,13 @@
  * also match slashes. A name is selected if it matches no exclude pattern and, if there are include patterns, one of
  * those. Commands refuse an order of the flags in which the AWS CLI would select other names.
  */
+import { UsageError } from '../../../shared/base/index.js';
+import { withoutLinkSuffix } from '../transfer/location.js';
 
 /** Names are relative to the walked directory or prefix. */
 export interface Selection {
-  selects(name: string): boolean;
+  /** Without a size, only the name decides. NaN is the size of an entry that has none, which no size limit selects. */
+  selects(name: string, sizeBytes?: number): boolean;
   /** True if neither `directory`, which ends with a slash, nor any name below it can be selected. */
   skipsDirectory(directory: string): boolean;
 }
@@ -14,7 +17,7 @@ export interface Selection {
 /** The same selection, for a walk that starts in one of its directories. */
 export const selectionBelow = (selection: Selection | undefined, directory: string): Selection | undefined =>
   selection && {
-    selects: (name) => selection.selects(directory + name),
+    selects: (name, sizeBytes) => selection.selects(directory + name, sizeBytes),
     skipsDirectory: (name) => selection.skipsDirectory(directory + name),
   };
 
@@ -23,6 +26,10 @@ export interface NamePatterns {
   readonly exclude?: readonly string[] | undefined;
   /** Ordered rules or a list of names, which must select a name too. */
   readonly rules?: Selection | undefined;
+  /** Both limits are included. */
+  readonly sizes?: { readonly min: number; readonly max: number } | undefined;
+  /** A link is matched by its own name, without the suffix of its object. */
+  readonly keepsLinks?: boolean | undefined;
 }
 
 export class NameFilter implements Selection {
@@ -34,7 +41,12 @@ export class NameFilter implements Selection {
   /** The text of each include pattern before its first wildcard. */
   readonly #includedPrefixes: readonly string[];
 
-  constructor({ include = [], exclude = [], rules }: NamePatterns) {
+  /** @param isRemoving every selected name is removed, so `selects` throws like `requireRemovable` */
+  constructor(
+    private readonly patterns: NamePatterns,
+    private readonly isRemoving = false,
+  ) {
+    const { include = [], exclude = [], rules } = patterns;
     this.#rules = rules;
     // `--exclude "*" --include PATTERN` is the AWS CLI's way to select only PATTERN.
     const effective = include.length === 0 ? exclude : exclude.filter((pattern) => pattern !== '*');
@@ -44,9 +56,27 @@ export class NameFilter implements Selection {
     this.#includedPrefixes = include.map((pattern) => unescaped(pattern).replace(/[*?].*/s, ''));
   }
 
-  selects(name: string): boolean {
-    if (this.#rules?.selects(name) === false) return false;
-    return !this.excludes(name) && (this.#included.length === 0 || matchesAny(this.#included, name));
+  selects(given: string, sizeBytes?: number): boolean {
+    const { sizes, keepsLinks } = this.patterns;
+    const name = keepsLinks === true ? withoutLinkSuffix(given) : given;
+    if (this.#rules?.selects(name) === false || this.excludes(name) || (name !== given && this.excludes(given)))
+      return false;
+    if (this.#included.length > 0 && !matchesAny(this.#included, name)) return false;
+    if (sizes && sizeBytes !== undefined && (name.endsWith('/') || !(sizeBytes >= sizes.min && sizeBytes <= sizes.max)))
+      return false;
+    if (this.isRemoving) this.requireRemovable(name);
+    return true;
+  }
+
+  /** Throws UsageError if an exclude pattern is the name of a directory above `name`, which rsync and tar would protect. */
+  requireRemovable(name: string): void {
+    const pattern = this.patterns.exclude?.find((each) => `/${name}`.includes(`/${each}/`));
+    if (pattern === undefined) return;
+    const directory = name.slice(0, `/${name}`.indexOf(`/${pattern}/`) + pattern.length);
+    throw new UsageError(
+      `--exclude '${pattern}' does not exclude the contents of the directory \`${directory}\`, so the removal was stopped.`,
+      `Use --exclude '${directory}/*', or --filter '- ${pattern}/' for every directory of that name.`,
+    );
   }
 
   /** True if an exclude pattern matches. */

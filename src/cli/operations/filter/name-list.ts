@@ -1,5 +1,6 @@
 /** `--files-from`: selects the listed names. It only narrows a walk, so no name can lead out of the walked tree. */
 import { withSlashes } from '../../../shared/platform/index.js';
+import { withoutLinkSuffix } from '../transfer/location.js';
 import type { Selection } from './name-filter.js';
 
 const NAMES_MAX = 5_000_000;
@@ -9,11 +10,14 @@ export class NameList implements Selection {
   readonly #names = new Map<string, boolean>();
   readonly #directories = new Set<string>();
 
+  /** @param keepsLinks a link may be listed with the suffix of its object */
+  constructor(private readonly keepsLinks = false) {}
+
   /** Throws SyntaxError. */
   add(text: string): void {
     if (this.#names.size + this.#directories.size >= NAMES_MAX)
       throw new SyntaxError('there are more than 5,000,000 names');
-    const name = withSlashes(text).replace(/^(?:\.?\/)+/, '');
+    const name = withSlashes(this.keepsLinks ? withoutLinkSuffix(text) : text).replace(/^(?:\.?\/)+/, '');
     if (name === '' || name === '.') return;
     this.#names.set(name, false);
     for (let end = name.lastIndexOf('/'); end > 0; end = name.lastIndexOf('/', end - 1)) {

@@ -1,6 +1,8 @@
 /** Reads filter rules and lists of names from flags, files and standard input. */
+import { isUtf8 } from 'node:buffer';
 import { decodeText, UsageError } from '../../../shared/base/index.js';
 import { readInputFile, sourceName } from '../input/input-file.js';
+import { escapeBytes } from './invalid-names.js';
 import { NameList } from './name-list.js';
 import { FilterRules } from './rules.js';
 
@@ -15,30 +17,46 @@ type PipedInput = Map<string, Uint8Array>;
 
 type Values<Flag extends string> = Readonly<Partial<Record<Flag, readonly string[] | undefined>>>;
 
+interface RuleChecks {
+  readonly onPattern?: (pattern: string) => void;
+  readonly onEmptyFile?: (name: string) => void;
+}
+
 /** The rules apply in rclone's order of the flags, wherever they are on the command line. Throws UsageError. */
 export async function readRules(
   flags: Values<'exclude-from' | 'filter' | 'filter-from'>,
   piped?: PipedInput,
+  { onPattern, onEmptyFile }: RuleChecks = {},
 ): Promise<FilterRules> {
   const rules = new FilterRules();
-  const add = (rule: string): void => rules.add(rule);
+  let count = 0;
+  const add = (rule: string): void => {
+    rules.add(rule);
+    onPattern?.(rule.slice(2));
+    count += 1;
+  };
+  const addFile = async (file: string, addLine: (line: string) => void): Promise<void> => {
+    const before = count;
+    await readLines(file, piped, 'filter', 'text', addLine);
+    if (count === before) onEmptyFile?.(sourceName(file));
+  };
   const exclude = (pattern: string): void => {
     // rsync accepts rules in such a file. As patterns they would exclude nothing.
     if (/^[+-] /.test(pattern)) throw new SyntaxError('it is a rule; use --filter-from, or put \\ before a name');
     add(`- ${pattern}`);
   };
-  for (const file of flags['exclude-from'] ?? []) await readLines(file, piped, 'filter', 'text', exclude);
+  for (const file of flags['exclude-from'] ?? []) await addFile(file, exclude);
   for (const rule of flags.filter ?? []) take(rule, add, () => '--filter');
-  for (const file of flags['filter-from'] ?? []) await readLines(file, piped, 'filter', 'text', add);
+  for (const file of flags['filter-from'] ?? []) await addFile(file, add);
   return rules;
 }
 
 /** Throws UsageError. */
 export async function readNames(
-  flags: Values<'files-from' | 'files-from-raw' | 'files-from0'>,
+  flags: Values<'files-from' | 'files-from-raw' | 'files-from0'> & { readonly links?: boolean | undefined },
   piped?: PipedInput,
 ): Promise<NameList> {
-  const names = new NameList();
+  const names = new NameList(flags.links);
   const add = (name: string): void => names.add(name);
   for (const file of flags['files-from'] ?? []) await readLines(file, piped, 'list', 'text', add);
   for (const file of flags['files-from-raw'] ?? []) await readLines(file, piped, 'list', 'raw', add);
@@ -60,10 +78,17 @@ async function readLines(
   let text: string;
   try {
     // Without a byte-order mark, UTF-16 is indistinguishable from NUL-separated names.
-    const isMarked = bytes[0] === 0xff || bytes[0] === 0xfe;
+    const isMarked = (bytes[0] === 0xff && bytes[1] === 0xfe) || (bytes[0] === 0xfe && bytes[1] === 0xff);
     text = isMarked ? decodeText(bytes, { fatal: true }) : new TextDecoder('utf-8', { fatal: true }).decode(bytes);
   } catch {
-    throw invalid('it is not UTF-8 text');
+    if (format === 'text') throw invalid('it is not UTF-8 text');
+    // `find` prints names as they are. The walk reports those that are invalid, and the others are still selected.
+    text = Buffer.from(bytes)
+      .toString('latin1')
+      .replace(format === 'nul' ? /[^/\0]+/g : /[^/\n]+/g, (element) => {
+        const raw = Buffer.from(element, 'latin1');
+        return isUtf8(raw) ? raw.toString() : escapeBytes(raw);
+      });
   }
   if (format !== 'nul' && text.includes('\0'))
     throw invalid('it contains NUL characters', 'Save it as UTF-8, or use --files-from0 for NUL-separated names.');

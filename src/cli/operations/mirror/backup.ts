@@ -2,18 +2,21 @@
  * `mirror --backup-dir`. An entry that will be overwritten is copied there first, so that the target never lacks it. An
  * entry that will be removed is moved there. If that fails, the entry stays as it is.
  */
-import { lstat, mkdir, stat, unlink } from 'node:fs/promises';
+import { lstat, unlink } from 'node:fs/promises';
 import { errorMessage, isErrno, UsageError } from '../../../shared/base/index.js';
 import { ConnectionError, isS3Error } from '../../../shared/client/index.js';
-import { dirname, rename, resolve } from '../../../shared/platform/index.js';
+import { rename } from '../../../shared/platform/index.js';
+import { markBackupDirectory } from '../transfer/backup-times.js';
 import type { TransferContext } from '../transfer/context.js';
 import { copyItem } from '../transfer/copy-item.js';
 import type { CopyItem } from '../transfer/copy-plan.js';
 import { requireBucket, type DryRun } from '../transfer/dry-run.js';
-import { childLocation, locationName, type Location } from '../transfer/location.js';
+import { childLocation, LINK_SUFFIX, locationName, pathOf, type Location } from '../transfer/location.js';
+import { readMetadataFile, setMetadataFile } from '../transfer/metadata-files.js';
 import { syncParentDirectory } from '../transfer/move.js';
-import { realDirectory } from '../transfer/real-path.js';
-import { currentState, type ObjectState } from '../transfer/source/object-state.js';
+import { addressOf } from '../transfer/real-path.js';
+import { currentState } from '../transfer/source/object-state.js';
+import { TreeCopy } from '../transfer/tree-copy.js';
 import { directoryFilter, type MirrorOptions } from './plan.js';
 
 /** Throws UsageError if the mirror could overwrite, remove or copy its own backups. */
@@ -39,20 +42,19 @@ export async function checkBackupDir(source: Location, target: Location, options
   if (backupDir.kind === 'remote') await requireBucket(backupDir, signal);
 }
 
-async function addressOf(location: Location): Promise<string> {
-  if (location.kind === 'local') return realDirectory(location.text);
-  const { s3, bucket, key } = location;
-  return [new URL(s3.alias.url).origin, bucket, key].join('/').replace(/\/*$/, '/');
-}
-
 export class Backup {
+  readonly #tree: TreeCopy;
+  #marking: Promise<void> | undefined;
+
   constructor(
     private readonly target: Location,
     private readonly directory: Location,
     private readonly context: TransferContext,
     private readonly dryRun: DryRun | undefined,
     private readonly onKept: () => void,
-  ) {}
+  ) {
+    this.#tree = new TreeCopy(target, directory, { isPreserving: false, isDryRun: false, overwrites: 'none' }, context);
+  }
 
   /**
    * Keeps the current state of the target's entry, which may be newer than the listing. Resolves to false if there is no
@@ -61,12 +63,12 @@ export class Backup {
   async keep(name: string, how: 'copy' | 'move'): Promise<boolean> {
     const [source, target] = [childLocation(this.target, name), childLocation(this.directory, name)];
     try {
-      const state = await this.#stateOf(source, how);
-      if (state === undefined || (name.endsWith('/') && state.sizeBytes === 0)) return false;
-      if (this.dryRun === undefined) await this.#store({ source, ...state, target }, how === 'move');
+      const item = await this.#itemOf(source, target);
+      if (item === undefined || (name.endsWith('/') && item.sizeBytes === 0)) return false;
+      if (this.dryRun === undefined) await this.#store({ ...item, place: { tree: this.#tree, name } }, how === 'move');
       else {
-        await this.dryRun.checkTarget(target);
-        if (how === 'move' && source.kind === 'local') this.dryRun.remove(source.text);
+        await this.dryRun.checkTarget(target, false);
+        if (how === 'move' && source.kind === 'local') this.dryRun.remove(source);
       }
     } catch (error) {
       if (error instanceof ConnectionError) throw error;
@@ -78,14 +80,25 @@ export class Backup {
     return true;
   }
 
-  /** An overwrite writes through a symbolic link, and a removal removes the link itself. */
-  async #stateOf(location: Location, how: 'copy' | 'move'): Promise<ObjectState | undefined> {
+  /** A symbolic link is kept as a link, because it is the link that is replaced or removed. */
+  async #itemOf(source: Location, target: Location): Promise<CopyItem | undefined> {
     try {
-      if (location.kind === 'remote') return await currentState(location, this.context.signal);
-      const stats = await (how === 'copy' ? stat : lstat)(location.text);
-      return stats.isFile() || stats.isSymbolicLink()
-        ? { sizeBytes: stats.size, modifiedMs: stats.mtimeMs, etag: '' }
-        : undefined;
+      if (source.kind === 'remote') return { source, ...(await currentState(source, this.context.signal)), target };
+      const stats = await lstat(pathOf(source));
+      const keepsLinks = stats.isSymbolicLink();
+      if (source.text.endsWith('/') || !(stats.isFile() || keepsLinks)) return undefined;
+      const typed = (each: Location): Location => ({
+        kind: 'local',
+        keepsLinks,
+        text: pathOf(each) + (keepsLinks ? LINK_SUFFIX : ''),
+      });
+      return {
+        source: typed(source),
+        sizeBytes: stats.size,
+        modifiedMs: stats.mtimeMs,
+        etag: '',
+        target: typed(target),
+      };
     } catch (error) {
       // HEAD returns 405 for a delete marker.
       if (isS3Error(error) ? [404, 405].includes(error.status) : isErrno(error, 'ENOENT', 'ENOTDIR')) return undefined;
@@ -94,26 +107,29 @@ export class Backup {
   }
 
   async #store(item: CopyItem, isMove: boolean): Promise<void> {
-    const path = item.target.kind === 'local' ? resolve(item.target.text) : undefined;
-    if (path !== undefined) {
-      const earlier = await lstat(path).catch(() => undefined);
-      // A copy would write through a link, and a rename between two hard links does nothing.
-      if (earlier?.isSymbolicLink() === true || (earlier?.isFile() === true && earlier.nlink > 1)) await unlink(path);
-      if (isMove && (await renamed(item.source.text, path))) return;
-    }
-    await copyItem(item, { metadata: {}, isPreserving: true, isMove }, this.context, () => {});
-    if (path !== undefined && !isMove) await syncParentDirectory(path);
+    const copy = (): Promise<unknown> =>
+      copyItem(item, { metadata: {}, isPreserving: true, omitsLock: true, isMove }, this.context, () => {});
+    if (item.target.kind === 'remote') return void (await copy());
+    const path = pathOf(item.target);
+    await item.place?.tree.prepare(item.place.name);
+    await (this.#marking ??= markBackupDirectory(this.directory.text));
+    const earlier = await lstat(path).catch(() => undefined);
+    // A move onto a link to its own source is refused, and a rename between two hard links does nothing.
+    if (earlier?.isSymbolicLink() === true || (earlier?.isFile() === true && earlier.nlink > 1)) await unlink(path);
+    if (!(isMove && (await renamed(pathOf(item.source), path)))) await copy();
+    if (!isMove) await syncParentDirectory(item.target);
   }
 }
 
-/** Resolves to false if the paths are on different file systems. */
+/** Resolves to false if the file must be copied: to another file system, or with its metadata file. */
 async function renamed(from: string, to: string): Promise<boolean> {
-  await mkdir(dirname(to), { recursive: true });
+  if ((await readMetadataFile(from)) !== undefined) return false;
   try {
     await rename(from, to);
-    return true;
   } catch (error) {
     if (isErrno(error, 'EXDEV')) return false;
     throw error;
   }
+  await setMetadataFile(to, undefined);
+  return true;
 }

@@ -4,7 +4,7 @@ import { ConnectionError } from '../../../shared/client/index.js';
 import type { Selection } from '../filter/name-filter.js';
 import type { ReadContext } from '../transfer/context.js';
 import type { Location } from '../transfer/location.js';
-import { InvalidName, LinkTrail, NoFile } from '../transfer/walk.js';
+import { InvalidName, NoFile, OtherFileSystem, walkSettings, type WalkOptions } from '../transfer/walk.js';
 import { KnownPairs } from './known-pairs.js';
 import { isFolder, listFolder, type MirrorEntry } from './listing.js';
 import { ContentComparison } from './same-content.js';
@@ -19,9 +19,8 @@ export interface Difference {
   readonly code: (typeof DIFFERENCE)[keyof typeof DIFFERENCE];
 }
 
-interface CompareOptions {
+export interface CompareOptions extends WalkOptions {
   readonly filter?: Selection | undefined;
-  readonly followsLinks?: boolean;
   /** Read all content. */
   readonly isDownloading?: boolean;
   /** Content that cannot be read is an error, not a difference. */
@@ -40,7 +39,7 @@ export async function* compareFolders(
   memoryDir: string,
   context: ReadContext,
   onUnreadable: (error: Error) => void,
-  { filter, followsLinks = false, isDownloading = false, isStrict = false }: CompareOptions = {},
+  { filter, isDownloading = false, isStrict = false, ...walk }: CompareOptions = {},
 ): AsyncGenerator<Difference> {
   const { signal } = context;
   const known = await KnownPairs.open(isDownloading ? undefined : memoryDir, first, second);
@@ -51,8 +50,9 @@ export async function* compareFolders(
     const isExcluded = (entry?: MirrorEntry): boolean =>
       entry !== undefined &&
       !(entry.obstacle !== undefined && isFolder(entry)) &&
-      filter?.selects(entry.name) === false;
-    if (isExcluded(a) || isExcluded(b)) return undefined;
+      filter?.selects(entry.name, entry === (a ?? b) && entry.obstacle === undefined ? entry.sizeBytes : undefined) ===
+        false;
+    if ([a, b].some((entry) => isExcluded(entry) || entry?.obstacle instanceof OtherFileSystem)) return undefined;
     const errors = [a?.obstacle, b?.obstacle].filter((each) => each !== undefined && !(each instanceof NoFile));
     const [error] = errors;
     // A name that is not UTF-8 certainly differs if only one side has it.
@@ -82,7 +82,7 @@ export async function* compareFolders(
   const list = async (side: Location): Promise<AsyncIterable<MirrorEntry>> =>
     listFolder(side, signal, {
       skipsDirectory: (name) => filter?.skipsDirectory(name) === true,
-      links: followsLinks && side.kind === 'local' ? await LinkTrail.open(side.text) : undefined,
+      ...(await walkSettings(side, walk)),
     });
   const pairs = sideBySide(await list(first), await list(second));
   for await (const difference of mapInOrder(pairs, COMPARE_PARALLEL, decide))

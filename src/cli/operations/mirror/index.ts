@@ -2,6 +2,8 @@
 export { checkBackupDir } from './backup.js';
 export { mirrorBuckets } from './buckets.js';
 export { compareFolders, DIFFERENCE } from './differences.js';
+export { compareVersions } from './histories.js';
 export { runMirror, type MirrorListener, type MirrorRunOptions } from './run.js';
 export { ListingError } from './side-by-side.js';
+export { mirrorVersions } from './versions.js';
 export { watchMirror } from './watch.js';

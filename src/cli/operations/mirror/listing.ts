@@ -1,11 +1,18 @@
 /** Lists a mirrored directory, bucket or server in a common format and order. */
 import { stat } from 'node:fs/promises';
 import { resolve } from '../../../shared/platform/index.js';
-import { compareKeys, mapInOrder } from '../../../shared/base/index.js';
-import { isS3Error, type ObjectEntry } from '../../../shared/client/index.js';
+import { compareKeys, mapInOrder, UsageError } from '../../../shared/base/index.js';
+import { isS3Error, type ObjectEntry, type VersionEntry, type VersioningState } from '../../../shared/client/index.js';
 import { refusalOf } from '../transfer/copy-plan.js';
 import { childLocation, remoteAt, type Location, type RemoteLocation } from '../transfer/location.js';
-import { walkObjectsInOrder, walkPath, walkTree, type DirectoryFilter, type WalkEntry } from '../transfer/walk.js';
+import {
+  walkHistories,
+  walkObjectsInOrder,
+  walkPath,
+  walkTree,
+  type DirectoryFilter,
+  type WalkEntry,
+} from '../transfer/walk.js';
 
 const LOOKUP_PARALLEL = 8;
 
@@ -27,6 +34,15 @@ export interface MirrorEntry {
   readonly isLink?: boolean;
   /** Why the entry cannot be read or written. If the name ends with a slash, its contents are unknown. */
   readonly obstacle?: Error;
+  /** Set if it is not simply the current version. */
+  readonly versionId?: string;
+  /** In a listing of histories: all versions and delete markers, oldest first. */
+  readonly versions?: readonly VersionEntry[];
+}
+
+export interface ListingFilter extends DirectoryFilter {
+  /** List the objects as they were at this time. */
+  readonly rewindMs?: number | undefined;
 }
 
 export const isFolder = (entry: MirrorEntry): boolean => entry.name.endsWith('/') && entry.sizeBytes === 0;
@@ -35,11 +51,7 @@ export const isFolder = (entry: MirrorEntry): boolean => entry.name.endsWith('/'
  * Everything under a folder, sorted by name. A folder or prefix that does not exist is empty; a missing bucket is not.
  * Entries in directories that `filter` skips may be omitted.
  */
-export function listFolder(
-  folder: Location,
-  signal: AbortSignal,
-  filter?: DirectoryFilter,
-): AsyncGenerator<MirrorEntry> {
+export function listFolder(folder: Location, signal: AbortSignal, filter?: ListingFilter): AsyncGenerator<MirrorEntry> {
   if (folder.kind === 'local') return listLocal(folder.text, signal, filter);
   return folder.bucket === '' ? listServer(folder, signal, filter) : listPrefix(folder, '', signal, filter);
 }
@@ -47,7 +59,7 @@ export function listFolder(
 async function* listServer(
   server: RemoteLocation,
   signal: AbortSignal,
-  filter?: DirectoryFilter,
+  filter?: ListingFilter,
 ): AsyncGenerator<MirrorEntry> {
   // Sorted with their slash, as the names below them are.
   const buckets = (await server.s3.listBuckets(signal)).map((bucket) => `${bucket.name}/`).sort();
@@ -124,7 +136,7 @@ async function* listAt(
 
 const BARE = { sizeBytes: 0, modifiedMs: 0, etag: '', storageClass: '', state: '' } as const;
 
-async function* listLocal(folder: string, signal: AbortSignal, filter?: DirectoryFilter): AsyncGenerator<MirrorEntry> {
+async function* listLocal(folder: string, signal: AbortSignal, filter?: ListingFilter): AsyncGenerator<MirrorEntry> {
   const present = await stat(folder).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return undefined;
     throw error;
@@ -136,7 +148,8 @@ async function* listLocal(folder: string, signal: AbortSignal, filter?: Director
 function localEntry(entry: WalkEntry): MirrorEntry {
   const { name } = entry;
   if (entry.kind === 'obstacle') return { ...BARE, name, obstacle: entry.reason };
-  if (entry.kind === 'folder') return { ...BARE, name, modifiedMs: entry.modifiedMs, isImplied: !entry.isEmpty };
+  if (entry.kind === 'folder')
+    return { ...BARE, name, modifiedMs: entry.modifiedMs, state: entry.state, isImplied: !entry.isEmpty };
   const { sizeBytes, modifiedMs, state, isLink } = entry;
   return { name, sizeBytes, modifiedMs, etag: '', storageClass: '', state, isLink };
 }
@@ -145,16 +158,50 @@ async function* listPrefix(
   folder: RemoteLocation,
   leading: string,
   signal: AbortSignal,
-  filter?: DirectoryFilter,
+  filter?: ListingFilter,
 ): AsyncGenerator<MirrorEntry> {
   const prefix = folder.key === '' || folder.key.endsWith('/') ? folder.key : `${folder.key}/`;
   const nameOf = (key: string): string => leading + key.slice(prefix.length);
+  if (filter?.rewindMs !== undefined) {
+    await requireVersioning(folder, '--rewind');
+    for await (const versions of walkHistories(folder.s3, folder.bucket, prefix, signal)) {
+      const entry = entryAt(nameOf(versions[0].key), versions, filter.rewindMs);
+      if (entry !== undefined && entry.name !== '') yield entry;
+    }
+    return;
+  }
   const byKey = filter && { skipsDirectory: (key: string) => filter.skipsDirectory(nameOf(key)) };
   for await (const entry of walkObjectsInOrder(folder.s3, folder.bucket, prefix, signal, byKey)) {
     const name = nameOf(entry.key);
     if (name !== '') yield objectEntry(name, entry);
   }
 }
+
+/** Throws UsageError. */
+export async function requireVersioning({ s3, alias, bucket }: RemoteLocation, flag: string): Promise<VersioningState> {
+  const state = await s3.versioningState(bucket);
+  if (state.status === 'Enabled') return state;
+  throw new UsageError(
+    `${flag} requires that versioning is enabled on \`${alias}/${bucket}\`.`,
+    'See `mts version --help`.',
+  );
+}
+
+/** The entry of a key at one time; undefined if it had none. */
+export function entryAt(name: string, versions: readonly VersionEntry[], atMs: number): MirrorEntry | undefined {
+  const version = versions.find(({ modifiedAt, versionId }) => modifiedAt.getTime() <= atMs || versionId === 'null');
+  if (version === undefined) return undefined;
+  if (version.modifiedAt.getTime() <= atMs) return version.isDeleteMarker ? undefined : versionEntry(name, version);
+  // MinIO and mts write every folder object as the null version.
+  if (name.endsWith('/')) return undefined;
+  const reason = 'It was written later without versioning, so its state at that time is unknown. Exclude it.';
+  return { ...BARE, name, obstacle: new Error(reason) };
+}
+
+export const versionEntry = (name: string, version: VersionEntry): MirrorEntry => ({
+  ...objectEntry(name, version),
+  versionId: version.versionId,
+});
 
 function objectEntry(
   name: string,

@@ -6,23 +6,38 @@ import { realpath } from 'node:fs/promises';
 import { join, resolve, withSlashes } from '../../../shared/platform/index.js';
 import { compareKeys, mapInOrder, UsageError } from '../../../shared/base/index.js';
 import { agesOf, passesAge, refusalOf, type CopyItem } from '../transfer/copy-plan.js';
-import { childLocation, locationName, type Location } from '../transfer/location.js';
-import { BrokenLink, InvalidName, LinkTrail, LOST_AND_FOUND, NoFile, type DirectoryFilter } from '../transfer/walk.js';
-import { isFolder, listFolder, listNames, type MirrorEntry } from './listing.js';
+import { childLocation, LINK_SUFFIX, locationName, pathOf, type Location } from '../transfer/location.js';
+import { lstatOf } from '../transfer/quick-files.js';
+import { addressOf } from '../transfer/real-path.js';
+import type { TreeCopy } from '../transfer/tree-copy.js';
+import {
+  BrokenLink,
+  InvalidName,
+  LOST_AND_FOUND,
+  NoFile,
+  OtherFileSystem,
+  walkSettings,
+  type DirectoryFilter,
+  type WalkOptions,
+} from '../transfer/walk.js';
+import { isFolder, listFolder, listNames, type ListingFilter, type MirrorEntry } from './listing.js';
 import { compilePattern, matchesAny, NameFilter, type NamePatterns } from '../filter/name-filter.js';
 import type { ContentComparison } from './same-content.js';
+import type { PropertyComparison, Update } from './same-properties.js';
 import { sideBySide, type Pair } from './side-by-side.js';
 
 /** Files that are compared at the same time. */
 const COMPARE_PARALLEL = 8;
 
-export interface MirrorOptions extends NamePatterns {
+export interface MirrorOptions extends NamePatterns, WalkOptions {
   readonly isOverwriting: boolean;
   /** Existing entries are skipped without a comparison. */
   readonly isKeepingExisting?: boolean | undefined;
   readonly isRemoving: boolean;
-  /** Follow the source's links to directories. */
-  readonly followsLinks?: boolean | undefined;
+  /** The source as it was at this time. */
+  readonly rewindMs?: number | undefined;
+  /** The target is the source itself, and changes only by new versions and delete markers. */
+  readonly isRollback?: boolean | undefined;
   /** Receives the target's entries before they are overwritten or removed. */
   readonly backupDir?: Location | undefined;
   readonly excludeBuckets: readonly string[];
@@ -55,6 +70,10 @@ class CompleteListing {
   get extras(): readonly string[] {
     return this.#extras;
   }
+
+  only(test: (name: string) => boolean): CompleteListing {
+    return new CompleteListing(this.#extras.filter(test));
+  }
 }
 
 export type { CompleteListing };
@@ -62,7 +81,11 @@ export type { CompleteListing };
 /** A file needs no copy: it is equal, or exists and is kept. */
 const SKIP = { kind: 'skip' } as const;
 
-type Comparison = Pick<ContentComparison, 'areEqual' | 'isPrefix'>;
+interface Comparison {
+  readonly content: Pick<ContentComparison, 'areEqual' | 'isPrefix'>;
+  readonly properties?: PropertyComparison;
+  readonly tree?: TreeCopy;
+}
 
 export type MirrorAction =
   | { readonly kind: 'copy'; readonly item: CopyItem; readonly name: string }
@@ -94,11 +117,12 @@ class MirrorFilter {
   }
 
   /** `bucket` is the source's bucket, if any. */
-  admits({ name, storageClass, obstacle }: MirrorEntry, bucket: string): boolean {
+  admits({ name, sizeBytes, storageClass, obstacle }: MirrorEntry, bucket: string): boolean {
     // The contents of an unreadable directory are unknown, so it takes an exclude pattern to ignore it.
     if (obstacle !== undefined && name.endsWith('/'))
       return this.reaches(name, bucket) && !this.#names.excludes(name.slice(0, -1));
-    if (!this.#names.selects(name) || this.excludesBucket(bucket)) return false;
+    if (!this.#names.selects(name, obstacle === undefined ? sizeBytes : undefined) || this.excludesBucket(bucket))
+      return false;
     return storageClass === '' || !this.options.excludeStorageClasses.includes(storageClass);
   }
 
@@ -132,32 +156,33 @@ function bucketOf(folder: Location, other: Location, name: string): string {
 }
 
 /** The name that `inner` has within `outer`; undefined when it lies elsewhere, or is the same. */
-function nameWithin(outer: Location, inner: Location): string | undefined {
-  const pathOf = (location: Location): string =>
-    location.kind === 'local'
-      ? resolve(location.text)
-      : [location.s3.alias.url, location.bucket, location.key].filter(Boolean).join('/');
-  const [above, below] = [outer, inner].map((location) => pathOf(location).replace(/\/*$/, '/')) as [string, string];
-  return outer.kind === inner.kind && below !== above && below.startsWith(above)
-    ? below.slice(above.length)
-    : undefined;
-}
+const nameWithin = (outer: string, inner: string): string | undefined =>
+  inner !== outer && inner.startsWith(outer) ? inner.slice(outer.length) : undefined;
 
 /** A target inside the source would be copied repeatedly; a source inside the target would be deleted by `--remove`. */
-function refuseNesting(source: Location, target: Location, options: MirrorOptions): void {
+export async function refuseNesting(source: Location, target: Location, options: MirrorOptions): Promise<void> {
+  const [from, to] = [await addressOf(source), await addressOf(target)];
   const filter = new MirrorFilter(options);
   const isReached = (outer: Location, name: string | undefined): boolean =>
     name !== undefined && filter.reaches(name, bucketOf(outer, outer === source ? target : source, name));
-  if (
-    !isReached(source, nameWithin(source, target)) &&
-    !(options.isRemoving && isReached(target, nameWithin(target, source)))
-  )
+  if (!isReached(source, nameWithin(from, to)) && !(options.isRemoving && isReached(target, nameWithin(to, from))))
     return;
   throw new UsageError(
     `The source ${locationName(source)} and destination ${locationName(target)} cannot be subdirectories of each other.`,
     'Exclude the inner directory with --exclude "NAME/*".',
   );
 }
+
+/** How the source is listed. */
+export const sourceSettings = async (
+  source: Location,
+  target: Location,
+  options: MirrorOptions,
+): Promise<ListingFilter> => ({
+  ...directoryFilter(source, target, options),
+  ...(await walkSettings(source, options, [target, options.backupDir])),
+  rewindMs: options.rewindMs,
+});
 
 /** Yields the actions in key order. Excluded names are left alone on both sides. */
 export async function* planMirror(
@@ -168,32 +193,38 @@ export async function* planMirror(
   scope?: PlanScope,
   onSkip?: () => void,
 ): AsyncGenerator<MirrorAction> {
-  refuseNesting(source, target, options);
+  await refuseNesting(source, target, options);
   const { signal } = options;
   const filter = new MirrorFilter(options);
   const isAdmitted = (entry: MirrorEntry | undefined, location: Location): boolean =>
     entry === undefined || filter.admits(entry, bucketOf(location, location === source ? target : source, entry.name));
-  const links =
-    options.followsLinks === true && source.kind === 'local'
-      ? await LinkTrail.open(source.text, [target, options.backupDir])
-      : undefined;
+  const ofSource = await sourceSettings(source, target, options);
+  const ofTarget = await walkSettings(target, { ...options, followsLinks: false });
   const brokenLinks = new Map<string, Error>();
   const decide = async (pair: Pair): Promise<Decision> => {
-    if (links !== undefined && pair.source?.obstacle instanceof BrokenLink)
+    if (ofSource.links !== undefined && pair.source?.obstacle instanceof BrokenLink)
       brokenLinks.set(pair.source.name, pair.source.obstacle);
-    if (!isAdmitted(pair.source, source)) return undefined;
+    if ((pair.source ?? pair.target)?.obstacle instanceof OtherFileSystem || !isAdmitted(pair.source, source))
+      return undefined;
+    // Folder objects have no versions on MinIO and mts, so a change could not be undone.
+    if (options.isRollback === true && (pair.source ?? pair.target)?.name.endsWith('/')) return undefined;
     if (pair.source === undefined && !isAdmitted(pair.target && { ...pair.target, storageClass: '' }, target))
       return undefined;
     return actionFor(pair, source, target, options, comparison, scope);
   };
   const directories = directoryFilter(source, target, options);
-  const list = (side: Location, own: Partial<DirectoryFilter>): AsyncGenerator<MirrorEntry> =>
-    scope?.names === undefined
+  const keepsLinks = ofSource.keepsLinks === true;
+  const names = scope?.names?.flatMap((name) => (keepsLinks ? [name, name + LINK_SUFFIX] : [name]));
+  const list = (side: Location, own: Partial<ListingFilter>): AsyncGenerator<MirrorEntry> =>
+    names === undefined
       ? listFolder(side, signal, { ...directories, ...own })
-      : listNames(side, scope.names, signal, { ...directories, links: own.links });
+      : listNames(side, names, signal, { ...directories, ...own, onTemporary: undefined });
   const [extras, paths]: [string[], string[]] = [[], []];
   let gap: Error | undefined;
-  const pairs = sideBySide(list(source, { links }), list(target, { onTemporary: (path) => paths.push(path) }));
+  const pairs = sideBySide(
+    list(source, ofSource),
+    list(target, { ...ofTarget, onTemporary: (path) => paths.push(path) }),
+  );
   for await (const action of mapInOrder(pairs, COMPARE_PARALLEL, decide)) {
     if (action?.kind === 'obstacle' && hidesEntries(action.reason)) gap ??= action.reason;
     if (action?.kind === 'extra' && brokenLinks.size > 0)
@@ -214,11 +245,11 @@ export async function* estimateCopies(
   options: MirrorOptions,
   last: string,
 ): AsyncGenerator<CopyItem> {
-  const bySize: Comparison = {
+  const content: Comparison['content'] = {
     areEqual: (from, to) => Promise.resolve(from.sizeBytes === to.sizeBytes),
     isPrefix: () => Promise.resolve(false),
   };
-  for await (const action of planMirror(source, target, { ...options, isRemoving: false }, bySize))
+  for await (const action of planMirror(source, target, { ...options, isRemoving: false }, { content }))
     if (action.kind === 'copy' && compareKeys(action.name, last) > 0) yield action.item;
 }
 
@@ -230,7 +261,7 @@ async function actionFor(
   source: Location,
   target: Location,
   options: MirrorOptions,
-  comparison: Comparison,
+  { content, properties, tree }: Comparison,
   scope: PlanScope | undefined,
 ): Promise<Decision> {
   if (from?.obstacle !== undefined) {
@@ -246,25 +277,56 @@ async function actionFor(
     const isReserved = target.kind === 'local' && to.name === LOST_AND_FOUND;
     return options.isRemoving && !isReserved ? { kind: 'extra', name: to.name } : undefined;
   }
-  if (isFolder(from) && (to !== undefined || from.isImplied === true || isBucket(target, from.name))) return undefined;
   if (!passesAge(from.modifiedMs, options)) return undefined;
-  const copy = (refusal?: Error): MirrorAction => ({
+  const { name } = from;
+  const copy = (refusal?: Error, own?: Partial<CopyItem>): MirrorAction => ({
     kind: 'copy',
-    item: { ...copyItemFor(source, target, from), ages: agesOf(options), refusal },
-    name: from.name,
+    item: {
+      ...copyItemFor(source, target, from),
+      ages: agesOf(options),
+      refusal,
+      place: tree && { tree, name },
+      ...own,
+    },
+    name,
   });
+  const updating = (update: Update): MirrorAction | undefined =>
+    update && (update === 'copy' || options.isRollback === true ? copy() : copy(undefined, { update, sizeBytes: 0 }));
   const invalid = nameError(source, target, from);
+  if (invalid === undefined && to?.obstacle === undefined) tree?.use(name);
+  if (isFolder(from) && (to !== undefined || from.isImplied === true || isBucket(target, name))) {
+    if (to === undefined || target.kind === 'local' || to.etag === '' || isBucket(source, name)) return undefined;
+    const update = await properties?.updateFor(from, to);
+    if (update === undefined) tree?.skip(name);
+    return source.kind === 'remote' ? updating(update) : undefined;
+  }
+  if (
+    to === undefined &&
+    invalid === undefined &&
+    !options.isOverwriting &&
+    (await isOccupied(childLocation(target, name)))
+  )
+    return options.isKeepingExisting === true
+      ? SKIP
+      : { kind: 'conflict', target: childLocation(target, name), reason: 'content' };
   if (to === undefined || invalid !== undefined) return copy(invalid);
   const isOwnCopy = scope?.isOwnCopy(from, to) === true;
   if (options.isKeepingExisting === true && !isOwnCopy && to.name === from.name) return SKIP;
   const refusal = to.obstacle === undefined && to.isLink !== true ? undefined : await overwriteError(target, to);
   if (refusal !== undefined) return copy(refusal);
-  if (await comparison.areEqual(from, to)) return SKIP;
+  if (await content.areEqual(from, to)) return updating(await properties?.updateFor(from, to)) ?? SKIP;
   if (options.isOverwriting || isOwnCopy) return copy();
   // The file may have been incomplete when the watch began.
-  if (scope !== undefined && source.kind === 'local' && (await comparison.isPrefix(from, to))) return copy();
+  if (scope !== undefined && source.kind === 'local' && (await content.isPrefix(from, to))) return copy();
   const reason = from.sizeBytes === to.sizeBytes ? 'content' : 'size';
   return { kind: 'conflict', target: childLocation(target, from.name), reason };
+}
+
+/** With `--links`, a file and a link have different names in a listing, but one path. */
+async function isOccupied(location: Location): Promise<boolean> {
+  if (location.kind !== 'local' || location.keepsLinks !== true || location.text.endsWith('/')) return false;
+  const path = pathOf(location);
+  return (await lstatOf(path).catch(() => undefined))?.isDirectory() === false;
 }
 
 /** Buckets are created first and never removed. */
@@ -292,13 +354,14 @@ function nameError(source: Location, target: Location, { name, sizeBytes }: Mirr
   );
 }
 
-function copyItemFor(source: Location, target: Location, entry: MirrorEntry): CopyItem {
-  const { name, sizeBytes, modifiedMs, etag } = entry;
+export function copyItemFor(source: Location, target: Location, entry: MirrorEntry): CopyItem {
+  const { name, sizeBytes, modifiedMs, etag, versionId } = entry;
   return {
     source: childLocation(source, name),
     sizeBytes,
     modifiedMs,
     etag,
+    versionId,
     target: childLocation(target, name),
   };
 }

@@ -2,24 +2,35 @@
  * Removes target entries that the source lacks, but only after both listings are complete and a lookup by name confirms
  * that the entry is missing. An incomplete listing removes nothing.
  */
-import { lstat, rmdir, stat, unlink } from 'node:fs/promises';
+import { lstat, stat, unlink } from 'node:fs/promises';
 import { ExactNames, join, resolve } from '../../../shared/platform/index.js';
-import { forEachParallel, isErrno, LIST_KEYS_MAX } from '../../../shared/base/index.js';
+import { forEachParallel, getOrInsert, isErrno, LIST_KEYS_MAX } from '../../../shared/base/index.js';
 import { ConnectionError, isS3Error } from '../../../shared/client/index.js';
+import { NameFilter } from '../filter/name-filter.js';
+import { NameList } from '../filter/name-list.js';
 import { refusalOf } from '../transfer/copy-plan.js';
 import type { DryRun } from '../transfer/dry-run.js';
-import { childLocation, locationName, type Location, type RemoteLocation } from '../transfer/location.js';
-import { LOST_AND_FOUND } from '../transfer/walk.js';
+import {
+  childLocation,
+  hasLinkSuffix,
+  LINK_SUFFIX,
+  locationName,
+  pathOf,
+  withoutLinkSuffix,
+  type Location,
+  type RemoteLocation,
+} from '../transfer/location.js';
+import { removeDirectory, setMetadataFile } from '../transfer/metadata-files.js';
+import { walkHistories, walkPath } from '../transfer/walk.js';
 import type { Backup } from './backup.js';
-import { listFolder } from './listing.js';
-import type { CompleteListing } from './plan.js';
+import { entryAt, isFolder, listFolder } from './listing.js';
+import { sourceSettings, type CompleteListing, type MirrorOptions } from './plan.js';
 
 const ASK_PARALLEL = 16;
 
-interface RemovalOptions {
+interface RemovalOptions extends MirrorOptions {
   readonly dryRun: DryRun | undefined;
   readonly backup: Backup | undefined;
-  readonly signal: AbortSignal;
 }
 
 interface RemovalListener {
@@ -31,6 +42,8 @@ interface RemovalListener {
 export interface RemovalScope {
   /** Set if only changed names were listed. These may have been created again since. */
   readonly names: readonly string[] | undefined;
+  /** True if a copy has failed since the last complete comparison. A removed name may be the old name of its file. */
+  readonly hasFailedCopies: boolean;
   /** True if the source is known to have been emptied, as opposed to being unavailable. */
   mayBeEmpty(): boolean;
   /** Throws if the source has been replaced. */
@@ -38,7 +51,7 @@ export interface RemovalScope {
 }
 
 /**
- * Removes the extras from the target, or only reports them in a dry run. Stops and rejects if the source is empty, is
+ * Removes the extras from the target, or only reports them in a dry run. Stops and rejects if the source is
  * unreachable or contains one of the names.
  */
 export async function removeExtras(
@@ -50,14 +63,18 @@ export async function removeExtras(
   scope?: RemovalScope,
 ): Promise<void> {
   const { signal, backup } = options;
-  if (scope?.mayBeEmpty() !== true) await refuseEmpty(source, signal);
   // In reverse order, so that directories come after their contents.
   for (let end = names.length; end > 0; end -= LIST_KEYS_MAX) {
     const batch = names.slice(Math.max(0, end - LIST_KEYS_MAX), end).reverse();
     const present = new Set<string>();
     await forEachParallel(batch, ASK_PARALLEL, async (name) => {
       signal.throwIfAborted();
-      if (!(await isThere(source, name, signal))) return;
+      // A file that has become a link, or the reverse, has one path under two names.
+      if (target.kind === 'local' && target.keepsLinks === true && !name.endsWith('/')) {
+        const twin = hasLinkSuffix(name) ? withoutLinkSuffix(name) : name + LINK_SUFFIX;
+        if (await isThere(source, twin, options)) return void present.add(name);
+      }
+      if (!(await isThere(source, name, options))) return;
       if (source.kind === 'local' && new ExactNames(source.text).conflictIn(name) !== undefined) return;
       if (scope?.names !== undefined) return void present.add(name);
       throw new Error(
@@ -84,19 +101,38 @@ export async function removeExtras(
   }
 }
 
-/** An unmounted source looks empty. */
-async function refuseEmpty(source: Location, signal: AbortSignal): Promise<void> {
-  for await (const entry of listFolder(source, signal)) if (entry.name !== LOST_AND_FOUND) return;
+/** Returns the test for the extras that have a path which one of these names needs, as another type or in another case. */
+export function blocking(names: readonly string[]): (extra: string) => boolean {
+  const prefixesOf = (name: string): string[] =>
+    [...name.matchAll(/\/|[^/]$/g)].map(({ index }) => name.slice(0, index + 1));
+  const folded = (name: string): string => withoutLinkSuffix(name).replace(/\/$/, '').normalize().toLowerCase();
+  const needed = new Map(names.flatMap(prefixesOf).map((prefix) => [folded(prefix), prefix]));
+  return (extra) => prefixesOf(extra).some((prefix) => (needed.get(folded(prefix)) ?? prefix) !== prefix);
+}
+
+/** An unmounted source looks empty, even if it has directories or excluded files. */
+export async function refuseEmpty(source: Location, target: Location, options: MirrorOptions): Promise<void> {
+  // A list may name only files that were deleted.
+  const counted = options.rules instanceof NameList ? { ...options, rules: undefined } : options;
+  const filter = new NameFilter(counted);
+  for await (const entry of listFolder(source, options.signal, await sourceSettings(source, target, counted)))
+    if (entry.obstacle === undefined && !isFolder(entry) && filter.selects(entry.name)) return;
   throw new Error(
-    `\`${locationName(source)}\` is empty but the target is not, so nothing is removed. Check that the source is ` +
+    `\`${locationName(source)}\` is empty but the target is not, so nothing is removed. Directories and excluded files ` +
+      'do not count. Check that the source is ' +
       `${source.kind === 'local' ? 'mounted' : 'the intended one'}. To empty the target, use \`mts rm\`.`,
   );
 }
 
 /** Checks whether one name exists. A directory does not count for a file's name. Throws if that cannot be determined. */
-async function isThere(folder: Location, name: string, signal: AbortSignal): Promise<boolean> {
+async function isThere(folder: Location, name: string, { signal, rewindMs }: MirrorOptions): Promise<boolean> {
   if (folder.kind === 'local') {
     if (refusalOf(name, 0) !== undefined) return false;
+    if (folder.keepsLinks === true)
+      return (
+        (await walkPath(resolve(folder.text), name, signal, { skipsDirectory: () => true, keepsLinks: true }).next())
+          .done !== true
+      );
     const path = join(resolve(folder.text), name);
     return lstat(path).then(
       async () => name.endsWith('/') || (await stat(path).catch(() => undefined))?.isDirectory() !== true,
@@ -108,6 +144,11 @@ async function isThere(folder: Location, name: string, signal: AbortSignal): Pro
   }
   const { s3, bucket, key } = childLocation(folder, name) as RemoteLocation;
   if (key === '') return false;
+  if (rewindMs !== undefined) {
+    for await (const versions of walkHistories(s3, bucket, key, signal))
+      return versions[0].key === key && entryAt(name, versions, rewindMs) !== undefined;
+    return false;
+  }
   try {
     await s3.head(bucket, key, { signal });
     return true;
@@ -128,17 +169,20 @@ async function removeLocations(
   for (const location of locations) {
     if (location.kind === 'local') await removeFile(location, dryRun, listener);
     else if (dryRun !== undefined) listener.onRemove(location);
-    else buckets.set(location.bucket, [...(buckets.get(location.bucket) ?? []), location]);
+    else getOrInsert(buckets, location.bucket, () => []).push(location);
   }
   for (const objects of buckets.values()) await removeObjects(objects, signal, listener);
 }
 
 async function removeFile(location: Location, dryRun: DryRun | undefined, listener: RemovalListener): Promise<void> {
   try {
-    if (dryRun !== undefined) dryRun.remove(location.text);
+    if (dryRun !== undefined) dryRun.remove(location);
     // A directory that still contains excluded entries is kept.
-    else if (location.text.endsWith('/')) await rmdir(location.text);
-    else await unlink(location.text);
+    else if (location.text.endsWith('/')) await removeDirectory(location.text);
+    else {
+      await unlink(pathOf(location));
+      await setMetadataFile(pathOf(location), undefined);
+    }
     listener.onRemove(location);
   } catch (error) {
     if (!isErrno(error, 'ENOENT', 'ENOTDIR', 'ENOTEMPTY', 'EEXIST')) listener.onRemoveFailed(location, error);

@@ -11,8 +11,9 @@ import type { Segment } from '../transfer/body-digest.js';
 import { digestOf } from '../transfer/digests.js';
 import type { ReadContext } from '../transfer/context.js';
 import { Repeatable } from '../transfer/errors.js';
-import { childLocation, type Location } from '../transfer/location.js';
+import { childLocation, isLink, pathOf, type Location } from '../transfer/location.js';
 import { choosePartSize, PART_SIZE_DEFAULT, planParts, SMALL_BYTES_MAX, type ByteRange } from '../transfer/parts.js';
+import { EntrySource } from '../transfer/source/entry-source.js';
 import { FileSource, isSettled } from '../transfer/source/file-source.js';
 import { ObjectSource } from '../transfer/source/object-source.js';
 import { commonSegments } from '../transfer/verification.js';
@@ -21,7 +22,7 @@ import type { MirrorEntry } from './listing.js';
 
 const MD5_ETAG = /^[0-9a-f]{32}(?:-(\d+))?$/;
 
-type Opened = FileSource | ObjectSource;
+type Opened = FileSource | EntrySource | ObjectSource;
 
 export class ContentComparison {
   constructor(
@@ -95,7 +96,9 @@ export class ContentComparison {
   /** A file whose state does not matter may grow. */
   async #open(folder: Location, entry: MirrorEntry): Promise<Opened> {
     const location = childLocation(folder, entry.name);
-    if (location.kind === 'remote') return new ObjectSource(location, entry, this.context);
+    if (location.kind === 'remote')
+      return new ObjectSource({ ...location, versionId: entry.versionId }, entry, this.context);
+    if (isLink(location)) return EntrySource.ofLink(pathOf(location));
     return FileSource.open(resolve(location.text), entry.state === '');
   }
 }

@@ -58,6 +58,7 @@ class Watch {
   /** Both count from the last complete comparison without a failure. */
   #failureCount = 0;
   #removedCount = 0;
+  #hasFailedCopies = false;
   #hasSucceeded = false;
   #isFirstComparison = true;
 
@@ -168,6 +169,7 @@ class Watch {
       sizeBytes: totals.sizeBytes - sizeBytes,
     });
     if (names === undefined) totals.skippedCount = totals.conflictCount = 0;
+    this.#hasFailedCopies &&= names !== undefined;
     const tracksCopies = source.kind === 'local' && !options.isOverwriting;
     let hasFailed = false;
     const isNews = (location: Location, message: string): boolean => {
@@ -180,6 +182,7 @@ class Watch {
         if (!isDryRun || isNews(item.target, `${item.sizeBytes} ${item.modifiedMs}`)) listener.onStart(item, planned());
       },
       onFailed: (item, error) => {
+        this.#hasFailedCopies = true;
         if (error === item.refusal) {
           if (isNews(item.target, String(error))) listener.onFailed(item, error);
           return;
@@ -205,6 +208,7 @@ class Watch {
     await runMirror(source, target, options, this.context, filtered, totals, {
       names,
       known: this.known,
+      hasFailedCopies: this.#hasFailedCopies,
       removedCount: this.#removedCount,
       // A source that has been empty from the start may never have been mounted.
       mayBeEmpty: () => this.#events.hasRemovals && (this.#hasSucceeded || names !== undefined),

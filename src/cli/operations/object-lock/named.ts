@@ -29,9 +29,7 @@ export async function* selectedVersions(
     yield { key: location.key, versionId };
     return;
   }
-  const isNamed = isRecursive
-    ? await namedKeys(location, signal, withVersions || rewindTo !== undefined)
-    : (key: string) => key === location.key;
+  const isNamed = namedKeys(location, isRecursive);
   for await (const entry of list(location, { isRecursive: true, withVersions, rewindTo, signal })) {
     // A key sorts before all keys that have it as a prefix.
     if (!isRecursive && !isNamed(entry.key)) return;

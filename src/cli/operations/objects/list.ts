@@ -46,6 +46,8 @@ export interface ListingOptions {
   readonly incomplete?: boolean;
   /** Selects files and objects by `name`. A recursive listing then has no folders. */
   readonly filter?: Selection | undefined;
+  /** Receives the error for a local entry that cannot be read, and the listing continues. */
+  readonly onUnreadable?: (error: unknown) => void;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -69,7 +71,11 @@ async function* selected(
   withFolders: boolean,
 ): AsyncGenerator<Listed> {
   for await (const entry of entries)
-    if (entry.type === 'file' ? filter.selects(entry.name) : withFolders && !filter.skipsDirectory(entry.name))
+    if (
+      entry.type === 'file'
+        ? filter.selects(entry.name, entry.isDeleteMarker === true ? NaN : entry.sizeBytes)
+        : withFolders && !filter.skipsDirectory(entry.name)
+    )
       yield entry;
 }
 
@@ -191,14 +197,18 @@ async function* listFolder(
   // A subdirectory may have been deleted since its parent was read.
   const names = await namesIn(path).catch((error: unknown) => {
     if (above !== '' && isErrno(error, 'ENOENT')) return [];
-    throw error;
+    if (above === '' || options.onUnreadable === undefined) throw error;
+    options.onUnreadable(error);
+    return [];
   });
   for (const name of names) {
     options.signal?.throwIfAborted();
     if (!name.startsWith(startsWith)) continue;
     if (name.endsWith('/') && options.filter?.skipsDirectory(above + name) === true) continue;
     const full = join(path, name.replace(/\/$/, ''));
-    const stats = await fs.promises.stat(full).catch(() => undefined);
+    const stats = await fs.promises.stat(full).catch((error: unknown) => {
+      if (isErrno(error, 'EACCES', 'EIO')) options.onUnreadable?.(error);
+    });
     if (stats === undefined) continue;
     const isWalked = name.endsWith('/') && options.isRecursive === true;
     if (!isWalked || options.withFolders === true) yield localEntry(full, above + name, stats);

@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import { contentTypeOf } from '../../../shared/base/index.js';
 import { shownMetadata } from './find.js';
 import { knownSize, type ObjectHead } from '../../../shared/client/index.js';
-import { ATTRIBUTES_HEADER, fileAttributes } from '../transfer/metadata.js';
+import { ATTRIBUTES_HEADER, fileAttributes } from '../transfer/file-attributes.js';
 import type { RemoteLocation } from '../transfer/location.js';
 import type { Listed } from './list.js';
 

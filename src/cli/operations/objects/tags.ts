@@ -23,7 +23,7 @@ export async function* taggables(location: RemoteLocation, choice: TagChoice): A
     yield { ...location, versionId: await chooseVersion(location, { versionId, rewindTo, signal }) };
     return;
   }
-  const isMeant = isRecursive ? await namedKeys(location, signal, withVersions) : (key: string) => key === location.key;
+  const isMeant = namedKeys(location, isRecursive);
   let isThere = false;
   for await (const entry of list(location, { isRecursive: true, withVersions, rewindTo, signal })) {
     // The key itself comes first.

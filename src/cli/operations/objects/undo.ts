@@ -22,7 +22,7 @@ export interface UndoResult {
 
 export async function* undo(location: RemoteLocation, options: UndoOptions): AsyncGenerator<UndoResult> {
   const { count, isRecursive, action, isDryRun, signal } = options;
-  const isMeant = isRecursive ? await namedKeys(location, signal, true) : (key: string) => key === location.key;
+  const isMeant = namedKeys(location, isRecursive);
   for await (const versions of byKey(list(location, { isRecursive: true, withVersions: true, signal }))) {
     const [latest] = versions;
     if (latest === undefined || !isMeant(latest.key)) {

@@ -25,7 +25,6 @@ export function refuseUnsafeTarget(location: Location, use: LocationUse, isDange
 
 /** Rejects the remote paths of other tools, and `-`, which would otherwise become local names. */
 export function refuseForeignSyntax(text: string, use: LocationUse, isAlias: (name: string) => boolean): void {
-  if (use === 'look') return;
   const forLocal = `For a local path, use \`./${text}\`.`;
   if (text === '-' && use === 'target')
     throw new UsageError('`-` is not a valid target.', `To write to standard output, use \`mts cat\`. ${forLocal}`);
@@ -36,10 +35,15 @@ export function refuseForeignSyntax(text: string, use: LocationUse, isAlias: (na
   const hasTime = /(?<![\d.])\d\d:\d\d(?!\d)/.test(first);
   const looksRemote =
     (first !== text && !hasTime) || first.endsWith(':') || first.includes('@') || isAlias(first.slice(0, colonAt));
+  const meant = text.startsWith('s3://')
+    ? `ALIAS/${text.slice(5)}`
+    : isAlias(first.slice(0, colonAt))
+      ? text.replace(/:\/*/, '/')
+      : undefined;
   if (isUrl || (looksRemote && !existsSync(first)))
     throw new UsageError(
       `\`${text}\` is not a valid path: objects are addressed as ALIAS/BUCKET/KEY.`,
-      `To see the aliases, run \`mts alias list\`. ${forLocal}`,
+      `${meant === undefined ? '' : `Write \`${meant}\`. `}To see the aliases, run \`mts alias list\`. ${forLocal}`,
     );
 }
 

@@ -1,7 +1,8 @@
 /** One run of a command: its aliases, one connection pool, and the S3 clients made so far. */
+import { realpathSync } from 'node:fs';
 import { getOrInsert } from '../../../shared/base/index.js';
 import { S3, Transport, type Alias, type S3Options } from '../../../shared/client/index.js';
-import { typedPath, withSlashes } from '../../../shared/platform/index.js';
+import { IS_WINDOWS, resolve, typedPath, withSlashes } from '../../../shared/platform/index.js';
 import { AliasConfig, settingsFolders } from './alias-config.js';
 import { refuseForeignSyntax, refuseUnsafeTarget, type LocationUse } from './location-guard.js';
 import type { Location } from '../transfer/location.js';
@@ -47,7 +48,7 @@ export class Session {
     const slashed = withSlashes(text);
     const [name = '', ...rest] = slashed.split('/');
     const alias = this.aliases.find(name);
-    if (alias === undefined) return { kind: 'local', text: typedPath(text) };
+    if (alias === undefined) return { kind: 'local', text: withRealParents(typedPath(text)) };
     // mc treats `S//b` (from S=s/) as `s/b`. Do the same for read-only commands.
     if (use === 'look' && rest[0] === '' && rest.length > 1)
       return this.#parse([name, ...rest.slice(1)].join('/'), use);
@@ -58,4 +59,12 @@ export class Session {
   close(): void {
     this.#transport.close();
   }
+}
+
+/** `link/..` is the parent of the link's destination, but joining paths would take it for the directory of the link. */
+function withRealParents(text: string): string {
+  const [, head, rest = ''] = /^(.+\/\.\.)(\/.*)?$/s.exec(text) ?? [];
+  if (head === undefined || IS_WINDOWS) return text;
+  const real = realpathSync.native(head);
+  return real === resolve(head) ? text : real + rest;
 }

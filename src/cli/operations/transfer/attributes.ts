@@ -1,6 +1,6 @@
 /** Parses `--attr` and `--tags` into object metadata and tags. */
 import { tryDecodeUri, UsageError } from '../../../shared/base/index.js';
-import { encodeTags, STANDARD_HEADERS } from './metadata.js';
+import { encodeTags, isDescriptive } from '../../../shared/client/index.js';
 
 const HOW_TO_QUOTE = 'Quote values that contain ";": --attr "Content-Type=\'text/plain;charset=utf-8\'".';
 /** Valid header names (RFC 9110). */
@@ -36,7 +36,7 @@ export function parseAttributes(texts: readonly string[] | undefined): Record<st
           `The value of \`${name}\` contains a line break or control character, which is not allowed in an ` +
             'HTTP header.',
         );
-      const isHeader = STANDARD_HEADERS.has(name) || name.startsWith('x-amz-');
+      const isHeader = (isDescriptive(name) && !name.startsWith('x-')) || name.startsWith('x-amz-');
       headers[isHeader ? name : `x-amz-meta-${name}`] = value;
       last = name;
     }
@@ -72,7 +72,7 @@ const TAG_TEXT = /^[\p{L}\p{Z}\p{N}+=._:/@-]*$/u;
 const TAGS_MAX = 10;
 
 /**
- * Parses `k=v&k2=v2` into the value of the tagging header. Escapes such as `%20` are tryDecodeUri, as in mc.
+ * Parses `k=v&k2=v2` into the value of the tagging header. Escapes such as `%20` are decoded, as in mc.
  * @throws UsageError if a tag is invalid in S3
  */
 export function parseTags(texts: readonly string[] | undefined): string | undefined {

@@ -19,7 +19,11 @@ export interface ReadContext {
   readonly downloadLimit?: RateLimit | undefined;
 }
 
+/** Receives a property that the copy `name` lacks. A command reports each property once. */
+export type OnLoss = (property: string, name: string, reason: string) => void;
+
 export interface TransferContext extends ReadContext {
+  readonly onLoss: OnLoss;
   readonly sessions: SessionStore;
   /** Ranges in flight over all objects. */
   readonly slots: Slots;
@@ -41,6 +45,7 @@ export function transferContext(
   const threads = Number(process.env['MC_UPLOAD_MULTIPART_THREADS']);
   return {
     signal,
+    onLoss: () => {},
     sessions: new SessionStore(join(configDir, 'transfers')),
     slots: new Slots(SLOT_COUNT),
     bufferedUploads: new Slots(BUFFERED_UPLOADS_MAX),

@@ -1,42 +1,40 @@
 /** Opens the source and the sink of one planned copy, and starts again if the source changes or arrives corrupted. */
-import { utimes } from 'node:fs/promises';
-import { resolve } from '../../../shared/platform/index.js';
-import { contentTypeOf, UsageError } from '../../../shared/base/index.js';
+import { UsageError } from '../../../shared/base/index.js';
 import type { TransferContext } from './context.js';
 import { passesAge, type CopyItem } from './copy-plan.js';
 import { Repeatable, TargetExists } from './errors.js';
-import type { Location, RemoteLocation } from './location.js';
 import {
-  applyFileAttributes,
-  ATTRIBUTES_HEADER,
-  changedHeaders,
-  copyHeaders,
-  fileAttributes,
-  type CopyChanges,
-} from './metadata.js';
+  exists,
+  isLink,
+  locationName,
+  pathOf,
+  remoteAt,
+  withoutLinkSuffix,
+  type Location,
+  type RemoteLocation,
+} from './location.js';
+import type { PropertyOptions } from './metadata.js';
 import { refuseMoveOntoItself, removeSource } from './move.js';
 import { DirectorySink } from './sink/directory-sink.js';
-import { FileSink } from './sink/file-sink.js';
 import { openTarget } from './sink/local-target.js';
-import { ObjectSink } from './sink/object-sink.js';
-import { ServerCopy } from './sink/server-copy.js';
-import type { CopyingSink, Sink } from './sink/sink.js';
 import { StreamSink } from './sink/stream-sink.js';
+import { EntrySource } from './source/entry-source.js';
 import { FileSource } from './source/file-source.js';
 import { ObjectSource } from './source/object-source.js';
-import type { ObjectLocation } from './source/object-state.js';
-import { emptySource } from './source/other-sources.js';
 import type { Source } from './source/source.js';
+import { copyToFile } from './to-file.js';
+import { copyToObject } from './to-object.js';
 import { compareCopy, transfer, type Evidence } from './transfer.js';
 
-export interface CopyOptions extends CopyChanges {
-  /** Store file attributes (mode, owner, times) with the object, and restore them on download. */
+export interface CopyOptions extends PropertyOptions {
   readonly isPreserving: boolean;
   /** Remove each source after its copy. */
   readonly isMove: boolean;
   /** Skip items whose target exists; a move keeps their sources. */
   readonly keepsExisting?: boolean;
 }
+
+type Opened = ObjectSource | FileSource | EntrySource;
 
 /** Snapshots of one source that are tried. */
 const ATTEMPTS_MAX = 3;
@@ -62,17 +60,27 @@ export async function copyItem(
   context: TransferContext,
   onBytes: (count: number) => void,
 ): Promise<Evidence | undefined> {
-  item.checkTarget?.();
   const held: { stream?: StreamSink } = {};
+  const write = async (source: Opened): Promise<Evidence> => {
+    const { target, place, origin } = item;
+    const own = { ...options, onBytes, requiresDigest: options.isMove && isUnprotected(source) };
+    if (target.kind === 'remote')
+      return copyToObject(source, objectAt(target), { ...own, origin, isOnOneServer: isOnOneServer(item) }, context);
+    if (isFolderName(target)) return transfer(source, new DirectorySink(target.text), context, own);
+    const path = pathOf(target);
+    if (isLink(target) && item.versionId === undefined) await refuseTwin(item.source, context.signal);
+    const local = await openTarget(path, place === undefined && !isLink(target));
+    if (local.kind === 'file') return copyToFile(source, local, { ...own, isLink: isLink(target) }, context);
+    if (isLink(target)) throw new UsageError(`\`${path}\` is a device or pipe, and cannot be replaced with a link.`);
+    return transfer(source, (held.stream ??= await StreamSink.open(path, context.signal)), context, own);
+  };
   const attempt = async (isRepeated: boolean): Promise<Evidence | undefined> => {
     const source = await openSource(item, isRepeated, context);
     try {
       if (!isStillSelected(item, source)) return undefined;
-      if (options.isMove) await refuseMoveOntoItself(item, source);
-      const sink = held.stream ?? (await openSink(item, source, options, context));
-      if (sink instanceof StreamSink) held.stream = sink;
-      const requiresDigest = options.isMove && isUnprotected(source);
-      const evidence = await transfer(source, sink, context, { onBytes, requiresDigest }).catch((error: unknown) => {
+      if (options.isMove || isLink(item.source)) await refuseMoveOntoItself(item, source);
+      await item.place?.tree.prepare(item.place.name);
+      const evidence = await write(source).catch((error: unknown) => {
         if (!(error instanceof TargetExists)) throw error;
         // The target may be this very copy, if the response to the first request was lost.
         return options.isMove ? findCopy(source, item.target, context) : undefined;
@@ -84,15 +92,17 @@ export async function copyItem(
     }
   };
   try {
-    return await repeating(attempt, () => held.stream?.hasOutput !== true);
+    // A given description belongs to the planned state of the source only.
+    return await repeating(attempt, () => held.stream?.hasOutput !== true && options.description === undefined);
   } finally {
     await held.stream?.close();
   }
 }
 
 const isFolderName = ({ text }: Location): boolean => text.endsWith('/');
-const isOnOneServer = ({ source, target }: CopyItem): boolean =>
-  source.kind === 'remote' && target.kind === 'remote' && source.alias === target.alias;
+/** A server-side copy cannot keep the ID of a version. */
+const isOnOneServer = ({ source, target, origin }: CopyItem): boolean =>
+  source.kind === 'remote' && target.kind === 'remote' && source.alias === target.alias && origin === undefined;
 
 /** True if neither TLS nor a stated length protects the bytes of an object. */
 const isUnprotected = (source: Source): boolean =>
@@ -106,12 +116,13 @@ function isStillSelected({ ages, modifiedMs: plannedMs }: CopyItem, source: Sour
   return (source.isRemote && Math.abs(modifiedMs - (plannedMs ?? 0)) < 1000) || passesAge(modifiedMs, ages);
 }
 
-async function openSource(item: CopyItem, isRepeated: boolean, context: TransferContext): Promise<Source> {
+async function openSource(item: CopyItem, isRepeated: boolean, context: TransferContext): Promise<Opened> {
   const { source, target, etag, sizeBytes, versionId } = item;
   if (source.kind === 'local') {
-    const path = resolve(source.text);
+    const path = pathOf(source);
+    if (isLink(source)) return EntrySource.ofLink(path);
     // A file that has changed before is being written, as a log is.
-    return isFolderName(source) ? emptySource(path) : FileSource.open(path, isRepeated);
+    return isFolderName(source) ? EntrySource.ofDirectory(path) : FileSource.open(path, isRepeated);
   }
   const location = { s3: source.s3, bucket: source.bucket, key: source.key, versionId };
   // A directory needs nothing from its object, and may be a bucket.
@@ -125,56 +136,25 @@ async function openSource(item: CopyItem, isRepeated: boolean, context: Transfer
   return planned;
 }
 
-async function openSink(
-  item: CopyItem,
-  source: Source,
-  options: CopyOptions,
-  context: TransferContext,
-): Promise<Sink | CopyingSink> {
-  const { target } = item;
-  const { keepsExisting, isPreserving } = options;
-  if (target.kind === 'remote') {
-    const location = objectAt(target);
-    if (source instanceof ObjectSource && isOnOneServer(item) && source.state !== '' && source.sizeBytes !== undefined)
-      return new ServerCopy(source, location, options, context);
-    return new ObjectSink(location, { headers: await headersFor(source, options), keepsExisting }, context);
-  }
-  if (isFolderName(target)) return new DirectorySink(target.text);
-  const path = resolve(target.text);
-  const local = await openTarget(path);
-  if (local.kind === 'stream') return StreamSink.open(path, context.signal);
-  return new FileSink(local, { finish: isPreserving ? await attributesOf(source) : undefined, keepsExisting }, context);
+/** A file that became a link leaves two objects for one path, unless the backup removes the old one. */
+async function refuseTwin(link: Location, signal: AbortSignal): Promise<void> {
+  if (link.kind === 'local') return;
+  const file = remoteAt(link, link.bucket, withoutLinkSuffix(link.key));
+  if (await exists(file, signal))
+    throw new UsageError(
+      `\`${locationName(file)}\` is stored both as a file and as a link, so the link is not restored.`,
+      'Remove the outdated object, or back up with `mts mirror --remove`.',
+    );
 }
 
-export function objectAt(location: RemoteLocation): ObjectLocation {
+export function objectAt(location: RemoteLocation): RemoteLocation {
   if (location.bucket === '' || location.key === '') {
     throw new UsageError(
       `Object name cannot be empty: \`${location.text}\` has no object key.`,
       'Specify ALIAS/BUCKET/KEY.',
     );
   }
-  return { s3: location.s3, bucket: location.bucket, key: location.key };
-}
-
-/** An empty directory is stored as S3 consoles do: as an empty object without metadata, whose key ends with a slash. */
-async function headersFor(source: Source, options: CopyOptions): Promise<Record<string, string>> {
-  if (source instanceof ObjectSource) return copyHeaders(source.location, await source.head(), options);
-  if (!(source instanceof FileSource)) return {};
-  return {
-    'content-type': contentTypeOf(source.name),
-    ...(options.isPreserving && { [ATTRIBUTES_HEADER]: fileAttributes(source.stats) }),
-    ...changedHeaders(options),
-  };
-}
-
-/** Returns the function that gives a file the attributes of the source. */
-async function attributesOf(source: Source): Promise<((path: string) => Promise<void>) | undefined> {
-  if (source instanceof FileSource) return (path) => applyFileAttributes(path, fileAttributes(source.stats));
-  if (!(source instanceof ObjectSource)) return undefined;
-  const attributes = (await source.head()).headers[ATTRIBUTES_HEADER];
-  if (typeof attributes === 'string') return (path) => applyFileAttributes(path, attributes);
-  const { modifiedMs } = source;
-  return modifiedMs === undefined ? undefined : (path) => utimes(path, new Date(), modifiedMs / 1000);
+  return location;
 }
 
 /** The evidence that an existing object equals the source, if it does. */

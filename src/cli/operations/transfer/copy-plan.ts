@@ -1,29 +1,36 @@
 /**
  * Plans `cp` and `mv`: expands each source argument into individual files and objects, each with its target.
  */
-import { stat } from 'node:fs/promises';
+import { lstat, stat } from 'node:fs/promises';
 import { dirname, fileNameProblem, join, resolve } from '../../../shared/platform/index.js';
 import { isErrno, UsageError } from '../../../shared/base/index.js';
-import { isS3Error } from '../../../shared/client/index.js';
+import { isS3Error, type VersionOrigin } from '../../../shared/client/index.js';
 import type { Selection } from '../filter/name-filter.js';
 import {
   baseName,
+  childLocation,
+  hasLinkSuffix,
   hasPrefix,
   isFolder,
+  isLink,
   isObject,
+  LINK_SUFFIX,
+  locationName,
   namedKeys,
   prefixOnlyError,
   refuseOtherKey,
-  childLocation,
-  locationName,
   relativeName,
   remoteAt,
   sourceName,
+  type LocalLocation,
   type Location,
   type RemoteLocation,
 } from './location.js';
+import { METADATA_DIRECTORY } from './metadata-files.js';
+import { refuseDirectoryLink } from './real-path.js';
 import { currentState, stateOfEntry, type ObjectState } from './source/object-state.js';
-import { LinkTrail, walkObjects, walkObjectsAt, walkTree } from './walk.js';
+import type { TreeCopy } from './tree-copy.js';
+import { OtherFileSystem, walkObjects, walkObjectsAt, walkSettings, walkTree, type WalkOptions } from './walk.js';
 
 /** Only what was modified before / after, milliseconds since 1970. */
 interface AgeLimits {
@@ -41,15 +48,20 @@ export interface CopyItem extends ObjectState {
   readonly target: Location;
   /** Why the item cannot be copied. Reported in order; the other items are still copied. */
   readonly refusal?: Error | undefined;
-  /** Throws if the target must not be written now. */
-  checkTarget?: () => void;
+  /** Set if the target is inside a directory or prefix, instead of being named by the user. */
+  readonly place?: { readonly tree: TreeCopy; readonly name: string } | undefined;
+  /** The ID and time that the copy keeps. */
+  readonly origin?: VersionOrigin | undefined;
+  /** Set if the target has the content already. It runs instead of the copy. */
+  readonly update?: (() => Promise<void>) | undefined;
 }
 
-export interface CopyPlanOptions extends AgeLimits {
+export interface CopyPlanOptions extends AgeLimits, WalkOptions {
   readonly isRecursive: boolean;
   /** The sources will be removed, so names are matched strictly (see `namedKeys`). */
   readonly isMove?: boolean;
-  readonly followsLinks?: boolean;
+  /** Returns the tree whose names are relative to `source` and to the target; without `source`, one for single files. */
+  readonly openTree?: (source?: Location, omitsRoot?: boolean) => TreeCopy;
   readonly filter?: Selection | undefined;
   readonly versionId?: string | undefined;
   /** Objects as they were at this time, milliseconds since 1970. */
@@ -81,9 +93,11 @@ export async function* planCopies(
         const isFilteredOut =
           source.kind === 'remote' &&
           item.source.kind === 'remote' &&
-          options.filter?.selects(relativeName(source, item.source.bucket, item.source.key)) === false;
+          options.filter?.selects(relativeName(source, item.source.bucket, item.source.key), item.sizeBytes ?? NaN) ===
+            false;
         const selected = isFilteredOut ? undefined : selectByAge(item, ages);
         if (selected === undefined) continue;
+        if (selected.refusal === undefined) selected.place?.tree.use(selected.place.name);
         observer?.onItem(selected);
         yield selected;
       }
@@ -94,7 +108,8 @@ export async function* planCopies(
 }
 
 function selectByAge(item: CopyItem, ages: AgeLimits | undefined): CopyItem | undefined {
-  if (ages === undefined) return item;
+  // What cannot be read may be of any age.
+  if (ages === undefined || (item.refusal !== undefined && item.modifiedMs === undefined)) return item;
   if (item.modifiedMs === undefined) return { ...item, refusal: unknownAge(item) };
   return passesAge(item.modifiedMs, ages) ? { ...item, ages } : undefined;
 }
@@ -134,13 +149,30 @@ export function passesAge(modifiedMs: number, options: AgeLimits): boolean {
   return options.afterMs === undefined || modifiedMs >= options.afterMs;
 }
 
+const placeIn = (tree: TreeCopy | undefined, name: string): CopyItem['place'] => tree && { tree, name };
+
+/** Where a single file or object goes. */
+type Single = (source: Location) => Pick<CopyItem, 'target' | 'place'>;
+
+/** The same location, as the name of a link. */
+function asLink(location: Location): Location {
+  if (hasLinkSuffix(location.text)) return location;
+  return location.kind === 'local'
+    ? { ...location, text: location.text + LINK_SUFFIX }
+    : remoteAt(location, location.bucket, location.key + LINK_SUFFIX);
+}
+
 function planSource(
   source: Location,
   target: Location,
   targetIsFolder: boolean,
   options: CopyPlanOptions,
 ): AsyncGenerator<CopyItem> {
-  const single = targetIsFolder ? childLocation(target, baseName(source)) : target;
+  const single: Single = (from) => {
+    const name = baseName(from);
+    if (targetIsFolder) return { target: childLocation(target, name), place: placeIn(options.openTree?.(), name) };
+    return { target: isLink(from) || isLink({ ...target, text: name }) ? asLink(target) : target };
+  };
   if (source.kind === 'local') return planLocal(source, single, target, options);
   const isNamedByKey = !options.isRecursive && targetIsFolder && target.kind === 'local' && source.key !== '';
   const refusal = isNamedByKey ? refusalOf(baseName(source), 0) : undefined;
@@ -149,57 +181,73 @@ function planSource(
 }
 
 async function* planLocal(
-  source: Location,
-  single: Location,
+  source: LocalLocation,
+  single: Single,
   folder: Location,
   options: CopyPlanOptions,
 ): AsyncGenerator<CopyItem> {
   const path = resolve(source.text);
-  const stats = await stat(path).catch((error: unknown) => {
+  // `data/` means the directory's contents, `data` the directory itself.
+  const isContents = source.text.endsWith('/') || source.text === '.' || source.text.endsWith('/.');
+  const isLinkKept = source.keepsLinks === true && !isContents;
+  if (options.isMove === true && !isContents && !isLinkKept) await refuseDirectoryLink(path);
+  const stats = await (isLinkKept ? lstat : stat)(path).catch((error: unknown) => {
     const isMissing = isErrno(error, 'ENOENT', 'ENOTDIR');
     throw isMissing ? new UsageError(`Requested path \`${path}\` not found`) : error;
   });
   if (!stats.isDirectory()) {
-    if (!stats.isFile()) throw new UsageError(`\`${path}\` is neither a file nor a directory.`);
-    if (options.filter?.selects(baseName(source)) === false) return;
-    yield { source, sizeBytes: stats.size, modifiedMs: stats.mtimeMs, etag: '', target: single };
+    if (!stats.isFile() && !stats.isSymbolicLink())
+      throw new UsageError(`\`${path}\` is neither a file nor a directory.`);
+    if (options.filter?.selects(baseName(source), stats.size) === false) return;
+    const from = stats.isFile() ? { ...source, keepsLinks: false } : asLink(source);
+    yield { source: from, sizeBytes: stats.size, modifiedMs: stats.mtimeMs, etag: '', ...single(from) };
     return;
   }
   if (!options.isRecursive) throw needsRecursive(source);
-  // `data/` means the directory's contents, `data` the directory itself.
-  const root = source.text.endsWith('/') || source.text === '.' || source.text.endsWith('/.') ? path : dirname(path);
+  const root = isContents ? path : dirname(path);
   const leading = path.slice(root.length).replace(/^\//, '');
-  const links =
-    options.followsLinks === true ? await LinkTrail.open(path, [childLocation(folder, leading)]) : undefined;
-  const skipsDirectory = (name: string): boolean => options.filter?.skipsDirectory(name) === true;
-  for await (const entry of walkTree(path, options.signal, { skipsDirectory, links })) {
-    if (entry.kind === 'folder') continue;
-    // An unreadable directory may contain selected files, so it is reported.
-    if (!entry.name.endsWith('/') && options.filter?.selects(entry.name) === false) continue;
+  const { filter } = options;
+  const settings = await walkSettings(source, options, [childLocation(folder, leading)]);
+  const skipsDirectory = (name: string): boolean => filter?.skipsDirectory(name) === true;
+  const tree = options.openTree?.({ ...source, text: root }, !isContents);
+  for await (const entry of walkTree(path, options.signal, { ...settings, skipsDirectory })) {
     const name = leading === '' ? entry.name : `${leading}/${entry.name}`;
+    if (entry.kind === 'folder') {
+      if (agesOf(options) === undefined && filter?.selects(entry.name, 0) !== false) tree?.use(name);
+      continue;
+    }
     const info =
       entry.kind === 'file'
         ? { sizeBytes: entry.sizeBytes, modifiedMs: entry.modifiedMs }
-        : { sizeBytes: 0, modifiedMs: Date.now(), refusal: entry.reason };
-    const source: Location = { kind: 'local', text: join(path, entry.name) };
-    yield { source, ...info, etag: '', target: childLocation(folder, name) };
+        : { sizeBytes: undefined, modifiedMs: undefined, refusal: entry.reason };
+    // An unreadable directory may contain selected files, so it is reported.
+    if (
+      info.refusal instanceof OtherFileSystem ||
+      (!name.endsWith('/') && filter?.selects(entry.name, info.sizeBytes) === false)
+    )
+      continue;
+    const from = { ...source, text: join(path, entry.name) };
+    yield {
+      source: from,
+      ...info,
+      sizeBytes: info.sizeBytes ?? 0,
+      etag: '',
+      target: childLocation(folder, name),
+      place: placeIn(tree, name),
+    };
   }
 }
 
 const needsRecursive = (source: Location): UsageError =>
   new UsageError(`To copy or move '${source.text}' the --recursive flag is required.`);
 
-async function* planObject(
-  source: RemoteLocation,
-  target: Location,
-  options: CopyPlanOptions,
-): AsyncGenerator<CopyItem> {
+async function* planObject(source: RemoteLocation, single: Single, options: CopyPlanOptions): AsyncGenerator<CopyItem> {
   const { signal } = options;
   if (source.key === '' || source.key.endsWith('/')) throw needsRecursive(source);
   if (options.rewindMs !== undefined) {
     for await (const version of walkObjectsAt(source.s3, source.bucket, source.key, options.rewindMs, signal)) {
       if (version.key !== source.key) continue;
-      yield { source, ...stateOfEntry(version), versionId: version.versionId, target };
+      yield { source, ...stateOfEntry(version), versionId: version.versionId, ...single(source) };
       return;
     }
     throw new UsageError(`Object did not exist at \`${new Date(options.rewindMs).toUTCString()}\``);
@@ -207,7 +255,7 @@ async function* planObject(
   const { versionId } = options;
   try {
     await refuseOtherKey(source, signal);
-    yield { source, ...(await currentState({ ...source, versionId }, signal)), versionId, target };
+    yield { source, ...(await currentState({ ...source, versionId }, signal)), versionId, ...single(source) };
   } catch (error) {
     if (isS3Error(error, 'NoSuchKey') && (await hasPrefix(source, `${source.key}/`, signal)))
       throw needsRecursive(source);
@@ -237,12 +285,11 @@ async function* planPrefix(
     yield* planKeys(source, '', source.text.endsWith('/') ? '' : `${source.bucket}/`, folder, options);
     return;
   }
-  // Prefer a prefix or object with exactly this name. Otherwise a copy matches all keys that start with it.
+  // As in mc, a plain copy of a name that is neither an object nor a folder takes all keys that start with it.
   const isWholeFolder = !source.key.endsWith('/') && (await hasPrefix(source, `${source.key}/`, options.signal));
-  const isNamed =
-    options.isMove || (!isWholeFolder && (await isObject(source, options.signal)))
-      ? await namedKeys(source, options.signal)
-      : () => true;
+  const isExact =
+    isWholeFolder || options.isMove || options.rewindMs !== undefined || (await isObject(source, options.signal));
+  const isNamed = isExact ? namedKeys(source, true) : () => true;
   const root = source.key.slice(0, source.key.lastIndexOf('/') + 1);
   const prefix = isWholeFolder ? `${source.key}/` : source.key;
   let count = 0;
@@ -254,7 +301,9 @@ async function* planPrefix(
       continue;
     }
     count += 1;
-    yield item;
+    // A bucket has no object that the source's own folder object could become.
+    if (item.sizeBytes !== 0 || item.target.kind === 'local' || item.target.key !== '' || !key.endsWith('/'))
+      yield item;
   }
   if (count === 0 && other !== undefined) throw prefixOnlyError(source, other);
   if (count === 0 && options.beforeMs === undefined && options.afterMs === undefined) {
@@ -275,14 +324,21 @@ async function* planKeys(
     options.rewindMs === undefined
       ? walkObjects(s3, bucket, prefix, options.signal)
       : walkObjectsAt(s3, bucket, prefix, options.rewindMs, options.signal);
+  const root =
+    prefix === '' && leading !== ''
+      ? remoteAt(source, '', '')
+      : remoteAt(source, bucket, prefix.slice(0, prefix.length - leading.length));
+  const tree = options.openTree?.(root, leading !== '');
   for await (const entry of walk) {
     const name = leading + entry.key.slice(prefix.length);
+    const isRoot = name === '' && entry.sizeBytes === 0 && folder.kind === 'local';
     yield {
       source: remoteAt(source, bucket, entry.key),
       ...stateOfEntry(entry),
       versionId: 'versionId' in entry && options.rewindMs !== undefined ? (entry.versionId as string) : undefined,
-      target: childLocation(folder, name),
-      refusal: folder.kind === 'local' ? refusalOf(name, entry.sizeBytes) : undefined,
+      target: childLocation(folder, isRoot ? '/' : name),
+      place: placeIn(tree, name),
+      refusal: folder.kind === 'local' && !isRoot ? refusalOf(name, entry.sizeBytes) : undefined,
     };
   }
 }
@@ -295,7 +351,9 @@ export function refusalOf(key: string, sizeBytes: number): Error | undefined {
   const isFolder = key.endsWith('/');
   const parts = (isFolder ? key.slice(0, -1) : key).split('/');
   const [odd] = parts.filter((part) => part === '' || part === '.' || part === '..' || part.includes('\0'));
-  const problem = fileNameProblem(key);
+  const problem = `/${key}`.includes(`/${METADATA_DIRECTORY}/`)
+    ? `${METADATA_DIRECTORY} is reserved for metadata files`
+    : fileNameProblem(key);
   if (odd === undefined && problem === undefined && (!isFolder || sizeBytes === 0)) return undefined;
   const why =
     odd === undefined

@@ -5,6 +5,7 @@ import { planCopies, type CopyItem, type CopyPlanOptions } from './copy-plan.js'
 import { relativeName, sourceName, type Location } from './location.js';
 import { runTransfers, type RunOptions, type TransferListener } from './run.js';
 import type { TransferTotals } from './totals.js';
+import { TreeCopy } from './tree-copy.js';
 import { untilUnreachable } from './unreachable.js';
 import { NoFile } from './walk.js';
 
@@ -18,6 +19,7 @@ export class CopyRun {
   #planningIndex = 0;
   /** The sources with failed items that `#open` no longer has. */
   readonly #overflowed = new Set<number | undefined>();
+  #hasOpenDirectories = false;
 
   constructor(
     private readonly sources: readonly Location[],
@@ -32,7 +34,9 @@ export class CopyRun {
   /** The sources that are not copied completely. */
   get remainingSources(): readonly Location[] {
     const open = new Set([...this.#open.values(), ...this.#overflowed]);
-    return this.sources.filter((_, index) => index >= this.#planningIndex || open.has(index));
+    return this.sources.filter(
+      (_, index) => this.#hasOpenDirectories || index >= this.#planningIndex || open.has(index),
+    );
   }
 
   /** The files that are not copied, as filters name them. Undefined unless they are all known and below one source. */
@@ -43,10 +47,12 @@ export class CopyRun {
     const names = [...this.#open.keys()].map(({ source }) =>
       root.kind === 'remote' && source.kind === 'remote'
         ? relativeName(root, source.bucket, source.key)
-        : source === root
+        : sourceName(source) === sourceName(root)
           ? ''
           : source.text.slice(join(sourceName(root), '/').length),
     );
+    // After an interruption, the directories of the other files still need their attributes.
+    if (this.#hasOpenDirectories) return undefined;
     // A list cannot name the contents of an unreadable directory, or a key that begins like a path.
     return names.some((name) => /^\.?(?:\/|$)|\/$|\\/.test(name)) ? undefined : names;
   }
@@ -63,8 +69,29 @@ export class CopyRun {
       onSourceEnd: () => void (this.#planningIndex += 1),
     };
     const isObserved = options.dryRun === undefined;
+    const { target } = this;
+    const overwrites = options.keepsExisting === true || options.keepsNewer === true ? 'none' : 'below-root';
+    const settings = { isPreserving: options.isPreserving, isDryRun: !isObserved, overwrites } as const;
+    const forFiles = new TreeCopy(target, target, { ...settings, isPreserving: false }, context);
+    const trees: (readonly [TreeCopy, sourceIndex: number])[] = [];
+    const openTree = (source?: Location, omitsRoot = false): TreeCopy => {
+      if (source === undefined) return forFiles;
+      const tree = new TreeCopy(source, target, { ...settings, omitsRoot }, context);
+      trees.push([tree, this.#planningIndex]);
+      return tree;
+    };
+    const finish = async (): Promise<void> => {
+      for (const [tree, index] of trees)
+        await tree.finish((source, error) => {
+          totals.failedCount += 1;
+          this.#overflowed.add(index);
+          listener.onFailed({ source, target, etag: '', sizeBytes: 0, modifiedMs: undefined }, error);
+        });
+      this.#hasOpenDirectories &&= context.signal.aborted;
+    };
+    this.#hasOpenDirectories = options.isPreserving && this.plan.isRecursive;
     await runTransfers(
-      planCopies(this.sources, this.target, this.plan, isObserved ? observer : undefined),
+      planCopies(this.sources, target, { ...this.plan, openTree }, isObserved ? observer : undefined),
       { ...options, planAfter: (last, signal) => this.#planAfter(last, signal) },
       context,
       untilUnreachable({
@@ -79,7 +106,7 @@ export class CopyRun {
         },
       }),
       totals,
-    );
+    ).finally(finish);
   }
 
   async *#planAfter(last: CopyItem, signal: AbortSignal): AsyncGenerator<CopyItem> {

@@ -8,8 +8,10 @@ import { isS3Error } from '../../../shared/client/index.js';
 import { dirname, join, resolve } from '../../../shared/platform/index.js';
 import { objectAt } from './copy-item.js';
 import type { CopyItem } from './copy-plan.js';
-import type { Location, RemoteLocation } from './location.js';
+import { isLink, pathOf, type Location, type RemoteLocation } from './location.js';
+import { METADATA_DIRECTORY } from './metadata-files.js';
 import { refuseMoveOntoItself } from './move.js';
+import { lstatOf } from './quick-files.js';
 import { FileSource } from './source/file-source.js';
 
 const failure = (code: string, message: string): Error => Object.assign(new Error(message), { code });
@@ -29,24 +31,35 @@ export class DryRun {
   /** Rejects as the copy would. */
   async checkCopy(item: CopyItem, isMove: boolean): Promise<void> {
     const { source, target } = item;
-    const isFile = source.kind === 'local' && !source.text.endsWith('/');
+    const isFile = source.kind === 'local' && !source.text.endsWith('/') && !isLink(source);
     const file = isFile ? await FileSource.open(resolve(source.text), false) : undefined;
     await file?.close();
     if (isMove) await refuseMoveOntoItself(item, file);
-    await this.checkTarget(target);
+    await item.place?.tree.prepare(item.place.name).catch((error: unknown) => {
+      const path = `${pathOf(target)}/`;
+      if (![...path.matchAll(/\//g)].some(({ index }) => this.#removed.has(path.slice(0, index)))) throw error;
+    });
+    await this.checkTarget(target, item.place === undefined);
     if (isMove && file !== undefined) accessSync(dirname(file.name), constants.W_OK);
   }
 
-  async checkTarget(target: Location): Promise<void> {
-    if (target.kind === 'local') return this.#checkPath(resolve(target.text), target.text.endsWith('/'));
+  async checkTarget(target: Location, followsLink = true): Promise<void> {
+    if (target.kind === 'local') {
+      const path = pathOf(target);
+      const isReplaced = !followsLink && (await lstatOf(path).catch(() => undefined))?.isSymbolicLink();
+      return isReplaced ? this.#checkPath(dirname(path), true) : this.#checkPath(path, target.text.endsWith('/'));
+    }
     objectAt(target);
     await getOrInsert(this.#buckets, `${target.alias}/${target.bucket}`, () => requireBucket(target, this.signal));
   }
 
   /** Throws as `unlink` would, or `rmdir` if the path ends with a slash. */
-  remove(text: string): void {
-    const path = resolve(text);
-    if (text.endsWith('/') && readdirSync(path).some((name) => !this.#removed.has(join(path, name))))
+  remove(location: Location): void {
+    const path = pathOf(location);
+    if (
+      location.text.endsWith('/') &&
+      readdirSync(path).some((name) => name !== METADATA_DIRECTORY && !this.#removed.has(join(path, name)))
+    )
       throw failure('ENOTEMPTY', `\`${path}\` is not empty.`);
     accessSync(dirname(path), constants.W_OK);
     this.#removed.add(path);

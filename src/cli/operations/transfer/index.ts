@@ -12,6 +12,7 @@ export { PART_SIZE_DEFAULT, PART_SIZE_MIN } from './parts.js';
 export { copyFromInput, copyToStream, type ReadChoice } from './streams.js';
 export { baseName, isFolder, childLocation, locationName, sourceName } from './location.js';
 export { parseRateLimit, throttled } from './rate-limit.js';
+export { addressOf, refuseDirectoryLink } from './real-path.js';
 export { removeLocation, type RemovalOptions, type RemovalResult } from './removal.js';
 export { runTransfers, type RunOptions, type TransferListener } from './run.js';
 export { ServerUnreachable, untilUnreachable } from './unreachable.js';

@@ -10,6 +10,8 @@ export interface LocalLocation {
   readonly kind: 'local';
   /** As it was typed. */
   readonly text: string;
+  /** Set by `--links`: the name of a symbolic link at or below this location ends with `LINK_SUFFIX`. */
+  readonly keepsLinks?: boolean | undefined;
 }
 
 export interface RemoteLocation {
@@ -25,20 +27,35 @@ export interface RemoteLocation {
 
 export type Location = LocalLocation | RemoteLocation;
 
+/** As in rclone, a symbolic link is stored as an object with this suffix, whose content is the link's destination. */
+export const LINK_SUFFIX = '.rclonelink';
+
+export const hasLinkSuffix = (name: string): boolean =>
+  name.endsWith(LINK_SUFFIX) && !/(?:^|\/)\.{1,3}rclonelink$/.test(name);
+export const withoutLinkSuffix = (name: string): string =>
+  hasLinkSuffix(name) ? name.slice(0, -LINK_SUFFIX.length) : name;
+
+export const isLink = (location: Location): boolean =>
+  location.kind === 'local' && location.keepsLinks === true && hasLinkSuffix(location.text);
+
+/** The absolute path of a local file, directory or link. */
+export const pathOf = (location: Location): string =>
+  resolve(isLink(location) ? withoutLinkSuffix(location.text) : location.text);
+
 /** How a location is shown in results: `alias/bucket/key`; a local path without `./`. */
 export function locationName(location: Location): string {
-  if (location.kind === 'local') return normalize(location.text);
+  if (location.kind === 'local') return normalize(isLink(location) ? withoutLinkSuffix(location.text) : location.text);
   return [location.alias, location.bucket, location.key].filter((part) => part !== '').join('/');
 }
 
 /** Local sources are shown as absolute paths. */
 export function sourceName(location: Location): string {
-  return location.kind === 'local' ? resolve(location.text) : locationName(location);
+  return location.kind === 'local' ? pathOf(location) : locationName(location);
 }
 
 /** The location called `name` inside a folder. `name` may contain slashes. */
 export function childLocation(folder: Location, name: string): Location {
-  if (folder.kind === 'local') return { kind: 'local', text: join(folder.text, name) };
+  if (folder.kind === 'local') return { ...folder, text: join(folder.text, name) };
   if (folder.bucket === '') {
     const at = name.indexOf('/');
     const [bucket, key] = at < 0 ? [name, ''] : [name.slice(0, at), name.slice(at + 1)];
@@ -63,7 +80,7 @@ export function relativeName(argument: Pick<RemoteLocation, 'bucket' | 'key'>, b
 export async function exists(location: Location, signal: AbortSignal): Promise<boolean> {
   try {
     await (location.kind === 'local'
-      ? lstat(location.text)
+      ? lstat(pathOf(location))
       : location.s3.head(location.bucket, location.key, { signal }));
     return true;
   } catch (error) {
@@ -96,24 +113,12 @@ export async function isFolder(location: Location, signal: AbortSignal): Promise
 }
 
 /**
- * Returns the key filter for a recursive operation. `live-1` matches that object and everything under `live-1/`, never
- * `live-10`. If neither exists, the name is a key prefix, as in mc, but a trailing number does not match a longer
- * number.
+ * Returns the test for the listed keys of an argument. `live` names that object and, recursively, everything under
+ * `live/`. It never names `live-old`, whatever exists at the moment.
  */
-export async function namedKeys(
-  location: RemoteLocation,
-  signal: AbortSignal,
-  withVersions = false,
-): Promise<(key: string) => boolean> {
-  const { s3, bucket, key: name } = location;
-  const hasVersions = async (prefix: string, isIt: (key: string) => boolean): Promise<boolean> =>
-    (await s3.listVersions(bucket, { prefix, maxKeys: 1, signal })).entries.some(({ key }) => isIt(key));
-  if (name === '' || name.endsWith('/')) return () => true;
-  const isNamed = withVersions
-    ? (await hasVersions(name, (key) => key === name)) || (await hasVersions(`${name}/`, () => true))
-    : (await isObject(location, signal)) || (await hasPrefix(location, `${name}/`, signal));
-  if (isNamed) return (key) => key === name || key.startsWith(`${name}/`);
-  return (key) => !/\p{N}{2}/u.test(key.slice(name.length - 1, name.length + 1));
+export function namedKeys({ key: name }: RemoteLocation, isRecursive: boolean): (key: string) => boolean {
+  const prefix = name === '' || name.endsWith('/') ? name : `${name}/`;
+  return (key) => key === name || (isRecursive && key.startsWith(prefix));
 }
 
 /** Throws UsageError for `/a` if no key starts with a slash, because MinIO would treat it as `a`. */
@@ -133,8 +138,7 @@ export const prefixOnlyError = (location: RemoteLocation, example: string): Usag
   new UsageError(
     `\`${locationName(location)}\` does not exist; longer names with the same prefix, such as \`${example}\`, do not ` +
       'match.',
-    `To list them for --exec or \`rm --stdin\`, run \`mts find ${location.alias}/${location.bucket} --path ` +
-      `'${locationName(location)}*'\`.`,
+    `To select them, specify \`${locationName(location).replace(/[^/]*$/, '')}\` with --include '${baseName(location)}*'.`,
   );
 
 /** True when at least one key starts with `prefix`. A missing bucket has none. */

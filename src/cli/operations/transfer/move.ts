@@ -2,14 +2,16 @@
  * The second half of a move. The source is removed only with the evidence of its copy, and only if that is a different
  * file or object, is durable, and has all that the source has now.
  */
-import { statSync, unlinkSync } from 'node:fs';
-import { stat } from 'node:fs/promises';
-import { dirname, resolve, syncPath } from '../../../shared/platform/index.js';
+import { lstatSync, statSync, unlinkSync } from 'node:fs';
+import { lstat, stat } from 'node:fs/promises';
+import { dirname, syncPath } from '../../../shared/platform/index.js';
 import { assert, UsageError } from '../../../shared/base/index.js';
 import { isS3Error } from '../../../shared/client/index.js';
 import type { CopyItem } from './copy-plan.js';
 import { SourceChanged } from './errors.js';
-import { exists, locationName, type RemoteLocation } from './location.js';
+import { exists, isLink, locationName, pathOf, type Location, type RemoteLocation } from './location.js';
+import { setMetadataFile, syncMetadataFile } from './metadata-files.js';
+import { EntrySource } from './source/entry-source.js';
 import { FileSource } from './source/file-source.js';
 import { ObjectSource } from './source/object-source.js';
 import { currentState, isSameEtag } from './source/object-state.js';
@@ -33,32 +35,36 @@ export async function refuseMoveOntoItself(item: CopyItem, opened: Source | unde
   const { source, target } = item;
   if (source.kind === 'remote' && target.kind === 'remote') {
     if (haveSameName(source, target) && target.s3.alias.url === source.s3.alias.url) throw ontoItself(item);
-  } else if (opened instanceof FileSource && target.kind === 'local') {
-    const existing = await stat(target.text, { bigint: true }).catch(() => undefined);
-    if (existing?.ino === opened.stats.ino && existing.dev === opened.stats.dev) throw ontoItself(item);
+  } else if ((opened instanceof FileSource || opened instanceof EntrySource) && target.kind === 'local') {
+    const existing = await (isLink(target) ? lstat : stat)(pathOf(target), { bigint: true }).catch(() => undefined);
+    // A link that replaced its own destination would leave no content.
+    const end = isLink(source) ? await stat(opened.name, { bigint: true }).catch(() => undefined) : undefined;
+    if (existing && [opened.stats, end].some((each) => each?.ino === existing.ino && each.dev === existing.dev))
+      throw ontoItself(item);
   }
 }
 
 /** The source of the evidence must still be open. */
 export async function removeSource(item: CopyItem, evidence: Evidence, signal: AbortSignal): Promise<void> {
   const { source, target } = item;
-  if (target.kind === 'local') await syncParentDirectory(resolve(target.text));
+  if (target.kind === 'local') await syncParentDirectory(target);
   // Different URLs can lead to the same server.
   else if (source.kind === 'remote' && haveSameName(source, target))
     if ((await listedState(source, signal)) === (await listedState(target, signal))) throw ontoItself(item);
   signal.throwIfAborted();
   const snapshot = evidence.source;
   if (snapshot instanceof ObjectSource && source.kind === 'remote') return removeObject(snapshot, source, signal);
-  assert(snapshot instanceof FileSource, 'only files and objects are moved');
+  assert(snapshot instanceof FileSource || snapshot instanceof EntrySource, 'only files, links and objects are moved');
   await snapshot.confirm(evidence.segments).catch((error: unknown) => {
     throw error instanceof SourceChanged ? changed(snapshot.name) : error;
   });
   removeFile(snapshot);
+  await setMetadataFile(snapshot.name, undefined);
 }
 
 /** Synchronous, so that nothing waits between the check and the removal. */
-function removeFile({ name, stats }: FileSource): void {
-  const now = statSync(name, { bigint: true, throwIfNoEntry: false });
+function removeFile({ name, stats }: FileSource | EntrySource): void {
+  const now = (stats.isSymbolicLink() ? lstatSync : statSync)(name, { bigint: true, throwIfNoEntry: false });
   if (now === undefined) return;
   // The ctime is not compared, because moving another hard link to the file changes it.
   if ((['dev', 'ino', 'size', 'mtimeNs'] as const).some((field) => now[field] !== stats[field])) throw changed(name);
@@ -103,9 +109,11 @@ async function listedState({ s3, bucket, key }: RemoteLocation, signal: AbortSig
 }
 
 /** Syncs the parent directory so that the only remaining copy survives a crash. Rejects devices and pipes. */
-export async function syncParentDirectory(path: string): Promise<void> {
-  const copy = await stat(path);
-  if (!copy.isFile() && !copy.isDirectory())
+export async function syncParentDirectory(target: Location): Promise<void> {
+  const path = pathOf(target);
+  const copy = isLink(target) ? undefined : await stat(path);
+  if (copy !== undefined && !copy.isFile() && !copy.isDirectory())
     throw new UsageError(`\`${path}\` is not a regular file, so the source was not removed.`);
+  await syncMetadataFile(path);
   await syncPath(dirname(path));
 }

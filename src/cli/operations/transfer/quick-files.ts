@@ -63,6 +63,8 @@ export const mkdirAll = adaptive(
   (path) => promisify(fs.mkdir)(path, { recursive: true }),
 );
 
+export const mkdir = adaptive<[string, number], unknown>(fs.mkdirSync, promisify(fs.mkdir));
+export const unlink = adaptive(fs.unlinkSync, promisify(fs.unlink));
 export const rename = IS_WINDOWS ? renameWithRetries : adaptive(fs.renameSync, promisify(fs.rename));
 
 export const fstat = adaptive(
@@ -75,6 +77,25 @@ export const close = adaptive(fs.closeSync, promisify(fs.close));
 export const datasync = adaptive(fs.fdatasyncSync, promisify(fs.fdatasync));
 /** Writes all bytes at the file's offset. */
 export const write = adaptive<[number, Uint8Array], void>(fs.writeFileSync, promisify(fs.writeFile));
+
+/** These take a descriptor or a path. Only `chmod` follows a link. */
+export const chown = adaptive(
+  (file: number | string, uid: number, gid: number) =>
+    typeof file === 'number' ? fs.fchownSync(file, uid, gid) : fs.lchownSync(file, uid, gid),
+  (file, uid, gid) =>
+    typeof file === 'number' ? promisify(fs.fchown)(file, uid, gid) : fs.promises.lchown(file, uid, gid),
+);
+export const chmod = adaptive(
+  (file: number | string, mode: number) =>
+    typeof file === 'number' ? fs.fchmodSync(file, mode) : fs.chmodSync(file, mode),
+  (file, mode) => (typeof file === 'number' ? promisify(fs.fchmod)(file, mode) : fs.promises.chmod(file, mode)),
+);
+export const utimes = adaptive(
+  (file: number | string, atime: fs.TimeLike, mtime: fs.TimeLike) =>
+    typeof file === 'number' ? fs.futimesSync(file, atime, mtime) : fs.lutimesSync(file, atime, mtime),
+  (file, atime, mtime) =>
+    typeof file === 'number' ? promisify(fs.futimes)(file, atime, mtime) : fs.promises.lutimes(file, atime, mtime),
+);
 
 const read = adaptive(
   (fd: number, bytes: Uint8Array, position: number) => fs.readSync(fd, bytes, 0, bytes.length, position),

@@ -7,6 +7,7 @@ import { dirname, join, resolve } from '../../../shared/platform/index.js';
 import { LIST_KEYS_MAX, UsageError } from '../../../shared/base/index.js';
 import { isS3Error, knownTime, type VersionEntry } from '../../../shared/client/index.js';
 import { pages } from '../objects/list.js';
+import { BackupTimes } from './backup-times.js';
 import { passesAge } from './copy-plan.js';
 import type { Selection } from '../filter/name-filter.js';
 import {
@@ -22,6 +23,8 @@ import {
   type Location,
   type RemoteLocation,
 } from './location.js';
+import { setMetadataFile } from './metadata-files.js';
+import { refuseDirectoryLink } from './real-path.js';
 import { deleteVerified, idOf, type ListedRange, type SeenItem } from './verified-delete.js';
 import { walkFiles, walkObjects, walkObjectsAt, walkVersions } from './walk.js';
 
@@ -44,7 +47,7 @@ export interface RemovalOptions {
 
 interface RemoteRemoval extends RemovalOptions {
   /** The result of `filter` for an object. */
-  readonly selects: (bucket: string, key: string) => boolean;
+  readonly selects: (bucket: string, key: string, sizeBytes?: number) => boolean;
 }
 
 /** One thing removed, or that would be (`isDryRun`), or that could not be (`error`). */
@@ -66,6 +69,8 @@ export interface RemovalResult {
 interface Victim extends SeenItem {
   readonly sizeBytes: number | undefined;
   readonly modifiedAt?: Date | undefined;
+  /** A delete marker, whose removal makes an older version current. */
+  readonly isMarker?: boolean;
 }
 
 const hasAge = ({ beforeMs, afterMs }: RemovalOptions): boolean => beforeMs !== undefined || afterMs !== undefined;
@@ -82,8 +87,8 @@ export async function* removeLocation(location: Location, options: RemovalOption
     yield* removeLocal(location, options);
     return;
   }
-  const selects = (bucket: string, key: string): boolean =>
-    options.filter?.selects(relativeName(location, bucket, key)) ?? true;
+  const selects = (bucket: string, key: string, sizeBytes?: number): boolean =>
+    options.filter?.selects(relativeName(location, bucket, key), sizeBytes) ?? true;
   yield* removeRemote(location, { ...options, selects });
 }
 
@@ -130,16 +135,15 @@ async function* removeOne(location: RemoteLocation, options: RemoteRemoval): Asy
         'Omit --older-than and --newer-than, or use --recursive --force, which takes the age from a listing.',
       );
   }
-  yield* removeBatch(location, [{ key, versionId, sizeBytes, seen }], undefined, options);
+  if (options.selects(bucket, key, sizeBytes ?? NaN))
+    yield* removeBatch(location, [{ key, versionId, sizeBytes, seen }], undefined, options);
 }
 
 async function* removeMany(location: RemoteLocation, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
   const { s3, bucket, key } = location;
   const { signal, rewindMs } = options;
   const withVersions = options.isVersions || rewindMs !== undefined;
-  const isNamed = options.isRecursive
-    ? await namedKeys(location, signal, withVersions)
-    : (candidate: string) => candidate === key;
+  const isNamed = namedKeys(location, options.isRecursive);
   let isThere = false;
   let other: string | undefined;
   let batch: Victim[] = [];
@@ -150,12 +154,31 @@ async function* removeMany(location: RemoteLocation, options: RemoteRemoval): As
     : rewindMs === undefined
       ? walkObjects(s3, bucket, key, signal)
       : walkObjectsAt(s3, bucket, key, rewindMs, signal);
+  /** The names that keep a version, and therefore the markers that hide it. */
+  let surviving = new Set<string>();
+  const nameOf = (each: string): string => locationName(remoteAt(location, bucket, each));
+  /** Markers go after the versions of their key. Those of `openKey`, whose listing continues, stay in the batch. */
+  async function* flush(openKey = ''): AsyncGenerator<RemovalResult> {
+    const range = { startAfter, hasVersions: withVersions };
+    for await (const result of removeBatch(
+      location,
+      batch.filter(({ isMarker }) => !isMarker),
+      range,
+      options,
+    )) {
+      if (result.error !== undefined) surviving.add(result.name);
+      yield result;
+    }
+    const markers = batch.filter((each) => each.isMarker && !surviving.has(nameOf(each.key)));
+    const due = markers.filter((each) => each.key !== openKey);
+    for (let at = 0; at < due.length; at += LIST_KEYS_MAX)
+      yield* removeBatch(location, due.slice(at, at + LIST_KEYS_MAX), range, options);
+    surviving = new Set([nameOf(openKey)].filter((name) => surviving.has(name)));
+    [batch, startAfter, listedCount] = [markers.filter((each) => each.key === openKey), previousKey, 0];
+  }
   for await (const entry of walk) {
     // However few are selected, a batch spans one page, so that it is recent and can be listed again.
-    if (listedCount === LIST_KEYS_MAX) {
-      yield* removeBatch(location, batch, { startAfter, hasVersions: withVersions }, options);
-      [batch, listedCount] = [[], 0];
-    }
+    if (listedCount === LIST_KEYS_MAX) yield* flush(entry.key);
     if (entry.key !== lastKey) [previousKey, lastKey] = [lastKey, entry.key];
     if (batch.length === 0) [startAfter, listedCount] = [previousKey, 0];
     listedCount += 1;
@@ -164,7 +187,15 @@ async function* removeMany(location: RemoteLocation, options: RemoteRemoval): As
       continue;
     }
     isThere = true;
-    if (!options.selects(bucket, entry.key) || !passesAge(entry.modifiedAt.getTime(), options)) continue;
+    const isMarker = (entry as Partial<VersionEntry>).isDeleteMarker === true;
+    if (
+      !options.selects(bucket, entry.key, isMarker ? NaN : entry.sizeBytes) ||
+      !passesAge(entry.modifiedAt.getTime(), options)
+    ) {
+      // Removing noncurrent versions must not bring a deleted object back.
+      if (options.isNonCurrent && !isMarker && batch.at(-1)?.key === entry.key) surviving.add(nameOf(entry.key));
+      continue;
+    }
     if (options.isVersions) {
       const version = entry as VersionEntry;
       if (options.isNonCurrent && version.isLatest && !version.isDeleteMarker) continue;
@@ -172,9 +203,10 @@ async function* removeMany(location: RemoteLocation, options: RemoteRemoval): As
     }
     const versionId = 'versionId' in entry ? (entry.versionId as string) : undefined;
     const seen = isVerified(options, versionId) ? entry : undefined;
-    batch.push({ key: entry.key, versionId, sizeBytes: entry.sizeBytes, modifiedAt: entry.modifiedAt, seen });
+    batch.push({ key: entry.key, versionId, sizeBytes: entry.sizeBytes, modifiedAt: entry.modifiedAt, seen, isMarker });
   }
-  yield* removeBatch(location, batch, { startAfter, hasVersions: withVersions }, options);
+  yield* flush();
+  if (!isThere && key.includes('*')) throw new UsageError('Object does not exist.');
   if (options.isRecursive && !isThere && other !== undefined) throw prefixOnlyError(location, other);
 }
 
@@ -212,10 +244,13 @@ async function* removeBatch(
 async function* removeUploads(location: RemoteLocation, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
   const { s3, bucket, key } = location;
   const { signal } = options;
-  const isNamed = options.isRecursive ? await namedKeys(location, signal) : (candidate: string) => candidate === key;
+  const isNamed = namedKeys(location, options.isRecursive);
+  let [isThere, other] = [false, ''];
   for await (const page of pages((marker) => s3.listUploads(bucket, { prefix: key, marker, signal }))) {
     for (const upload of page.entries) {
-      if (!isNamed(upload.key) || !options.selects(bucket, upload.key)) continue;
+      isThere ||= isNamed(upload.key);
+      other = upload.key;
+      if (!isNamed(upload.key) || !options.selects(bucket, upload.key, NaN)) continue;
       if (!passesAge(upload.startedAt.getTime(), options)) continue;
       if (!options.isDryRun) await s3.abortUpload(bucket, upload.key, upload.uploadId, signal);
       yield {
@@ -226,28 +261,37 @@ async function* removeUploads(location: RemoteLocation, options: RemoteRemoval):
       };
     }
   }
+  if (options.isRecursive && !isThere && other !== '') throw prefixOnlyError(location, other);
 }
 
 async function* removeLocal(location: LocalLocation, options: RemovalOptions): AsyncGenerator<RemovalResult> {
   if (options.isIncomplete || options.isNonCurrent || options.versionId !== undefined || options.rewindMs !== undefined)
     throw new UsageError('--incomplete, --non-current, --version-id and --rewind do not apply to a local path.');
   const path = resolve(location.text);
+  const isSelective = hasAge(options) || options.filter !== undefined;
+  if (/\/\.?$/.test(location.text) || (options.isRecursive && isSelective)) await refuseDirectoryLink(path);
   const stats = await lstat(path).catch(() => undefined);
   if (!stats) throw new UsageError(`Requested path \`${path}\` not found`);
+  const times = new BackupTimes();
   const remove = async (
     file: string,
     name: string,
     sizeBytes: number,
     modifiedMs: number,
   ): Promise<RemovalResult | undefined> => {
-    if (!passesAge(modifiedMs, options)) return undefined;
+    const passes = async (timeMs: number): Promise<boolean> => passesAge(await times.of(file, timeMs), options);
     // The walk may have seen the file long ago.
-    if (hasAge(options) && file !== path && !passesAge((await stat(file)).mtimeMs, options)) return undefined;
+    if (
+      hasAge(options) &&
+      !((await passes(modifiedMs)) && (file === path || (await passes((await stat(file)).mtimeMs))))
+    )
+      return undefined;
     await (options.isDryRun ? access(dirname(file), constants.W_OK) : rm(file));
+    if (!options.isDryRun) await setMetadataFile(file, undefined);
     return { name, sizeBytes, versionId: '', isDeleteMarker: false, isDryRun: options.isDryRun };
   };
   if (!stats.isDirectory()) {
-    if (options.filter?.selects(baseName(location)) === false) return;
+    if (options.filter?.selects(baseName(location), stats.size) === false) return;
     const result = await remove(path, locationName(location), stats.size, stats.mtimeMs);
     if (result) yield result;
     return;
@@ -256,11 +300,9 @@ async function* removeLocal(location: LocalLocation, options: RemovalOptions): A
     throw new UsageError(`\`${location.text}\` is a directory.`, 'Use --recursive --force to remove its contents.');
   }
   for await (const file of walkFiles(path, options.signal, options.filter)) {
-    if (options.filter?.selects(file.name) === false) continue;
+    if (options.filter?.selects(file.name, file.sizeBytes) === false) continue;
     const result = await remove(file.path, join(locationName(location), file.name), file.sizeBytes, file.modifiedMs);
     if (result) yield result;
   }
-  const isWhole =
-    !options.isDryRun && [options.beforeMs, options.afterMs, options.filter].every((each) => each === undefined);
-  if (isWhole) await rm(path, { recursive: true, force: true });
+  if (!options.isDryRun && !isSelective) await rm(path, { recursive: true, force: true });
 }

@@ -8,6 +8,7 @@ import { copyItem, type CopyOptions } from './copy-item.js';
 import type { CopyItem } from './copy-plan.js';
 import type { DryRun } from './dry-run.js';
 import { exists } from './location.js';
+import { isTargetCurrent } from './newer-target.js';
 import { SMALL_BYTES_MAX } from './parts.js';
 import { readAhead } from './read-ahead.js';
 import { TransferTotals } from './totals.js';
@@ -32,6 +33,8 @@ export interface TransferListener {
 export interface RunOptions extends CopyOptions {
   /** 0 or undefined: the default. */
   readonly itemParallel?: number | undefined;
+  /** Skip items whose target is newer. */
+  readonly keepsNewer?: boolean | undefined;
   /** If set, items are only checked. */
   readonly dryRun?: DryRun | undefined;
   /** Runs before each copy, which fails if this does. */
@@ -74,6 +77,12 @@ export async function runTransfers(
     try {
       if (options.keepsExisting === true && (await exists(item.target, context.signal))) return skip(item);
       if (item.refusal !== undefined) throw item.refusal;
+      if (options.keepsNewer === true && (await isTargetCurrent(item, context.signal))) return skip(item);
+      if (item.update !== undefined) {
+        listener.onStart(item, totals);
+        if (dryRun === undefined) await item.update();
+        return totals.settle('done');
+      }
       if (dryRun !== undefined) await dryRun.checkCopy(item, options.isMove);
       if (prepare !== undefined) await prepare(item);
       listener.onStart(item, totals);

@@ -112,6 +112,6 @@ export async function copyFromInput(
 async function openSink(target: Location, options: ObjectSinkOptions, context: TransferContext): Promise<Sink> {
   if (target.kind === 'remote') return new ObjectSink(target, options, context);
   const path = resolve(target.text);
-  const local = await openTarget(path);
+  const local = await openTarget(path, true);
   return local.kind === 'file' ? new FileSink(local, {}, context) : StreamSink.open(path, context.signal);
 }

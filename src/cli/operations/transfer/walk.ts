@@ -5,12 +5,14 @@ import { isUtf8 } from 'node:buffer';
 import type { BigIntStats } from 'node:fs';
 import { lstat, readdir, stat } from 'node:fs/promises';
 import { join, resolve } from '../../../shared/platform/index.js';
-import { compareKeys, UsageError } from '../../../shared/base/index.js';
+import { compareKeys, isErrno, UsageError } from '../../../shared/base/index.js';
+import { escapeBytes } from '../filter/invalid-names.js';
 import { pages } from '../objects/list.js';
 import { pagesAhead } from '../objects/pages-ahead.js';
 import { isAscending, type ObjectEntry, type Page, type S3, type VersionEntry } from '../../../shared/client/index.js';
 import type { Selection } from '../filter/name-filter.js';
-import type { Location } from './location.js';
+import { hasLinkSuffix, LINK_SUFFIX, withoutLinkSuffix, type Location } from './location.js';
+import { METADATA_DIRECTORY } from './metadata-files.js';
 import { lstatOf } from './quick-files.js';
 import { realDirectory } from './real-path.js';
 import { isTemporary } from './sink/temporary-files.js';
@@ -34,6 +36,7 @@ interface WalkedFolder {
   readonly kind: 'folder';
   readonly name: string;
   readonly modifiedMs: number;
+  readonly state: string;
   readonly isEmpty: boolean;
 }
 
@@ -52,6 +55,9 @@ export class NoFile extends Error {
 /** The link's destination is missing. It may be a directory that is not mounted. */
 export class BrokenLink extends NoFile {}
 
+/** The user has asked to skip it, so it is not reported. */
+export class OtherFileSystem extends NoFile {}
+
 /** A file or directory whose name is not UTF-8. No object key can correspond to it. */
 export class InvalidName extends Error {
   override readonly name = 'InvalidName';
@@ -66,6 +72,36 @@ export interface DirectoryFilter {
   readonly onTemporary?: ((path: string) => void) | undefined;
   /** If set, links to directories are followed. */
   readonly links?: LinkTrail | undefined;
+  /** Every link is an entry like a file, with `LINK_SUFFIX`. */
+  readonly keepsLinks?: boolean | undefined;
+  /** If set, directories on other devices are not entered. */
+  readonly device?: bigint | undefined;
+}
+
+/** The flags that decide where a walk of a local directory goes. */
+export interface WalkOptions {
+  readonly followsLinks?: boolean | undefined;
+  readonly isOneFileSystem?: boolean | undefined;
+}
+
+/** @param targets see `LinkTrail.open` */
+export async function walkSettings(
+  root: Location,
+  { followsLinks, isOneFileSystem }: WalkOptions,
+  targets?: readonly (Location | undefined)[],
+): Promise<Omit<DirectoryFilter, 'skipsDirectory'>> {
+  if (root.kind !== 'local') return {};
+  return {
+    keepsLinks: root.keepsLinks,
+    links: followsLinks === true ? await LinkTrail.open(root.text, targets) : undefined,
+    device: isOneFileSystem === true ? (await stat(root.text, { bigint: true }).catch(absent))?.dev : undefined,
+  };
+}
+
+async function enter(path: string, filter: DirectoryFilter | undefined): Promise<BigIntStats> {
+  const stats = await stat(path, { bigint: true });
+  if ((filter?.device ?? stats.dev) !== stats.dev) throw new OtherFileSystem(`\`${path}\` is on another file system.`);
+  return stats;
 }
 
 /** The real paths of the directories that a walk is in, for one that follows links. */
@@ -108,11 +144,16 @@ export async function* walkTree(
   filter?: DirectoryFilter,
   prefix = '',
 ): AsyncGenerator<WalkEntry> {
+  const stats = prefix === '' ? undefined : await enter(folder, filter);
   const entries = await readEntries(folder, filter);
-  if (prefix !== '') {
-    const { mtimeMs } = await stat(folder);
-    yield { kind: 'folder', name: prefix, modifiedMs: mtimeMs, isEmpty: entries.length === 0 };
-  }
+  if (stats !== undefined)
+    yield {
+      kind: 'folder',
+      name: prefix,
+      modifiedMs: Number(stats.mtimeMs),
+      state: stateOf(stats),
+      isEmpty: entries.length === 0,
+    };
   const parent = join(folder, '/');
   for (const { name, isFolder, isInvalid } of entries) {
     signal.throwIfAborted();
@@ -123,7 +164,7 @@ export async function* walkTree(
       if (filter?.links !== undefined && name.endsWith('/'))
         yield* walkTree(path, signal, { ...filter, links: await filter.links.enter(path) }, prefix + name);
       else if (isFolder) yield* walkTree(path, signal, filter, prefix + name);
-      else yield await lookAt(path, prefix + name);
+      else yield await lookAt(path, prefix + name, filter);
     } catch (error) {
       signal.throwIfAborted();
       yield* obstacleAt(path, prefix + name, error);
@@ -152,15 +193,18 @@ async function readEntries(folder: string, filter?: DirectoryFilter): Promise<Di
       continue;
     }
     const isFolder = entry.isDirectory();
+    if (isFolder && name === METADATA_DIRECTORY) continue;
+    if (filter?.keepsLinks === true && entry.isSymbolicLink()) {
+      entries.push({ name: name + LINK_SUFFIX, isFolder, isInvalid });
+      continue;
+    }
     const leadsToFolder = entry.isSymbolicLink() && (await stat(join(folder, name)).catch(absent))?.isDirectory();
     entries.push({ name: isFolder || leadsToFolder === true ? `${name}/` : name, isFolder, isInvalid });
   }
-  return entries.sort((a, b) => compareKeys(a.name, b.name));
+  entries.sort((a, b) => compareKeys(a.name, b.name));
+  // A file may have the name that stands for a link; `lookAt` refuses that name once.
+  return filter?.keepsLinks === true ? entries.filter(({ name }, at) => name !== entries[at - 1]?.name) : entries;
 }
-
-/** Writes each byte outside ASCII as U+FFFD and two hex digits, so that different names stay different. */
-const escapeBytes = (name: Buffer): string =>
-  name.toString('latin1').replace(/[\x80-\xff]/g, (byte) => `\uFFFD${byte.charCodeAt(0).toString(16)}`);
 
 /**
  * The part of `walkTree` for one file, or for one directory if `name` ends with a slash. If a link that is not followed
@@ -178,12 +222,18 @@ export async function* walkPath(
     for (const component of name.split(/(?<=\/)/)) {
       reached += component;
       const path = resolve(folder, reached);
+      if (filter.keepsLinks === true && hasLinkSuffix(reached)) {
+        yield await lookAt(path, reached, filter);
+        return;
+      }
       const link = await lstat(path);
+      if (filter.keepsLinks === true && link.isSymbolicLink()) return;
       const isFolder = (link.isSymbolicLink() ? await stat(path).catch(absent) : link)?.isDirectory() === true;
       if (isFolder !== component.endsWith('/')) return;
+      if (isFolder) await enter(path, filter);
       if (isFolder) links = await links?.enter(path);
       if (links === undefined ? link.isDirectory() : isFolder) continue;
-      yield await lookAt(path, reached);
+      yield await lookAt(path, reached, filter);
       return;
     }
     yield* walkTree(join(folder, name), signal, { ...filter, links }, name);
@@ -206,14 +256,34 @@ function* obstacleAt(path: string, name: string, error: unknown): Generator<Obst
   };
 }
 
-async function lookAt(path: string, name: string): Promise<WalkEntry> {
+async function lookAtLink(suffixed: string, name: string): Promise<WalkedFile> {
+  if ((await lstatOf(suffixed).catch(absent))?.isFile() === true)
+    throw new Error(
+      `\`${suffixed}\` is a file, but with --links its name stands for a symbolic link. Rename or exclude it.`,
+    );
+  const path = withoutLinkSuffix(suffixed);
+  const stats = await lstatOf(path);
+  if (!stats.isSymbolicLink())
+    throw Object.assign(new Error(`\`${path}\` is not a symbolic link.`), { code: 'ENOENT' });
+  return fileEntry(path, name, stats, false);
+}
+
+function fileEntry(path: string, name: string, stats: BigIntStats, isLink: boolean): WalkedFile {
+  const [sizeBytes, modifiedMs] = [Number(stats.size), Number(stats.mtimeNs) / 1e6];
+  return { kind: 'file', path, name, sizeBytes, modifiedMs, state: stateOf(stats), isLink };
+}
+
+/** A destination that may not be read is not missing: it may hold data. */
+function broken(error: unknown): undefined {
+  if (!isErrno(error, 'ENOENT', 'ENOTDIR', 'ELOOP', 'ENAMETOOLONG')) throw error;
+}
+
+async function lookAt(path: string, name: string, filter: DirectoryFilter | undefined): Promise<WalkEntry> {
+  if (filter?.keepsLinks === true && hasLinkSuffix(name)) return lookAtLink(path, name);
   const link = await lstatOf(path.replace(/\/$/, ''));
   const isLink = link.isSymbolicLink();
-  const stats = isLink ? await stat(path, { bigint: true }).catch(absent) : link;
-  if (stats?.isFile() === true) {
-    const [sizeBytes, modifiedMs] = [Number(stats.size), Number(stats.mtimeNs) / 1e6];
-    return { kind: 'file', path, name, sizeBytes, modifiedMs, state: stateOf(stats), isLink };
-  }
+  const stats = isLink ? await stat(path, { bigint: true }).catch(broken) : link;
+  if (stats?.isFile() === true) return fileEntry(path, name, stats, isLink);
   if (stats === undefined)
     return { kind: 'obstacle', name, reason: new BrokenLink(`\`${path}\` is a broken symbolic link.`) };
   const what = stats.isDirectory() ? 'a symbolic link to a directory' : kindOf(stats);
@@ -293,6 +363,24 @@ export async function* walkVersions(
   signal: AbortSignal,
 ): AsyncGenerator<VersionEntry> {
   for await (const page of pages((marker) => s3.listVersions(bucket, { prefix, marker, signal }))) yield* page.entries;
+}
+
+/** The same, with all versions of one key together. */
+export async function* walkHistories(
+  s3: S3,
+  bucket: string,
+  prefix: string,
+  signal: AbortSignal,
+): AsyncGenerator<[VersionEntry, ...VersionEntry[]]> {
+  let history: [VersionEntry, ...VersionEntry[]] | undefined;
+  for await (const version of walkVersions(s3, bucket, prefix, signal)) {
+    if (history?.[0].key === version.key) history.push(version);
+    else {
+      if (history !== undefined) yield history;
+      history = [version];
+    }
+  }
+  if (history !== undefined) yield history;
 }
 
 /** The objects as of `atMs`: each key's newest version at that time, unless it is a delete marker. */

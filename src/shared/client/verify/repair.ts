@@ -69,7 +69,7 @@ async function copyMarker(
   // The target lacks it also after it has removed it, and has sent that removal.
   const source = s3Side(from.s3, from.bucket, { prefix: key, withBytes: false, signal });
   if ((await source.describe(key, versionId, false)) !== 'marker') throw new Error('the marker was removed meanwhile');
-  await sendMarker({ ...to, protocol: 'replica', signal }, key, {
+  await sendMarker({ ...to, key, protocol: 'replica', signal }, key, {
     versionId,
     modTime: new Date(modifiedMs).toISOString(),
   });
@@ -94,7 +94,7 @@ async function copyObject(
     throw new Error('the object was written again meanwhile');
   const content = remoteContent(source, head.etag, totalBytes);
   const { wasSent } = await sendVersion(
-    { ...to, protocol: 'replica', isRetried: true, signal },
+    { ...to, key, protocol: 'replica', isRetried: true, signal },
     {
       ...content,
       ...(await remoteLayout(source, head, content)),

@@ -98,6 +98,26 @@ export function activeLock({ retention, legalHold }: VersionLock = {}, nowMs = D
   return { ...(isRetained && { retention }), ...(legalHold === 'ON' && { legalHold }) };
 }
 
+/** What `current` needs in order to protect as much as `wanted`; undefined if it does. No lock is ever weakened. */
+export function missingLock(
+  wanted: VersionLock | undefined,
+  current: VersionLock | undefined,
+  nowMs = Date.now(),
+): VersionLock | undefined {
+  const [{ retention, legalHold } = {}, { retention: held, legalHold: hold } = {}] = [
+    activeLock(wanted, nowMs),
+    activeLock(current, nowMs),
+  ];
+  const lock = hold === undefined ? { legalHold } : {};
+  if (retention === undefined) return activeLock(lock);
+  const mode = held?.mode === 'COMPLIANCE' ? held.mode : retention.mode;
+  const untilMs = Math.max(retention.untilMs, held?.untilMs ?? 0);
+  // Some servers report the date in seconds.
+  return held?.mode !== mode || untilMs - held.untilMs >= 1000
+    ? { ...lock, retention: { mode, untilMs } }
+    : activeLock(lock);
+}
+
 export function encodeTags(tags: Readonly<Record<string, string>>): string {
   return Object.entries(tags)
     .map(([key, value]) => `${encodeURIComponent(key)}=${encodeURIComponent(value)}`)

@@ -35,11 +35,11 @@ it.each<[string, string, Options, string | RegExp, string?]>([
   ],
   ['s/a s/m>none x/b/a x/b/m/c', 's x/b', REMOVE, '-x/b/m/c ?s/m'],
   ['s/a=2 t/a>../out out', 's t', OVERWRITE, /^!t\/a\(.*outside the target/, 'out s/a=2'],
-  ['s/a=2 t/a>in t/in', 's t', OVERWRITE, '+t/a', 's/a=2 t/in=2'],
+  ['s/a=2 t/a>in t/in', 's t', OVERWRITE, '+t/a', 's/a=2 t/a=2 t/in'],
   ['s/a t/a>none t/b>none', 's t', BOTH, /^!t\/a\(.*Nothing is written.* \?t\/b$/],
   ['s/e= x/b/e/', 's x/b', REMOVE, '+x/b/e -x/b/e/'],
   ['x/b/d/=1 y/b/d/=2', 'x/b y/b', {}, '~y/b/d/:content'],
-  ['s/a/b t/a', 's t', { ...REMOVE, exclude: ['a/*'] }, '-t/a'],
+  ['s/a/b s/c t/a t/c', 's t', { ...REMOVE, exclude: ['a/*'] }, '-t/a'],
   ['s/a s/m>none t/a t/m', 's t', REMOVE, '?s/m'],
   ['s/a s/m>none s/to>../u u/', 's t', { exclude: ['m', 'to'] }, '+t/a'],
   ['s/old/a s/b/a y/old/k', 's y', { ...REMOVE, excludeBuckets: ['old'] }, '+y/b/a'],
@@ -77,7 +77,7 @@ it.each<[string, string, Options, string | RegExp, string?]>([
     's/a=2 t/a t/e k',
     's t',
     { ...BOTH, backup: 'k' },
-    /^!t\/a\(.*is unchanged.* !t\/e\(.*is unchanged/,
+    /^!t\(A copy has failed.* !t\/a\(.*is unchanged/,
     'k s/a=2 t/a t/e',
   ],
 ])('with %s, mirrors %s with %j as its dry run says', async (entries, route, options, expected, after) => {
@@ -118,30 +118,22 @@ it('counts skipped entries, backups and removals, and copies again after a remov
 });
 
 it.each([
-  [s3Error(403, 'AccessDenied'), false, true],
-  [s3Error(507, 'XMinioStorageFull'), false, false],
-  [s3Error(404, 'NoSuchBucket'), false, false],
-  [REFUSED, false, false],
-  [REFUSED, true, true],
-])('after %s (skipping errors: %s), still removes: %s', async (error, isSkippingErrors, isRemoved) => {
+  [s3Error(403, 'AccessDenied'), false],
+  [s3Error(507, 'XMinioStorageFull'), false],
+  [s3Error(404, 'NoSuchBucket'), false],
+  [REFUSED, false],
+  [REFUSED, true],
+])('removes nothing after %s (skipping errors: %s)', async (error, isSkippingErrors) => {
   const scene = new Scene('s/a s/b s/c x/b/z');
   vi.spyOn(scene.x, 'put').mockRejectedValue(error);
   const events = await mirror(scene, 's x/b', { ...REMOVE, isSkippingErrors });
-  expect([events.includes('-x/b/z'), events.includes('?s')]).toEqual([
-    isRemoved,
-    error === REFUSED && !isSkippingErrors,
-  ]);
+  expect([events.includes('-x/b/z'), events.includes('?s')]).toEqual([false, error === REFUSED && !isSkippingErrors]);
 });
 
-it.each([
-  [s3Error(403, 'InvalidAccessKeyId'), false],
-  [Object.assign(new Error('full'), { code: 'ENOSPC' }), false],
-  [REFUSED, false],
-  [s3Error(403, 'AccessDenied'), true],
-])('after one copy has failed with %s, removes: %s', async (error, isRemoved) => {
-  const scene = new Scene('s/a x/b/z');
-  vi.spyOn(scene.x, 'put').mockRejectedValue(error);
-  expect((await mirror(scene, 's x/b', REMOVE)).includes('-x/b/z')).toBe(isRemoved);
+it('keeps an extra whose backup fails', async () => {
+  const scene = new Scene('s/a t/a t/e k');
+  expect(await mirror(scene, 's t', { ...REMOVE, backup: 'k' })).toMatch(/^!t\/e\(.*is unchanged/);
+  expect(scene.state).toBe('k s/a t/a t/e');
 });
 
 it('counts a conflict as skipped, and removes more than one request takes', async () => {
@@ -198,7 +190,7 @@ it.each(['head', 'deleteMany'] as const)('reports no failed removal if it is int
 
 it('goes on with other buckets if one is missing', async () => {
   const scene = new Scene('x/a/k x/b/k y/b/z');
-  expect(await mirror(scene, 'x y', REMOVE)).toMatch(/^!y\/a\/k\(NoSuchBucket\) .*\+y\/b\/k -y\/b\/z$/);
+  expect(await mirror(scene, 'x y', REMOVE)).toMatch(/!y\/a\/k\(NoSuchBucket\) .*\+y\/b\/k$/);
 });
 
 it.each([

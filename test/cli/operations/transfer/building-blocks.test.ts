@@ -26,11 +26,7 @@ import { BodyDigest } from '../../../../src/cli/operations/transfer/body-digest.
 import { digestOfBytes } from '../../../../src/cli/operations/transfer/digests.js';
 import { parseChecksum } from '../../../../src/cli/operations/transfer/checksum.js';
 import { childLocation } from '../../../../src/cli/operations/transfer/location.js';
-import {
-  applyFileAttributes,
-  fileAttributes,
-  parseFileAttributes,
-} from '../../../../src/cli/operations/transfer/metadata.js';
+import { fileAttributes, parseFileAttributes } from '../../../../src/cli/operations/transfer/file-attributes.js';
 import { RangeReader } from '../../../../src/cli/operations/transfer/range-reader.js';
 import { parseRateLimit } from '../../../../src/cli/operations/transfer/rate-limit.js';
 import { readAhead } from '../../../../src/cli/operations/transfer/read-ahead.js';
@@ -58,6 +54,7 @@ import { TransferTotals } from '../../../../src/cli/operations/transfer/totals.j
 import { transfer } from '../../../../src/cli/operations/transfer/transfer.js';
 import { commonSegments, Verification } from '../../../../src/cli/operations/transfer/verification.js';
 import { copy } from '../../../support/clients/copy.js';
+import { applyFileAttributes } from './scene-copies.js';
 import { Scene } from './scene.js';
 
 const MIB = 2 ** 20;
@@ -134,11 +131,11 @@ describe('the owner of a file', () => {
   // Only root can give a file away.
   const other = (own: number): number => (process.getuid!() === 0 ? own + 1234 : own);
 
-  it('is restored from attributes that have both IDs, and stays that of a file that is replaced', async () => {
+  it('is restored from valid attributes, and stays that of a file that is replaced', async () => {
     const scene = new Scene('f g h');
     const ownerOf = (name: string): number[] => [statSync(scene.path(name)).uid, statSync(scene.path(name)).gid];
     const [uid = 0, gid = 0] = ownerOf('f');
-    for (const text of [`uid:${other(uid)}`, `gid:${other(gid)}/uid:x/mode:/mtime:x`])
+    for (const text of ['uid:99999999999', 'gid:-1/uid:x/mode:/mtime:x'])
       await applyFileAttributes(scene.path('f'), text);
     await applyFileAttributes(scene.path('g'), `gid:${other(gid)}/uid:${other(uid)}`);
     chownSync(scene.path('h'), uid, other(gid));
@@ -237,16 +234,16 @@ it('resumes one session of a target with the same stamp, with its valid parts, a
 
 it('finds what a target is', async () => {
   const scene = new Scene('f link>f loop>loop d/');
-  expect(await openTarget(scene.path('link'))).toMatchObject({
+  expect(await openTarget(scene.path('link'), true)).toMatchObject({
     kind: 'file',
     path: expect.stringMatching(/\/f$/) as string,
   });
   for (const [name, code] of Object.entries({ loop: 'ELOOP', d: 'EISDIR' }))
-    await expect(openTarget(scene.path(name))).rejects.toMatchObject({ code });
+    await expect(openTarget(scene.path(name), true)).rejects.toMatchObject({ code });
   const streams = ['/dev/stdout', '/dev/fd/1', '/dev/stderr', '/dev/null'].map((path) =>
     [process.stdout, process.stderr].indexOf(ownStream(path) as never),
   );
-  expect([streams, await openTarget('/dev/fd/2')]).toEqual([[0, 0, 1, -1], { kind: 'stream' }]);
+  expect([streams, await openTarget('/dev/fd/2', true)]).toEqual([[0, 0, 1, -1], { kind: 'stream' }]);
   expect(['c', 'c/k', '/k'].map((name) => childLocation(scene.at('x'), name))).toMatchObject([
     { bucket: 'c', key: '' },
     { bucket: 'c', key: 'k' },

@@ -4,11 +4,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { contentTypeOf } from '../../../../src/shared/base/index.js';
 import { parseChecksum } from '../../../../src/cli/operations/transfer/checksum.js';
-import {
-  applyFileAttributes,
-  fileAttributes,
-  parseFileAttributes,
-} from '../../../../src/cli/operations/transfer/metadata.js';
+import { fileAttributes, parseFileAttributes } from '../../../../src/cli/operations/transfer/file-attributes.js';
+import { applyFileAttributes } from './scene-copies.js';
 
 describe('content types', () => {
   it('are guessed from names', () => {

@@ -118,11 +118,15 @@ it.each(ROUTES)('%s of %i bytes to %s starts again if the source is replaced bef
 });
 
 it('covers every module that starts a copy', () => {
-  expect(sourcesMatching('src/cli', /s3\.(?:copy|uploadPartCopy)\(|await (?:copyItem|transfer)\(/)).toEqual([
+  expect(sourcesMatching('src/cli', /s3\.(?:copy|uploadPartCopy)\(|(?<!function )\b(?:copyItem|transfer)\(/)).toEqual([
     'operations/mirror/backup.ts',
+    'operations/mirror/same-properties.ts',
+    'operations/mirror/versions.ts',
     'operations/transfer/copy-item.ts',
     'operations/transfer/run.ts',
     'operations/transfer/sink/server-copy.ts',
     'operations/transfer/streams.ts',
+    'operations/transfer/to-file.ts',
+    'operations/transfer/to-object.ts',
   ]);
 });

@@ -1,8 +1,9 @@
 /** Single copies within a scene, and responses that a test has changed. */
 import { randomBytes } from 'node:crypto';
-import { readdirSync } from 'node:fs';
+import { lstatSync, readdirSync } from 'node:fs';
 import { vi } from 'vitest';
 
+import { applyAttributes, storedAttributes } from '../../../../src/cli/operations/transfer/file-attributes.js';
 import { ConnectionError, type ObjectBody } from '../../../../src/shared/client/index.js';
 import type { TransferContext } from '../../../../src/cli/operations/transfer/context.js';
 import { responseBody, type MemoryS3 } from '../../../support/doubles/memory-s3.js';
@@ -59,3 +60,7 @@ export const bodyOf = (...chunks: (string | Error)[]): Pick<ObjectBody, 'body'> 
     })(),
   ),
 });
+
+/** Applies attributes in mc's form to a file. */
+export const applyFileAttributes = (path: string, text: string): Promise<string[]> =>
+  applyAttributes(path, lstatSync(path, { bigint: true }), storedAttributes({ 'x-amz-meta-mc-attrs': text })!);

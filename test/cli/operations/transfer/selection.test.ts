@@ -59,7 +59,7 @@ describe('rm', () => {
     ['x/b/a', ALL, 'x/b/a x/b/a/c x/b/a/d'],
     ['x/b/a', { ...ALL, ...excluding('c') }, 'x/b/a x/b/a/d'],
     ['x/b/a/', { ...ALL, beforeMs: 30_000 }, 'x/b/a/c'],
-    ['x/b/n', ALL, 'x/b/n10'],
+    ['x/b/n', ALL, /longer names/],
     ['x/b/none', ALL, ''],
     ['x', { ...ALL, ...excluding('b/a*') }, 'x/b/n10 x/c/e'],
     ['x/b/n1', ALL, /^!.*such as `n10`/],
@@ -98,7 +98,7 @@ describe('rm', () => {
     ['a', { rewindMs: 10_000 }, 'x/b/a@v1'],
     ['a', { ...ALL, isVersions: true }, 'x/b/a@v2 x/b/a@v1'],
     ['', { ...ALL, rewindMs: 50_000 }, 'x/b/a@v2 x/b/ab@v3'],
-    ['', { ...ALL, isVersions: true, isNonCurrent: true }, 'x/b/a@v1 x/b/gone@v5 x/b/gone@v4'],
+    ['', { ...ALL, isVersions: true, isNonCurrent: true }, 'x/b/a@v1 x/b/gone@v4 x/b/gone@v5'],
     ['go', { isVersions: true }, ''],
   ])('of the versioned key "%s" with %j removes %s', async (key, options, expected) => {
     const scene = new Scene();
@@ -479,8 +479,8 @@ describe('a run', () => {
 
   it('that is dry remembers its removals and buckets', async () => {
     const [scene, dryRun] = [new Scene('d/a'), new DryRun(signal)];
-    expect(() => dryRun.remove(scene.path('d/'))).toThrow('not empty');
-    for (const name of ['d/a', 'd/']) dryRun.remove(scene.path(name));
+    expect(() => dryRun.remove(scene.at('d/'))).toThrow('not empty');
+    for (const name of ['d/a', 'd/']) dryRun.remove(scene.at(name));
     dryRun.addBucket('x', 'new');
     vi.spyOn(scene.y, 'listObjects').mockRejectedValue(s3Error(403, 'AccessDenied'));
     for (const name of ['d', 'x/new/a', 'y/b/a']) await dryRun.checkTarget(scene.at(name));

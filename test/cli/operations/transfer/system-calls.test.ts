@@ -6,20 +6,21 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { Backup } from '../../../../src/cli/operations/mirror/backup.js';
 import { copyFromInput, copyToStream, DryRun } from '../../../../src/cli/operations/transfer/index.js';
-import { applyFileAttributes } from '../../../../src/cli/operations/transfer/metadata.js';
 import { realDirectory } from '../../../../src/cli/operations/transfer/real-path.js';
 import { BlockWriter } from '../../../../src/cli/operations/transfer/sink/block-writer.js';
-import { publish } from '../../../../src/cli/operations/transfer/sink/local-target.js';
+import { publish } from '../../../../src/cli/operations/transfer/sink/local-file.js';
+import { TargetTree } from '../../../../src/cli/operations/transfer/sink/target-tree.js';
 import { FileSource, stateOf } from '../../../../src/cli/operations/transfer/source/file-source.js';
 import { StreamSink } from '../../../../src/cli/operations/transfer/sink/stream-sink.js';
 import { onBuiltin } from '../../../support/doubles/builtin-spy.js';
 import { copy } from '../../../support/clients/copy.js';
+import { applyFileAttributes } from './scene-copies.js';
 import { matching, Scene } from './scene.js';
 
 const MIB = 2 ** 20;
 const { signal } = new AbortController();
 
-type Binding = Record<'fdatasync' | 'rename' | 'writeBuffer', (...args: unknown[]) => unknown>;
+type Binding = Record<'fdatasync' | 'lchown' | 'rename' | 'writeBuffer', (...args: unknown[]) => unknown>;
 
 /** Sees every form of a call, also those that a module has taken from `node:fs` when it was loaded. */
 function spyOnCall(name: keyof Binding, before: (...args: unknown[]) => unknown): void {
@@ -62,20 +63,13 @@ it('runs one early sync at a time, and reports its failure in the last one', asy
   await expect(Promise.race([writer.sync(), setImmediate()])).rejects.toThrow('EIO');
 });
 
-it.each([
-  ['EPERM', true],
-  ['EIO', false],
-])('overwrites the file of another owner in place if chown fails with %s: %s', async (code, isWritten) => {
-  const scene = new Scene('new=2 old');
-  const [path, before] = [scene.path('old'), fs.statSync(scene.path('old'))];
-  let syncCount = 0;
-  onBuiltin(vi.spyOn(fs.promises, 'chown')).mockRejectedValue(failure(code));
-  spyOnCall('fdatasync', () => syncCount++);
-  const present = Object.assign(fs.statSync(path), { uid: before.uid + 1 });
-  const outcome = await publish(scene.path('new'), { kind: 'file', path, present }, {}).catch(String);
-  expect([outcome, scene.state, syncCount, fs.statSync(path).ino]).toEqual(
-    isWritten ? [undefined, 'old=2', 1, before.ino] : [`Error: ${code}`, 'new=2 old', 0, before.ino],
-  );
+it('keeps a download private until it is complete, and then gives it the default mode', async () => {
+  const scene = new Scene(`x/b/k=${'a'.repeat(200_000)} reference`);
+  const modeOf = (name: string): number => fs.statSync(scene.path(name)).mode & 0o777;
+  const modes = new Set<number>();
+  const onBytes = (): void => fs.readdirSync(scene.path('d')).forEach((name) => modes.add(modeOf(`d/${name}`)));
+  await copy(scene.at('x/b/k'), scene.at('d/g'), scene.context(), { onBytes });
+  expect([...modes, modeOf('d/g')]).toEqual([0o600, modeOf('reference')]);
 });
 
 it('replaces a file by a new one with its mode', async () => {
@@ -100,10 +94,14 @@ it.each([
 
 it('restores the other attributes of a file if it may not be given away', async () => {
   const path = new Scene('f').path('f');
-  const chown = onBuiltin(vi.spyOn(fs.promises, 'chown')).mockRejectedValueOnce(failure('EPERM'));
-  await applyFileAttributes(path, 'gid:1234/uid:1234/mode:33216');
-  expect(fs.statSync(path).mode).toBe(33_216);
-  chown.mockRejectedValue(failure('EIO'));
+  let code = 'EPERM';
+  spyOnCall('lchown', () => {
+    throw failure(code);
+  });
+  expect(await applyFileAttributes(path, `gid:1234/uid:1234/mode:${0o106_774}`)).toEqual(['group', 'owner']);
+  // The set-ID bits and the group's permissions were meant for others.
+  expect(fs.statSync(path).mode).toBe(0o100_744);
+  code = 'EIO';
   await expect(applyFileAttributes(path, 'gid:1234/uid:1234')).rejects.toThrow('EIO');
 });
 
@@ -216,7 +214,7 @@ it.each([
         .join(' '),
     );
   expect(paths()).toBe(expected);
-  new DryRun(signal).remove(scene.path('s/a'));
+  new DryRun(signal).remove(scene.at('s/a'));
   expect(paths()).toBe('s');
 });
 
@@ -278,8 +276,7 @@ it.each([
 
 it('does not publish a second spelling on a case-insensitive volume', async () => {
   const scene = new Scene('one ONE two TWO');
-  const publishAs = (from: string, to: string): Promise<void> =>
-    publish(scene.path(from), { kind: 'file', path: scene.path(to), present: undefined }, {});
+  const publishAs = (from: string, to: string): Promise<void> => publish(scene.path(from), scene.path(to));
   await publishAs('one', 'Name');
   await expect(publishAs('two', 'name')).rejects.toThrow('ignores letter case');
 });
@@ -329,4 +326,12 @@ it('opens a pipe once, closes it, and does not start again after output', async 
   const changing = copy(scene.at('f'), scene.at('pipe'), scene.context(), { onBytes: () => scene.add('f=2') });
   await expect(changing).rejects.toThrow('changed');
   expect([events[0], events.filter((event) => event !== 'write')]).toEqual(['open', ['open', 'close']]);
+});
+
+it('refuses to replace a file that an earlier run saved under another spelling', async () => {
+  // As on a case-insensitive volume, each spelling is found and one is listed.
+  const scene = new Scene('Report report REPORT');
+  await new TargetTree(scene.root).prepare('report');
+  onBuiltin(vi.spyOn(fs, 'readdirSync')).mockReturnValueOnce(['Report'] as never);
+  await expect(new TargetTree(scene.root).prepare('report')).rejects.toThrow('another spelling');
 });

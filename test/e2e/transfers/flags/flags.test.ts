@@ -2,7 +2,7 @@
 // @module-tag system
 /** Generated trees, filters, dry runs and backups; see docs/internals/testing.md. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { readRules } from '../../../../src/cli/operations/filter/index.js';
+import { readRules } from '../../../../src/cli/operations/filter/read.js';
 import { scaled } from '../../../support/soak.js';
 import { Pool } from '../../../support/transfers/pool.js';
 import { Random } from '../../../support/transfers/random.js';

@@ -22,11 +22,16 @@ function effectOf(
   const state = { ...before };
   const counts = { copied: 0, skipped: 0, removed: 0, failed: 0, transferred: 0 };
   const changed: string[] = [];
+  const hasSource = (name: string): boolean => `data/${name}` in before;
+  const isList = args.some((word) => word.startsWith('--files-from'));
+  const keepsExtras = blocked.some(hasSource) || !(isList || [...filter.selected].some(hasSource));
+  let isRefused = false;
   for (const name of filter.selected) {
     const [from, to] = [before[`data/${name}`], before[`copy/${name}`]];
     if (from === undefined && (to === undefined || !args.includes('--remove'))) continue;
     const keeps = args[0] === 'mirror' ? from === to || !args.includes('--overwrite') : args.includes('--no-overwrite');
     if (from !== undefined && to !== undefined && keeps) counts.skipped++;
+    else if (from === undefined && keepsExtras) isRefused = true;
     else if (blocked.includes(name)) counts.failed++;
     else {
       changed.push(name);
@@ -42,6 +47,7 @@ function effectOf(
       }
     }
   }
+  if (isRefused) counts.failed++;
   return { state, counts, changed };
 }
 

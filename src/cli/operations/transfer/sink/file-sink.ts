@@ -13,7 +13,8 @@ import { fileChunks } from '../source/file-chunks.js';
 import { stateOf } from '../source/file-source.js';
 import type { Source } from '../source/source.js';
 import { BlockWriter, writeFully } from './block-writer.js';
-import { publish, type FileTarget, type PublishOptions } from './local-target.js';
+import { finishFile, PRIVATE_MODE, publish, type PublishOptions } from './local-file.js';
+import type { FileTarget } from './local-target.js';
 import { sessionStamp, type Session, type SessionPart } from './sessions.js';
 import type { Sink } from './sink.js';
 import { removeLeftovers, temporaryOwner, temporaryPath } from './temporary-files.js';
@@ -109,16 +110,14 @@ export class FileSink implements Sink {
 
   /** Resolves to true if the directory had to be created too. */
   async #create(path: string): Promise<boolean> {
-    // No more readable than the file that it replaces.
-    const mode = ((this.target.present?.mode ?? 0o666) & 0o666) | 0o600;
     let isNewDirectory = false;
     try {
-      this.#fd = await open(path, 'wx+', mode);
+      this.#fd = await open(path, 'wx+', PRIVATE_MODE);
     } catch (error) {
       if (!isErrno(error, 'ENOENT', 'ENOTDIR')) throw error;
       await mkdirAll(dirname(path));
       isNewDirectory = true;
-      this.#fd = await open(path, 'wx+', mode);
+      this.#fd = await open(path, 'wx+', PRIVATE_MODE);
     }
     this.#path = path;
     return isNewDirectory;
@@ -152,9 +151,10 @@ export class FileSink implements Sink {
       await this.#restore();
       written = await fstat(this.#file.fd);
     }
-    const { path } = this.#file;
+    const { fd, path } = this.#file;
+    await finishFile(fd, written, this.target, { ...this.options, onLoss: this.context.onLoss });
     await this.#close();
-    await publish(path, this.target, this.options);
+    await publish(path, this.target.path, this.options.keepsExisting);
     this.#path = undefined;
     this.#session?.remove();
     // Another process may have replaced the file already.

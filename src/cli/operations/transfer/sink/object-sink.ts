@@ -3,17 +3,24 @@
  * read in order, as a multipart upload of parts in memory.
  */
 import { assert, forEachParallel, OBJECT_SIZE_MAX, PUT_SIZE_MAX, UsageError } from '../../../../shared/base/index.js';
-import { isS3Error } from '../../../../shared/client/index.js';
+import {
+  checksumHeader,
+  isS3Error,
+  originHeaders,
+  type Headers,
+  type VersionLayout,
+  type VersionOrigin,
+} from '../../../../shared/client/index.js';
 import type { Segment } from '../body-digest.js';
 import type { TransferContext } from '../context.js';
 import { TargetExists } from '../errors.js';
-import { ATTRIBUTES_HEADER } from '../metadata.js';
+import { ATTRIBUTES_HEADER } from '../file-attributes.js';
 import { choosePartSize, PART_SIZE_MIN, partSize, type PartRange } from '../parts.js';
 import type { RangeReader } from '../range-reader.js';
 import type { ObjectLocation } from '../source/object-state.js';
 import type { Source } from '../source/source.js';
 import { bufferedParts, bufferedPartSize } from './buffered-parts.js';
-import { clearUploads, MultipartUpload } from './multipart-upload.js';
+import { clearUploads, ResumableUpload } from './resumable-upload.js';
 import { sessionStamp } from './sessions.js';
 import type { Sink } from './sink.js';
 import { sendBytes, sendRange, type Send } from './verified-request.js';
@@ -31,6 +38,12 @@ export interface ObjectSinkOptions {
   readonly bufferCount?: number;
   /** The user has chosen the part size, so it does not grow with a source of unknown size. */
   readonly hasFixedParts?: boolean;
+  /** Also take parts of unequal size from the source, so that the ETag stays the same. */
+  readonly keepsParts?: boolean;
+  /** The source's checksum is stored if it applies to the requests of this upload. */
+  readonly layout?: VersionLayout | undefined;
+  /** The ID and time of the new version, on MinIO and mts. */
+  readonly origin?: VersionOrigin | undefined;
 }
 
 /** The header that makes a write fail if the object exists. */
@@ -40,7 +53,9 @@ export const writeCondition = (keepsExisting: boolean | undefined): Record<strin
 export class ObjectSink implements Sink {
   readonly isRemote = true;
   readonly takesRanges = true;
-  #upload: MultipartUpload | undefined;
+  /** True once the checksum of `layout` has been sent. */
+  hasChecksum = false;
+  #upload: ResumableUpload | undefined;
   #isBuffered = false;
   #sizeBytes = 0;
   #etag = '';
@@ -58,6 +73,8 @@ export class ObjectSink implements Sink {
   takesParts(parts: readonly PartRange[]): boolean {
     const [first = 0, ...others] = parts.map(partSize);
     const last = others.pop() ?? Infinity;
+    if (this.options.keepsParts === true && !EQUAL_PARTS_ONLY.test(this.target.s3.alias.url))
+      return last <= PUT_SIZE_MAX && [first, ...others].every((size) => size >= PART_SIZE_MIN && size <= PUT_SIZE_MAX);
     return first >= PART_SIZE_MIN && last <= first && others.every((size) => size === first);
   }
 
@@ -80,8 +97,18 @@ export class ObjectSink implements Sink {
     const headers = { ...this.options.headers, ...context.checksum?.uploadHeaders };
     // Reading the file changes its access time.
     const stable = { ...headers, [ATTRIBUTES_HEADER]: headers[ATTRIBUTES_HEADER]?.replace(/^atime:[^/]*/, '') };
-    const settings = [stable, context.checksum?.name, target.s3.encryptionStamp(target.bucket, target.key)];
-    this.#upload = await MultipartUpload.open(target, headers, sessionStamp(source, ranges, settings), context);
+    const { layout, origin } = this.options;
+    const lengths = layout?.checksum && layout.parts?.map(({ length }) => length);
+    this.hasChecksum = !this.#isBuffered && lengths?.join() === ranges.map(partSize).join();
+    const location = { ...target, versionId: origin?.versionId, layout: this.hasChecksum ? layout : undefined };
+    const checksum = context.checksum?.name ?? location.layout?.checksum?.algorithm;
+    const settings = [
+      stable,
+      checksum,
+      target.s3.encryptionStamp(target.bucket, target.key),
+      ...(origin ? [origin] : []),
+    ];
+    this.#upload = await ResumableUpload.open(location, headers, sessionStamp(source, ranges, settings), context);
     return this.#upload.resumed;
   }
 
@@ -100,7 +127,7 @@ export class ObjectSink implements Sink {
 
   async commit(): Promise<string> {
     if (this.#upload === undefined) return this.#etag;
-    const headers = writeCondition(this.options.keepsExisting);
+    const headers = { ...this.#originHeaders, ...writeCondition(this.options.keepsExisting) };
     return this.#upload.complete(this.#sizeBytes, headers).catch(this.#explain);
   }
 
@@ -108,10 +135,26 @@ export class ObjectSink implements Sink {
     await this.#upload?.abort(mayResume);
   }
 
+  get #originHeaders(): Headers | undefined {
+    const { origin } = this.options;
+    return origin && originHeaders({ protocol: 'copy' }, origin.modTime);
+  }
+
   readonly #put: Send = (body, own, isRepair) => {
     const { s3, bucket, key } = this.target;
-    const headers = { ...this.options.headers, ...own, ...writeCondition(this.options.keepsExisting && !isRepair) };
-    return s3.put(bucket, key, body, { headers, signal: this.context.signal }).catch(this.#explain);
+    const { layout, origin } = this.options;
+    const checksum = layout?.checksum?.isFullObject ? checksumHeader(layout.checksum) : undefined;
+    this.hasChecksum = checksum !== undefined;
+    const headers = {
+      ...this.options.headers,
+      ...this.#originHeaders,
+      ...checksum,
+      ...own,
+      ...writeCondition(this.options.keepsExisting && !isRepair),
+    };
+    return s3
+      .put(bucket, key, body, { headers, versionId: origin?.versionId, signal: this.context.signal })
+      .catch(this.#explain);
   };
 
   readonly #explain = (error: unknown): never => {
@@ -132,7 +175,7 @@ export class ObjectSink implements Sink {
     );
   }
 
-  async #sendBuffered(upload: MultipartUpload, reader: RangeReader): Promise<void> {
+  async #sendBuffered(upload: ResumableUpload, reader: RangeReader): Promise<void> {
     const { target, options, context } = this;
     const firstBytes = choosePartSize(this.#sizeBytes, context.partSizeBytes);
     const isOpenEnded = reader.range.last === Infinity;

@@ -1,13 +1,13 @@
 /** Server-side copies: one request up to 5 GiB, a multipart copy of source ranges above that. */
 import { assert, forEachParallel, PUT_SIZE_MAX } from '../../../../shared/base/index.js';
-import { isS3Error, withRetry, type Written } from '../../../../shared/client/index.js';
+import { descriptionHeaders, isS3Error, withRetry, type Written } from '../../../../shared/client/index.js';
 import type { TransferContext } from '../context.js';
 import { SourceChanged, TargetExists } from '../errors.js';
-import { copyHeaders, metadataOf, type CopyChanges } from '../metadata.js';
+import { changedHeaders, describeSource, type PropertyOptions } from '../metadata.js';
 import { choosePartSize, partSize, planParts } from '../parts.js';
 import type { ObjectSource } from '../source/object-source.js';
 import { currentState, isSameEtag, type ObjectLocation } from '../source/object-state.js';
-import { clearUploads, MultipartUpload } from './multipart-upload.js';
+import { clearUploads, ResumableUpload } from './resumable-upload.js';
 import { writeCondition } from './object-sink.js';
 import type { CopyingSink } from './sink.js';
 
@@ -16,11 +16,17 @@ const COPY_PART_SIZE = 512 * 1024 * 1024;
 
 type Headers = Readonly<Record<string, string>>;
 
+interface ServerCopyOptions extends PropertyOptions {
+  readonly keepsExisting?: boolean | undefined;
+  /** The algorithm of the checksum that the server computes. */
+  readonly checksum?: string | undefined;
+}
+
 export class ServerCopy implements CopyingSink {
   constructor(
     private readonly source: ObjectSource,
     private readonly target: ObjectLocation,
-    private readonly options: CopyChanges & { readonly keepsExisting?: boolean | undefined },
+    private readonly options: ServerCopyOptions,
     private readonly context: TransferContext,
   ) {}
 
@@ -57,20 +63,27 @@ export class ServerCopy implements CopyingSink {
 
   /** S3 rejects a copy onto itself that changes nothing, so a self-copy always replaces all metadata. */
   async #directives(): Promise<Headers> {
-    const { metadata, tags, storageClass } = this.options;
-    const replaces = this.#isSameKey || Object.keys(metadata).length > 0;
+    const { source, options } = this;
+    const { metadata, description, tags = description?.tags, checksum } = options;
+    const replaces = this.#isSameKey || Object.keys(metadata).length > 0 || description !== undefined;
     return {
-      ...(replaces && { ...metadataOf(await this.source.head()), ...metadata, 'x-amz-metadata-directive': 'REPLACE' }),
-      ...(tags !== undefined && { 'x-amz-tagging': tags, 'x-amz-tagging-directive': 'REPLACE' }),
-      ...(storageClass !== undefined && { 'x-amz-storage-class': storageClass }),
+      ...(replaces && {
+        ...descriptionHeaders(await describeSource(source, { ...options, tags: '' })),
+        'x-amz-metadata-directive': 'REPLACE',
+      }),
+      ...changedHeaders(options),
+      ...(tags !== undefined && { 'x-amz-tagging-directive': 'REPLACE' }),
+      ...(checksum !== undefined && { 'x-amz-checksum-algorithm': checksum }),
     };
   }
 
   async #copyParts(sizeBytes: number, onBytes: (count: number) => void): Promise<string> {
     const { source, target, options, context } = this;
     const { signal } = context;
-    const headers = await copyHeaders(source.location, await source.head(), options);
-    const upload = await MultipartUpload.open(target, headers, '', context);
+    const headers = { ...descriptionHeaders(await describeSource(source, options)), ...changedHeaders(options) };
+    if (options.checksum !== undefined)
+      context.onLoss('checksum', target.s3.plainUrl(target.bucket, target.key), 'the server copies it in other parts');
+    const upload = await ResumableUpload.open(target, headers, '', context);
     try {
       const ranges = planParts(sizeBytes, choosePartSize(sizeBytes, COPY_PART_SIZE));
       await forEachParallel(ranges, context.partParallel, async (range) => {

@@ -26,15 +26,6 @@ export function streamSource(name: string, chunks: Readable): Source {
   return { ...UNCHECKED, name, sizeBytes: undefined, open, read: () => collect(open()), close };
 }
 
-/** The content of a directory entry itself. */
-export const emptySource = (name: string): Source => ({
-  ...UNCHECKED,
-  name,
-  sizeBytes: 0,
-  async *open() {},
-  read: () => Promise.resolve(Buffer.alloc(0)),
-});
-
 /** One range of `source`, for which no digest is stored. Closing it closes `source`. */
 export function sliceOf(source: Source, range: ByteRange): Source {
   if (range.first === 0 && partSize(range) === (source.sizeBytes ?? Infinity)) return source;

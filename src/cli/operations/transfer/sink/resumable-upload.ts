@@ -2,9 +2,9 @@
 import {
   compositeEtag,
   isS3Error,
-  withRetry,
-  type CompletedPart,
+  MultipartUpload,
   type PartEntry,
+  type UploadOptions,
 } from '../../../../shared/client/index.js';
 import type { Segment } from '../body-digest.js';
 import type { TransferContext } from '../context.js';
@@ -40,64 +40,61 @@ function rethrow(error: unknown): never {
   throw isS3Error(error, 'NoSuchUpload') ? new Repeatable(error.message) : error;
 }
 
-export class MultipartUpload {
+export class ResumableUpload {
   /** The parts of an earlier run that the server has exactly as they were sent. */
   readonly resumed = new Map<number, Segment>();
-  readonly #parts = new Map<number, CompletedPart>();
 
   private constructor(
-    private readonly target: ObjectLocation,
-    readonly id: string,
+    private readonly target: UploadOptions,
+    private readonly upload: MultipartUpload,
     private readonly session: Session | undefined,
     private readonly isResumable: boolean,
-    private readonly context: TransferContext,
   ) {}
 
-  /** Resumes the upload with this stamp if the server still has it, or creates one. */
+  /** Resumes the upload with this stamp if the server still has it, or creates one. `versionId` is that of the new version. */
   static async open(
-    target: ObjectLocation,
+    location: ObjectLocation & Pick<UploadOptions, 'layout'>,
     headers: Headers,
     stamp: string,
     context: TransferContext,
-  ): Promise<MultipartUpload> {
-    const { s3, bucket, key } = target;
+  ): Promise<ResumableUpload> {
     const { signal, retry, sessions } = context;
+    const target = { ...location, signal, retry };
     const kept = await clearUploads(target, stamp, context);
     if (kept !== undefined) {
-      const upload = new MultipartUpload(target, kept.handle, kept, true, context);
-      if (await upload.#resume(kept)) return upload;
-      await upload.abort(false);
+      const earlier = new ResumableUpload(target, new MultipartUpload(target, kept.handle), kept, true);
+      if (await earlier.#resume(kept)) return earlier;
+      await earlier.abort(false);
     }
-    const id = await withRetry(() => s3.createUpload(bucket, key, { headers, signal }), signal, retry);
-    const session = sessions.create(urlOf(target), { stamp, handle: id });
-    return new MultipartUpload(target, id, session, stamp !== '', context);
+    const upload = await MultipartUpload.create(target, headers, location.versionId);
+    return new ResumableUpload(
+      target,
+      upload,
+      sessions.create(urlOf(target), { stamp, handle: upload.id }),
+      stamp !== '',
+    );
+  }
+
+  get id(): string {
+    return this.upload.id;
   }
 
   sender(partNumber: number): Send {
-    const { s3, bucket, key } = this.target;
-    const { signal } = this.context;
-    return (body, headers) => s3.uploadPart(bucket, key, this.id, partNumber, body, { headers, signal }).catch(rethrow);
+    return (body, headers) => this.upload.send(partNumber, body, headers).catch(rethrow);
   }
 
   /** Records a stored part. Without `segment`, a later run sends it again. */
   add(partNumber: number, { etag, checksum }: Sent, segment?: Segment): void {
-    this.#parts.set(partNumber, { partNumber, etag, checksum });
+    this.upload.add({ partNumber, etag, checksum });
     if (segment !== undefined) this.session?.add({ number: partNumber, segment, etag, checksum });
   }
 
   /** Resolves to the object's ETag. */
   async complete(sizeBytes: number, headers: Headers): Promise<string> {
-    const { s3, bucket, key } = this.target;
-    const { signal, retry } = this.context;
-    const parts = await this.#completedParts();
-    const options = { headers, sizeBytes, startedMs: Date.now(), signal };
-    const { etag, versionId } = await withRetry(
-      () => s3.completeUpload(bucket, key, this.id, parts, options),
-      signal,
-      retry,
-    ).catch(rethrow);
+    const { s3, bucket, key, signal } = this.target;
+    const { etag, versionId } = await this.upload.complete(sizeBytes, headers).catch(rethrow);
     this.session?.remove();
-    if (etag === compositeEtag(parts.map((part) => part.etag))) return etag;
+    if (etag === compositeEtag(this.upload.parts.map((part) => part.etag))) return etag;
     // The multipart ETag algorithm varies by server, so verify the length instead, if the user may read it.
     const head = await s3.head(bucket, key, { versionId, signal }).catch((error: unknown) => {
       if (!isS3Error(error) || error.status !== 403) throw error;
@@ -108,7 +105,8 @@ export class MultipartUpload {
 
   async abort(mayResume: boolean): Promise<void> {
     const { target, session } = this;
-    if (mayResume && this.isResumable && this.#parts.size > 0 && session !== undefined) return session.release();
+    if (mayResume && this.isResumable && this.upload.parts.length > 0 && session !== undefined)
+      return session.release();
     await drop(target, this.id, session);
   }
 
@@ -116,7 +114,7 @@ export class MultipartUpload {
   async #resume(session: Session): Promise<boolean> {
     let stored: ReadonlyMap<number, PartEntry>;
     try {
-      stored = await this.#storedParts();
+      stored = await this.upload.storedParts();
     } catch (error) {
       // Uploading does not require s3:ListMultipartUploadParts.
       if (isS3Error(error, 'NoSuchUpload', 'AccessDenied')) return false;
@@ -126,24 +124,9 @@ export class MultipartUpload {
     for (const { number, segment, etag, checksum } of session.parts.values()) {
       const part = stored.get(number);
       if (part === undefined || part.etag !== etag || part.sizeBytes !== partSize(segment)) continue;
-      this.#parts.set(number, { partNumber: number, etag, checksum });
+      this.upload.add({ partNumber: number, etag, checksum });
       this.resumed.set(number, segment);
     }
     return true;
-  }
-
-  async #storedParts(): Promise<ReadonlyMap<number, PartEntry>> {
-    const { s3, bucket, key } = this.target;
-    const { signal, retry } = this.context;
-    const parts = await withRetry(() => s3.listParts(bucket, key, this.id, signal), signal, retry);
-    return new Map(parts.map((part) => [part.partNumber, part]));
-  }
-
-  /** In order. ETags that a proxy has removed from the responses come from a listing. */
-  async #completedParts(): Promise<CompletedPart[]> {
-    const parts = [...this.#parts.values()].sort((a, b) => a.partNumber - b.partNumber);
-    if (parts.every(({ etag }) => etag !== '')) return parts;
-    const stored = await this.#storedParts();
-    return parts.map((part) => ({ ...part, etag: part.etag || (stored.get(part.partNumber)?.etag ?? '') }));
   }
 }

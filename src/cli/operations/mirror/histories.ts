@@ -1,0 +1,153 @@
+/** Pairs the versions of each key in two buckets, for `mirror --versions` and `diff --versions`. Nothing is stored for it. */
+import { errorMessage, mapInOrder, UsageError } from '../../../shared/base/index.js';
+import { ConnectionError, derivedVersionId, type VersionEntry } from '../../../shared/client/index.js';
+import type { ReadContext } from '../transfer/context.js';
+import { childLocation, type Location, type RemoteLocation } from '../transfer/location.js';
+import { describeSource } from '../transfer/metadata.js';
+import { ObjectSource } from '../transfer/source/object-source.js';
+import { walkHistories } from '../transfer/walk.js';
+import { DIFFERENCE, type CompareOptions, type Difference } from './differences.js';
+import { KnownPairs } from './known-pairs.js';
+import { versionEntry, type MirrorEntry } from './listing.js';
+import { ContentComparison } from './same-content.js';
+import { differingMetadata } from './same-properties.js';
+import { sideBySide } from './side-by-side.js';
+
+const COMPARE_PARALLEL = 8;
+const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
+
+/** The versions and delete markers of one name on both sides, oldest first. */
+export interface History {
+  readonly name: string;
+  readonly originals: readonly VersionEntry[];
+  readonly copies: readonly VersionEntry[];
+}
+
+/** Throws UsageError. */
+export function inBucket(location: Location): RemoteLocation {
+  if (location.kind === 'remote' && location.bucket !== '') return location;
+  throw new UsageError(`--versions requires a bucket or prefix on both sides, but \`${location.text}\` is neither.`);
+}
+
+export async function* listHistories(
+  source: RemoteLocation,
+  target: RemoteLocation,
+  signal: AbortSignal,
+): AsyncGenerator<History> {
+  async function* list({ s3, bucket, key: prefix }: RemoteLocation): AsyncGenerator<MirrorEntry> {
+    for await (const all of walkHistories(s3, bucket, prefix, signal)) {
+      const [latest] = all;
+      const name = latest.key.slice(prefix.length);
+      // MinIO and mts keep no history of a folder object.
+      const versions = latest.key.endsWith('/') ? [latest].filter((each) => !each.isDeleteMarker) : all.toReversed();
+      if (name !== '') yield { ...versionEntry(name, latest), versions };
+    }
+  }
+  for await (const { source: from, target: to } of sideBySide(list(source), list(target)))
+    yield { name: (from ?? to)?.name ?? '', originals: from?.versions ?? [], copies: to?.versions ?? [] };
+}
+
+/** The ID of a version's copy on MinIO and mts. They accept only UUIDs, and a null version must not replace another. */
+export function copyIdOf(version: VersionEntry, { name, copies }: History): string {
+  const { versionId, modifiedAt, isDeleteMarker, sizeBytes, etag } = version;
+  if (UUID.test(versionId)) return versionId;
+  if (versionId !== 'null') return derivedVersionId(name, versionId);
+  const derived = derivedVersionId(name, modifiedAt.getTime(), isDeleteMarker ? '' : etag);
+  const taken = copies.find((each) => each.versionId === derived) ?? copies.find((each) => each.versionId === 'null');
+  const isSame =
+    taken?.versionId === 'null' &&
+    taken.modifiedAt.getTime() === modifiedAt.getTime() &&
+    taken.sizeBytes === sizeBytes &&
+    taken.isDeleteMarker === isDeleteMarker;
+  return isSame || (taken === undefined && !isDeleteMarker) ? 'null' : derived;
+}
+
+export async function areAlike(
+  name: string,
+  a: VersionEntry,
+  b: VersionEntry,
+  content: ContentComparison,
+): Promise<boolean> {
+  if (a.isDeleteMarker || b.isDeleteMarker) return a.isDeleteMarker === b.isDeleteMarker;
+  return content.areEqual(versionEntry(name, a), versionEntry(name, b));
+}
+
+/**
+ * Finds the copy of each original by its ID. With `content`, for a target that assigns its own IDs, the others are found by
+ * content and order, up to the first that has no copy. The target may have more versions in between.
+ */
+export async function matchVersions(
+  history: History,
+  content?: ContentComparison,
+): Promise<Map<VersionEntry, VersionEntry>> {
+  const { name, originals, copies } = history;
+  const positions = new Map(copies.map(({ versionId }, at) => [versionId, at]));
+  const byId = originals.map((each) => positions.get(copyIdOf(each, history)));
+  const claimed = new Set(byId);
+  const matches = new Map<VersionEntry, VersionEntry>();
+  let next = 0;
+  for (const [index, original] of originals.entries()) {
+    let at = byId[index];
+    for (; content !== undefined && at === undefined && next < copies.length; next++)
+      if (!claimed.has(next) && (await areAlike(name, original, copies[next] as VersionEntry, content))) at = next;
+    if (at === undefined) continue;
+    matches.set(original, copies[at] as VersionEntry);
+    next = Math.max(next, at + 1);
+  }
+  return matches;
+}
+
+/** Like `compareFolders`, for every version with its metadata and tags, and for their order. */
+export async function* compareVersions(
+  first: Location,
+  second: Location,
+  memoryDir: string,
+  context: ReadContext,
+  onUnreadable: (error: Error) => void,
+  { filter, isDownloading = false }: CompareOptions,
+): AsyncGenerator<Difference> {
+  const known = await KnownPairs.open(isDownloading ? undefined : memoryDir, first, second);
+  const content = new ContentComparison(first, second, known, context, true);
+  const describe = (side: Location, entry: MirrorEntry): ReturnType<typeof describeSource> => {
+    const location = { ...inBucket(childLocation(side, entry.name)), versionId: entry.versionId };
+    return describeSource(new ObjectSource(location, entry, context), { metadata: {}, isPreserving: true });
+  };
+  const areEqual = async (a: MirrorEntry, b: MirrorEntry): Promise<boolean> =>
+    (await content[isDownloading ? 'haveSameBytes' : 'areEqual'](a, b)) &&
+    differingMetadata(await describe(first, a), await describe(second, b)).length === 0;
+  const compare = async (history: History): Promise<Difference[]> => {
+    const { name, originals, copies } = history;
+    if (filter?.selects(name) === false) return [];
+    const matches = await matchVersions(history, content);
+    const matched = new Set(matches.values());
+    const inOrder = copies.filter((each) => matched.has(each)).values();
+    const differences: Difference[] = [];
+    for (const original of originals) {
+      const copy = matches.get(original);
+      const [a, b] = [versionEntry(name, original), copy && versionEntry(name, copy)];
+      const isInPlace =
+        copy !== undefined && inOrder.next().value === copy && copy.isDeleteMarker === original.isDeleteMarker;
+      if (b === undefined) differences.push({ first: a, second: b, code: DIFFERENCE.onlyFirst });
+      else if (!isInPlace || !(original.isDeleteMarker || (await areEqual(a, b))))
+        differences.push({
+          first: a,
+          second: b,
+          code: a.sizeBytes === b.sizeBytes ? DIFFERENCE.content : DIFFERENCE.size,
+        });
+    }
+    for (const copy of copies)
+      if (!matched.has(copy))
+        differences.push({ first: undefined, second: versionEntry(name, copy), code: DIFFERENCE.onlySecond });
+    return differences;
+  };
+  const histories = listHistories(inBucket(first), inBucket(second), context.signal);
+  const compared = mapInOrder(histories, COMPARE_PARALLEL, (history) =>
+    compare(history).catch((error: unknown) => {
+      if (context.signal.aborted || error instanceof ConnectionError) throw error;
+      onUnreadable(new Error(`\`${history.name}\` cannot be read: ${errorMessage(error)}`));
+      return [];
+    }),
+  );
+  for await (const differences of compared) yield* differences;
+  await known.save(false);
+}

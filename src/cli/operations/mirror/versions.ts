@@ -1,0 +1,197 @@
+/** `mirror --versions`: adds the versions and delete markers that the target lacks, oldest first. It removes nothing. */
+import { forEachParallel, matchesWildcard, UsageError } from '../../../shared/base/index.js';
+import {
+  INSPECTION_HEADERS,
+  isMinioResponse,
+  isS3Error,
+  readText,
+  sendMarker,
+  type VersionEntry,
+  type VersionOrigin,
+} from '../../../shared/client/index.js';
+import { NameFilter } from '../filter/name-filter.js';
+import type { TransferContext } from '../transfer/context.js';
+import { copyItem } from '../transfer/copy-item.js';
+import type { CopyItem } from '../transfer/copy-plan.js';
+import { childLocation, locationName, type Location, type RemoteLocation } from '../transfer/location.js';
+import { addressOf } from '../transfer/real-path.js';
+import type { TransferTotals } from '../transfer/totals.js';
+import { areAlike, copyIdOf, inBucket, listHistories, matchVersions, type History } from './histories.js';
+import { KnownPairs } from './known-pairs.js';
+import { requireVersioning, versionEntry } from './listing.js';
+import { copyItemFor, refuseNesting } from './plan.js';
+import { isForAll, type MirrorListener, type MirrorRunOptions } from './run.js';
+import { ContentComparison } from './same-content.js';
+import { PropertyComparison } from './same-properties.js';
+
+const KEY_PARALLEL = 10;
+
+/** Failures of keys go to the listener; a listing that fails is thrown. */
+export async function mirrorVersions(
+  from: Location,
+  to: Location,
+  options: MirrorRunOptions,
+  context: TransferContext,
+  listener: MirrorListener,
+  totals: TransferTotals,
+): Promise<void> {
+  const [source, target] = [inBucket(from), inBucket(to)];
+  const { signal, transfer } = options;
+  if ((await addressOf(source)) === (await addressOf(target)))
+    throw new UsageError('The source and the target are the same.');
+  await refuseNesting(source, target, options);
+  const { excludedPrefixes } = await requireVersioning(target, '--versions');
+  const response = await target.s3.request({ method: 'GET', bucket: target.bucket, query: { versioning: '' }, signal });
+  await readText(response.body);
+  const known = await KnownPairs.open(options.memoryDir, source, target);
+  const copier = new HistoryCopier(source, target, options, context, listener, totals, known);
+  const filter = new NameFilter(options);
+  await forEachParallel(
+    listHistories(source, target, signal),
+    transfer.itemParallel || KEY_PARALLEL,
+    async (history) => {
+      const { name, originals } = history;
+      if (originals.length === 0 || !filter.selects(name)) return;
+      try {
+        if (excludedPrefixes.some((prefix) => matchesWildcard(`${prefix}*`, target.key + name)))
+          throw new UsageError('The target excludes it from versioning, so its versions would overwrite each other.');
+        await copier.copy(history, isMinioResponse(response));
+      } catch (error) {
+        if (signal.aborted || (isForAll(error) && !options.isSkippingErrors)) throw error;
+        totals.failedCount += 1;
+        listener.onObstacle(childLocation(source, name), error as Error);
+      }
+    },
+  );
+  if (transfer.dryRun === undefined) await known.save(false);
+}
+
+/** The times of the copies. Those that a listing shows as equal are a nanosecond apart, which keeps their order. */
+function timesOf(versions: readonly VersionEntry[]): string[] {
+  let [lastMs, ns] = [0, 0];
+  return versions.map(({ modifiedAt }) => {
+    [lastMs, ns] = modifiedAt.getTime() > lastMs ? [modifiedAt.getTime(), 0] : [lastMs, ns + 1];
+    return new Date(lastMs).toISOString().replace('Z', `${String(ns).padStart(6, '0')}Z`);
+  });
+}
+
+class HistoryCopier {
+  readonly #content: ContentComparison;
+  readonly #properties: PropertyComparison;
+
+  constructor(
+    private readonly source: RemoteLocation,
+    private readonly target: RemoteLocation,
+    private readonly options: MirrorRunOptions,
+    private readonly context: TransferContext,
+    private readonly listener: MirrorListener,
+    private readonly totals: TransferTotals,
+    known: KnownPairs,
+  ) {
+    // A version that cannot be compared must not be taken for a missing one.
+    this.#content = new ContentComparison(source, target, known, context, true);
+    this.#properties = new PropertyComparison(
+      source,
+      target,
+      { ...options.transfer, isOverwriting: options.isOverwriting },
+      known,
+      context,
+    );
+  }
+
+  /** Stops at the first failure, so that no version arrives before an older one. */
+  async copy(history: History, acceptsIds: boolean): Promise<void> {
+    const { name, originals } = history;
+    const isFolder = name.endsWith('/');
+    let keepsIds = acceptsIds && !isFolder;
+    let matches = await matchVersions(history, keepsIds ? undefined : this.#content);
+    let current = history.copies.at(-1);
+    const times = timesOf(originals);
+    const added: VersionEntry[] = [];
+    for (const [index, version] of originals.entries()) {
+      if (keepsIds && !matches.has(version)) {
+        const origin = { versionId: copyIdOf(version, history), modTime: times[index] ?? '' };
+        try {
+          await this.#write(name, version, origin);
+          added.push({ ...version, versionId: origin.versionId });
+          if (current === undefined || current.modifiedAt <= version.modifiedAt) current = version;
+          continue;
+        } catch (error) {
+          if (!isS3Error(error, 'AccessDenied')) throw error;
+          keepsIds = false;
+          matches = await matchVersions({ ...history, copies: [...history.copies, ...added] }, this.#content);
+        }
+      }
+      const copy = matches.get(version);
+      if (copy !== undefined) await this.#update(name, version, copy);
+      else {
+        await this.#write(name, (current = version));
+        const reason = acceptsIds
+          ? 'that requires s3:ReplicateObject and s3:ReplicateDelete'
+          : 'only MinIO and mts accept them';
+        if (!isFolder && this.options.transfer.dryRun === undefined)
+          this.context.onLoss('version ID and time', locationName(childLocation(this.target, name)), reason);
+      }
+    }
+    const latest = originals.at(-1);
+    if (latest === undefined || current === undefined || current === latest || current === matches.get(latest)) return;
+    // The target has a later version of its own, or one that the source has removed.
+    if (history.copies.includes(current) && (await areAlike(name, latest, current, this.#content))) return;
+    if (this.options.isOverwriting) return this.#write(name, latest);
+    this.totals.conflictCount += 1;
+    this.listener.onConflict(childLocation(this.target, name), 'content');
+  }
+
+  #itemOf(name: string, version: VersionEntry): CopyItem {
+    return copyItemFor(this.source, this.target, versionEntry(name, version));
+  }
+
+  async #update(name: string, version: VersionEntry, copy: VersionEntry): Promise<void> {
+    if (version.isDeleteMarker !== copy.isDeleteMarker || version.sizeBytes !== copy.sizeBytes)
+      throw new UsageError(
+        `The target has other content as version ${copy.versionId}.`,
+        'Check it, and remove it with `mts rm --version-id`.',
+      );
+    const update = version.isDeleteMarker
+      ? undefined
+      : await this.#properties.updateFor(versionEntry(name, version), versionEntry(name, copy));
+    if (typeof update === 'function') await this.#perform({ ...this.#itemOf(name, version), sizeBytes: 0 }, update);
+    else this.totals.skippedCount += 1;
+  }
+
+  #write(name: string, version: VersionEntry, origin?: VersionOrigin): Promise<void> {
+    const { options, context, totals } = this;
+    const item = { ...this.#itemOf(name, version), origin };
+    const [{ s3, bucket, key }, { signal }] = [inBucket(item.target), options];
+    return this.#perform(item, async () => {
+      if (!version.isDeleteMarker) {
+        const evidence = await copyItem(item, options.transfer, context, (count) => (totals.movedBytes += count));
+        return this.#content.remember(name, version.etag, evidence?.targetState ?? '');
+      }
+      if (origin === undefined) return void (await s3.delete(bucket, key, { signal }));
+      // Another run may have added the marker since the listing.
+      const isThere = await s3
+        .head(bucket, key, { versionId: origin.versionId, signal, headers: INSPECTION_HEADERS })
+        .then(
+          () => true,
+          (error: unknown) => isS3Error(error) && error.status === 405,
+        );
+      if (!isThere) await sendMarker({ s3, bucket, protocol: 'copy', signal }, key, origin);
+    });
+  }
+
+  /** A version is reported once it is stored, because an attempt with its ID may be denied. */
+  async #perform(item: CopyItem, work: () => Promise<void>): Promise<void> {
+    const { totals } = this;
+    totals.plan(item.sizeBytes);
+    try {
+      if (this.options.transfer.dryRun === undefined) await work();
+      else totals.movedBytes += item.sizeBytes ?? 0;
+    } catch (error) {
+      totals.unplan(item.sizeBytes);
+      throw error;
+    }
+    totals.settle('done');
+    this.listener.onStart(item, totals);
+  }
+}

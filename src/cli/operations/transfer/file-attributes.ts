@@ -1,0 +1,166 @@
+/** The owner, mode and times of a file, directory or link, and their form as object metadata. */
+import { readFileSync, type BigIntStats } from 'node:fs';
+import { getOrInsert, isErrno } from '../../../shared/base/index.js';
+import { IS_WINDOWS } from '../../../shared/platform/index.js';
+import { chmod, chown, utimes } from './quick-files.js';
+
+/** Where mc keeps file attributes. */
+export const ATTRIBUTES_HEADER = 'x-amz-meta-mc-attrs';
+
+const SECOND_NS = 1_000_000_000n;
+/** The errors of a user or a file system that cannot set an attribute. EINVAL is for an ID that a container lacks. */
+const NOT_SETTABLE = ['EPERM', 'EINVAL', 'ENOTSUP', 'ENOSYS'];
+
+export interface FileAttributes {
+  readonly uid?: number | undefined;
+  readonly gid?: number | undefined;
+  /** Without the file type. */
+  readonly mode?: number | undefined;
+  readonly atimeMs?: number | undefined;
+  readonly mtimeMs?: number | undefined;
+}
+
+/** Whole microseconds, because more digits could round up to the next second. */
+const toMs = (ns: bigint): number => Number(ns / 1000n) / 1000;
+
+export const attributesOf = ({ uid, gid, mode, atimeNs, mtimeNs }: BigIntStats): FileAttributes => ({
+  uid: Number(uid),
+  gid: Number(gid),
+  mode: Number(mode) & 0o7777,
+  atimeMs: toMs(atimeNs),
+  mtimeMs: toMs(mtimeNs),
+});
+
+/** A file's times, owner and mode as mc writes them: `atime:<s>#<ns>/gid:0/gname:root/...`; names only where known. */
+export function fileAttributes(stats: BigIntStats): string {
+  const time = (ns: bigint): string => `${ns / SECOND_NS}#${ns % SECOND_NS}`;
+  const [group, user] = [nameOf('/etc/group', stats.gid), nameOf('/etc/passwd', stats.uid)];
+  return [
+    `atime:${time(stats.atimeNs)}`,
+    `gid:${stats.gid}`,
+    ...(group === undefined ? [] : [`gname:${group}`]),
+    `mode:${stats.mode}`,
+    `mtime:${time(stats.mtimeNs)}`,
+    `uid:${stats.uid}`,
+    ...(user === undefined ? [] : [`uname:${user}`]),
+  ].join('/');
+}
+
+const tables = new Map<string, string[][]>();
+
+/** The name of a user or group in the system's table. */
+function nameOf(table: string, id: bigint): string | undefined {
+  const rows = getOrInsert(tables, table, () => {
+    try {
+      return readFileSync(table, 'utf8')
+        .split('\n')
+        .map((line) => line.split(':'));
+    } catch {
+      return [];
+    }
+  });
+  return rows.find((fields) => fields[2] === String(id))?.[0];
+}
+
+/** The fields of a stored attribute string. */
+export function parseFileAttributes(text: string): ReadonlyMap<string, string> {
+  return new Map(
+    text.split('/').flatMap((field) => {
+      const at = field.indexOf(':');
+      return at > 0 ? [[field.slice(0, at), field.slice(at + 1)] as const] : [];
+    }),
+  );
+}
+
+const parseId = (text = ''): number | undefined =>
+  /^\d+$/.test(text) && Number(text) < 2 ** 32 ? Number(text) : undefined;
+
+/** Reads mc's `seconds#nanoseconds`, and rclone's decimal seconds and RFC 3339. */
+function parseTime(text = ''): number | undefined {
+  const [, seconds, ns = '0'] = /^(-?\d{1,11})(?:#(-?\d{1,9}))?$/.exec(text) ?? [];
+  if (seconds !== undefined) return toMs(BigInt(seconds) * SECOND_NS + BigInt(ns));
+  const decimal = /^(-?\d{1,11}\.\d{1,6})\d*$/.exec(text)?.[1];
+  if (decimal !== undefined) return Number(decimal) * 1000;
+  return /^\d{4}-\d\d-\d\dT/.test(text) ? Date.parse(text) || undefined : undefined;
+}
+
+/** The attributes that mts, mc or rclone stored with an object; undefined if there are none. */
+export function storedAttributes(
+  headers: Readonly<Record<string, string | string[] | undefined>>,
+): FileAttributes | undefined {
+  const text = headers[ATTRIBUTES_HEADER];
+  const own = typeof text === 'string' ? parseFileAttributes(text) : undefined;
+  const field = (name: string): string | undefined => (own ? own.get(name) : headers[`x-amz-meta-${name}`]?.toString());
+  const times = { atimeMs: parseTime(field('atime')), mtimeMs: parseTime(field('mtime')) };
+  // Applications use rclone's names too, so only an octal mode with a file type identifies an owner and a mode.
+  if (own === undefined && !/^0?(?:10|12|4)[0-7]{4}$/.test(field('mode') ?? ''))
+    return times.mtimeMs === undefined ? undefined : times;
+  const mode = own ? parseId(field('mode')) : parseInt(field('mode') ?? '', 8);
+  return { ...times, uid: parseId(field('uid')), gid: parseId(field('gid')), mode: mode && mode & 0o7777 };
+}
+
+/** True if `found` has what `wanted` states. The access time is ignored, because a read changes it. */
+export function hasAttributes(found: FileAttributes, wanted: FileAttributes): boolean {
+  const isSameTime = wanted.mtimeMs === undefined || Math.abs(wanted.mtimeMs - (found.mtimeMs ?? Infinity)) < 1;
+  return isSameTime && (['uid', 'gid', 'mode'] as const).every((name) => (wanted[name] ?? found[name]) === found[name]);
+}
+
+/** Permissions that were meant for one owner or group are not given to another. */
+function modeFor({ uid, gid }: FileAttributes, wanted: FileAttributes): number | undefined {
+  let { mode } = wanted;
+  if (mode === undefined) return undefined;
+  if ((wanted.uid ?? uid) !== uid) mode &= ~0o4000;
+  return (wanted.gid ?? gid) === gid ? mode : mode & (~0o2070 | ((mode & 0o7) << 3));
+}
+
+/** True if `applyAttributes` could bring a file closer to `wanted`. */
+export function needsAttributes(stats: BigIntStats, wanted: FileAttributes): boolean {
+  const found = attributesOf(stats);
+  if (IS_WINDOWS) return !hasAttributes(found, { mtimeMs: wanted.mtimeMs });
+  const isRoot = process.geteuid?.() === 0;
+  const owner = {
+    uid: isRoot ? wanted.uid : found.uid,
+    gid: isRoot || process.getgroups?.().includes(wanted.gid ?? -1) ? wanted.gid : found.gid,
+  };
+  return !hasAttributes(found, {
+    ...wanted,
+    ...owner,
+    mode: stats.isSymbolicLink() ? undefined : modeFor(owner, wanted),
+  });
+}
+
+/**
+ * Sets what this user can set, without following a link, and resolves to the names of the other attributes.
+ * @param file a descriptor or a path
+ */
+export async function applyAttributes(
+  file: number | string,
+  stats: BigIntStats,
+  wanted: FileAttributes,
+): Promise<string[]> {
+  const lost: string[] = [];
+  const attempt = async (name: string, call: Promise<void>): Promise<boolean> => {
+    try {
+      await call;
+      return true;
+    } catch (error) {
+      if (!isErrno(error, ...NOT_SETTABLE)) throw error;
+      lost.push(name);
+      return false;
+    }
+  };
+  let [uid, gid] = [Number(stats.uid), Number(stats.gid)];
+  if (wanted.gid !== undefined && wanted.gid !== gid && (await attempt('group', chown(file, -1, wanted.gid))))
+    ({ gid } = wanted);
+  if (wanted.uid !== undefined && wanted.uid !== uid && (await attempt('owner', chown(file, wanted.uid, -1))))
+    ({ uid } = wanted);
+  const mode = stats.isSymbolicLink() ? undefined : modeFor({ uid, gid }, wanted);
+  // The set-ID bits are always set again, because a new owner clears them.
+  if (mode !== undefined && (mode >= 0o2000 || mode !== (Number(stats.mode) & 0o7777)))
+    await attempt('mode', chmod(file, mode));
+  const { mtimeMs, atimeMs = mtimeMs } = wanted;
+  // Node.js takes a negative number for the current time, and truncates to microseconds.
+  const time = (ms: number): number | Date => (ms < 0 ? new Date(Math.floor(ms)) : ms / 1000 + 4e-7);
+  if (mtimeMs !== undefined && atimeMs !== undefined) await attempt('time', utimes(file, time(atimeMs), time(mtimeMs)));
+  return lost;
+}

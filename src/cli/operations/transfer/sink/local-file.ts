@@ -1,0 +1,100 @@
+/** Every local file is written in these steps: private under a temporary name, synced, given its attributes, renamed. */
+import { constants, type BigIntStats } from 'node:fs';
+import { access, link, open as openHandle, rm, type FileHandle } from 'node:fs/promises';
+import { getOrInsert, isErrno } from '../../../../shared/base/index.js';
+import { dirname } from '../../../../shared/platform/index.js';
+import type { OnLoss } from '../context.js';
+import { TargetExists } from '../errors.js';
+import { applyAttributes, type FileAttributes } from '../file-attributes.js';
+import { close, fstat, lstatIfPresent, open, rename, unlink } from '../quick-files.js';
+import { refuseCaseCollision } from './case-collisions.js';
+import { openTarget, type FileTarget } from './local-target.js';
+import { removeLeftovers, temporaryPath } from './temporary-files.js';
+
+export const PRIVATE_MODE = 0o600;
+const DIRECTORIES_MAX = 1000;
+
+export interface PublishOptions {
+  /** They override those of the file that is replaced. */
+  readonly attributes?: FileAttributes | undefined;
+  /** Throw TargetExists instead of replacing a file. */
+  readonly keepsExisting?: boolean | undefined;
+  readonly onLoss?: OnLoss | undefined;
+}
+
+export function reportAttributes(lost: readonly string[], path: string, onLoss: OnLoss | undefined): void {
+  for (const name of lost) onLoss?.(name, path, 'this user or file system cannot set it');
+}
+
+const defaultModes = new Map<string, Promise<number>>();
+
+/** The mode of a new file depends on the umask, a default ACL and the file system, so an empty file is created to see it. */
+function defaultMode(path: string): Promise<number> {
+  if (defaultModes.size >= DIRECTORIES_MAX) defaultModes.clear();
+  return getOrInsert(defaultModes, dirname(path), async () => {
+    const probe = temporaryPath(path);
+    try {
+      const fd = await open(probe, 'wx', 0o666);
+      return Number((await fstat(fd).finally(() => close(fd))).mode) & 0o777;
+    } catch (error) {
+      defaultModes.delete(dirname(path));
+      throw error;
+    } finally {
+      await unlink(probe).catch(() => undefined);
+    }
+  });
+}
+
+/** Gives a complete temporary file its final attributes. */
+export async function finishFile(
+  fd: number,
+  stats: BigIntStats,
+  { path, present }: FileTarget,
+  { attributes = {}, onLoss }: PublishOptions,
+): Promise<void> {
+  // A rename needs no permission for the file that it replaces.
+  if (present !== undefined && present.uid !== Number(stats.uid)) await access(path, constants.W_OK);
+  const { uid = present?.uid, gid = present?.gid } = attributes;
+  const mode = attributes.mode ?? (present === undefined ? await defaultMode(path) : present.mode & 0o7777);
+  reportAttributes(await applyAttributes(fd, stats, { ...attributes, uid, gid, mode }), path, onLoss);
+}
+
+/** Renames a finished and closed file into place, so that readers never see a partial file. */
+export async function publish(temporary: string, path: string, keepsExisting = false): Promise<void> {
+  refuseCaseCollision(temporary, path);
+  if (!keepsExisting) return rename(temporary, path);
+  try {
+    await link(temporary, path);
+  } catch (error) {
+    if (isErrno(error, 'EEXIST') || (await lstatIfPresent(path)) !== undefined) throw new TargetExists(path);
+    // The file system has no hard links.
+    return rename(temporary, path);
+  }
+  await rm(temporary, { force: true });
+}
+
+/** All steps, for content that does not come from a transfer. The directory must exist. A link at `path` is replaced. */
+export async function writeLocalFile(
+  path: string,
+  write: (file: FileHandle) => Promise<unknown>,
+  options: PublishOptions = {},
+): Promise<void> {
+  const target = await openTarget(path, false);
+  if (target.kind !== 'file') throw new Error(`\`${path}\` is not a regular file.`);
+  await removeLeftovers(path, false, 0);
+  const temporary = temporaryPath(path);
+  const file = await openHandle(temporary, 'wx', PRIVATE_MODE);
+  try {
+    try {
+      await write(file);
+      await file.datasync();
+      await finishFile(file.fd, await fstat(file.fd), target, options);
+    } finally {
+      await file.close();
+    }
+    await publish(temporary, path, options.keepsExisting);
+  } catch (error) {
+    await rm(temporary, { force: true });
+    throw error;
+  }
+}

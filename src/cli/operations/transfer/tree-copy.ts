@@ -1,0 +1,216 @@
+/**
+ * The directories of a recursive copy. With `--preserve`, their attributes are stored in folder objects. They are set after
+ * the last file, because writing a file changes the time of its directory and needs permission for it.
+ */
+import type { BigIntStats } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { forEachParallel, isErrno } from '../../../shared/base/index.js';
+import { ConnectionError, describeHead, isS3Error } from '../../../shared/client/index.js';
+import { IS_WINDOWS, resolve } from '../../../shared/platform/index.js';
+import type { TransferContext } from './context.js';
+import {
+  applyAttributes,
+  ATTRIBUTES_HEADER,
+  attributesOf,
+  fileAttributes,
+  hasAttributes,
+  needsAttributes,
+  storedAttributes,
+} from './file-attributes.js';
+import { childLocation, locationName, withoutLinkSuffix, type Location, type RemoteLocation } from './location.js';
+import { chmod, lstatOf, stat } from './quick-files.js';
+import { realDirectory } from './real-path.js';
+import { reportAttributes } from './sink/local-file.js';
+import { ObjectSink } from './sink/object-sink.js';
+import { directoryOf, TargetTree } from './sink/target-tree.js';
+import { LOST_AND_FOUND } from './walk.js';
+
+/** A new directory is private until it gets its mode. The sticky bit, useless there, shows the next run that it has not. */
+const UNFINISHED_MODE = 0o1700;
+const REQUEST_PARALLEL = 16;
+
+export interface TreeOptions {
+  readonly isPreserving: boolean;
+  readonly isDryRun: boolean;
+  /** Which existing directories may get another owner or mode. The root often holds other data too. */
+  readonly overwrites: 'none' | 'below-root' | 'all';
+  readonly isExact?: boolean;
+  /** The source's root is only the parent of what is copied. */
+  readonly omitsRoot?: boolean;
+}
+
+type Headers = Readonly<Record<string, string>>;
+
+export class TreeCopy {
+  readonly #local: TargetTree | undefined;
+  /** The directories that take part, each with the metadata of its source once that is requested. */
+  readonly #used = new Map<string, Promise<Headers | undefined> | undefined>();
+  readonly #skipped = new Set<string>();
+  /** The read-only directories that were made writable, as they were before. */
+  readonly #unlocked = new Map<string, BigIntStats>();
+  #isRootEmpty: boolean | undefined;
+
+  constructor(
+    private readonly source: Location,
+    private readonly target: Location,
+    private readonly options: TreeOptions,
+    private readonly context: TransferContext,
+  ) {
+    if (options.omitsRoot === true) this.skip('');
+    const hooks = this.#isActive && {
+      modeOf: async (name: string) =>
+        storedAttributes((await this.#read(name)) ?? {})?.mode === undefined ? 0o777 : UNFINISHED_MODE,
+      onEnter: (name: string, stats: BigIntStats) => this.#unlock(name, stats),
+    };
+    this.#local = target.kind === 'local' ? new TargetTree(target.text, { ...options, ...hooks }) : undefined;
+  }
+
+  get #isActive(): boolean {
+    return this.options.isPreserving && !this.options.isDryRun;
+  }
+
+  /** Records that a file or directory is selected, and with it the directories above it. */
+  use(name: string): void {
+    if (!this.#isActive) return;
+    for (let at = directoryOf(name); !this.#used.has(at); at = directoryOf(at.slice(0, -1)))
+      this.#used.set(at, undefined);
+  }
+
+  /** Leaves the attributes of a directory as they are. */
+  skip(directory: string): void {
+    if (this.#isActive) this.#skipped.add(directory);
+  }
+
+  /** Call it before `name` is written, and before its source is removed. */
+  async prepare(name: string): Promise<void> {
+    this.use(name);
+    if (this.#isActive) await this.#read(directoryOf(name));
+    await this.#local?.prepare(this.target.kind === 'local' && this.target.keepsLinks ? withoutLinkSuffix(name) : name);
+  }
+
+  /** Runs the removal of names from the target. */
+  async removing(names: readonly string[], remove: () => Promise<void>): Promise<void> {
+    // The listing may be hours old, and a directory may have become a link since.
+    for (const name of names) await this.#local?.enter(directoryOf(name.replace(/\/$/, '')));
+    await remove().finally(() => this.#local?.forget());
+  }
+
+  /** Sets the attributes of all directories. Call it after failures too. */
+  async finish(onFailed: (source: Location, error: unknown) => void): Promise<void> {
+    const { signal } = this.context;
+    let isUnreachable = false;
+    const visit = (work: (name: string) => Promise<unknown>) => async (name: string) => {
+      if (signal.aborted || isUnreachable) return;
+      await work(name).catch((error: unknown) => {
+        this.#used.delete(name);
+        if (!signal.aborted && !isUnreachable) onFailed(childLocation(this.source, name), error);
+        isUnreachable ||= error instanceof ConnectionError;
+      });
+    };
+    const names = (): string[] => [...new Set([...this.#used.keys(), ...this.#unlocked.keys()])].sort();
+    const local = this.#local;
+    if (local === undefined)
+      return forEachParallel(
+        names(),
+        REQUEST_PARALLEL,
+        visit((name) => this.#store(name)),
+      );
+    local.forget();
+    await forEachParallel(
+      names(),
+      REQUEST_PARALLEL,
+      visit(async (name) => (await this.#read(name)) && local.enter(name)),
+    );
+    // Children come first, because their parent may become inaccessible.
+    await forEachParallel(
+      names().reverse(),
+      1,
+      visit((name) => this.#apply(name)),
+    );
+  }
+
+  /** Resolves to undefined if the directory has no attributes to copy. */
+  #read(name: string): Promise<Headers | undefined> {
+    // Between servers, the folder objects below the root are copied like other objects.
+    const isCopied = this.source.kind === 'remote' && this.target.kind === 'remote' && name !== '';
+    if (isCopied || !this.#used.has(name) || this.#skipped.has(name)) return Promise.resolve(undefined);
+    const headers =
+      this.#used.get(name) ??
+      this.#headersAt(childLocation(this.source, name)).then((found) => found && storedAttributes(found) && found);
+    this.#used.set(name, headers);
+    return headers;
+  }
+
+  async #headersAt(location: Location): Promise<Headers | undefined> {
+    try {
+      if (location.kind === 'local') {
+        const stats = await stat(location.text);
+        return stats.isDirectory() ? { [ATTRIBUTES_HEADER]: fileAttributes(stats) } : undefined;
+      }
+      const { s3, bucket, key } = location;
+      return key === ''
+        ? undefined
+        : describeHead(await s3.head(bucket, key, { signal: this.context.signal }), '').headers;
+    } catch (error) {
+      // HEAD returns 400 for another SSE-C key, 403 to a user who may only write, and 405 for a delete marker.
+      if (isS3Error(error) ? [400, 403, 404, 405].includes(error.status) : isErrno(error, 'ENOENT', 'ENOTDIR'))
+        return undefined;
+      throw error;
+    }
+  }
+
+  async #store(name: string): Promise<void> {
+    const target = childLocation(this.target, name) as RemoteLocation;
+    const headers = target.key === '' ? undefined : await this.#read(name);
+    if (headers === undefined) return;
+    const present = await this.#headersAt(target);
+    const isCurrent = hasAttributes(storedAttributes(present ?? {}) ?? {}, storedAttributes(headers) ?? {});
+    if (present !== undefined && (isCurrent || this.options.overwrites === 'none')) return;
+    await new ObjectSink(target, { headers: { ...present, ...headers } }, this.context)
+      .store(new Uint8Array())
+      .catch((error: unknown) => {
+        if (!isS3Error(error, 'AccessDenied')) throw error;
+        this.context.onLoss('directory attributes', locationName(target), 'the server denies the folder object');
+      });
+  }
+
+  async #unlock(name: string, stats: BigIntStats): Promise<void> {
+    const path = resolve(this.target.text, name);
+    if (name === '')
+      this.#isRootEmpty ??= await readdir(path).then(
+        (names) => names.every((each) => `${each}/` === LOST_AND_FOUND),
+        () => false,
+      );
+    const { uid, mode = 0 } = attributesOf(stats);
+    if ((mode & 0o700) === 0o700 || uid !== process.geteuid?.()) return;
+    // A directory that is read-only only in the target is protected on purpose.
+    if (this.options.overwrites !== 'all' && storedAttributes((await this.#read(name)) ?? {})?.mode !== mode) return;
+    this.#unlocked.set(name, stats);
+    await chmod(path, mode | 0o700);
+  }
+
+  async #apply(name: string): Promise<void> {
+    const wanted = storedAttributes((await this.#read(name)) ?? {});
+    const path = resolve(name === '' ? await realDirectory(this.target.text) : this.target.text, name);
+    const earlier = this.#unlocked.get(name);
+    const earlierMode = earlier && attributesOf(earlier).mode;
+    if (wanted === undefined) {
+      const now = earlier && (await lstatOf(path).catch(() => undefined));
+      const isLeft = earlierMode !== undefined && now?.isDirectory() && now.ino === earlier?.ino;
+      return isLeft ? chmod(path, earlierMode) : undefined;
+    }
+    const stats = await lstatOf(path);
+    const { overwrites } = this.options;
+    const mode = Number(stats.mode) & 0o1777;
+    const mayChange =
+      IS_WINDOWS ||
+      mode === UNFINISHED_MODE ||
+      // The sticky bit marks a shared directory, such as /tmp.
+      (name === '' ? mode < 0o1000 && (overwrites === 'all' || this.#isRootEmpty === true) : overwrites !== 'none');
+    const isAlike = !needsAttributes(stats, { ...wanted, mtimeMs: undefined });
+    const attributes =
+      mayChange || isAlike ? wanted : earlierMode === undefined ? {} : { mode: earlierMode, mtimeMs: wanted.mtimeMs };
+    if (stats.isDirectory() && !hasAttributes(attributesOf(stats), attributes))
+      reportAttributes(await applyAttributes(path, stats, attributes), path, this.context.onLoss);
+  }
+}

@@ -1,0 +1,4 @@
+/** @module-tag long */
+import { testCopyRoutes } from '../../support/backups/copy-routes.js';
+
+testCopyRoutes();
