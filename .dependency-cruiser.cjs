@@ -63,6 +63,7 @@ module.exports = {
     doNotFollow: { path: 'node_modules' },
     exclude: { path: 'src/shared/[^/]+/assembly' },
     tsPreCompilationDeps: true,
+    skipAnalysisNotInRules: true,
     tsConfig: { fileName: 'tsconfig.json' },
     enhancedResolveOptions: { exportsFields: ['exports'], conditionNames: ['import', 'node', 'default'] },
   },

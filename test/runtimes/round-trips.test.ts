@@ -8,6 +8,7 @@ import type { ClientRequest } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 
+import { RELEASE_NODE_VERSION } from '../../packaging/project.js';
 import { TestCluster } from '../support/cluster/harness.js';
 import { ACCESS_KEY, SECRET_KEY, stagedOn, workersOf } from '../support/servers/server-process.js';
 import { Cli, DEADLINE_MS } from '../support/transfers/cli.js';
@@ -21,15 +22,16 @@ import { until } from '../support/wait.js';
 const SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 const POLL = { timeout: DEADLINE_MS };
 
+const [CLUSTER, ONE_PROCESS] = [
+  { name: 'a cluster', nodes: 3, workers: 0 },
+  { name: 'one process', nodes: 1, workers: 0 },
+];
+/** CI starts a cluster only on the series of the release. */
 const LAYOUTS = [
   { name: 'request workers', nodes: 1, workers: 2 },
-  { name: 'a cluster', nodes: 3, workers: 0 },
   ...(IS_SOAK
-    ? [
-        { name: 'one process', nodes: 1, workers: 0 },
-        { name: 'a cluster with request workers', nodes: 3, workers: 2 },
-      ]
-    : []),
+    ? [CLUSTER, ONE_PROCESS, { name: 'a cluster with request workers', nodes: 3, workers: 2 }]
+    : [parseInt(process.versions.node) === parseInt(RELEASE_NODE_VERSION) ? CLUSTER : ONE_PROCESS]),
 ];
 
 /** The seed selects one layout for TLS. The soak suite runs every layout with and without it. */

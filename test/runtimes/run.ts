@@ -1,6 +1,6 @@
 /**
  * `npm run test:runtimes` runs the round trips on the oldest supported Node.js, on that of the release, and on the newest
- * of each later series. Its arguments go to Vitest. With `--install`, it only installs those versions.
+ * of each later series. Its arguments go to Vitest.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 
@@ -30,8 +30,7 @@ function newestOf(series: number): string {
 
 const { engines } = readJson('package.json') as { readonly engines: { readonly node: string } };
 const versions = new Set([versionsIn(engines.node, 'package.json')[0]!, ...SERIES.map(newestOf), RELEASE_NODE_VERSION]);
-const args = process.argv.slice(2);
-const command = args.includes('--install') ? ['true'] : ['vitest', 'run', ...TESTS, ...args];
+const command = ['vitest', 'run', ...TESTS, ...process.argv.slice(2)];
 
 const failed: string[] = [];
 for (const version of versions) {

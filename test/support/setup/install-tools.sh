@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the clients that the tests drive the server with, where they are missing.
+# Installs the clients that the tests drive the server with, where they are missing. --packages installs only Debian's.
 set -euo pipefail
 missing=()
 need() { command -v "$1" >/dev/null 2>&1 || missing+=("$2"); }
@@ -46,6 +46,7 @@ if [ "${#missing[@]}" -gt 0 ]; then
   apt-get update -qq
   apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
 fi
+[ "${1:-}" != --packages ] || exit 0
 # Programs that Debian lacks. Without micromamba, Maven or Go, their tests are skipped.
 services=$PWD/node_modules/.cache/test-services
 mkdir -p "$services"

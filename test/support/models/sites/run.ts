@@ -8,6 +8,7 @@ import { compareBuckets, s3Repairs, s3Side } from '../../../../src/shared/client
 import { compareSites } from '../../../../src/shared/client/verify/site.js';
 import { generator } from '../../fuzzing.js';
 import { keyOf } from '../../sites/site.js';
+import { scaled } from '../../soak.js';
 import { COLLECTIONS, entriesIn, ENTRIES, EXPIRY, policyOf, type Collection } from './collections.js';
 import { EXPIRE_MARKERS, EXPIRE_NONCURRENT, oddPolicy, publicPolicy, retentionOf } from './documents.js';
 import { NONE, Register, versionViolations, type Written } from './expected.js';
@@ -17,7 +18,7 @@ import { ModelUser, USER_CHANGES } from './users.js';
 const BUCKETS = ['docs', 'share', 'vault'] as const;
 const KEYS = ['one', 'two', 'deep/three'];
 const SKEWS_MS = [0, 0, -20_000, 20_000];
-const STEPS_PER_ROUND = 12;
+const STEPS_PER_ROUND = process.env['MTS_TEST_SEED'] || process.env['MTS_TEST_MINUTES'] ? 12 : scaled(6, 12);
 const SETTLED = { timeout: Number(process.env['MTS_TEST_SETTLE_MS'] ?? 200_000), interval: 500 };
 
 /** Each is one round of a history. */
