@@ -39,7 +39,7 @@ export default class Diff extends ObjectCommand<typeof Diff> {
     }),
     versions: Flags.boolean({
       exclusive: ['min-size', 'max-size'],
-      description: 'compare all versions and delete markers of two buckets, with their order, metadata and tags',
+      description: 'compare all versions and delete markers of two buckets, with their order, metadata, tags and locks',
     }),
     ...readKeyFlags,
     ...linkFlags,

@@ -137,6 +137,11 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
       } else {
         const run = this.flags.versions ? mirrorVersions : runMirror;
         await this.untilDone(run(source, target, options, retrying, listener, totals));
+        if (
+          options.rewindMs !== undefined &&
+          totals.itemCount + totals.skippedCount + totals.failedCount + totals.removedCount === 0
+        )
+          throw new UsageError(`No selected object existed at ${new Date(options.rewindMs).toISOString()}.`);
         this.printTotals(totals, startMs);
       }
     } catch (error) {

@@ -141,11 +141,25 @@ it('keeps metadata files current, and refuses one that would set other headers',
   await harness.s3.delete('bkt', 'site/d/b');
   await mirror();
   expect(sh('ls t; cat t/.mts-metadata/*')).toBe('a\n{"version":1,"headers":{"content-type":"text/html"},"tags":{}}');
+  sh('chmod 600 t/a');
+  await mts('cp -a t/a ./s/');
+  await mts('cp -a s/a loc/bkt/private');
+  expect((await harness.s3.head('bkt', 'private')).headers).toMatchObject({
+    'content-type': 'text/html',
+    'x-amz-meta-mc-attrs': expect.stringContaining(`mode:${0o100_600}`) as string,
+  });
   sh('sed -i s/content-type/x-amz-acl/ t/.mts-metadata/a');
   expect(await mts('cp t/a loc/bkt/')).toMatchObject({
     code: 1,
     stderr: expect.stringContaining('x-amz-acl') as string,
   });
+});
+
+it('keeps replaced metadata in the backup directory', async () => {
+  await harness.put('from/a', 'x');
+  await harness.put('to/a', 'x', { 'content-type': 'text/html' });
+  await mts('mirror -a --overwrite --backup-dir loc/bkt/kept loc/bkt/from loc/bkt/to');
+  expect((await harness.s3.head('bkt', 'kept/a')).contentType).toBe('text/html');
 });
 
 it('rescue cp replaces a file that has the right size and time, but not the content', async () => {

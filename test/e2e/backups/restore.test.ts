@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { startServer, type RunningServer } from '../../../src/server/main/index.js';
-import { COLLEAGUE, Programs, TEAM, USER } from '../../support/backups/programs.js';
+import { COLLEAGUE, Programs, sdkOf, TEAM, USER } from '../../support/backups/programs.js';
 
 const TREE = `
   mkdir -p home/ada/.ssh home/ada/empty home/ada/sealed home/team/a/b
@@ -111,4 +111,38 @@ it('reports what an ordinary user cannot read, and continues', async () => {
       expect.stringContaining('permissions'),
     ]);
   }
+});
+
+/** Each script starts with `home` backed up to `$B/now`, and leaves a copy of its private file in `$B/copy`. */
+const CHAINS = {
+  'a backup directory': 'rm -r home/private; mts mirror -a --remove --backup-dir $B/copy home $B/now',
+  'a local backup directory':
+    'cp -a home now; rm -r home/private; mts mirror -a --remove --backup-dir ./old home now; mts mirror -a old $B/copy',
+  'a filtered copy': 'mts mirror -a --min-size 1B $B/now $B/copy',
+  'a filtered copy of versions': 'mts mirror --versions --include */file $B/now $B/copy',
+  'filtered removals':
+    'mts mv -r --exclude */file $B/now/ $B/x/; mts rm -r --force --exclude */file $B/now/; mts mv -r -a --include */file $B/now/ $B/copy/',
+  'metadata files': 'mts mirror -a --metadata-files $B/now ./dir; mts mirror -a dir $B/copy',
+  'a lost folder object': 'mts mirror -a $B/now $B/copy; mts rm $B/copy/private/',
+};
+
+it.each(Object.entries(CHAINS))('keeps a directory private through %s', async (name, script) => {
+  using programs = new Programs({ s3: server });
+  const [s3, Bucket] = [sdkOf(server), name.replaceAll(' ', '-')];
+  await s3.createBucket({ Bucket, ObjectLockEnabledForBucket: true });
+  await programs.shell(
+    'mkdir -p home/private; echo x | tee home/a home/private/file; chmod 750 home; chmod 700 home/private',
+  );
+  for (const line of `mts mirror -a home $B/now; ${script}; mts mirror -a $B/copy ./out`.split('; '))
+    await programs.ok(line.replaceAll('$B', `s3/${Bucket}`));
+  expect(await programs.shell('stat -c %a out out/private out/private/file')).toBe('750\n700\n644\n');
+});
+
+it('removes no link, and makes no file writable for all, if --links is forgotten', async () => {
+  using programs = new Programs({ s3: server });
+  await programs.shell('mkdir home; touch home/a; ln -s /missing home/broken');
+  for (const flag of ['--links', '--remove']) await programs.ok(`mts mirror -a ${flag} home s3/bkt/forgotten`);
+  await programs.shell('ln -sf a home/broken');
+  expect((await programs.ok('mts mirror -a --remove s3/bkt/forgotten home')).stderr).toContain('--links');
+  expect(await programs.shell('readlink home/broken; stat -c %a home/broken.rclonelink')).toBe('a\n644\n');
 });

@@ -43,7 +43,7 @@ export async function checkBackupDir(source: Location, target: Location, options
 }
 
 export class Backup {
-  readonly #tree: TreeCopy;
+  readonly tree: TreeCopy;
   #marking: Promise<void> | undefined;
 
   constructor(
@@ -52,8 +52,14 @@ export class Backup {
     private readonly context: TransferContext,
     private readonly dryRun: DryRun | undefined,
     private readonly onKept: () => void,
+    isPreserving = false,
   ) {
-    this.#tree = new TreeCopy(target, directory, { isPreserving: false, isDryRun: false, overwrites: 'none' }, context);
+    this.tree = new TreeCopy(
+      target,
+      directory,
+      { isPreserving, isDryRun: false, overwrites: 'below-root', staysWritable: true },
+      context,
+    );
   }
 
   /**
@@ -65,7 +71,7 @@ export class Backup {
     try {
       const item = await this.#itemOf(source, target);
       if (item === undefined || (name.endsWith('/') && item.sizeBytes === 0)) return false;
-      if (this.dryRun === undefined) await this.#store({ ...item, place: { tree: this.#tree, name } }, how === 'move');
+      if (this.dryRun === undefined) await this.#store({ ...item, place: { tree: this.tree, name } }, how === 'move');
       else {
         await this.dryRun.checkTarget(target, false);
         if (how === 'move' && source.kind === 'local') this.dryRun.remove(source);

@@ -1,6 +1,6 @@
 /** Pairs the versions of each key in two buckets, for `mirror --versions` and `diff --versions`. Nothing is stored for it. */
 import { errorMessage, mapInOrder, UsageError } from '../../../shared/base/index.js';
-import { ConnectionError, derivedVersionId, type VersionEntry } from '../../../shared/client/index.js';
+import { ConnectionError, derivedVersionId, missingLock, type VersionEntry } from '../../../shared/client/index.js';
 import type { ReadContext } from '../transfer/context.js';
 import { childLocation, type Location, type RemoteLocation } from '../transfer/location.js';
 import { describeSource } from '../transfer/metadata.js';
@@ -97,7 +97,7 @@ export async function matchVersions(
   return matches;
 }
 
-/** Like `compareFolders`, for every version with its metadata and tags, and for their order. */
+/** Like `compareFolders`, for every version with its metadata, tags and lock, and for their order. */
 export async function* compareVersions(
   first: Location,
   second: Location,
@@ -112,9 +112,11 @@ export async function* compareVersions(
     const location = { ...inBucket(childLocation(side, entry.name)), versionId: entry.versionId };
     return describeSource(new ObjectSource(location, entry, context), { metadata: {}, isPreserving: true });
   };
-  const areEqual = async (a: MirrorEntry, b: MirrorEntry): Promise<boolean> =>
-    (await content[isDownloading ? 'haveSameBytes' : 'areEqual'](a, b)) &&
-    differingMetadata(await describe(first, a), await describe(second, b)).length === 0;
+  const areEqual = async (a: MirrorEntry, b: MirrorEntry): Promise<boolean> => {
+    if (!(await content[isDownloading ? 'haveSameBytes' : 'areEqual'](a, b))) return false;
+    const [original, copy] = await Promise.all([describe(first, a), describe(second, b)]);
+    return differingMetadata(original, copy).length === 0 && missingLock(original.lock, copy.lock) === undefined;
+  };
   const compare = async (history: History): Promise<Difference[]> => {
     const { name, originals, copies } = history;
     if (filter?.selects(name) === false) return [];

@@ -2,6 +2,7 @@
  * Removes target entries that the source lacks, but only after both listings are complete and a lookup by name confirms
  * that the entry is missing. An incomplete listing removes nothing.
  */
+import type { Stats } from 'node:fs';
 import { lstat, stat, unlink } from 'node:fs/promises';
 import { ExactNames, join, resolve } from '../../../shared/platform/index.js';
 import { forEachParallel, getOrInsert, isErrno, LIST_KEYS_MAX } from '../../../shared/base/index.js';
@@ -69,11 +70,7 @@ export async function removeExtras(
     const present = new Set<string>();
     await forEachParallel(batch, ASK_PARALLEL, async (name) => {
       signal.throwIfAborted();
-      // A file that has become a link, or the reverse, has one path under two names.
-      if (target.kind === 'local' && target.keepsLinks === true && !name.endsWith('/')) {
-        const twin = hasLinkSuffix(name) ? withoutLinkSuffix(name) : name + LINK_SUFFIX;
-        if (await isThere(source, twin, options)) return void present.add(name);
-      }
+      if (await hasTwin(source, target, name, options)) return void present.add(name);
       if (!(await isThere(source, name, options))) return;
       if (source.kind === 'local' && new ExactNames(source.text).conflictIn(name) !== undefined) return;
       if (scope?.names !== undefined) return void present.add(name);
@@ -121,6 +118,25 @@ export async function refuseEmpty(source: Location, target: Location, options: M
     `\`${locationName(source)}\` is empty but the target is not, so nothing is removed. Directories and excluded files ` +
       'do not count. Check that the source is ' +
       `${source.kind === 'local' ? 'mounted' : 'the intended one'}. To empty the target, use \`mts rm\`.`,
+  );
+}
+
+/** True if the source has the path of an extra under its other name, with or without the suffix of a link. */
+async function hasTwin(source: Location, target: Location, name: string, options: MirrorOptions): Promise<boolean> {
+  if (name.endsWith('/')) return false;
+  const twin = hasLinkSuffix(name) ? withoutLinkSuffix(name) : name + LINK_SUFFIX;
+  const look = (call: typeof lstat, folder: Location, each: string): Promise<Stats | undefined> =>
+    call(join(folder.text, each)).catch(() => undefined);
+  if (target.kind === 'local')
+    return (
+      (target.keepsLinks === true || (await look(lstat, target, name))?.isSymbolicLink() === true) &&
+      isThere(source, twin, options)
+    );
+  // A run without --links skips a link that leads to no file, and must not remove its backup.
+  if (source.kind !== 'local' || source.keepsLinks === true || options.followsLinks === true || !hasLinkSuffix(name))
+    return false;
+  return (
+    (await look(lstat, source, twin))?.isSymbolicLink() === true && (await look(stat, source, twin))?.isFile() !== true
   );
 }
 

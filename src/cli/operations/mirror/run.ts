@@ -91,9 +91,15 @@ class MirrorRun {
     const { dryRun, isPreserving, keepsNewer } = options.transfer;
     const overwrites = !isOverwriting || keepsNewer ? 'none' : isRemoving ? 'all' : 'below-root';
     const settings = { isPreserving: isPreserving && !isRollback, isDryRun: dryRun !== undefined, isExact: true };
-    this.#tree = new TreeCopy(source, target, { ...settings, overwrites }, context);
+    this.#tree = new TreeCopy(
+      source,
+      target,
+      { ...settings, overwrites, isRewound: options.rewindMs !== undefined },
+      context,
+    );
     this.#content = new ContentComparison(source, target, known, context);
-    this.#backup = backupDir && new Backup(target, backupDir, context, dryRun, () => (totals.backedUpCount += 1));
+    this.#backup =
+      backupDir && new Backup(target, backupDir, context, dryRun, () => (totals.backedUpCount += 1), isPreserving);
     this.#hasFailedCopies = watch?.hasFailedCopies ?? false;
   }
 
@@ -112,8 +118,8 @@ class MirrorRun {
       if (!(error instanceof ServerUnreachable)) throw error;
       listener.onObstacle(this.source, error);
     } finally {
-      if (isWhole || this.target.kind === 'local')
-        await this.#tree.finish((location, error) => {
+      for (const tree of [this.#backup?.tree, this.#tree])
+        await tree?.finish((location, error) => {
           totals.failedCount += 1;
           listener.onObstacle(location, error as Error);
         });
@@ -173,6 +179,8 @@ class MirrorRun {
       prepare:
         backup &&
         (async (item) => {
+          // A new mode or time of a file is no reason to keep its content twice.
+          if (item.update !== undefined && source.kind === 'local') return;
           // A link in the path must be found before the backup reads through it.
           if (options.transfer.dryRun === undefined) await this.#tree.prepare(nameOf(item));
           await backup.keep(nameOf(item), 'copy');

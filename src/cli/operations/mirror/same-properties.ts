@@ -64,7 +64,9 @@ export class PropertyComparison {
     if (!isWanted || to.isLink === true) return undefined;
     const target = childLocation(this.target, to.name);
     try {
-      return await (target.kind === 'local' ? this.#ofFile(from, pathOf(target)) : this.#ofObject(from, to, target));
+      return await (target.kind === 'local'
+        ? this.#ofFile(from, to, pathOf(target))
+        : this.#ofObject(from, to, target));
     } catch (error) {
       // The next run sees an entry that has changed since it was listed.
       if (error instanceof Repeatable || isS3Error(error, 'NoSuchKey') || isErrno(error, 'ENOENT')) return undefined;
@@ -85,8 +87,11 @@ export class PropertyComparison {
     return { name: pathOf(location), stats: await (isLink(location) ? lstatOf : stat)(pathOf(location)) };
   }
 
-  async #ofFile(from: MirrorEntry, path: string): Promise<Update> {
-    const { options } = this;
+  async #ofFile(from: MirrorEntry, to: MirrorEntry, path: string): Promise<Update> {
+    const { options, known } = this;
+    const isCached = this.source.kind === 'remote' && options.writesMetadataFiles !== true;
+    const pair = [to.name, `attributes ${from.state} ${from.modifiedMs}`, to.state] as const;
+    if (isCached && known.has(...pair)) return undefined;
     const [source, stats] = [await this.#open(this.source, from), await lstatOf(path)];
     // An invalid metadata file is written again.
     const stored = await readMetadataFile(path).catch(() => undefined);
@@ -96,6 +101,7 @@ export class PropertyComparison {
     // The upload time of an object is no attribute of its file.
     const isStated = !(source instanceof ObjectSource) || storedAttributes((await source.head()).headers) !== undefined;
     const setsAttributes = options.isOverwriting && isStated && needsAttributes(stats, attributes);
+    if (isCached && !setsAttributes && isSettled(to.state)) known.add(...pair);
     if (!setsAttributes && (metadata === undefined || (stored && differingMetadata(metadata, stored).length === 0)))
       return undefined;
     // Another name of the file may belong to an earlier backup.
@@ -118,10 +124,11 @@ export class PropertyComparison {
     const own = await metadataFileOf(source, { ...options, writesMetadataFiles: true });
     let wanted = current;
     if (own !== undefined) wanted = { ...current, headers: { ...own.headers, ...options.metadata }, tags: own.tags };
-    else if (!(source instanceof ObjectSource) && options.isPreserving) {
-      if (!hasAttributes(storedAttributes(current.headers) ?? {}, await sourceAttributes(source)))
-        wanted = { ...current, headers: { ...current.headers, [ATTRIBUTES_HEADER]: fileAttributes(source.stats) } };
-      else if (isSettled(from.state)) known.add(...pair);
+    if (!(source instanceof ObjectSource) && options.isPreserving) {
+      const isCurrent = hasAttributes(storedAttributes(current.headers) ?? {}, await sourceAttributes(source));
+      const text = isCurrent ? current.headers[ATTRIBUTES_HEADER] : fileAttributes(source.stats);
+      wanted = { ...wanted, headers: { ...wanted.headers, ...(text && { [ATTRIBUTES_HEADER]: text }) } };
+      if (isCurrent && own === undefined && isSettled(from.state)) known.add(...pair);
     }
     const [fields, lock] = [differingMetadata(wanted, current), missingLock(own?.lock, current.lock)];
     const attempt = (found: VersionDescription): [string, string, string] => [

@@ -16,6 +16,7 @@ import type { CopyItem } from '../transfer/copy-plan.js';
 import { childLocation, locationName, type Location, type RemoteLocation } from '../transfer/location.js';
 import { addressOf } from '../transfer/real-path.js';
 import type { TransferTotals } from '../transfer/totals.js';
+import { TreeCopy } from '../transfer/tree-copy.js';
 import { areAlike, copyIdOf, inBucket, listHistories, matchVersions, type History } from './histories.js';
 import { KnownPairs } from './known-pairs.js';
 import { requireVersioning, versionEntry } from './listing.js';
@@ -46,6 +47,17 @@ export async function mirrorVersions(
   const known = await KnownPairs.open(options.memoryDir, source, target);
   const copier = new HistoryCopier(source, target, options, context, listener, totals, known);
   const filter = new NameFilter(options);
+  // It copies the folder objects of the prefix itself and of the directories that a filter selects only in part.
+  const tree = new TreeCopy(
+    source,
+    target,
+    { isPreserving: true, isDryRun: transfer.dryRun !== undefined, overwrites: options.isOverwriting ? 'all' : 'none' },
+    context,
+  );
+  const onFailed = (location: Location, error: unknown): void => {
+    totals.failedCount += 1;
+    listener.onObstacle(location, error as Error);
+  };
   await forEachParallel(
     listHistories(source, target, signal),
     transfer.itemParallel || KEY_PARALLEL,
@@ -56,13 +68,14 @@ export async function mirrorVersions(
         if (excludedPrefixes.some((prefix) => matchesWildcard(`${prefix}*`, target.key + name)))
           throw new UsageError('The target excludes it from versioning, so its versions would overwrite each other.');
         await copier.copy(history, isMinioResponse(response));
+        tree.use(name);
       } catch (error) {
         if (signal.aborted || (isForAll(error) && !options.isSkippingErrors)) throw error;
-        totals.failedCount += 1;
-        listener.onObstacle(childLocation(source, name), error as Error);
+        onFailed(childLocation(source, name), error);
       }
     },
   );
+  await tree.finish(onFailed);
   if (transfer.dryRun === undefined) await known.save(false);
 }
 

@@ -98,6 +98,10 @@ export async function* planCopies(
         const selected = isFilteredOut ? undefined : selectByAge(item, ages);
         if (selected === undefined) continue;
         if (selected.refusal === undefined) selected.place?.tree.use(selected.place.name);
+        // Like a directory, a folder object stays if its contents may be moved only in part.
+        const isPartialMove = options.isMove === true && (options.filter ?? ages) !== undefined;
+        if (isPartialMove && source.kind === 'remote' && item.sizeBytes === 0 && item.source.text.endsWith('/'))
+          continue;
         observer?.onItem(selected);
         yield selected;
       }

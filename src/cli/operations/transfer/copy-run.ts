@@ -76,7 +76,12 @@ export class CopyRun {
     const trees: (readonly [TreeCopy, sourceIndex: number])[] = [];
     const openTree = (source?: Location, omitsRoot = false): TreeCopy => {
       if (source === undefined) return forFiles;
-      const tree = new TreeCopy(source, target, { ...settings, omitsRoot }, context);
+      const tree = new TreeCopy(
+        source,
+        target,
+        { ...settings, omitsRoot, isRewound: this.plan.rewindMs !== undefined },
+        context,
+      );
       trees.push([tree, this.#planningIndex]);
       return tree;
     };

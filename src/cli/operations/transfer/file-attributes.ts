@@ -23,10 +23,13 @@ export interface FileAttributes {
 /** Whole microseconds, because more digits could round up to the next second. */
 const toMs = (ns: bigint): number => Number(ns / 1000n) / 1000;
 
+/** A link has all permissions, which a file that stands for it must not get. */
+const permissionsOf = (mode: number): number | undefined => (mode >> 12 === 0o12 ? undefined : mode & 0o7777);
+
 export const attributesOf = ({ uid, gid, mode, atimeNs, mtimeNs }: BigIntStats): FileAttributes => ({
   uid: Number(uid),
   gid: Number(gid),
-  mode: Number(mode) & 0o7777,
+  mode: permissionsOf(Number(mode)),
   atimeMs: toMs(atimeNs),
   mtimeMs: toMs(mtimeNs),
 });
@@ -96,7 +99,7 @@ export function storedAttributes(
   if (own === undefined && !/^0?(?:10|12|4)[0-7]{4}$/.test(field('mode') ?? ''))
     return times.mtimeMs === undefined ? undefined : times;
   const mode = own ? parseId(field('mode')) : parseInt(field('mode') ?? '', 8);
-  return { ...times, uid: parseId(field('uid')), gid: parseId(field('gid')), mode: mode && mode & 0o7777 };
+  return { ...times, uid: parseId(field('uid')), gid: parseId(field('gid')), mode: mode && permissionsOf(mode) };
 }
 
 /** True if `found` has what `wanted` states. The access time is ignored, because a read changes it. */

@@ -53,10 +53,10 @@ export async function describeSource(
     const { name, stats } = source;
     const stored = stats.isFile() ? await readMetadataFile(name) : undefined;
     const headers = {
-      ...(stats.isFile() && { 'content-type': contentTypeOf(name) }),
+      ...(stored?.headers ?? (stats.isFile() && { 'content-type': contentTypeOf(name) })),
       ...(isPreserving && { [ATTRIBUTES_HEADER]: fileAttributes(stats) }),
     };
-    return stored ?? { headers, tags: '' };
+    return { headers, tags: stored?.tags ?? '' };
   }
   const tags = options.tags ?? (await tagsOf(source, isPreserving || options.writesMetadataFiles === true));
   const all = describeHead(await source.head(), tags);

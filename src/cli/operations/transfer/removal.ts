@@ -74,6 +74,7 @@ interface Victim extends SeenItem {
 }
 
 const hasAge = ({ beforeMs, afterMs }: RemovalOptions): boolean => beforeMs !== undefined || afterMs !== undefined;
+const isSelective = (options: RemovalOptions): boolean => hasAge(options) || options.filter !== undefined;
 
 /** True if the removal selects among objects. A version ID other than `null` already identifies one state. */
 const isVerified = (options: RemovalOptions, versionId: string | undefined): boolean =>
@@ -156,6 +157,12 @@ async function* removeMany(location: RemoteLocation, options: RemoteRemoval): As
       : walkObjectsAt(s3, bucket, key, rewindMs, signal);
   /** The names that keep a version, and therefore the markers that hide it. */
   let surviving = new Set<string>();
+  /** The selected folder objects above the current key. They hold attributes, so they go only with all their contents. */
+  let folders: Victim[] = [];
+  const leaveFolders = (next = ''): void => {
+    batch.push(...folders.filter((each) => !next.startsWith(each.key)));
+    folders = folders.filter((each) => next.startsWith(each.key));
+  };
   const nameOf = (each: string): string => locationName(remoteAt(location, bucket, each));
   /** Markers go after the versions of their key. Those of `openKey`, whose listing continues, stay in the batch. */
   async function* flush(openKey = ''): AsyncGenerator<RemovalResult> {
@@ -171,8 +178,7 @@ async function* removeMany(location: RemoteLocation, options: RemoteRemoval): As
     }
     const markers = batch.filter((each) => each.isMarker && !surviving.has(nameOf(each.key)));
     const due = markers.filter((each) => each.key !== openKey);
-    for (let at = 0; at < due.length; at += LIST_KEYS_MAX)
-      yield* removeBatch(location, due.slice(at, at + LIST_KEYS_MAX), range, options);
+    yield* removeBatch(location, due, range, options);
     surviving = new Set([nameOf(openKey)].filter((name) => surviving.has(name)));
     [batch, startAfter, listedCount] = [markers.filter((each) => each.key === openKey), previousKey, 0];
   }
@@ -182,6 +188,7 @@ async function* removeMany(location: RemoteLocation, options: RemoteRemoval): As
     if (entry.key !== lastKey) [previousKey, lastKey] = [lastKey, entry.key];
     if (batch.length === 0) [startAfter, listedCount] = [previousKey, 0];
     listedCount += 1;
+    if (folders.length > 0) leaveFolders(entry.key);
     if (!isNamed(entry.key)) {
       other ??= entry.key;
       continue;
@@ -192,6 +199,7 @@ async function* removeMany(location: RemoteLocation, options: RemoteRemoval): As
       !options.selects(bucket, entry.key, isMarker ? NaN : entry.sizeBytes) ||
       !passesAge(entry.modifiedAt.getTime(), options)
     ) {
+      folders = [];
       // Removing noncurrent versions must not bring a deleted object back.
       if (options.isNonCurrent && !isMarker && batch.at(-1)?.key === entry.key) surviving.add(nameOf(entry.key));
       continue;
@@ -203,8 +211,11 @@ async function* removeMany(location: RemoteLocation, options: RemoteRemoval): As
     }
     const versionId = 'versionId' in entry ? (entry.versionId as string) : undefined;
     const seen = isVerified(options, versionId) ? entry : undefined;
-    batch.push({ key: entry.key, versionId, sizeBytes: entry.sizeBytes, modifiedAt: entry.modifiedAt, seen, isMarker });
+    const victim = { key: entry.key, versionId, sizeBytes: entry.sizeBytes, modifiedAt: entry.modifiedAt, isMarker };
+    if (isSelective(options) && !isMarker && entry.sizeBytes === 0 && entry.key.endsWith('/')) folders.push(victim);
+    else batch.push({ ...victim, seen });
   }
+  leaveFolders();
   yield* flush();
   if (!isThere && key.includes('*')) throw new UsageError('Object does not exist.');
   if (options.isRecursive && !isThere && other !== undefined) throw prefixOnlyError(location, other);
@@ -217,6 +228,11 @@ async function* removeBatch(
   options: RemovalOptions,
 ): AsyncGenerator<RemovalResult> {
   if (batch.length === 0) return;
+  if (batch.length > LIST_KEYS_MAX) {
+    for (let at = 0; at < batch.length; at += LIST_KEYS_MAX)
+      yield* removeBatch(location, batch.slice(at, at + LIST_KEYS_MAX), range, options);
+    return;
+  }
   const nameOf = (key: string): string => locationName(remoteAt(location, location.bucket, key));
   if (options.isDryRun) {
     for (const { key, versionId = '', sizeBytes, modifiedAt } of batch) {
@@ -268,8 +284,7 @@ async function* removeLocal(location: LocalLocation, options: RemovalOptions): A
   if (options.isIncomplete || options.isNonCurrent || options.versionId !== undefined || options.rewindMs !== undefined)
     throw new UsageError('--incomplete, --non-current, --version-id and --rewind do not apply to a local path.');
   const path = resolve(location.text);
-  const isSelective = hasAge(options) || options.filter !== undefined;
-  if (/\/\.?$/.test(location.text) || (options.isRecursive && isSelective)) await refuseDirectoryLink(path);
+  if (/\/\.?$/.test(location.text) || (options.isRecursive && isSelective(options))) await refuseDirectoryLink(path);
   const stats = await lstat(path).catch(() => undefined);
   if (!stats) throw new UsageError(`Requested path \`${path}\` not found`);
   const times = new BackupTimes();
@@ -304,5 +319,5 @@ async function* removeLocal(location: LocalLocation, options: RemovalOptions): A
     const result = await remove(file.path, join(locationName(location), file.name), file.sizeBytes, file.modifiedMs);
     if (result) yield result;
   }
-  if (!options.isDryRun && !isSelective) await rm(path, { recursive: true, force: true });
+  if (!options.isDryRun && !isSelective(options)) await rm(path, { recursive: true, force: true });
 }

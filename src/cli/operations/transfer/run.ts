@@ -79,6 +79,7 @@ export async function runTransfers(
       if (item.refusal !== undefined) throw item.refusal;
       if (options.keepsNewer === true && (await isTargetCurrent(item, context.signal))) return skip(item);
       if (item.update !== undefined) {
+        await prepare?.(item);
         listener.onStart(item, totals);
         if (dryRun === undefined) await item.update();
         return totals.settle('done');

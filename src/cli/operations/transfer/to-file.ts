@@ -3,6 +3,7 @@ import { contentTypeOf } from '../../../shared/base/index.js';
 import { activeLock, describeHead, type VersionDescription } from '../../../shared/client/index.js';
 import type { TransferContext } from './context.js';
 import { attributesOf, storedAttributes, type FileAttributes } from './file-attributes.js';
+import { hasLinkSuffix } from './location.js';
 import { describeSource, type LocalEntry, type PropertyOptions } from './metadata.js';
 import { readMetadataFile, setMetadataFile } from './metadata-files.js';
 import { FileSink } from './sink/file-sink.js';
@@ -44,8 +45,14 @@ export async function copyToFile(
 ): Promise<Evidence> {
   const { path, present } = target;
   const { keepsExisting, isPreserving, isLink } = options;
-  const attributes = isPreserving ? await sourceAttributes(source) : undefined;
   const metadata = isLink ? undefined : await metadataFileOf(source, options);
+  const storedMode = storedAttributes(metadata?.headers ?? {})?.mode;
+  // The backup of a private file is private too.
+  const attributes = isPreserving
+    ? await sourceAttributes(source)
+    : source.isRemote && storedMode !== undefined
+      ? { mode: (storedMode & 0o755) | 0o600 }
+      : undefined;
   // A new file never appears without its metadata, and an old one keeps its own if the transfer fails.
   const isMetadataFirst = present === undefined && metadata !== undefined;
   if (isMetadataFirst) await setMetadataFile(path, metadata, attributes);
@@ -55,6 +62,8 @@ export async function copyToFile(
   if (!isMetadataFirst) await setMetadataFile(path, metadata, attributes);
   if (source instanceof ObjectSource && (isPreserving || metadata))
     await reportLosses(source, path, metadata !== undefined, context);
+  if (isPreserving && !isLink && source.isRemote && hasLinkSuffix(path))
+    context.onLoss('symbolic link', path, 'that requires --links');
   return evidence;
 }
 
@@ -67,7 +76,7 @@ async function reportLosses(
   const head = await source.head();
   const { headers, lock, storageClass, encryption } = describeHead(head, '');
   // A file that is restored had none of these properties.
-  if (!hasMetadata && storedAttributes(headers)?.mode !== undefined) return;
+  if (!hasMetadata && storedAttributes(headers)?.uid !== undefined) return;
   const ofObject = {
     [LOCK_PROPERTY]: activeLock(lock),
     ...(hasMetadata && { 'storage class': storageClass, encryption }),

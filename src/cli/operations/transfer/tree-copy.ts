@@ -17,7 +17,14 @@ import {
   needsAttributes,
   storedAttributes,
 } from './file-attributes.js';
-import { childLocation, locationName, withoutLinkSuffix, type Location, type RemoteLocation } from './location.js';
+import {
+  childLocation,
+  hasPrefix,
+  locationName,
+  withoutLinkSuffix,
+  type Location,
+  type RemoteLocation,
+} from './location.js';
 import { chmod, lstatOf, stat } from './quick-files.js';
 import { realDirectory } from './real-path.js';
 import { reportAttributes } from './sink/local-file.js';
@@ -37,6 +44,10 @@ export interface TreeOptions {
   readonly isExact?: boolean;
   /** The source's root is only the parent of what is copied. */
   readonly omitsRoot?: boolean;
+  /** The source is an earlier state, whose folder objects may be gone. */
+  readonly isRewound?: boolean;
+  /** Local directories stay writable for their owner, so that they can be pruned. */
+  readonly staysWritable?: boolean;
 }
 
 type Headers = Readonly<Record<string, string>>;
@@ -58,8 +69,7 @@ export class TreeCopy {
   ) {
     if (options.omitsRoot === true) this.skip('');
     const hooks = this.#isActive && {
-      modeOf: async (name: string) =>
-        storedAttributes((await this.#read(name)) ?? {})?.mode === undefined ? 0o777 : UNFINISHED_MODE,
+      modeOf: (name: string) => this.#modeOfNew(name),
       onEnter: (name: string, stats: BigIntStats) => this.#unlock(name, stats),
     };
     this.#local = target.kind === 'local' ? new TargetTree(target.text, { ...options, ...hooks }) : undefined;
@@ -84,7 +94,9 @@ export class TreeCopy {
   /** Call it before `name` is written, and before its source is removed. */
   async prepare(name: string): Promise<void> {
     this.use(name);
-    if (this.#isActive) await this.#read(directoryOf(name));
+    // Between servers, a selected folder object is copied like any other object.
+    if (name.endsWith('/') && this.source.kind === 'remote' && this.target.kind === 'remote') this.skip(name);
+    if (this.#isActive) for (const { index } of `/${name}`.matchAll(/\//g)) await this.#read(name.slice(0, index));
     await this.#local?.prepare(this.target.kind === 'local' && this.target.keepsLinks ? withoutLinkSuffix(name) : name);
   }
 
@@ -131,9 +143,7 @@ export class TreeCopy {
 
   /** Resolves to undefined if the directory has no attributes to copy. */
   #read(name: string): Promise<Headers | undefined> {
-    // Between servers, the folder objects below the root are copied like other objects.
-    const isCopied = this.source.kind === 'remote' && this.target.kind === 'remote' && name !== '';
-    if (isCopied || !this.#used.has(name) || this.#skipped.has(name)) return Promise.resolve(undefined);
+    if (!this.#used.has(name) || this.#skipped.has(name)) return Promise.resolve(undefined);
     const headers =
       this.#used.get(name) ??
       this.#headersAt(childLocation(this.source, name)).then((found) => found && storedAttributes(found) && found);
@@ -174,6 +184,25 @@ export class TreeCopy {
       });
   }
 
+  /** A directory whose folder object was removed may have been private. */
+  async #modeOfNew(name: string): Promise<number> {
+    const hasMode = async (each: string): Promise<boolean> =>
+      storedAttributes((await this.#read(each)) ?? {})?.mode !== undefined;
+    if (await hasMode(name)) return UNFINISHED_MODE;
+    const source = childLocation(this.source, name);
+    if (source.kind === 'local' || source.key === '' || this.#skipped.has(name)) return 0o777;
+    const isLost =
+      (await hasMode(directoryOf(name.slice(0, -1)))) ||
+      (this.options.isRewound === true && !(await hasPrefix(source, source.key, this.context.signal)));
+    if (!isLost) return 0o777;
+    this.context.onLoss(
+      'directory attributes',
+      resolve(this.target.text, name),
+      'none are stored for it, so it has mode 700',
+    );
+    return 0o700;
+  }
+
   async #unlock(name: string, stats: BigIntStats): Promise<void> {
     const path = resolve(this.target.text, name);
     if (name === '')
@@ -190,7 +219,9 @@ export class TreeCopy {
   }
 
   async #apply(name: string): Promise<void> {
-    const wanted = storedAttributes((await this.#read(name)) ?? {});
+    const stored = storedAttributes((await this.#read(name)) ?? {});
+    const wanted =
+      this.options.staysWritable && stored?.mode !== undefined ? { ...stored, mode: stored.mode | 0o700 } : stored;
     const path = resolve(name === '' ? await realDirectory(this.target.text) : this.target.text, name);
     const earlier = this.#unlocked.get(name);
     const earlierMode = earlier && attributesOf(earlier).mode;
