@@ -9,6 +9,7 @@ import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vit
 import { startServer } from '../../src/server/main/index.js';
 import { Programs, sdkOf } from '../support/backups/programs.js';
 import { Harness, type Ended } from '../support/clients/cp-harness.js';
+import { until } from '../support/wait.js';
 
 let harness: Harness;
 
@@ -30,6 +31,9 @@ it.each([
   ['rm -r --force t --exclude t/keep/*', "--exclude 'keep/*'"],
   ['rm -r --force t --exclude *.{jpg,png}', "--exclude '*.jpg' --exclude '*.png'"],
   ['rm -r --force t --exclude keep', "--exclude 'keep/*'"],
+  ['rm -r --force t --exclude */', "--exclude '*/*'"],
+  ['rm -r --force t --exclude **/keep/**', "--filter '- keep/**'"],
+  ['mirror --remove s t --min-size 5B', 'is empty'],
   ['rm -r --force t --exclude-from dot', "'/keep/**'"],
   ['rm -r --force t --filter-from empty', 'no rule'],
   ['rm -r --force t --max-size 100', '100B'],
@@ -153,6 +157,20 @@ it('keeps metadata files current, and refuses one that would set other headers',
     code: 1,
     stderr: expect.stringContaining('x-amz-acl') as string,
   });
+});
+
+it('does not replace a moved file with the link of the same name, also when repeated', async () => {
+  for (const key of ['twins/x', 'twins/x.rclonelink']) await harness.put(key, 'data');
+  for (let run = 0; run < 2; run++) expect((await mts('mv -r --links loc/bkt/twins/ t')).code).toBe(1);
+  expect(sh('cat t/x')).toBe('data');
+});
+
+it('stores the attributes of a private directory before its files', async () => {
+  sh('chmod 700 t/keep; head -c 10000000 /dev/zero > t/slow');
+  const child = harness.spawn(['mirror', '-a', '--limit-upload', '100KiB', 't', 'loc/bkt/killed']);
+  onTestFinished(() => void child.kill('SIGKILL'));
+  await until(async () => (await harness.keys()).includes('killed/keep/a.jpg'));
+  expect(await harness.keys()).toContain('killed/keep/');
 });
 
 it('keeps replaced metadata in the backup directory', async () => {

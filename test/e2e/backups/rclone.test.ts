@@ -15,6 +15,8 @@ import { Random } from '../../support/transfers/random.js';
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 const COUNT = scaled(FIRST_SEED === 1 ? 8 : 60, 200);
+/** Seeds that once failed. */
+const FIXED = [2207912];
 
 const COMMANDS = { sync: 'mirror --overwrite --remove', copy: 'cp -r', move: 'mv -r', delete: 'rm -r --force' };
 /** A job names `data`, so the other trees must stay as they are. */
@@ -127,7 +129,7 @@ async function runJob(tool: string, seed: number, job: Job) {
   return runs;
 }
 
-it.each(Array.from({ length: COUNT }, (_, index) => FIRST_SEED + index))(
+it.each([...Array.from({ length: COUNT }, (_, index) => FIRST_SEED + index), ...FIXED])(
   'keeps what rclone keeps, and fails unless the whole job is done (seed %i)',
   async (seed) => {
     const job = jobOf(seed);

@@ -46,7 +46,7 @@ export class Programs implements Disposable {
     // The user may be unable to reach the checkout and Node.js, so both are copied.
     const copy = join(this.root, 'program');
     mkdirSync(copy);
-    for (const name of ['bin', 'dist/bundles', 'node_modules/highwayhasher', 'package.json', 'oclif.manifest.json'])
+    for (const name of ['bin', 'dist', 'node_modules/highwayhasher', 'package.json', 'oclif.manifest.json'])
       cpSync(join(dirname(MTS), '..', name), join(copy, name), { recursive: true, preserveTimestamps: true });
     cpSync(process.execPath, join(copy, 'node'), { dereference: true });
     chownSync(this.root, USER, USER);

@@ -38,6 +38,8 @@ export class NameFilter implements Selection {
   readonly #excluded: readonly RegExp[];
   /** Exclude patterns that end with `*`: if one matches a directory, it matches everything below it. */
   readonly #excludedTrees: readonly RegExp[];
+  /** The exclude patterns with `**`, each as it matches in rclone and rsync: at any depth. */
+  readonly #foreign: readonly (readonly [string, RegExp])[];
   /** The text of each include pattern before its first wildcard. */
   readonly #includedPrefixes: readonly string[];
 
@@ -53,6 +55,9 @@ export class NameFilter implements Selection {
     this.#included = include.map(compilePattern);
     this.#excluded = effective.map(compilePattern);
     this.#excludedTrees = effective.filter((pattern) => pattern.endsWith('*')).map(compilePattern);
+    this.#foreign = exclude
+      .filter((each) => each.includes('**'))
+      .map((each) => [each, compilePattern(`*/${each.replace(/^\*\*\//, '')}`)]);
     this.#includedPrefixes = include.map((pattern) => unescaped(pattern).replace(/[*?].*/s, ''));
   }
 
@@ -68,8 +73,14 @@ export class NameFilter implements Selection {
     return true;
   }
 
-  /** Throws UsageError if an exclude pattern is the name of a directory above `name`, which rsync and tar would protect. */
+  /** Throws UsageError if an exclude pattern is evidently written for another tool, in which it would protect `name`. */
   requireRemovable(name: string): void {
+    const [foreign] = this.#foreign.find(([, expression]) => expression.test(`/${name}`)) ?? [];
+    if (foreign !== undefined)
+      throw new UsageError(
+        `--exclude '${foreign}' does not exclude \`${name}\` as it does in rsync, so the removal was stopped.`,
+        `Use --filter '- ${foreign.replace(/^\*\*\//, '')}' to exclude it, or a single * to remove it.`,
+      );
     const pattern = this.patterns.exclude?.find((each) => `/${name}`.includes(`/${each}/`));
     if (pattern === undefined) return;
     const directory = name.slice(0, `/${name}`.indexOf(`/${pattern}/`) + pattern.length);
@@ -98,7 +109,7 @@ const unescaped = (pattern: string): string => pattern.replaceAll('[[]', '[');
 export function compilePattern(pattern: string): RegExp {
   const source = unescaped(pattern)
     .replace(/[.+^${}()|[\]\\]/g, '\\$&')
-    .replaceAll('*', '.*')
+    .replace(/\*+/g, '.*')
     .replaceAll('?', '.');
   return new RegExp(`^${source}$`, 'su');
 }

@@ -35,6 +35,8 @@ export async function readSelection(flags: Flags, input: SelectionInput): Promis
   refuseAmbiguousFilters(input.given, input.paths);
   for (const flag of PATTERN_FLAGS)
     for (const pattern of flags[flag] ?? []) {
+      // This pattern matches folder objects. In rclone and rsync, it would also protect their contents from a removal.
+      if (pattern === '*/' && (flag === 'include' || !removes(input))) continue;
       const meant = respelledPatterns(pattern, input.paths) ?? [];
       if (meant.every((each) => flags[flag]?.includes(each))) continue;
       const spelling = meant.map((each) => `--${flag} '${each}'`).join(' ');
@@ -52,6 +54,8 @@ export async function readSelection(flags: Flags, input: SelectionInput): Promis
     keepsLinks: flags.links,
   };
 }
+
+const removes = ({ use }: SelectionInput): boolean => use === 'remove' || use === 'sync';
 
 function complain(message: string, { use, warn }: SelectionInput, tolerant: readonly SelectionUse[] = ['look']): void {
   if (!tolerant.includes(use)) throw new UsageError(message);
@@ -84,7 +88,7 @@ async function rulesOf(flags: Flags, input: SelectionInput): Promise<Selection |
         );
     },
     onEmptyFile(name) {
-      if (input.use === 'remove' || input.use === 'sync')
+      if (removes(input))
         throw new UsageError(
           `There is no rule in ${name}, so it protects nothing.`,
           'Check the file, or omit its flag.',

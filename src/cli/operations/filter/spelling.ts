@@ -66,8 +66,6 @@ function belowArgument(pattern: string, paths: readonly string[]): string | unde
 
 /** What an `--include` or `--exclude` pattern of rclone, rsync or tar must be here; undefined if it is valid as it is. */
 export function respelledPatterns(pattern: string, paths: readonly string[]): string[] | undefined {
-  // This pattern selects folder objects.
-  if (pattern === '*/') return undefined;
   const plain = (belowArgument(pattern, paths) ?? pattern).replace(/^(?:\.?\/)+/, '').replace(/(?<=^|\/)$/, '*');
   const [, before, choices, after] = /^(.*?)\{([^{},]*,[^{}]*)\}(.*)$/s.exec(plain) ?? [];
   if (choices !== undefined) return choices.split(',').map((choice) => `${before}${choice}${after}`);

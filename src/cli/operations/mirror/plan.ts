@@ -201,7 +201,12 @@ export async function* planMirror(
   const ofSource = await sourceSettings(source, target, options);
   const ofTarget = await walkSettings(target, { ...options, followsLinks: false });
   const brokenLinks = new Map<string, Error>();
-  const decide = async (pair: Pair): Promise<Decision> => {
+  const decide = async (listed: Pair): Promise<Decision> => {
+    // An unreadable directory of the target may hold extras, even if the source has nothing to copy into it.
+    const obstacle = listed.source?.name === listed.target?.name ? listed.target?.obstacle : undefined;
+    const hidesExtras =
+      options.isRemoving && obstacle && hidesEntries(obstacle) && listed.source && isFolder(listed.source);
+    const pair = hidesExtras ? { ...listed, source: undefined } : listed;
     if (ofSource.links !== undefined && pair.source?.obstacle instanceof BrokenLink)
       brokenLinks.set(pair.source.name, pair.source.obstacle);
     if ((pair.source ?? pair.target)?.obstacle instanceof OtherFileSystem || !isAdmitted(pair.source, source))

@@ -113,7 +113,7 @@ export async function refuseEmpty(source: Location, target: Location, options: M
   const counted = options.rules instanceof NameList ? { ...options, rules: undefined } : options;
   const filter = new NameFilter(counted);
   for await (const entry of listFolder(source, options.signal, await sourceSettings(source, target, counted)))
-    if (entry.obstacle === undefined && !isFolder(entry) && filter.selects(entry.name)) return;
+    if (entry.obstacle === undefined && !isFolder(entry) && filter.selects(entry.name, entry.sizeBytes)) return;
   throw new Error(
     `\`${locationName(source)}\` is empty but the target is not, so nothing is removed. Directories and excluded files ` +
       'do not count. Check that the source is ' +

@@ -70,6 +70,12 @@ export async function copyItem(
     const path = pathOf(target);
     if (isLink(target) && item.versionId === undefined) await refuseTwin(item.source, context.signal);
     const local = await openTarget(path, place === undefined && !isLink(target));
+    // The file may be the link's twin, which this or an earlier run has moved here.
+    if (options.isMove && isLink(target) && local.kind === 'file' && local.present !== undefined)
+      throw new UsageError(
+        `\`${path}\` is a file, which a move does not replace with a link.`,
+        'Remove one of the two.',
+      );
     if (local.kind === 'file') return copyToFile(source, local, { ...own, isLink: isLink(target) }, context);
     if (isLink(target)) throw new UsageError(`\`${path}\` is a device or pipe, and cannot be replaced with a link.`);
     return transfer(source, (held.stream ??= await StreamSink.open(path, context.signal)), context, own);

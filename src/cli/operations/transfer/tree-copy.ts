@@ -4,7 +4,7 @@
  */
 import type { BigIntStats } from 'node:fs';
 import { readdir } from 'node:fs/promises';
-import { forEachParallel, isErrno } from '../../../shared/base/index.js';
+import { forEachParallel, getOrInsert, isErrno } from '../../../shared/base/index.js';
 import { ConnectionError, describeHead, isS3Error } from '../../../shared/client/index.js';
 import { IS_WINDOWS, resolve } from '../../../shared/platform/index.js';
 import type { TransferContext } from './context.js';
@@ -59,6 +59,7 @@ export class TreeCopy {
   readonly #skipped = new Set<string>();
   /** The read-only directories that were made writable, as they were before. */
   readonly #unlocked = new Map<string, BigIntStats>();
+  readonly #storing = new Map<string, Promise<void>>();
   #isRootEmpty: boolean | undefined;
 
   constructor(
@@ -96,7 +97,7 @@ export class TreeCopy {
     this.use(name);
     // Between servers, a selected folder object is copied like any other object.
     if (name.endsWith('/') && this.source.kind === 'remote' && this.target.kind === 'remote') this.skip(name);
-    if (this.#isActive) for (const { index } of `/${name}`.matchAll(/\//g)) await this.#read(name.slice(0, index));
+    if (this.#isActive) for (const { index } of `/${name}`.matchAll(/\//g)) await this.#begin(name.slice(0, index));
     await this.#local?.prepare(this.target.kind === 'local' && this.target.keepsLinks ? withoutLinkSuffix(name) : name);
   }
 
@@ -138,6 +139,18 @@ export class TreeCopy {
       names().reverse(),
       1,
       visit((name) => this.#apply(name)),
+    );
+  }
+
+  /** The folder object of a private directory precedes its files, so that even an interrupted backup restores it so. */
+  async #begin(name: string): Promise<void> {
+    const headers = await this.#read(name);
+    if (headers === undefined || this.target.kind === 'local') return;
+    if (((storedAttributes(headers)?.mode ?? 0o5) & 0o5) === 0o5) return;
+    await getOrInsert(this.#storing, name, () =>
+      this.#store(name)
+        .then(() => this.skip(name))
+        .finally(() => this.#storing.delete(name)),
     );
   }
 
