@@ -70,10 +70,10 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     }),
     versions: Flags.boolean({
       // Each of these would leave gaps in a history, or remove a part of it.
-      exclusive:
-        'rewind watch remove backup-dir update no-overwrite older-than newer-than min-size max-size exclude-bucket exclude-storageclass'.split(
-          ' ',
-        ),
+      exclusive: [
+        ...['rewind', 'watch', 'remove', 'backup-dir', 'update', 'no-overwrite'],
+        ...['older-than', 'newer-than', 'min-size', 'max-size', 'exclude-bucket', 'exclude-storageclass'],
+      ],
       description: 'copy all versions and delete markers in order, into a versioned bucket; implies --preserve',
     }),
     'backup-dir': Flags.string({

@@ -20,7 +20,7 @@ const WORK = `
 `;
 
 async function youngHeapMiB(how: 'limited' | 'free'): Promise<number> {
-  const module = new URL('../../../src/server/main/process/heap-limits.ts', import.meta.url).href;
+  const module = new URL('../../../src/shared/platform/heap-limits.ts', import.meta.url).href;
   const { stdout } = await promisify(execFile)(process.execPath, [
     '--import',
     'tsx',

@@ -110,7 +110,7 @@ export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand
   }
 
   protected override conclude(exitCode: number): void {
-    if (exitCode === this.failureCode || this.lineCount === 0) this.#explainWildcard();
+    if (exitCode === this.failureCode || (this.filterUse === 'look' && this.lineCount === 0)) this.#explainWildcard();
     if (exitCode !== EXIT.ok) return this.summarize(exitCode);
     this.#reportUnmatchedNames();
     this.summarize(Number(process.exitCode ?? EXIT.ok));

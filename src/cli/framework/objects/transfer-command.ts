@@ -17,7 +17,7 @@ import {
   type TransferListener,
   type TransferTotals,
 } from '../../operations/index.js';
-import { standardOutput } from '../../../shared/platform/index.js';
+import { limitYoungGeneration, standardOutput } from '../../../shared/platform/index.js';
 import type { CommandLine } from '../command/command-line.js';
 import { printable } from '../output/printable.js';
 import { ProgressCommand, statsFlags } from '../progress/progress-command.js';
@@ -28,6 +28,8 @@ import { transferLine, transferTable, transferTotalsJson } from './transfer.js';
 
 /** The lines of this period are written together. */
 const FLUSH_MS = 20;
+/** A transfer that ends sooner has not grown its heap, and does not load what limits it. */
+const LIMIT_HEAP_AFTER_MS = 500;
 
 const AFTER_FAILURE =
   'A failed copy leaves its source, and no partial file or object under the name of its target. Run the same command ' +
@@ -217,9 +219,11 @@ export abstract class TransferCommand<T extends typeof Command> extends Progress
         () => undefined,
       ),
     );
+    const limiting = setTimeout(limitYoungGeneration, LIMIT_HEAP_AFTER_MS).unref();
     try {
       return await task;
     } finally {
+      clearTimeout(limiting);
       forget();
     }
   }

@@ -111,13 +111,15 @@ export class TreeCopy {
   /** Sets the attributes of all directories. Call it after failures too. */
   async finish(onFailed: (source: Location, error: unknown) => void): Promise<void> {
     const { signal } = this.context;
-    let isUnreachable = false;
+    let isStopped = false;
     const visit = (work: (name: string) => Promise<unknown>) => async (name: string) => {
-      if (signal.aborted || isUnreachable) return;
+      if (signal.aborted || isStopped) return;
       await work(name).catch((error: unknown) => {
         this.#used.delete(name);
-        if (!signal.aborted && !isUnreachable) onFailed(childLocation(this.source, name), error);
-        isUnreachable ||= error instanceof ConnectionError;
+        if (!signal.aborted && !isStopped) onFailed(childLocation(this.source, name), error);
+        // Any refusal but that of a name would be repeated for every directory.
+        isStopped ||=
+          error instanceof ConnectionError || (isS3Error(error) && !/KeyTooLong|ObjectName/.test(error.code));
       });
     };
     const names = (): string[] => [...new Set([...this.#used.keys(), ...this.#unlocked.keys()])].sort();

@@ -10,9 +10,9 @@ import {
   requireCertificate,
   type Certificate,
 } from '../../../shared/net/index.js';
+import { limitHeaps } from '../../../shared/platform/index.js';
 import { followCertificate } from './certificates.js';
 import { bannerFields, bannerLines, DEFAULT_KEYS_WARNING } from './banner.js';
-import { limitHeaps } from './heap-limits.js';
 import { humanLog, jsonLog } from './logs.js';
 import { rateLimitedLog } from './rate-limited-log.js';
 import { StoppedError } from '../node/stopping.js';

@@ -1,6 +1,6 @@
 /** Entry of a request worker's process. */
 import { assert } from '../../../shared/base/index.js';
-import { limitHeaps } from '../process/heap-limits.js';
+import { limitHeaps } from '../../../shared/platform/index.js';
 import type { WorkerCall, WorkerCalls, WorkerMessage } from './messages.js';
 import { RequestWorker } from './request-worker.js';
 

@@ -1,9 +1,7 @@
 /**
- * Limits V8 heap growth in a serving process. Node.js accepts a limit for the main thread's young generation only on the
- * command line, which `mts` does not control. docs/internals/runtime.md has the measured gain of each flag.
+ * Limits V8 heap growth in a server or a long transfer. Node.js accepts a limit for the main thread's young generation
+ * only on the command line, which `mts` does not control. docs/internals/runtime.md has the measured gain of each flag.
  */
-import { PerformanceObserver } from 'node:perf_hooks';
-import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 
 /** A full collection comes when a heap has grown by this much since the last one. */
 const GROWING_PERCENT = 20;
@@ -13,7 +11,13 @@ const YOUNG_HEAP_BYTES = 16 * 1024 * 1024;
 
 /** Limits all heaps of this process, which mts must own. Returns the function that stops it. */
 export function limitHeaps(): () => void {
-  setFlagsFromString(`--heap-growing-percent=${GROWING_PERCENT}`);
+  process.getBuiltinModule('node:v8').setFlagsFromString(`--heap-growing-percent=${GROWING_PERCENT}`);
+  return limitYoungGeneration();
+}
+
+/** The same for the main thread's young generation alone. */
+export function limitYoungGeneration(): () => void {
+  const { PerformanceObserver } = process.getBuiltinModule('node:perf_hooks');
   // V8 resets the factor whenever a thread starts, so it is set after each collection.
   const observer = new PerformanceObserver(limitYoungHeap);
   observer.observe({ entryTypes: ['gc'] });
@@ -22,6 +26,7 @@ export function limitHeaps(): () => void {
 }
 
 function limitYoungHeap(): void {
+  const { getHeapSpaceStatistics, setFlagsFromString } = process.getBuiltinModule('node:v8');
   const size = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')?.space_size ?? 0;
   setFlagsFromString(`--semi-space-growth-factor=${size < YOUNG_HEAP_BYTES ? 2 : 1}`);
 }
