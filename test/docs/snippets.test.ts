@@ -79,7 +79,7 @@ it('the user of the tutorial is restricted to one bucket', async () => {
 
 it('the backup of the tutorial can be restored, and keeps replaced files', async () => {
   const [first = '', script = ''] = blocksOf(read('tutorials/back-up-a-directory.md'));
-  const check = 'mts cat local/backup/current/a.jpg "$(mts find local/backup/old)"';
+  const check = 'mts cat local/backup/current/a.jpg "$(mts find local/backup/old --name a.jpg)"';
   expect(await shell(first, script, 'echo changed > photos/a.jpg', script, check)).toMatch(/changed\nhello$/);
   expect(readFileSync(join(home, 'restored/a.jpg'), 'utf8')).toBe('hello');
 });

@@ -1,7 +1,7 @@
 /** Runs mts and rclone as root or as an ordinary user, against servers that the AWS SDK reads and writes. */
 import { S3 } from '@aws-sdk/client-s3';
 import { spawn } from 'node:child_process';
-import { chmodSync, chownSync, cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { chownSync, cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
@@ -50,7 +50,6 @@ export class Programs implements Disposable {
       cpSync(join(dirname(MTS), '..', name), join(copy, name), { recursive: true, preserveTimestamps: true });
     cpSync(process.execPath, join(copy, 'node'), { dereference: true });
     chownSync(this.root, USER, USER);
-    for (let path = tmpdir(); path.includes('mts-'); path = dirname(path)) chmodSync(path, 0o711);
     this.#mts = [join(copy, 'node'), join(copy, 'bin/run.js')];
     this.#wrapper = ['setpriv', `--reuid=${USER}`, `--regid=${USER}`, `--groups=${TEAM}`];
   }
