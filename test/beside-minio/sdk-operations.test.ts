@@ -1,3 +1,4 @@
+// @module-tag soak
 /**
  * Every operation of the AWS SDK has the same status, error code and effect on mts and on MinIO, unless the manual lists
  * the difference. MTS_TEST_SEED selects other signing methods and regions; MTS_TEST_PROGRAM tests another build of mts.

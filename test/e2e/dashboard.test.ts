@@ -70,34 +70,38 @@ function open(
 const driveLine = (slot: number, rest: string): RegExp => new RegExp(`^[ >] ${slot} ${rest}`, 'm');
 
 describe('the dashboard', () => {
-  it('shows at 80x24 and 200x60 a healthy cluster, a node that is killed, and a drive that is emptied and healed', async () => {
-    using small = open(80, 24);
-    using large = open(200, 60);
-    const both = (wanted: RegExp | readonly RegExp[]): Promise<string[]> =>
-      Promise.all([small, large].map((terminal) => terminal.shows(wanted)));
-    const healthy = await both([/6 drives online, 0 drives offline, EC:3, healthy/, ...PANELS]);
-    expect(healthy.map((screen) => screen.split('\n')[0]?.length)).toEqual([80, 200]);
-    expect(small.painted).toMatch(/\u001b\[[\d;]*32mO/);
-    await both(/requests +[\d.]+\/s[^]*▁/);
+  it(
+    'shows at 80x24 and 200x60 a healthy cluster, a node that is killed, and a drive that is emptied and healed',
+    { tags: ['soak'] },
+    async () => {
+      using small = open(80, 24);
+      using large = open(200, 60);
+      const both = (wanted: RegExp | readonly RegExp[]): Promise<string[]> =>
+        Promise.all([small, large].map((terminal) => terminal.shows(wanted)));
+      const healthy = await both([/6 drives online, 0 drives offline, EC:3, healthy/, ...PANELS]);
+      expect(healthy.map((screen) => screen.split('\n')[0]?.length)).toEqual([80, 200]);
+      expect(small.painted).toMatch(/\u001b\[[\d;]*32mO/);
+      await both(/requests +[\d.]+\/s[^]*▁/);
 
-    await cluster.node(2).kill();
-    await both([
-      /4 drives online, 2 drives offline, EC:3, degraded/,
-      driveLine(3, 'X offline'),
-      driveLine(4, 'X offline'),
-      new RegExp(`X ${cluster.node(2).host}:\\d+ 0/2 offline`),
-      /Writes tolerate 0 more drive failures/,
-    ]);
-    await cluster.node(2).start();
-    await both(/6 drives online, 0 drives offline/);
+      await cluster.node(2).kill();
+      await both([
+        /4 drives online, 2 drives offline, EC:3, degraded/,
+        driveLine(3, 'X offline'),
+        driveLine(4, 'X offline'),
+        new RegExp(`X ${cluster.node(2).host}:\\d+ 0/2 offline`),
+        /Writes tolerate 0 more drive failures/,
+      ]);
+      await cluster.node(2).start();
+      await both(/6 drives online, 0 drives offline/);
 
-    cluster.node(3).empty(2);
-    // Empty, or being filled again already.
-    await both(driveLine(6, '(U unformatted|H healing|X offline|E faulty)'));
-    await both([/6 drives online, 0 drives offline, EC:3, healthy/, driveLine(6, 'O online')]);
-    for (const key of [0, 77, OBJECTS - 1])
-      expect(cluster.node(3).has(2, join('photos', `holiday/${key}.jpg`, 'xl.meta'))).toBe(true);
-  });
+      cluster.node(3).empty(2);
+      // Empty, or being filled again already.
+      await both(driveLine(6, '(U unformatted|H healing|X offline|E faulty)'));
+      await both([/6 drives online, 0 drives offline, EC:3, healthy/, driveLine(6, 'O online')]);
+      for (const key of [0, 77, OBJECTS - 1])
+        expect(cluster.node(3).has(2, join('photos', `holiday/${key}.jpg`, 'xl.meta'))).toBe(true);
+    },
+  );
 
   it('reports a lost connection, and resumes when the server returns', { tags: ['soak', 'long'] }, async () => {
     using terminal = open(80, 24, { machine: 3 });

@@ -50,18 +50,22 @@ const spooledFiles = (): Buffer[] =>
     .filter(({ name }) => name === 'part.1')
     .map(({ parentPath, name }) => readFileSync(join(parentPath, name)));
 
-it('extracts a large archive, in which the last entry of each name wins, and removes the archive', async () => {
-  const sizeOf = (index: number): number => (index % 199 === 0 ? 12_000_000 : [100_000, 0, 3000][index % 3]!);
-  const files = Array.from(
-    { length: scaled(200, 1000) },
-    (_, index) => [`${index >> 1}`, randomBytes(sizeOf(index))] as const,
-  );
-  const body = gzipSync(await archiveOf(files), { level: 0 });
-  await send('PUT', '/large');
-  expect((await send('PUT', '/large/a.tar', { headers: EXTRACT, body })).status).toBe(200);
-  expect(await etagsIn('large')).toEqual(new Map(files.map(([name, content]) => [name, hash('md5', content)])));
-  await expect.poll(() => stagedOn(server.drives)).toEqual([]);
-});
+it(
+  'extracts a large archive, in which the last entry of each name wins, and removes the archive',
+  { tags: ['soak'] },
+  async () => {
+    const sizeOf = (index: number): number => (index % 199 === 0 ? 12_000_000 : [100_000, 0, 3000][index % 3]!);
+    const files = Array.from(
+      { length: scaled(200, 1000) },
+      (_, index) => [`${index >> 1}`, randomBytes(sizeOf(index))] as const,
+    );
+    const body = gzipSync(await archiveOf(files), { level: 0 });
+    await send('PUT', '/large');
+    expect((await send('PUT', '/large/a.tar', { headers: EXTRACT, body })).status).toBe(200);
+    expect(await etagsIn('large')).toEqual(new Map(files.map(([name, content]) => [name, hash('md5', content)])));
+    await expect.poll(() => stagedOn(server.drives)).toEqual([]);
+  },
+);
 
 const TEXTS = [
   ['first', Buffer.from('a')],

@@ -42,43 +42,50 @@ function clockJumpingWith(file: string): Record<string, string> {
   return preloading(script);
 }
 
-it('finds nothing on four healthy nodes, then a hung node, a lost quorum, mixed versions and a wrong clock', async () => {
-  await using cluster = await TestCluster.start({
-    nodes: 4,
-    drivesPerNode: 1,
-    startLimitMs: START_MS,
-  });
-  const first = cluster.node(1);
-  const last = cluster.node(4);
-  const subject = `${last.host}:${cluster.port}`;
-  const findings = () => findingsOf(first, { ignored: ['space', 'inodes', 'jobs'] });
-  await expect.poll(findings, WAIT).toEqual([]);
+it(
+  'finds nothing on four healthy nodes, then a hung node, a lost quorum, mixed versions and a wrong clock',
+  { tags: ['soak'] },
+  async () => {
+    await using cluster = await TestCluster.start({
+      nodes: 4,
+      drivesPerNode: 1,
+      startLimitMs: START_MS,
+    });
+    const first = cluster.node(1);
+    const last = cluster.node(4);
+    const subject = `${last.host}:${cluster.port}`;
+    const findings = () => findingsOf(first, { ignored: ['space', 'inodes', 'jobs'] });
+    await expect.poll(findings, WAIT).toEqual([]);
 
-  last.freeze();
-  await expect.poll(findings, WAIT).toMatchObject([{ check: 'nodes', severity: 'critical', subject }]);
-  cluster.node(3).freeze();
-  await expect.poll(findings, WAIT).toContainEqual(expect.objectContaining({ check: 'quorum', severity: 'critical' }));
-  cluster.node(3).thaw();
+    last.freeze();
+    await expect.poll(findings, WAIT).toMatchObject([{ check: 'nodes', severity: 'critical', subject }]);
+    cluster.node(3).freeze();
+    await expect
+      .poll(findings, WAIT)
+      .toContainEqual(expect.objectContaining({ check: 'quorum', severity: 'critical' }));
+    cluster.node(3).thaw();
 
-  await last.kill();
-  const jump = join(cluster.root, 'jump');
-  last.launch({ minio: otherRelease(join(cluster.root, 'release')), env: clockJumpingWith(jump) });
-  await last.ready(START_MS);
-  await expect
-    .poll(findings, WAIT)
-    .toMatchObject([{ check: 'versions', problem: expect.stringContaining(`99.0.0 on ${subject}`) as unknown }]);
+    await last.kill();
+    const jump = join(cluster.root, 'jump');
+    last.launch({ minio: otherRelease(join(cluster.root, 'release')), env: clockJumpingWith(jump) });
+    await last.ready(START_MS);
+    await expect
+      .poll(findings, WAIT)
+      .toMatchObject([{ check: 'versions', problem: expect.stringContaining(`99.0.0 on ${subject}`) as unknown }]);
 
-  writeFileSync(jump, '');
-  await expect
-    .poll(findings, WAIT)
-    .toContainEqual(expect.objectContaining({ check: 'clock', severity: 'critical', subject }));
-  const status = await mtsOn(first, ['cluster', 'status', 'srv']);
-  expect([status.code, status.stdout]).toEqual([1, expect.stringContaining('its clock differs')]);
-  // The node itself now rejects the time in our signatures.
-  await expect
-    .poll(async () => (await findingsOf(last)).map(lineOf), WAIT)
-    .toContainEqual(expect.stringMatching(/^unknown nodes srv: the check could not run/));
-}, 600_000);
+    writeFileSync(jump, '');
+    await expect
+      .poll(findings, WAIT)
+      .toContainEqual(expect.objectContaining({ check: 'clock', severity: 'critical', subject }));
+    const status = await mtsOn(first, ['cluster', 'status', 'srv']);
+    expect([status.code, status.stdout]).toEqual([1, expect.stringContaining('its clock differs')]);
+    // The node itself now rejects the time in our signatures.
+    await expect
+      .poll(async () => (await findingsOf(last)).map(lineOf), WAIT)
+      .toContainEqual(expect.stringMatching(/^unknown nodes srv: the check could not run/));
+  },
+  600_000,
+);
 
 it('reports a set that would not survive the loss of a node', async () => {
   await using cluster = await TestCluster.start({

@@ -110,23 +110,27 @@ describe('a version that is inline on some drives and in part files on others', 
   it.each([
     ['STANDARD', 2],
     ['REDUCED_REDUNDANCY', 1],
-  ])('is read, updated and healed with any drives lost that %s tolerates', async (storageClass, parity) => {
-    await using testSet = await TestSet.begin(4);
-    const files = await put(testSet, 'key', bytes, storageClass);
-    for (const inline of [[0], [2], [1, 3], [0, 1, 2]]) {
-      for (const lost of choices(4, parity)) {
-        const label = `inline on ${inline.join()}, lost on ${lost.join()}`;
-        files.restore();
-        healInline(testSet, 'key', inline);
-        expect(await heal(testSet, 'key', 'parity'), label).toBe('ok');
-        await changeMetadata(testSet, 'key');
-        for (const slot of lost) files.damage(slot, 'no folder');
-        await expectReadable(testSet, 'key', bytes, label);
-        expect(await heal(testSet, 'key'), label).toBe('healed');
-        expect(await heal(testSet, 'key', 'parity'), label).toBe('ok');
+  ])(
+    'is read, updated and healed with any drives lost that %s tolerates',
+    { tags: ['soak'] },
+    async (storageClass, parity) => {
+      await using testSet = await TestSet.begin(4);
+      const files = await put(testSet, 'key', bytes, storageClass);
+      for (const inline of [[0], [2], [1, 3], [0, 1, 2]]) {
+        for (const lost of choices(4, parity)) {
+          const label = `inline on ${inline.join()}, lost on ${lost.join()}`;
+          files.restore();
+          healInline(testSet, 'key', inline);
+          expect(await heal(testSet, 'key', 'parity'), label).toBe('ok');
+          await changeMetadata(testSet, 'key');
+          for (const slot of lost) files.damage(slot, 'no folder');
+          await expectReadable(testSet, 'key', bytes, label);
+          expect(await heal(testSet, 'key'), label).toBe('healed');
+          expect(await heal(testSet, 'key', 'parity'), label).toBe('ok');
+        }
       }
-    }
-  });
+    },
+  );
 
   it('falls back to the inline shard where a part file turns out to be corrupt', async () => {
     await using testSet = await TestSet.begin(4);

@@ -1,3 +1,4 @@
+// @module-tag soak
 // @module-tag long
 /**
  * Concurrent uploads and downloads of many blocks, with pausing clients, scarce memory and one unreliable drive. Two of

@@ -55,7 +55,7 @@ from_pip() {
   venv=node_modules/.cache/test-python
   if ! [ "$venv/installed" -nt test/support/setup/requirements.txt ]; then
     python3 -m venv "$venv" || { apt-get update -qq && apt-get install -y -qq python3-venv >/dev/null && python3 -m venv "$venv"; }
-    "$venv/bin/pip" install --quiet --disable-pip-version-check --requirement test/support/setup/requirements.txt
+    "$venv/bin/pip" install --quiet --no-compile --disable-pip-version-check --requirement test/support/setup/requirements.txt
     touch "$venv/installed"
   fi
 }
@@ -69,6 +69,8 @@ from_conda() {
   fi
 }
 from_maven() {
+  # A download does not repay the optimizing compiler.
+  export MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1"
   kafka=test/support/services/kafka.pom.xml
   if command -v mvn >/dev/null 2>&1 && ! [ "$services/kafka" -nt "$kafka" ]; then
     mvn --quiet --batch-mode --file "$kafka" org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
@@ -85,7 +87,7 @@ from_go() {
   if command -v go >/dev/null 2>&1 && ! [ -x "$services/nsqd" ]; then
     # `go install` takes no module that replaces another.
     nsq=$(go mod download -json github.com/nsqio/nsq@v1.3.0 | sed -n 's/^\t"Dir": "\(.*\)",$/\1/p')
-    (cd "$nsq" && go build -o "$services/nsqd" ./apps/nsqd)
+    (cd "$nsq" && GOGC=400 go build -gcflags='all=-N -l -dwarf=false' -ldflags=-w -o "$services/nsqd" ./apps/nsqd)
   fi
 }
 pids=()
