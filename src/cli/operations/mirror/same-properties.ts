@@ -70,6 +70,7 @@ export class PropertyComparison {
     } catch (error) {
       // The next run sees an entry that has changed since it was listed.
       if (error instanceof Repeatable || isS3Error(error, 'NoSuchKey') || isErrno(error, 'ENOENT')) return undefined;
+      if (!(error instanceof Error)) throw error;
       if (!isS3Error(error) || error.status !== 403) return () => Promise.reject(error);
       this.context.onLoss(
         'changes of attributes and metadata',
