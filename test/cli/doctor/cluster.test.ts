@@ -44,7 +44,7 @@ function clockJumpingWith(file: string): Record<string, string> {
 
 it(
   'finds nothing on four healthy nodes, then a hung node, a lost quorum, mixed versions and a wrong clock',
-  { tags: ['soak'] },
+  { tags: ['soak'], timeout: 600_000 },
   async () => {
     await using cluster = await TestCluster.start({
       nodes: 4,
@@ -84,7 +84,6 @@ it(
       .poll(async () => (await findingsOf(last)).map(lineOf), WAIT)
       .toContainEqual(expect.stringMatching(/^unknown nodes srv: the check could not run/));
   },
-  600_000,
 );
 
 it('reports a set that would not survive the loss of a node', async () => {
