@@ -162,8 +162,16 @@ export async function applyAttributes(
   if (mode !== undefined && (mode >= 0o2000 || mode !== (Number(stats.mode) & 0o7777)))
     await attempt('mode', chmod(file, mode));
   const { mtimeMs, atimeMs = mtimeMs } = wanted;
-  // Node.js takes a negative number for the current time, and truncates to microseconds.
-  const time = (ms: number): number | Date => (ms < 0 ? new Date(Math.floor(ms)) : ms / 1000 + 4e-7);
-  if (mtimeMs !== undefined && atimeMs !== undefined) await attempt('time', utimes(file, time(atimeMs), time(mtimeMs)));
+  if (mtimeMs !== undefined && atimeMs !== undefined)
+    await attempt('time', utimes(file, fileTime(atimeMs), fileTime(mtimeMs)));
   return lost;
+}
+
+/** Converts milliseconds to an argument of `utimes`. */
+function fileTime(ms: number): number | Date {
+  // Node.js takes a negative number for the current time.
+  if (ms < 0) return new Date(Math.floor(ms));
+  const seconds = ms / 1000;
+  // Node.js 20 truncates to microseconds, so a quotient that was rounded down would lose one.
+  return (seconds % 1) * 1e6 < Math.round((ms % 1000) * 1000) ? seconds + 4e-7 : seconds;
 }
