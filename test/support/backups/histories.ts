@@ -56,6 +56,8 @@ const currentOf = async (s3: S3, bucket: string): Promise<string[]> =>
 async function proxyTo(server: Address, kind: string, fails: () => boolean): Promise<Address> {
   const proxy = createServer((incoming, response) => {
     const { method, headers, url } = incoming;
+    if (kind === 'fails HEAD' && method === 'HEAD' && url!.includes('versionId='))
+      return void response.writeHead(500).end();
     const isDenied = kind === 'denies IDs' && 'x-minio-source-mtime' in headers;
     if (isDenied || (['PUT', 'DELETE'].includes(method!) && fails()))
       return void response
@@ -103,6 +105,16 @@ export function testHistories(server: () => Address, seed: number): void {
       expect(await currentOf(s3, to)).toEqual(await currentOf(s3, from));
     },
   );
+
+  it(`mirror --versions sends no delete marker if it cannot check that the target lacks it (seed ${seed})`, async () => {
+    const [s3, from, to] = [sdkOf(server()), `from-head-${seed}`, `to-head-${seed}`];
+    using programs = new Programs({ a: server(), b: await proxyTo(server(), 'fails HEAD', () => false) });
+    for (const bucket of [from, to]) await makeBucket(s3, bucket);
+    await s3.putObject({ Bucket: from, Key: 'a', Body: 'x' });
+    await s3.deleteObject({ Bucket: from, Key: 'a' });
+    const { code } = await programs.run('mts', 'mirror', '--versions', `a/${from}`, `b/${to}`);
+    expect([code, await historyOf(s3, to)]).toMatchObject([1, [{ key: 'a' }]]);
+  });
 
   it(`mirror --rewind restores a time, and rolls a bucket back without removing a version (seed ${seed})`, async () => {
     const [s3, random, Bucket] = [sdkOf(server()), new Random(`${seed}/rewind`), `rewind-${seed}`];

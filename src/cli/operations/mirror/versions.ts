@@ -187,7 +187,11 @@ class HistoryCopier {
         .head(bucket, key, { versionId: origin.versionId, signal, headers: INSPECTION_HEADERS })
         .then(
           () => true,
-          (error: unknown) => isS3Error(error) && error.status === 405,
+          (error: unknown) => {
+            // A user who may only write gets 403, and has nothing but the listing to rely on.
+            if (!isS3Error(error) || ![403, 404, 405].includes(error.status)) throw error;
+            return error.status === 405;
+          },
         );
       if (!isThere) await sendMarker({ s3, bucket, protocol: 'copy', signal }, key, origin);
     });
