@@ -1,5 +1,5 @@
 /** The keys that a job visits, each with its versions, newest first. */
-import { mapInOrder } from '../../shared/base/index.js';
+import { groupByKey, mapInOrder } from '../../shared/base/index.js';
 import { decodeVersion, isHidden, type XlVersionEntry } from '../../shared/format/index.js';
 import type { Task } from '../../engine/jobs/index.js';
 import type { ObjectStore, VersionInfo } from '../../engine/store/index.js';
@@ -37,13 +37,7 @@ export function localLister(store: Pick<ObjectStore, 'listVersions'>, bucket: st
 export async function* byKey<V extends { readonly key: string }>(
   listed: AsyncIterable<V>,
 ): AsyncGenerator<KeyVersions<V>, void> {
-  let group: { key: string; versions: V[] } | undefined;
-  for await (const version of listed) {
-    if (group !== undefined && group.key !== version.key) yield group;
-    if (group?.key !== version.key) group = { key: version.key, versions: [] };
-    group.versions.push(version);
-  }
-  if (group !== undefined) yield group;
+  for await (const versions of groupByKey(listed)) yield { key: versions[0].key, versions };
 }
 
 /** Visits the keys of a listing, continuing at the task's checkpoint. The pass is the index of the prefix. */

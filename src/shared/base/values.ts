@@ -53,3 +53,18 @@ export function httpOrigin(text: string): string | undefined {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   return url && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/` ? url.origin : undefined;
 }
+
+/** Groups the consecutive entries that have the same key, such as the versions in a listing. */
+export async function* groupByKey<T extends { readonly key: string }>(
+  entries: AsyncIterable<T>,
+): AsyncGenerator<[T, ...T[]], void> {
+  let group: [T, ...T[]] | undefined;
+  for await (const entry of entries) {
+    if (group?.[0].key === entry.key) group.push(entry);
+    else {
+      if (group !== undefined) yield group;
+      group = [entry];
+    }
+  }
+  if (group !== undefined) yield group;
+}

@@ -1,4 +1,5 @@
 /** Reverts the latest uploads and deletions by removing the versions that they created. */
+import { groupByKey } from '../../../shared/base/index.js';
 import type { Selection } from '../filter/name-filter.js';
 import { list, type Listed } from './list.js';
 import { namedKeys, relativeName, type RemoteLocation } from '../transfer/location.js';
@@ -23,7 +24,7 @@ export interface UndoResult {
 export async function* undo(location: RemoteLocation, options: UndoOptions): AsyncGenerator<UndoResult> {
   const { count, isRecursive, action, isDryRun, signal } = options;
   const isMeant = namedKeys(location, isRecursive);
-  for await (const versions of byKey(list(location, { isRecursive: true, withVersions: true, signal }))) {
+  for await (const versions of groupByKey(list(location, { isRecursive: true, withVersions: true, signal }))) {
     const [latest] = versions;
     if (latest === undefined || !isMeant(latest.key)) {
       // The key itself comes first.
@@ -56,17 +57,4 @@ function isOrderCertain(versions: readonly Listed[], count: number): boolean {
     removed[0]?.isLatest === true &&
     kept.every((older) => older.isLatest !== true && removed.slice(1).every((newer) => isOlder(older, newer)))
   );
-}
-
-/** The versions of each key, newest first. */
-async function* byKey(versions: AsyncIterable<Listed>): AsyncGenerator<readonly Listed[]> {
-  let ofKey: Listed[] = [];
-  for await (const version of versions) {
-    if (ofKey[0] !== undefined && ofKey[0].key !== version.key) {
-      yield ofKey;
-      ofKey = [];
-    }
-    ofKey.push(version);
-  }
-  if (ofKey.length > 0) yield ofKey;
 }

@@ -5,7 +5,7 @@ import { isUtf8 } from 'node:buffer';
 import type { BigIntStats } from 'node:fs';
 import { lstat, readdir, stat } from 'node:fs/promises';
 import { join, resolve } from '../../../shared/platform/index.js';
-import { compareKeys, isErrno, UsageError } from '../../../shared/base/index.js';
+import { compareKeys, groupByKey, isErrno, UsageError } from '../../../shared/base/index.js';
 import { escapeBytes } from '../filter/invalid-names.js';
 import { pages } from '../objects/list.js';
 import { pagesAhead } from '../objects/pages-ahead.js';
@@ -366,21 +366,13 @@ export async function* walkVersions(
 }
 
 /** The same, with all versions of one key together. */
-export async function* walkHistories(
+export function walkHistories(
   s3: S3,
   bucket: string,
   prefix: string,
   signal: AbortSignal,
 ): AsyncGenerator<[VersionEntry, ...VersionEntry[]]> {
-  let history: [VersionEntry, ...VersionEntry[]] | undefined;
-  for await (const version of walkVersions(s3, bucket, prefix, signal)) {
-    if (history?.[0].key === version.key) history.push(version);
-    else {
-      if (history !== undefined) yield history;
-      history = [version];
-    }
-  }
-  if (history !== undefined) yield history;
+  return groupByKey(walkVersions(s3, bucket, prefix, signal));
 }
 
 /** The objects as of `atMs`: each key's newest version at that time, unless it is a delete marker. */
