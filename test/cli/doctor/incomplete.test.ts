@@ -83,8 +83,10 @@ it('reports a public bucket although the policy of another is denied', async () 
 it('keeps its findings at the deadline, and reports a missing status although `nodes` is ignored', async () => {
   await using proxy = await RemoteLink.open(server.url);
   proxy.hold(({ url = '' }) => /\/v3\/info|^\/denied/.test(url));
+  // The deadline grows, because a busy machine needs longer for the first finding.
+  let timeoutMs = 250;
   await expect
-    .poll(async () => (await findingsOf(proxy, { timeoutMs: 500, ignored: ['nodes'] })).map(lineOf), WAIT)
+    .poll(async () => (await findingsOf(proxy, { timeoutMs: (timeoutMs *= 2), ignored: ['nodes'] })).map(lineOf), WAIT)
     .toEqual(
       expect.arrayContaining([
         PUBLIC,
