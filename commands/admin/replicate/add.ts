@@ -1,41 +1,93 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../src/shared/base/index.js';
-import { argument, EXIT_HELP, failWith, ReplicationCommand } from '../../../src/cli/framework/index.js';
+import {
+  argument,
+  EXIT_HELP,
+  failWith,
+  loadReplicationView,
+  ReplicationCommand,
+} from '../../../src/cli/framework/index.js';
+import { loadJoin, type S3 } from '../../../src/shared/client/index.js';
 
 export default class AdminReplicateAdd extends ReplicationCommand<typeof AdminReplicateAdd> {
   static override summary = 'Set up site replication, or add sites to it.';
   static override description =
-    'List all sites, including the existing ones. Only the first may have buckets. The sites reach each other ' +
-    `at the URLs of these aliases, and take their names. ${EXIT_HELP}`;
+    'List all sites, the existing ones first. The sites reach each other at the URLs of these aliases, and take ' +
+    'their names. The command first shows what each side gains and loses. A returning site can add object versions ' +
+    `and revoke access; in everything else it takes over the state of the members. ${EXIT_HELP}`;
   static override args = { aliases: argument('ALIAS1 ALIAS2 [ALIAS3...]', 'list') };
   static override flags = {
     'replicate-ilm-expiry': Flags.boolean({ description: 'also replicate lifecycle expiration rules' }),
-    force: Flags.boolean({
-      description:
-        'merge sites that already have buckets; the first site must run mts, and a site that it has removed gets the deletions since then',
+    force: Flags.boolean({ description: 'merge sites that already have buckets' }),
+    returning: Flags.string({
+      multiple: true,
+      multipleNonGreedy: true,
+      helpValue: 'ALIAS',
+      description: 'a site that takes over the state of the others, if the sites cannot tell',
+    }),
+    'dry-run': Flags.boolean({ description: 'only show what each side gains and loses' }),
+    yes: Flags.boolean({
+      char: 'y',
+      description: 'confirm a join that moves versions to the quarantine or revokes access',
     }),
   };
   static override examples = [
     { description: 'Replicate two sites.', command: '<%= config.bin %> admin replicate add berlin paris' },
+    {
+      description: 'Preview the return of a removed site.',
+      command: '<%= config.bin %> admin replicate add berlin paris --returning paris --dry-run',
+    },
   ];
 
   async run(): Promise<void> {
-    const clients = await Promise.all((await this.given(2)).map((alias) => this.site(alias)));
-    const sites = clients.map(
-      ({
-        s3: {
-          alias: { name, url, accessKey, secretKey, sessionToken, credentialProvider },
-        },
-      }) => {
-        if (sessionToken !== undefined)
-          throw new UsageError(`The alias ${name} has temporary credentials.`, 'Use those of an administrator.');
-        if (credentialProvider !== undefined)
-          throw new UsageError(`The alias ${name} has no stored credentials.`, "Use an administrator's access key.");
-        return { name, endpoints: new URL(url).origin, accessKey, secretKey };
-      },
-    );
-    const options = { replicateILMExpiry: this.flags['replicate-ilm-expiry'], force: this.flags.force };
-    const result = await clients[0]?.addSites(sites, options).catch(failWith('Unable to add sites for replication.'));
-    if (result !== undefined) this.sayResult(result, result.success === true && !result.initialSyncErrorMessage);
+    const clients = await Promise.all((await this.given(2)).map(async (alias) => (await this.site(alias)).s3));
+    for (const { name, sessionToken, credentialProvider } of clients.map(({ alias }) => alias)) {
+      if (sessionToken !== undefined)
+        throw new UsageError(`The alias ${name} has temporary credentials.`, 'Use those of an administrator.');
+      if (credentialProvider !== undefined)
+        throw new UsageError(`The alias ${name} has no stored credentials.`, "Use an administrator's access key.");
+    }
+    await this.#add(clients).catch(failWith('Unable to add sites for replication.'));
+  }
+
+  async #add(clients: readonly S3[]): Promise<void> {
+    const {
+      force,
+      yes,
+      json,
+      returning = [],
+      'dry-run': isDryRun,
+      'replicate-ilm-expiry': replicateILMExpiry,
+    } = this.flags;
+    const [{ Join, siteAccess }, { joinPlanText }] = await Promise.all([loadJoin(), loadReplicationView()]);
+    const join = await Join.of(clients, { returning, replicatesExpiry: replicateILMExpiry });
+    const { adder, sides } = join;
+    const { changes, removals } = await join.plan({ isComplete: true });
+    const plan = {
+      members: sides.members.map(({ name }) => name),
+      returning: sides.joiners.flatMap(({ name, isReturning }) => (isReturning ? [name] : [])),
+      needsConfirmation: removals.length > 0,
+      changes,
+    };
+    if (isDryRun || !json) this.say({ status: 'success', plan }, joinPlanText(sides, changes));
+    if (isDryRun) return;
+    if (!force) join.requireForce();
+    if (plan.needsConfirmation && !yes) await this.#confirm(removals.flatMap(({ examples }) => examples));
+    // MinIO does not align the sites that it adds.
+    if (adder.history === undefined) await join.align();
+    const options = { replicateILMExpiry, force, returning, allowRemovals: yes || plan.needsConfirmation };
+    const result = { ...(await (await this.site(adder.name)).addSites(clients.map(siteAccess), options)), plan };
+    this.sayResult(result, result.success === true && !result.initialSyncErrorMessage);
+  }
+
+  async #confirm(examples: readonly string[]): Promise<void> {
+    if (!this.canPrompt)
+      throw new Error(
+        `Nothing was changed, because the join would remove data or access (${examples.join(', ')}). Review the plan, then confirm it with --yes`,
+      );
+    this.flushOutput();
+    const { confirm } = await import('@inquirer/prompts');
+    if (!(await confirm({ message: 'Remove what the plan lists, and join the sites?', default: false })))
+      throw new Error('Nothing was changed');
   }
 }

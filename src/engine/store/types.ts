@@ -176,6 +176,8 @@ export interface DeleteOptions {
   readonly isLocal?: boolean;
   /** With `isLocal`: the deletion came from another server, and other sites may still need it. */
   readonly isReplicated?: boolean;
+  /** With `versionId`: the version goes to the quarantine, with this reason. */
+  readonly quarantineReason?: string | undefined;
   /** The deletion of a version is replicated even if the version is not here. */
   readonly replicatesIfAbsent?: boolean;
   /** With `marker`: it takes the place of a marker that a lifecycle rule has put above the same version here. */

@@ -113,6 +113,7 @@ function s3Settings({ accessKey, secretKey, authorities = [], environment = {} }
     trustedProxies: trustedProxies(environment),
     policyRules: policyRules(environment),
     environment: configured(environment),
+    instanceId: systemRandom.uuid(),
     hasConsole: hasConsole(environment),
     isBesideConsole: hasConsole(environment) && (sharesPublicOrigin(environment) || consoleAddress(environment) === ''),
     authorities,

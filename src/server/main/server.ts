@@ -202,6 +202,7 @@ async function openServices(
   const replication = openReplication({
     store,
     deploymentId,
+    instanceId: s3.instanceId,
     node: self,
     peers,
     locker,

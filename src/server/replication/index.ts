@@ -10,7 +10,7 @@ export { TargetProxy, type ProxiedOperation, type TargetCopy } from './proxy.js'
 export { Replication, type PendingVersion, type ReplicationOptions } from './replication.js';
 export type { ResyncRequest, ResyncStatus } from './resync.js';
 export { TRANSFER_WAIT_MS } from './senders.js';
-export { TargetClients } from './target-clients.js';
+export { senderName, TargetClients } from './target-clients.js';
 export type * from './status.js';
 export { targetName, type RemoteTarget } from './targets.js';
 /** The transfer of one version to another server. */

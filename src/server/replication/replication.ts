@@ -1,8 +1,8 @@
 /** Bucket replication in a node's main process. */
 import { getOrInsert, isStorageError, withLimit } from '../../shared/base/index.js';
-import { replicationRules } from '../../shared/bucket/index.js';
+import { afterCreation, replicationRules, targetStatuses, withoutReplicationState } from '../../shared/bucket/index.js';
 import type { VerifyLine, VerifyOptions } from '../../shared/client/index.js';
-import type { Version } from '../../shared/format/index.js';
+import { msToNs, type Version } from '../../shared/format/index.js';
 import type { RecordedChange, Store } from '../../engine/store/index.js';
 import { ReplicationConfiguration } from './configuration.js';
 import { completedVersions, keyPages, pendingVersions } from './pending.js';
@@ -11,7 +11,7 @@ import { Resync, type ResyncOptions } from './resync.js';
 import { replicationScanHook } from './scan-hook.js';
 import { Senders, TRANSFER_WAIT_MS, type SendersOptions } from './senders.js';
 import type { BucketCounts, ReplicationStatus } from './status.js';
-import { TargetClients } from './target-clients.js';
+import { senderName, TargetClients } from './target-clients.js';
 import { readTargets, type RemoteTarget } from './targets.js';
 
 const STATUS_MS = 3000;
@@ -20,6 +20,7 @@ export interface ReplicationOptions
   extends Omit<SendersOptions, 'clients' | 'store' | 'requireCurrent'>, Pick<ResyncOptions, 'documents' | 'random'> {
   readonly store: Store;
   readonly deploymentId: string;
+  readonly instanceId: string;
   readonly authorities: readonly string[];
 }
 
@@ -41,8 +42,8 @@ export interface PendingFilter {
 /** What site replication adds to the replication of a bucket. */
 export interface SiteHooks {
   recorded(change: RecordedChange): void;
-  /** Throws while this site may hold versions that were deleted on that one. */
-  requireCurrent(deploymentId: string): Promise<void>;
+  /** Throws on a second copy of a site, and unless the change is new, while this site may hold what that one deleted. */
+  requireCurrent(deploymentId: string, isNew: boolean): Promise<void>;
 }
 
 interface Counts {
@@ -56,14 +57,21 @@ export class Replication {
   readonly clients: TargetClients;
   readonly proxy: TargetProxy;
   readonly startedMs: number;
+  /** The name of this node in its requests to peer sites. */
+  readonly sender: string;
   sites: SiteHooks | undefined;
   readonly #senders: Senders;
   readonly #counts = new Map<string, Counts>();
   #adopting: Promise<void> | undefined;
 
   constructor(private readonly options: ReplicationOptions) {
-    const clients = new TargetClients(options.authorities);
-    const senders = new Senders({ ...options, clients, requireCurrent: async (id) => this.sites?.requireCurrent(id) });
+    this.sender = senderName(options);
+    const clients = new TargetClients(options.authorities, this.sender);
+    const senders = new Senders({
+      ...options,
+      clients,
+      requireCurrent: async (...of) => this.sites?.requireCurrent(...of),
+    });
     const onChange = (bucket: string): Promise<void> => senders.configured(bucket);
     this.clients = clients;
     this.proxy = new TargetProxy({ ...options, clients, onProxied: (...counted) => this.proxied(...counted) });
@@ -71,6 +79,7 @@ export class Replication {
     this.#senders = senders;
     this.configuration = new ReplicationConfiguration({ ...options, clients, onChange });
     this.resync = new Resync({ ...options, senders, configuration: this.configuration });
+    options.cluster?.service.handle('replication.sender', () => this.sender);
     options.cluster?.service.handle('replication.status', ({ payload }) =>
       this.#ownStatus((payload as string) || undefined),
     );
@@ -99,6 +108,31 @@ export class Replication {
     const isSynchronous = await this.#isSynchronous(change);
     const delivery = this.#senders.deliver({ ...change, kind: 'change' }, isSynchronous ? TRANSFER_WAIT_MS : undefined);
     if (isSynchronous) await withLimit(delivery, TRANSFER_WAIT_MS);
+  }
+
+  /** Queues a version for all targets, whatever its status says. */
+  async sendAsNew(bucket: string, key: string, versionId: string): Promise<void> {
+    const { store, clock } = this.options;
+    const settings = await store.bucketSettings(bucket);
+    let targets: RecordedChange['targets'] = [];
+    await store.records.update(bucket, key, versionId, (current) => {
+      if (current?.kind !== 'object') return undefined;
+      const version = afterCreation(settings, key, withoutReplicationState(current), msToNs(clock.now()));
+      targets = [...targetStatuses(version).keys()].map((arn) => ({ arn, count: 1, bytes: version.size }));
+      return version;
+    });
+    await this.recorded({ bucket, key, targets });
+  }
+
+  /** Whether a running node of this deployment has this name as a sender; undefined if one did not respond. */
+  async hasSender(sender: string): Promise<boolean | undefined> {
+    if (sender === this.sender) return true;
+    const names = await Promise.all(
+      (this.options.cluster?.peers ?? []).map((peer) =>
+        peer.call('replication.sender', undefined, { deadlineMs: STATUS_MS }).catch(() => undefined),
+      ),
+    );
+    return names.includes(sender) || (names.includes(undefined) ? undefined : false);
   }
 
   /** Counts a request that was passed to a target. */

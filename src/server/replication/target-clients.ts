@@ -1,13 +1,22 @@
 /** S3 clients for remote targets, over one pool of connections. The client code is loaded with the first of them. */
+import { SENDER_HEADER } from '../../shared/bucket/index.js';
 import type { S3, Transport } from '../../shared/client/index.js';
+import { SITE_ACCESS_KEY } from '../iam/index.js';
 import { targetUrl, type RemoteTarget } from './targets.js';
+
+/** The instance ID is new with each start, so a server on a copy of the drives has another name. */
+export const senderName = (ids: { readonly deploymentId: string; readonly instanceId: string }): string =>
+  `${ids.deploymentId}/${ids.instanceId}`;
 
 export class TargetClients {
   readonly #clients = new WeakMap<RemoteTarget, S3>();
   #transport: Transport | undefined;
 
   /** @param authorities PEM certificates that are trusted in addition to the system's */
-  constructor(private readonly authorities: readonly string[]) {}
+  constructor(
+    private readonly authorities: readonly string[],
+    private readonly sender: string,
+  ) {}
 
   async of(target: RemoteTarget): Promise<S3> {
     const known = this.#clients.get(target);
@@ -27,7 +36,7 @@ export class TargetClients {
         path,
         source: 'remote target',
       },
-      {},
+      accessKey === SITE_ACCESS_KEY ? { headers: { [SENDER_HEADER]: this.sender } } : {},
       this.#transport,
     );
     if (target.region) s3.setRegion(target.targetbucket, target.region);

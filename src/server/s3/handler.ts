@@ -1,12 +1,13 @@
 /** Handler input and output types. Handlers get no headers or query: `parameters/` has parsed them. */
 import type { Clock } from '../../shared/base/index.js';
-import type { EventName, ReplicationRule } from '../../shared/bucket/index.js';
+import type { EventName } from '../../shared/bucket/index.js';
 import type { CompressionRules, Kms } from '../../engine/content/index.js';
 import type { EventDispatcher } from '../events/index.js';
 import type { PolicyListener } from '../iam/index.js';
 import type { TargetProxy, Replication } from '../replication/index.js';
 import type { ObjectInfo, ObjectStore } from '../../engine/store/index.js';
 import type { Permission } from './access/permission.js';
+import type { SiteChecks } from './access/site-sender.js';
 import type { RequestBody, UploadBody } from './request/body.js';
 
 /** The same for all requests. */
@@ -25,7 +26,7 @@ export interface S3Context {
   /** Undefined in a request worker, which passes these requests to its node. */
   readonly replication?: Replication | undefined;
   /** Checks that new rules leave the site replication rules unchanged. */
-  readonly sites?: { keepsSiteRules(bucket: string, rules: readonly ReplicationRule[]): Promise<boolean> } | undefined;
+  readonly sites?: SiteChecks | undefined;
   readonly proxy?: TargetProxy | undefined;
   readonly deploymentId?: string | undefined;
   readonly clock: Clock;

@@ -43,3 +43,4 @@ export {
   type TrafficReport,
 } from './traffic.js';
 export { abortedOnHangUp } from './handler-request.js';
+export { requireMemberSite, type SenderRefusal, type SiteChecks } from './access/site-sender.js';

@@ -6,7 +6,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isStorageError, type Tracer } from '../../shared/base/index.js';
 import type { CompressionRules } from '../../engine/content/index.js';
 import type { EventSource, EventDispatcher } from '../events/index.js';
-import type { Authority, Requester } from '../iam/index.js';
+import { SITE_ACCESS_KEY, type Authority, type Requester } from '../iam/index.js';
 import { clientOf } from '../../shared/net/index.js';
 import { AccessLog } from './access-log/access-log.js';
 import { Access } from './access/access.js';
@@ -14,6 +14,7 @@ import { bucketPolicyFor } from './access/bucket-policies.js';
 import { neededFor } from './access/needed-actions.js';
 import { requirePermissions, type Permission } from './access/permission.js';
 import { RevocationWatch, type WatchedRequest } from './access/revocation.js';
+import { requireMemberSite } from './access/site-sender.js';
 import { corsRulesOf, isPreflight, preflight } from './response/cors.js';
 import { publishEvent } from './response/events.js';
 import type { S3Context, S3Response } from './handler.js';
@@ -221,6 +222,7 @@ class S3Handler {
       const policy = await bucketPolicyFor(this.#options.authority, this.#context.store, who, request.bucket);
       if (policy.statements.length === 0) throw accessDenied('No bucket policy allows anonymous requests.');
     }
+    if (who?.accessKey === SITE_ACCESS_KEY) await requireMemberSite(this.#context.sites, request.message);
     await requirePermissions(request.permission, neededFor(request, operation));
     const answer = await handlers[operation](this.#context, request);
     const { body } = answer;

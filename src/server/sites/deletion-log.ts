@@ -1,5 +1,5 @@
 /**
- * The versions that clients have permanently deleted, for a site that is restored or joins again. A version is deleted
+ * The versions that clients have permanently deleted, for a site that is restored from a backup. A version is deleted
  * there only with this evidence, never because this site lacks it. A crash loses the entries of the last second.
  */
 import { randomUUID } from 'node:crypto';

@@ -170,8 +170,8 @@ export class Delivery {
       peer ??= await clients.connect(site);
       channel.responses++;
       if (category === 'buckets' && !peer.isSettled) throw new Error('the sites are exchanging their deletions');
-      // MinIO cannot recognize the outdated changes of a restored site.
-      if (!peer.isMts && state.peers.length > 1) await this.requireCurrent(site.deploymentID);
+      // MinIO cannot recognize the outdated changes of a restored site, nor those of a second copy.
+      if (!peer.isMts) await this.requireCurrent(site.deploymentID);
       let entry: Entry | undefined;
       try {
         entry = await outbox.read(path);

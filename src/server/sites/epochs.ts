@@ -17,6 +17,8 @@ export interface Epoch {
   readonly steps: readonly ExchangeStep[];
   /** Where the first step continues. */
   readonly cursor: string;
+  /** Of a former peer: whether this site stayed or left when only one of the two was removed. */
+  readonly parting?: 'stayed' | 'left' | undefined;
 }
 
 export const EXCHANGE_STEPS = ['revocations', 'deletions', 'versions'] as const;
@@ -34,6 +36,7 @@ const stored = storedDocument<Epoch>({
       confirmed: v.number(),
       steps: v.array(v.oneOf(EXCHANGE_STEPS)),
       cursor: v.string(),
+      parting: v.optional(v.oneOf(['stayed', 'left'])),
     }),
 });
 
@@ -55,6 +58,14 @@ export class Epochs {
   async of(peer: PeerId): Promise<Epoch> {
     const bytes = await this.documents.read(pathOf(peer));
     return bytes === undefined ? NO_EPOCH : stored.decode(bytes, pathOf(peer));
+  }
+
+  /** Of all current and former peers, by deployment ID. */
+  async *all(): AsyncGenerator<readonly [string, Epoch], void> {
+    for await (const { path } of this.documents.list(`${OWN_PREFIX}epochs/`)) {
+      const deploymentID = path.slice(path.lastIndexOf('/') + 1, -'.json'.length);
+      yield [deploymentID, await this.of({ deploymentID })];
+    }
   }
 
   update(peer: PeerId, change: (epoch: Epoch) => Partial<Epoch>): Promise<Epoch> {

@@ -5,7 +5,7 @@ import type { SiteContext } from './context.js';
 import { EXCHANGE_STEPS, type Epoch } from './epochs.js';
 import { STEPS } from './exchange-steps.js';
 import { adoptSites, eachBucket } from './membership.js';
-import { checkpointReplySchema, readMessage, type Checkpoint } from './messages.js';
+import { checkpointReplySchema, readMessage, type Checkpoint, type SiteInfo } from './messages.js';
 import type { Peer } from './peer.js';
 import type { Site, SiteState } from './state.js';
 
@@ -78,6 +78,12 @@ export class Exchange {
       return (await epochs.update(site, (now) => ({ held: Math.max(now.held + 1, clock.now()) }))).held;
     await this.#noteRestore(site);
     return held;
+  }
+
+  /** A peer's first deletions can arrive before its checkpoint, and must go to the quarantine too. */
+  async noticeRestore(site: Site, { mtsEpochs }: SiteInfo): Promise<void> {
+    const { epochs, deploymentId } = this.context;
+    if ((await epochs.of(site)).held < (mtsEpochs.get(deploymentId)?.confirmed ?? 0)) await this.#noteRestore(site);
   }
 
   async #noteRestore(site: Site): Promise<void> {

@@ -7,3 +7,7 @@ export { SiteError } from './errors.js';
 export { SiteRecorder } from './recorder.js';
 export type { SiteService } from './service.js';
 export { Sites } from './sites.js';
+export type { SettingType } from './buckets/settings.js';
+export type { SiteContext } from './context.js';
+export type { PreparedJoin } from './membership.js';
+export const loadJoinParts = () => import('./join-parts.js');

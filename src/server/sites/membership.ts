@@ -3,23 +3,22 @@ import { errorMessage, orUndefined } from '../../shared/base/index.js';
 import { isS3Error } from '../../shared/client/index.js';
 import { SITE_REPLICATION_PATH } from '../../shared/format/index.js';
 import { importAccessKey, newSecretKey, SITE_ACCESS_KEY, updateAccessKey, type Requester } from '../iam/index.js';
-import { parseJson, type SchemaOutput } from '../../shared/encoding/index.js';
+import type { SchemaOutput } from '../../shared/encoding/index.js';
 import { changeSiteState } from './buckets/identity.js';
 import { protectMarkerRules, recordBeforeJoin } from './buckets/join-record.js';
 import { linkBucket, replaceBandwidth } from './buckets/rules.js';
 import type { SiteContext } from './context.js';
-import { EXCHANGE_STEPS } from './epochs.js';
+import type { ExchangeStep } from './epochs.js';
 import { SiteError } from './errors.js';
-import { idpDifference, idpSettings } from './idp-settings.js';
 import type { editSchema, joinSchema, NewSite, removeSchema } from './messages.js';
 import type { Peer } from './peer.js';
-import { encodeState, replicatesExpiry, sortedSites, stateOf, timeMs, wireSites, wireTime } from './state.js';
+import { encodeState, sortedSites, stateOf, timeMs, wireSites, wireTime } from './state.js';
 import type { Site, SiteState } from './state.js';
 
-export interface AddOptions {
+export interface PreparedJoin {
+  /** All sites, with the credentials of their administrators. */
+  readonly candidates: readonly Candidate[];
   readonly replicatesExpiry: boolean;
-  /** Lets sites join that already have buckets. */
-  readonly isForced: boolean;
 }
 
 type Candidate = NewSite & { readonly endpoint: string; readonly deploymentID: string; readonly hasBuckets: boolean };
@@ -29,17 +28,12 @@ const hasId =
   ({ deploymentID }: Pick<Site, 'deploymentID'>): boolean =>
     deploymentID === id;
 
-/** Checks all sites before any is changed, and undoes the join if one refuses. Gives the new peers. */
-export async function addSites(
-  context: SiteContext,
-  who: Requester,
-  sent: readonly NewSite[],
-  options: AddOptions,
-): Promise<Site[]> {
+/** Undoes the join if a site refuses. Gives the new peers. */
+export async function addSites(context: SiteContext, who: Requester, prepared: PreparedJoin): Promise<Site[]> {
   const { recorder, clients, deploymentId, clock } = context;
+  const { candidates } = prepared;
   const before = await recorder.state();
-  const candidates = await Promise.all(sent.map((site) => inspect(context, site, before)));
-  const added = checkCandidates(candidates, before, deploymentId, options);
+  const added = candidates.filter(({ deploymentID: id }) => id !== deploymentId && !before?.sites.some(hasId(id)));
   const sites = candidates.map(({ name, endpoint, deploymentID }): Site => ({
     sync: '',
     defaultbandwidth: { bandwidthLimitPerBucket: 0, set: false, updatedAt: wireTime(0) },
@@ -47,7 +41,7 @@ export async function addSites(
     endpoint,
     name,
     deploymentID,
-    'replicate-ilm-expiry': options.replicatesExpiry || (before !== undefined && replicatesExpiry(before)),
+    'replicate-ilm-expiry': prepared.replicatesExpiry,
   }));
   if (sites.some((site) => site['replicate-ilm-expiry']))
     for (const site of added.filter(({ hasBuckets }) => hasBuckets))
@@ -56,7 +50,13 @@ export async function addSites(
   const secretKey =
     before === undefined ? await createSiteKey(context, who, newSecretKey()) : await recorder.secretKey();
   const updatedMs = Math.max(clock.now(), (before?.updatedMs ?? 0) + 1);
-  const join = { svcAcctAccessKey: SITE_ACCESS_KEY, svcAcctSecretKey: secretKey, peers: wireSites(sites), mts: true };
+  const join = {
+    svcAcctAccessKey: SITE_ACCESS_KEY,
+    svcAcctSecretKey: secretKey,
+    peers: wireSites(sites),
+    mts: true,
+    mtsAligned: true,
+  };
   const joined: Candidate[] = [];
   try {
     for (const site of [...added, ...candidates.filter((one) => before?.peers.some(hasId(one.deploymentID)))]) {
@@ -84,60 +84,6 @@ function ignoreNotFound(error: unknown): void {
   if (!isS3Error(error) || error.status !== 404) throw error;
 }
 
-function inspect(context: SiteContext, sent: NewSite, state: SiteState | undefined): Promise<Candidate> {
-  const endpoint = new URL(sent.endpoints).origin;
-  return context.clients.using({ ...sent, endpoint }, async (client) => {
-    const deploymentID = await client.deploymentId();
-    if (!/^[\w-]{1,64}$/.test(deploymentID)) throw new SiteError('It reports no deployment ID');
-    const isMember = deploymentID === context.deploymentId || state?.sites.some(hasId(deploymentID)) === true;
-    const { enabled } = parseJson(await client.call('GET', 'site-replication/info')) as { readonly enabled?: unknown };
-    if (enabled === true && !isMember)
-      throw new SiteError(
-        'It already replicates with other sites; run "mts admin replicate remove --all --force" there',
-      );
-    const settings = parseJson(await client.call('GET', 'site-replication/peer/idp-settings'));
-    const difference = idpDifference(idpSettings(context), settings);
-    if (difference !== undefined)
-      throw new SiteError(
-        `Its identity provider settings differ from this site's in ${difference}`,
-        'XMinioSiteReplicationIAMConfigMismatch',
-      );
-    const buckets = await client.s3.listBuckets(AbortSignal.timeout(30_000));
-    return { ...sent, endpoint, deploymentID, hasBuckets: buckets.length > 0 };
-  });
-}
-
-/** Gives those that are not members yet. */
-function checkCandidates(
-  all: readonly Candidate[],
-  state: SiteState | undefined,
-  ownId: string,
-  { isForced }: AddOptions,
-): Candidate[] {
-  for (const site of all) {
-    const twin = all.find(
-      (other) => other !== site && (other.deploymentID === site.deploymentID || other.name === site.name),
-    );
-    if (twin !== undefined)
-      throw new SiteError(`The sites ${site.name} and ${twin.name} have the same name or the same deployment ID`);
-  }
-  if (!all.some(hasId(ownId))) throw new SiteError('The site that receives this request must be one of the sites');
-  const missing = state?.sites.filter(({ deploymentID }) => !all.some(hasId(deploymentID))) ?? [];
-  if (missing.length > 0)
-    throw new SiteError(
-      `All existing sites must be listed too. Missing: ${missing.map(({ name }) => name).join(', ')}`,
-    );
-  const added = all.filter(({ deploymentID: id }) => id !== ownId && state?.sites.some(hasId(id)) !== true);
-  if (added.length === 0) throw new SiteError('These sites already replicate with each other');
-  const filled = added.find(({ hasBuckets }) => hasBuckets);
-  if (filled !== undefined && !isForced)
-    throw new SiteError(
-      `The site ${filled.name} has buckets, but only the first site may have any. List it first, or merge the sites ` +
-        'with "mts admin replicate add --force"',
-    );
-  return added;
-}
-
 async function hasSiteKey({ changes }: SiteContext): Promise<boolean> {
   return (await changes.directory()).accessKeys.has(SITE_ACCESS_KEY);
 }
@@ -161,6 +107,7 @@ export async function joinSites(
   context: SiteContext,
   who: Requester,
   join: SchemaOutput<typeof joinSchema>,
+  admit: (sites: readonly Site[]) => Promise<void>,
 ): Promise<void> {
   const { recorder, deploymentId } = context;
   const before = await recorder.state();
@@ -175,21 +122,11 @@ export async function joinSites(
   }
   await recordBeforeJoin(context, join.peers, join.svcAcctSecretKey);
   const wasMember = before === undefined && (await hasSiteKey(context));
-  // MinIO cannot date the removal of a user. When it adds a former member, its identities prevail.
-  const followsMinio = before === undefined && !join.mts;
-  if (followsMinio) await context.outbox.clearTombstones('identities');
   if (before === undefined) {
-    await forgetDeletions(context);
+    if (!join.mtsAligned) await admit(join.peers);
     await createSiteKey(context, who, join.svcAcctSecretKey);
   }
-  const sites = withOwnSettings(join.peers, before);
-  await saveSites(context, before, sites, timeMs(join.updatedAt), { wasMember, followsMinio });
-}
-
-/** A site is often emptied before it joins again, which must not delete anything on the others. */
-async function forgetDeletions({ outbox, deletions }: SiteContext): Promise<void> {
-  await deletions.clear();
-  await outbox.clearTombstones('buckets');
+  await saveSites(context, before, withOwnSettings(join.peers, before), timeMs(join.updatedAt), { wasMember });
 }
 
 /** A restored site takes over the sites that were added and removed since its backup. */
@@ -209,20 +146,13 @@ function withOwnSettings(sites: readonly Site[], before: SiteState | undefined):
   });
 }
 
-interface JoinOptions {
-  /** This site has had peers, but has none before this change. */
-  readonly wasMember?: boolean;
-  /** The identities that MinIO had in an earlier membership, and has no longer, are removed here. */
-  readonly followsMinio?: boolean;
-}
-
 /** Stores the membership. With fewer than two sites, or without this one, site replication ends here. */
 export async function saveSites(
   context: SiteContext,
   before: SiteState | undefined,
   sites: readonly Site[],
   updatedMs: number,
-  { wasMember = false, followsMinio = false }: JoinOptions = {},
+  { wasMember = false } = {},
 ): Promise<void> {
   const { documents, outbox, known, epochs, deploymentId } = context;
   const after = stateOf(sortedSites(sites), deploymentId, Math.max(updatedMs, (before?.updatedMs ?? 0) + 1));
@@ -231,43 +161,37 @@ export async function saveSites(
   const [added, removed] = [lacking(after, before), lacking(before, after)];
   for (const site of added) {
     await outbox.clear(site);
-    if (!followsMinio) await known.clear(site);
+    await known.clear(site);
     await beginEpoch(context, site, wasMember);
   }
   // A removed site may have sent a version to only some of the others.
   if (removed.length > 0) for (const site of after?.peers ?? []) await epochs.begin(site, ['versions']);
   if (added.length > 0) await eachBucket(context, (bucket) => forgetPredecessor(context, before, bucket));
   if (after === undefined) {
-    const isLastSite = sites.some(hasId(deploymentId)) || undefined;
-    await eachBucket(context, (bucket) => changeSiteState(context, bucket, () => ({ isLastSite })));
     await documents.remove(SITE_REPLICATION_PATH);
     await disableSiteKey(context);
   } else await documents.writePlain(SITE_REPLICATION_PATH, encodeState(after, SITE_ACCESS_KEY));
   // A new peer gets its rules with each bucket, once it has that bucket.
   if (added.length === 0) await eachBucket(context, (bucket) => linkBucket(context, bucket));
-  if (!sites.some(hasId(deploymentId))) await forgetDeletions(context);
   for (const site of removed) {
     await outbox.clear(site);
-    await epochs.begin(site, [], { steps: [] });
+    const parting = sites.some(hasId(deploymentId))
+      ? 'stayed'
+      : sites.some(hasId(site.deploymentID))
+        ? 'left'
+        : undefined;
+    await epochs.begin(site, [], { steps: [], parting });
   }
 }
 
-/** Versions and buckets are deleted only on a site that has shared them. */
+/** A join replays no deletion of data. A site that has had peers compares all versions, whatever their status says. */
 async function beginEpoch({ epochs, outbox }: SiteContext, site: Site, wasMember: boolean): Promise<void> {
   const { number, held } = await epochs.of(site);
-  const isReturning = number + held > 0;
   const tombstones = outbox.tombstones('identities');
-  const needs = {
-    revocations: (await tombstones.next()).done !== true,
-    deletions: isReturning,
-    versions: isReturning || wasMember,
-  };
+  const steps: ExchangeStep[] = (await tombstones.next()).done === true ? [] : ['revocations'];
   await tombstones.return();
-  await epochs.begin(
-    site,
-    EXCHANGE_STEPS.filter((step) => needs[step]),
-    { confirmed: 0 },
-  );
+  if (wasMember || number + held > 0) steps.push('versions');
+  await epochs.begin(site, steps, { confirmed: 0, parting: undefined });
 }
 
 /** The bucket of a new site is merged with this one, however old it is. */

@@ -61,7 +61,8 @@ export const joinSchema = defineSchema((v) =>
     svcAcctParent: required(v),
     peers: sitesField(v),
     updatedAt: timeField(v),
-    mts: flag(v),
+    /** The sender has aligned the joining sites with the members. */
+    mtsAligned: flag(v),
   }),
 );
 
@@ -251,6 +252,9 @@ export const siteInfoSchema = defineSchema((v) => {
     State: v.nullish(wireObject(v, { peers: sitesField(v), updatedAt }), {}),
     mts: v.optional(v.boolean(), false),
     mtsTombstones: v.optional(v.boolean(), false),
+    mtsNamesSender: flag(v),
+    mtsHasSender: v.optional(v.boolean()),
+    mtsQuarantine: v.optional(v.string()),
     mtsEpochs: each(
       wireObject(v, { held: milliseconds(v), confirmed: milliseconds(v), steps: v.array(v.oneOf(EXCHANGE_STEPS)) }),
     ),

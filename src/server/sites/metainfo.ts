@@ -10,6 +10,7 @@ import type { SiteContext } from './context.js';
 import { ownIdentities } from './identities/heal.js';
 import { isCredential } from './identities/precedence.js';
 import { replicatesExpiry, wireSites, wireTime, type SiteState } from './state.js';
+import { quarantineNotice } from './waits.js';
 
 export type InfoQuery = Readonly<Record<string, string>>;
 
@@ -33,7 +34,10 @@ export async function metainfo(context: SiteContext, state: SiteState | undefine
       mtsEpochs: await epochInfo(context, state),
     }),
     ...(query['mts-accounts'] === 'true' && { mtsAccounts: await accountInfo(context) }),
+    mtsHasSender: query['mts-sender'] && (await context.replication.hasSender(query['mts-sender'])),
+    mtsQuarantine: query['mts-quarantine'] && (await quarantineNotice(context, self.name)),
     mts: true,
+    mtsNamesSender: true,
     mtsTombstones: true,
   };
 }

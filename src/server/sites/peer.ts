@@ -1,5 +1,6 @@
 /** Calls to another site. */
 import { errorMessage, withLimit, type Clock } from '../../shared/base/index.js';
+import { SENDER_HEADER } from '../../shared/bucket/index.js';
 import { S3 } from '../../shared/client/index.js';
 import { SITE_ACCESS_KEY } from '../iam/index.js';
 import { sealPayload } from '../../shared/encoding/index.js';
@@ -11,7 +12,7 @@ import type { Site } from './state.js';
 
 const CALL_TIMEOUT_MS = 30_000;
 /** A site that does not respond to a trivial call within this time is offline. */
-const PROBE_TIMEOUT_MS = 10_000;
+export const PROBE_TIMEOUT_MS = 10_000;
 const CLOCK_WAIT_MS = 2000;
 const RESPONSE_BYTES_MAX = 128 * 1024 * 1024;
 
@@ -39,11 +40,12 @@ export class PeerClient {
     authorities: readonly string[],
     readonly signal: AbortSignal,
     private readonly clock: Clock,
+    sender: string,
   ) {
     const url = new URL(endpoint).origin;
     this.s3 = new S3(
       { name, url, accessKey, secretKey, api: 's3v4', path: 'on', source: 'site' },
-      { authorities, idleTimeoutMs: CALL_TIMEOUT_MS },
+      { authorities, idleTimeoutMs: CALL_TIMEOUT_MS, headers: { [SENDER_HEADER]: sender } },
     );
   }
 
@@ -102,12 +104,6 @@ export class PeerClient {
     return this.call('GET', 'site-replication/metainfo', { query, timeoutMs: PROBE_TIMEOUT_MS });
   }
 
-  async deploymentId(): Promise<string> {
-    const bytes = await this.call('GET', 'info', { timeoutMs: PROBE_TIMEOUT_MS });
-    const { deploymentID } = JSON.parse(bytes.toString()) as { readonly deploymentID?: unknown };
-    return typeof deploymentID === 'string' ? deploymentID : '';
-  }
-
   /** Throws unless the server is this site: an empty listing of a server that left must not pass for removals. */
   async info(site: Site, query: Query, timeoutMs = CALL_TIMEOUT_MS): Promise<SiteInfo> {
     const info = readMessage(siteInfoSchema, await this.call('GET', 'site-replication/metainfo', { query, timeoutMs }));
@@ -127,6 +123,8 @@ export interface Peer {
   readonly isMts: boolean;
   /** False for MinIO and earlier releases of mts, which delete whichever bucket has the name. */
   readonly takesTombstones: boolean;
+  /** False for MinIO and earlier releases of mts. */
+  readonly namesSender: boolean;
   /** Converts the times of MinIO. An mts peer keeps the times that it is sent, so they need no conversion. */
   readonly clock: PeerClock;
   /** Its view of the membership. */
@@ -152,11 +150,17 @@ export class PeerClients {
     private readonly authorities: readonly string[],
     private readonly signal: AbortSignal,
     private readonly clock: Clock,
+    private readonly sender: string,
   ) {}
+
+  /** The caller closes it. */
+  open(access: Access): PeerClient {
+    return new PeerClient(access, this.authorities, this.signal, this.clock, this.sender);
+  }
 
   /** Runs work with a client that is closed afterwards. */
   async using<T>(access: Access, work: (client: PeerClient) => Promise<T>): Promise<T> {
-    const client = new PeerClient(access, this.authorities, this.signal, this.clock);
+    const client = this.open(access);
     try {
       return await work(client);
     } catch (error) {
@@ -172,12 +176,7 @@ export class PeerClients {
     const known = this.#clients.get(site.deploymentID);
     if (known?.s3.alias.url === new URL(site.endpoint).origin && known.s3.alias.secretKey === secretKey) return known;
     known?.s3.transport.close();
-    const client = new PeerClient(
-      { ...site, accessKey: SITE_ACCESS_KEY, secretKey },
-      this.authorities,
-      this.signal,
-      this.clock,
-    );
+    const client = this.open({ ...site, accessKey: SITE_ACCESS_KEY, secretKey });
     this.#clients.set(site.deploymentID, client);
     return client;
   }
@@ -191,6 +190,7 @@ export class PeerClients {
       mtsEpochs,
       State: state,
       mts: isMts,
+      mtsNamesSender: namesSender,
       mtsTombstones: takesTombstones,
     } = await client.info(site, { 'peer-state': 'true' }, PROBE_TIMEOUT_MS);
     if (!state.peers.some(({ deploymentID }) => deploymentID === this.deploymentId))
@@ -204,6 +204,7 @@ export class PeerClients {
       client,
       isMts,
       takesTombstones,
+      namesSender,
       clock: isMts ? new PeerClock() : client.peerClock,
       state,
       epoch,
@@ -219,6 +220,10 @@ export class PeerClients {
     const sites = peers.filter(({ deploymentID }) => deploymentID !== except.deploymentID);
     const results = await Promise.allSettled(sites.map((site) => this.connect(site)));
     return results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
+  }
+
+  last({ deploymentID }: Site): Peer | undefined {
+    return this.#connected.get(deploymentID);
   }
 
   hasMinio(peers: readonly Site[]): boolean {

@@ -1,12 +1,6 @@
 /** Records this site's own changes of identities and buckets in the outbox. It runs in every process that serves requests. */
 import { StorageError, type Clock } from '../../shared/base/index.js';
-import {
-  bucketSiteState,
-  isCatchingUp,
-  logsDeletions,
-  siteStateDocuments,
-  type BucketSettings,
-} from '../../shared/bucket/index.js';
+import { bucketSiteState, isCatchingUp, siteStateDocuments, type BucketSettings } from '../../shared/bucket/index.js';
 import type { Locker } from '../../engine/cluster/index.js';
 import { SITE_REPLICATION_PATH } from '../../shared/format/index.js';
 import { accountOf, groupOf, identityAt, parseDocument, sessionPolicyOf, SITE_ACCESS_KEY } from '../iam/index.js';
@@ -179,24 +173,20 @@ export class SiteRecorder {
   async #deleteBucket(store: ObjectStore, name: string, options: { readonly force: boolean }): Promise<void> {
     const { clock, deploymentId } = this.options;
     const state = await this.state();
-    if (state === undefined && !(await this.#isOfLastSite(store, name))) return store.deleteBucket(name, options);
+    if (state === undefined) return store.deleteBucket(name, options);
     const subject = { kind: 'bucket-removal', name } as const;
     // Recorded afterwards: after a crash in between, the peers restore the bucket, which loses nothing.
     await this.outbox.locked(subject, async () => {
       const settings = await store.bucketSettings(name);
       const { liveMs, awaited } = bucketSiteState(name, settings);
-      if (state !== undefined && !options.force && isCatchingUp(settings)) throw stillCatchingUp(name, state, awaited);
+      if (!options.force && isCatchingUp(settings)) throw stillCatchingUp(name, state, awaited);
       const atMs = Math.max(clock.now(), liveMs);
       await store.deleteBucket(name, options);
       const change = { ...subject, atMs, removals: [{ atMs, isForced: options.force, by: deploymentId }] };
-      await this.outbox.add(state?.peers ?? [], change);
+      await this.outbox.add(state.peers, change);
       await this.outbox.noteTombstone(change);
     });
     await this.options.deliver();
-  }
-
-  async #isOfLastSite(store: ObjectStore, name: string): Promise<boolean> {
-    return this.#hasEverJoined && store.bucketSettings(name).then(logsDeletions, () => false);
   }
 }
 

@@ -22,9 +22,17 @@ import { healIdentities, ownIdentities } from './identities/heal.js';
 import { KnownIdentities } from './identities/known.js';
 import { receiveIdentity } from './identities/receive.js';
 import { idpSettings } from './idp-settings.js';
-import { addSites, editSite, joinSites, removedSites, removeSites, saveSites, withExpiry } from './membership.js';
-import type { AddOptions } from './membership.js';
-import { addSchema, bucketItemSchema, editSchema, identityItemSchema, joinSchema, readMessage } from './messages.js';
+import {
+  addSites,
+  editSite,
+  joinSites,
+  removedSites,
+  removeSites,
+  saveSites,
+  withExpiry,
+  type PreparedJoin,
+} from './membership.js';
+import { bucketItemSchema, editSchema, identityItemSchema, joinSchema, readMessage } from './messages.js';
 import {
   bucketRemovalSchema,
   checkpointSchema,
@@ -38,6 +46,7 @@ import { PeerClients } from './peer.js';
 import { Problems } from './problems.js';
 import { settingItem, skippingRefusal } from './refusals.js';
 import { cancelResync, resyncProgress, startResync } from './resync.js';
+import { SenderChecks } from './senders.js';
 import { replicatesExpiry, siteSchema, SKEW_MS, timeMs, type Site, type SiteState } from './state.js';
 import { siteStatus } from './status.js';
 import { waitWarnings } from './waits.js';
@@ -56,7 +65,8 @@ type Body = string | Uint8Array;
 
 export class SiteService {
   readonly #closing = new AbortController();
-  readonly #context: SiteContext;
+  readonly context: SiteContext;
+  readonly senders: SenderChecks;
   readonly #delivery: Delivery;
   readonly #exchange: Exchange;
   readonly #healing: PeriodicTask;
@@ -73,24 +83,33 @@ export class SiteService {
     const { outbox } = recorder;
     setMaxListeners(0, signal);
     const epochs = new Epochs(documents, outbox);
-    this.#context = {
+    this.context = {
       ...options,
       outbox,
       epochs,
       signal,
-      clients: new PeerClients(deploymentId, () => recorder.secretKey(), epochs, authorities, signal, clock),
+      clients: new PeerClients(
+        deploymentId,
+        () => recorder.secretKey(),
+        epochs,
+        authorities,
+        signal,
+        clock,
+        options.replication.sender,
+      ),
       known: new KnownIdentities(documents, outbox, signal, log),
       deletions: new DeletionLog(options),
       problems: new Problems(clock),
     };
-    this.#exchange = new Exchange(this.#context, () => this.#healing.wake());
-    this.#delivery = new Delivery(this.#context, (id) => this.requireCurrent(id));
+    this.#exchange = new Exchange(this.context, () => this.#healing.wake());
+    this.senders = new SenderChecks(this.context, (site, info) => this.#exchange.noticeRestore(site, info));
+    this.#delivery = new Delivery(this.context, (id) => this.requireCurrent(id));
     const failed = (error: unknown): void =>
       log.warn('site replication healing failed; retrying', { reason: errorMessage(error) });
     const pauseMs = (): number => (this.#missedPeer ? 2 * RETRY_MS : HEAL_MS);
     this.#healing = new PeriodicTask(scheduleByTimers, pauseMs, () => this.#heal(), failed);
     this.#retrying = new PeriodicTask(scheduleByTimers, RETRY_MS, () => this.#retry(), failed);
-    this.#catchUp = new CatchUp(this.#context);
+    this.#catchUp = new CatchUp(this.context);
     const catchUpMs = (): number => (this.#isCatchingUp ? CATCH_UP_MS : HEAL_MS);
     this.#catchingUp = new PeriodicTask(scheduleByTimers, catchUpMs, () => this.#checkCatchUp(), failed);
     this.#catchingUp.start();
@@ -100,57 +119,60 @@ export class SiteService {
 
   async close(): Promise<void> {
     this.#closing.abort();
-    this.#context.clients.close();
+    this.context.clients.close();
     await Promise.all([this.#healing.close(), this.#retrying.close(), this.#catchingUp.close(), this.#delivery.idle()]);
     await this.#exchange.idle();
-    await Promise.all([this.#context.known.saved(), this.#context.deletions.flush()]);
+    await Promise.all([this.context.known.saved(), this.context.deletions.flush()]);
   }
 
   /** A version was written, received or deleted. */
   recorded({ bucket, key, deleted }: RecordedChange): void {
-    if (deleted !== undefined) this.#context.deletions.note({ bucket, key, ...deleted });
+    if (deleted !== undefined) this.context.deletions.note({ bucket, key, ...deleted });
     this.#exchange.touch();
   }
 
-  requireCurrent(deploymentId: string): Promise<void> {
-    return this.#exchange.requireCurrent(deploymentId);
+  /** A site also checks itself as a sender, because MinIO does not. */
+  async requireCurrent(deploymentId: string, isNew = false): Promise<void> {
+    const refusal = await this.senders.refusalOf(this.context.replication.sender);
+    if (refusal !== undefined) throw new SiteError(refusal.reason);
+    if (!isNew) await this.#exchange.requireCurrent(deploymentId);
   }
 
   warnings(state: SiteState): Promise<string[]> {
-    return waitWarnings(this.#context, state);
+    return waitWarnings(this.context, state);
   }
 
   /** Sends what the recorder queued. A new bucket gets its rules first. */
   async deliver(newBucket?: string): Promise<void> {
-    const state = await this.#context.recorder.state();
+    const state = await this.context.recorder.state();
     if (state === undefined) return this.#delivery.reset();
-    if (newBucket !== undefined) await linkBucket(this.#context, newBucket, state.peers);
+    if (newBucket !== undefined) await linkBucket(this.context, newBucket, state.peers);
     await this.#delivery.run(state);
     this.#exchange.touch();
   }
 
   async info(): Promise<object> {
-    const state = await this.#context.recorder.state();
+    const state = await this.context.recorder.state();
     if (state === undefined) return { enabled: false };
     return { enabled: true, name: state.self.name, sites: state.sites, serviceAccountAccessKey: SITE_ACCESS_KEY };
   }
 
   async status(query: InfoQuery): Promise<object> {
-    const state = await this.#context.recorder.state();
-    return state === undefined ? { Enabled: false } : siteStatus(this.#context, state, this.#delivery, query);
+    const state = await this.context.recorder.state();
+    return state === undefined ? { Enabled: false } : siteStatus(this.context, state, this.#delivery, query);
   }
 
   async metainfo(query: InfoQuery): Promise<object> {
-    return metainfo(this.#context, await this.#context.recorder.state(), query);
+    return metainfo(this.context, await this.context.recorder.state(), query);
   }
 
   idpSettings(): object {
-    return idpSettings(this.#context);
+    return idpSettings(this.context);
   }
 
-  async add(who: Requester, body: Body, options: AddOptions): Promise<object> {
-    const sent = readMessage(addSchema, body);
-    const added = await this.#changing(() => addSites(this.#context, who, sent, options));
+  /** @param prepare checks the sites and aligns them, under the membership lock */
+  async add(who: Requester, prepare: () => Promise<PreparedJoin>): Promise<object> {
+    const added = await this.#changing(async () => addSites(this.context, who, await prepare()));
     let problems = ['It takes longer than this request waits, and continues in the background'];
     const synced = this.#synchronize(added).then(
       (errors) => (problems = errors),
@@ -167,7 +189,7 @@ export class SiteService {
   /** @param expiry whether expiration rules replicate from now on; undefined leaves that as it is */
   async edit(body: Body, expiry: boolean | undefined): Promise<object> {
     const edit = readMessage(editSchema, body);
-    const changes = await this.#changing(async () => editSite(this.#context, await this.#state(), edit, expiry));
+    const changes = await this.#changing(async () => editSite(this.context, await this.#state(), edit, expiry));
     await this.deliver();
     this.#healing.wake();
     return { success: true, status: ['The site replication configuration was updated:', ...changes].join('\n- ') };
@@ -175,7 +197,7 @@ export class SiteService {
 
   async remove(body: Body): Promise<object> {
     const removal = readMessage(removeSchema, body);
-    const failures = await this.#changing(async () => removeSites(this.#context, await this.#state(), removal));
+    const failures = await this.#changing(async () => removeSites(this.context, await this.#state(), removal));
     await this.deliver();
     const details = failures.map(({ site, reason }) => `Site ${site.name} was not notified: ${reason}`);
     return {
@@ -189,25 +211,26 @@ export class SiteService {
 
   async resync(operation: string, body: Body): Promise<object> {
     const peer = await this.#peer(readMessage(editSchema, body).deploymentID);
-    if (operation === 'start') return startResync(this.#context, peer);
-    if (operation === 'cancel') return cancelResync(this.#context, peer);
+    if (operation === 'start') return startResync(this.context, peer);
+    if (operation === 'cancel') return cancelResync(this.context, peer);
     throw new SiteError('The operation must be "start" or "cancel"');
   }
 
   async resyncProgress(deploymentId: string): Promise<object | undefined> {
-    const peer = (await this.#context.recorder.state())?.peers.find((site) => site.deploymentID === deploymentId);
-    return peer && resyncProgress(this.#context, peer);
+    const peer = (await this.context.recorder.state())?.peers.find((site) => site.deploymentID === deploymentId);
+    return peer && resyncProgress(this.context, peer);
   }
 
-  async join(who: Requester, body: Body): Promise<void> {
+  /** @param admit runs before this site joins at the request of a server that has not aligned it */
+  async join(who: Requester, body: Body, admit: (sites: readonly Site[]) => Promise<void>): Promise<void> {
     const join = readMessage(joinSchema, body);
-    await this.#changing(() => joinSites(this.#context, who, join));
+    await this.#changing(() => joinSites(this.context, who, join, admit));
   }
 
   async receiveIdentity(who: Requester, body: Body): Promise<void> {
     const state = await this.#stateFor(who);
     await receiveIdentity(
-      this.#context,
+      this.context,
       state,
       readMessage(identityItemSchema, body),
       who.accessKey === SITE_ACCESS_KEY,
@@ -218,10 +241,10 @@ export class SiteService {
   async receiveSetting(who: Requester, body: Body): Promise<void> {
     const state = await this.#stateFor(who);
     const item = readMessage(bucketItemSchema, body);
-    const apply = (): Promise<void> => receiveSetting(this.#context, state, item);
+    const apply = (): Promise<void> => receiveSetting(this.context, state, item);
     const isFromMinio = item.mts === undefined && who.accessKey === SITE_ACCESS_KEY;
-    const senders = this.#context.clients.possibleMinios(state.peers);
-    await (isFromMinio ? skippingRefusal(this.#context, senders, settingItem(item.type, item.bucket), apply) : apply());
+    const senders = this.context.clients.possibleMinios(state.peers);
+    await (isFromMinio ? skippingRefusal(this.context, senders, settingItem(item.type, item.bucket), apply) : apply());
     if (state.peers.length > 1) void this.#delivery.run(state);
   }
 
@@ -237,11 +260,11 @@ export class SiteService {
   async receiveMissing(who: Requester, body: Body): Promise<object> {
     await this.#stateFor(who);
     const missing = readMessage(missingSchema, body);
-    return { firstPending: await indexOfPending(this.#context, await this.#peer(missing.from), missing) };
+    return { firstPending: await indexOfPending(this.context, await this.#peer(missing.from), missing) };
   }
 
   async receiveBucketOperation(who: Requester, query: InfoQuery): Promise<void> {
-    const context = this.#context;
+    const context = this.context;
     const state = await this.#stateFor(who);
     const { bucket = '', operation, mts } = query;
     switch (operation) {
@@ -275,11 +298,11 @@ export class SiteService {
   }
 
   async #removeBucket(state: SiteState, bucket: string, isForced: boolean, mts: string | undefined): Promise<void> {
-    if (mts === undefined) return receiveUndatedRemoval(this.#context, state, bucket, { isForced });
+    if (mts === undefined) return receiveUndatedRemoval(this.context, state, bucket, { isForced });
     const removal = readMessage(bucketRemovalSchema, mts);
-    if (removal.atMs > this.#context.clock.now() + SKEW_MS)
+    if (removal.atMs > this.context.clock.now() + SKEW_MS)
       throw new SiteError('The deletion is dated in the future; check the clocks of the sites');
-    return receiveRemoval(this.#context, state, bucket, { ...removal, isForced });
+    return receiveRemoval(this.context, state, bucket, { ...removal, isForced });
   }
 
   receiveEdit(who: Requester, body: Body): Promise<void> {
@@ -311,19 +334,20 @@ export class SiteService {
   #changeSites(who: Requester, change: (state: SiteState) => readonly Site[]): Promise<void> {
     return this.#changing(async () => {
       const state = await this.#stateFor(who);
-      await saveSites(this.#context, state, change(state), this.#context.clock.now());
+      await saveSites(this.context, state, change(state), this.context.clock.now());
     });
   }
 
   #changing<T>(work: () => Promise<T>): Promise<T> {
-    return this.#context.outbox.exclusively('membership', work).finally(() => {
+    return this.context.outbox.exclusively('membership', work).finally(() => {
       this.#exchange.reset();
+      this.senders.reset();
       this.#retrying.wake();
     });
   }
 
   async #state(): Promise<SiteState> {
-    const state = await this.#context.recorder.state();
+    const state = await this.context.recorder.state();
     if (state !== undefined) return state;
     throw new SiteError('Site replication is not enabled');
   }
@@ -342,7 +366,7 @@ export class SiteService {
 
   /** Sends all identities and buckets to new peers. Gives the failures. */
   async #synchronize(added: readonly Site[]): Promise<string[]> {
-    const { changes, outbox, store, clients, clock, signal } = this.#context;
+    const { changes, outbox, store, clients, clock, signal } = this.context;
     for (const site of added) while (!(await clients.connect(site)).isSettled) await pause(SETTLE_POLL_MS, signal);
     for (const { kind, name, atMs } of [...ownIdentities(await changes.directory(), changes.root, clock.now())]) {
       signal.throwIfAborted();
@@ -352,6 +376,7 @@ export class SiteService {
       await outbox.queue(added, { kind: 'bucket', name, atMs: createdMs });
     await this.#delivery.run(await this.#state(), { waitsForAll: true });
     this.#wakeCatchUp();
+    this.#healing.wake();
     return added.flatMap((site) => this.#delivery.errorsOf(site).map((error) => `Site ${site.name}: ${error}`));
   }
 
@@ -362,7 +387,7 @@ export class SiteService {
   }
 
   async #checkCatchUp(): Promise<void> {
-    const { recorder, outbox } = this.#context;
+    const { recorder, outbox } = this.context;
     const state = await recorder.state();
     const check = async (): Promise<boolean> => state !== undefined && this.#catchUp.check(state);
     // A timeout means that another node is checking.
@@ -370,14 +395,14 @@ export class SiteService {
   }
 
   async #retry(): Promise<void> {
-    const state = await this.#context.recorder.state();
+    const state = await this.context.recorder.state();
     this.#exchange.run(state);
     if (state === undefined) return this.#delivery.reset();
     if (this.#delivery.hasFailures) await this.#delivery.run(state);
   }
 
   async #heal(): Promise<void> {
-    const { recorder, outbox, deletions, clock } = this.#context;
+    const { recorder, outbox, deletions, clock } = this.context;
     this.#missedPeer = false;
     if (clock.monotonicMs() - this.#prunedMs >= PRUNE_MS) {
       this.#prunedMs = clock.monotonicMs();
@@ -397,7 +422,7 @@ export class SiteService {
   }
 
   async #compare({ deploymentID }: Site): Promise<void> {
-    const context = this.#context;
+    const context = this.context;
     const state = await context.recorder.state();
     const site = state?.peers.find((one) => one.deploymentID === deploymentID);
     if (state === undefined || site === undefined) return;

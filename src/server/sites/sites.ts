@@ -3,6 +3,7 @@ import { errorMessage, scheduleByTimers } from '../../shared/base/index.js';
 import { isSiteRule, replicationDocument, replicationRules, type ReplicationRule } from '../../shared/bucket/index.js';
 import { SITE_REPLICATION_PATH } from '../../shared/format/index.js';
 import { PeriodicTask } from '../../engine/jobs/index.js';
+import type { SenderRefusal } from '../s3/index.js';
 import type { SiteOptions } from './context.js';
 import type { SiteService } from './service.js';
 import { decodeState } from './state.js';
@@ -28,7 +29,7 @@ export class Sites {
         void (change.deleted === undefined ? this.#service : this.service())?.then((service) =>
           service.recorded(change),
         ),
-      requireCurrent: async (deploymentId) => (await this.service()).requireCurrent(deploymentId),
+      requireCurrent: async (...of) => (await this.service()).requireCurrent(...of),
     };
   }
 
@@ -51,6 +52,10 @@ export class Sites {
     } catch (error) {
       this.options.log.warn('starting the delivery to peer sites failed; retrying', { reason: errorMessage(error) });
     }
+  }
+
+  async refusalOf(sender: string): Promise<SenderRefusal | undefined> {
+    return (await this.service()).senders.refusalOf(sender);
   }
 
   /** Whether a client's new rules for a bucket leave the site rules as they are. */

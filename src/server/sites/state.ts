@@ -14,7 +14,7 @@ export const OWN_PREFIX = 'config/site-replication/mts/';
 export const SITES_MAX = 32;
 /** The clock skew that request signatures allow. */
 export const SKEW_MS = 15 * 60_000;
-/** How long deletions are kept for a site that is restored from a backup or joins again. */
+/** How long deletions are kept for a site that is restored from a backup. */
 export const DELETIONS_KEPT_MS = 180 * 24 * 3_600_000;
 const ZERO_TIME = '0001-01-01T00:00:00Z';
 

@@ -168,6 +168,7 @@ export async function siteStatus(
   const isEmpty = !asked['entity'] && ![...Object.keys(EVERYTHING), 'metrics'].some((flag) => asked[flag] === 'true');
   const query: InfoQuery = {
     ...(isEmpty ? EVERYTHING : asked),
+    'mts-quarantine': 'true',
     'minio-view': String(context.clients.hasMinio(state.peers)),
   };
   const own = readMessage(siteInfoSchema, JSON.stringify(await metainfo(context, state, query)));
@@ -186,6 +187,7 @@ export async function siteStatus(
     Metrics: query['metrics'] === 'true' ? objectMetrics(context, objects, peers) : {},
     mts: {
       waits: [...[...exchanges, ...backlogs].flatMap((wait) => wait ?? []), ...(await refusalWaits(context, state))],
+      quarantined: infos.flatMap(({ mtsQuarantine }) => mtsQuarantine ?? []),
       incomplete: infos.flatMap((info) => incompleteBuckets(state, info)),
       peers: peers.map(({ site: { name, deploymentID }, online, pendingChanges, oldestAgeSeconds, errors }) => ({
         name,

@@ -42,9 +42,20 @@ export function backlogWait({ self }: SiteState, site: Site, targets: readonly T
   return `site ${site.name} has not accepted ${changes} of objects${example}; see "mts replicate status ${self.name}/${bucket}"`;
 }
 
+export async function quarantineNotice({ store }: SiteContext, site: string): Promise<string | undefined> {
+  const { count, example } = await store.healing.quarantine.dropped();
+  if (count === 0) return undefined;
+  return (
+    `a join or restore has moved ${plural(count, 'version')} of site ${site} to its quarantine, such as ${JSON.stringify(example)}; ` +
+    `to restore on all sites, run "mts admin quarantine restore ${site} --from-sites", otherwise "mts admin quarantine empty ${site}"`
+  );
+}
+
 export async function waitWarnings(context: SiteContext, state: SiteState): Promise<string[]> {
   const { problems, clock } = context;
-  const warnings = await refusalWaits(context, state);
+  const warnings = (await refusalWaits(context, state)).concat(
+    (await quarantineNotice(context, state.self.name)) ?? [],
+  );
   for (const site of state.peers) {
     const prefix = `${site.deploymentID}/`;
     const exchange = problems.exchanges.has(site.deploymentID) ? await exchangeWait(context, state, site) : undefined;

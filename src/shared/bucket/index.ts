@@ -55,6 +55,9 @@ export {
   withChangeTime,
   withReplicaStatus,
   type ReplicatedProperty,
+  targetStatuses,
+  withUnsentChanges,
+  withoutReplicationState,
 } from './replication-state.js';
 export * from './replication-work.js';
 export * from './site-state.js';
@@ -77,6 +80,7 @@ export {
   parseVersioning,
   versioningDocument,
   type Versioning,
+  isBelowAny,
 } from './versioning.js';
 export { parseRestoreDays } from './restore-request.js';
 export { dueTier, tiersOfRule, transitionRules, transitionsAtOnce } from './transition.js';

@@ -243,6 +243,17 @@ export function isExempt({ metaSys }: StoredVersion, arn: string): boolean {
   return textOf(metaSys, EXEMPT)?.split(';').includes(arn) === true;
 }
 
+/** The version as if a client had written it here, and no other server had received it. */
+export function withoutReplicationState<V extends Version>(version: V): V {
+  const names = [SENT_STATUS, SENT_TIME, REPLICA_STATUS, REPLICA_TIME, REMOTE_VERSIONS, EXEMPT, CHANGES];
+  const metaSys = names.reduce((rest, name) => without(rest, name), version.metaSys);
+  return {
+    ...version,
+    metaSys,
+    ...(version.kind === 'object' && { metaUser: without(version.metaUser, USER_STATUS) }),
+  };
+}
+
 /** True for a delete marker that a lifecycle rule created in a replicated bucket, and that was never sent. */
 export function isExpiryMarker(version: Version): boolean {
   const isLocal = textOf(version.metaSys, EXEMPT) !== undefined && replicationStatus(version) === undefined;

@@ -19,8 +19,8 @@ export interface BucketSiteState extends BucketIdentity {
   readonly awaited: readonly string[];
   /** Some site has no rule yet, because it still has the previous bucket. */
   readonly isPartlyLinked: boolean;
-  /** All other sites were removed. Deletions are still recorded, because one of them may join again. */
-  readonly isLastSite?: boolean | undefined;
+  /** A join has compared it with the members' bucket. Until it is linked or this time, nothing in it expires. */
+  readonly joinsUntilMs?: number | undefined;
   /** While it catches up after a restore: versions from before this time come from the backup. */
   readonly restoredMs?: number | undefined;
 }
@@ -37,7 +37,7 @@ const stored = storedDocument<BucketSiteState>({
       liveMs: v.number(),
       awaited: v.array(v.string()),
       isPartlyLinked: v.boolean(),
-      isLastSite: v.optional(v.boolean()),
+      joinsUntilMs: v.optional(v.number()),
       restoredMs: v.optional(v.number()),
     }),
 });
@@ -68,12 +68,20 @@ export function isCatchingUp(settings: BucketSettings): boolean {
   }
 }
 
-/** True if deletions of versions are recorded for sites that are restored or join again. */
-export function logsDeletions(settings: BucketSettings): boolean {
-  if (siteArns(settings).length > 0) return true;
+/** A delete marker that a lifecycle rule wrote during a join would be sent to the members as an existing one. */
+export function isJoining(settings: BucketSettings, nowMs: number): boolean {
   if (!settings.documents.has(DOCUMENT)) return false;
-  return unlessStorageError(() => bucketSiteState('', settings).isLastSite, 'state-unreadable') === true;
+  return (unlessStorageError(() => bucketSiteState('', settings).joinsUntilMs, 'state-unreadable') ?? 0) > nowMs;
 }
+
+/** Why a peer's deletion goes to the quarantine; undefined unless the bucket is catching up after a restore. */
+export function quarantineReasonOf(bucket: string, settings: BucketSettings): string | undefined {
+  if (bucketSiteState(bucket, settings).restoredMs === undefined) return undefined;
+  return 'it was deleted after the backup from which this site was restored';
+}
+
+/** With it, a site names itself and its running node in each request to a peer: `DEPLOYMENT/INSTANCE`. */
+export const SENDER_HEADER = 'x-mts-sender';
 
 /** True if `later` was created after `earlier` had been deleted. */
 export const replaces = (later: BucketIdentity, earlier: BucketIdentity): boolean =>

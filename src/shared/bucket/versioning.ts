@@ -104,7 +104,11 @@ export function isExcludedFromVersioning(settings: VersioningSettings, key: stri
 
 /** Such keys are neither versioned nor replicated. */
 export function hasExcludedPrefix({ documents, objectLockEnabled }: VersioningSettings, key: string): boolean {
-  return !objectLockEnabled && excludedPrefixes(documents).some((prefix) => matchesWildcard(`${prefix}*`, key));
+  return !objectLockEnabled && isBelowAny(excludedPrefixes(documents), key);
+}
+
+export function isBelowAny(prefixes: readonly string[] | undefined, key: string): boolean {
+  return prefixes?.some((prefix) => matchesWildcard(`${prefix}*`, key)) === true;
 }
 
 /** Keyed by the document, which stays the same bytes until the bucket's settings change. */

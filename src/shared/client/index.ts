@@ -52,3 +52,6 @@ export type { TierCalls, UnavailableTier } from './tiers/index.js';
 /** Batch jobs. */
 export const loadBatchCalls = () => import('./batch/index.js');
 export type { BatchCalls, BatchStatus } from './batch/index.js';
+/** The plan of a join of sites. */
+export const loadJoin = () => import('./join/index.js');
+export type * from './join/index.js';

@@ -73,6 +73,8 @@ interface FinishedAnswer {
 }
 
 export interface S3Options extends ConnectionOptions {
+  /** They are sent with every request. */
+  readonly headers?: Readonly<Record<string, string>>;
   /** From `--enc-s3`, `--enc-kms` and `--enc-c`. */
   readonly encryption?: Encryption | undefined;
   /** Makes S3 requests wait for a server that has become unavailable. The server's own work has queues for that. */
@@ -401,7 +403,7 @@ export class S3Connection {
     const search = canonicalQuery(query);
     const target: HttpTarget = { origin, path: search === '' ? path : `${path}?${search}` };
     const given = defaults === undefined ? request.headers : { ...defaults, ...request.headers };
-    const headers: Record<string, string> = {};
+    const headers: Record<string, string> = { ...this.#options.headers };
     for (const name in given) if (given[name] !== undefined) headers[name] = given[name];
     const signable: SignableRequest = { method: request.method, host: origin.host, path, query, headers };
     return { target, signable, bucketInHost: isVirtual ? bucket : '' };

@@ -4,6 +4,7 @@ import { cpSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
+import { Admin } from '../../../src/shared/client/admin/index.js';
 import { Identities } from '../../../src/shared/client/identities/index.js';
 import { ReplicationAdmin } from '../../../src/shared/client/replication/index.js';
 import { TestCluster } from '../../support/cluster/harness.js';
@@ -71,6 +72,8 @@ it('exchanges deletions after a restore of either site, and after a rejoin', asy
   await copyCluster('-backup', '');
   await settled();
 
+  expect(await new Admin(second.s3).listQuarantine()).toMatchObject([{ object: 'anna' }]);
+
   await single.backUp();
   await remove(first, 'bert');
   await remove(second, 'cleo');
@@ -81,6 +84,6 @@ it('exchanges deletions after a restore of either site, and after a rejoin', asy
   await admin.removeSites(['single'], false);
   await remove(second, 'dora');
   await create('gina');
-  await admin.addSites(sites, { replicateILMExpiry: false, force: true });
+  await admin.addSites(sites, { replicateILMExpiry: false, force: true, allowRemovals: true });
   await settled();
 });

@@ -17,10 +17,11 @@ const SEEDS = Array.from(
 const END_MS = MINUTES > 0 ? performance.now() + MINUTES * 60_000 : Infinity;
 
 it.for(SEEDS)(
-  'converges, loses nothing acknowledged, restores nothing deleted and weakens no protection (seed %i)',
+  'converges, loses nothing acknowledged, weakens no protection, joins as planned, and restores nothing deleted ' +
+    'except in a bucket that is force-deleted during a join or resync (seed %i)',
   { tags: ['long'], timeout: 600_000 },
   (seed, { skip }) =>
     performance.now() > END_MS
       ? skip()
-      : runHistory({ seed, ...(!IS_SOAK && FIRST_SEED === 1 && { events: ['add', 'restore', 'rejoin'] }) }),
+      : runHistory({ seed, ...(!IS_SOAK && FIRST_SEED === 1 && { events: ['add', 'restore', 'rejoin', 'drill'] }) }),
 );

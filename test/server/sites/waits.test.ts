@@ -1,7 +1,8 @@
 // @module-tag long
 /** What a site does while it waits for a peer, and how it reports the wait. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 
+import { SenderChecks } from '../../../src/server/sites/senders.js';
 import { Admin } from '../../../src/shared/client/admin/admin.js';
 import { runMts } from '../../support/clients/mts.js';
 import { Site } from '../../support/servers/replication-site.js';
@@ -43,6 +44,8 @@ it('lists a refused change until the item is changed here or is gone', async () 
   await using b = await Member.start('b');
   await a.join([b]);
   // As MinIO sends it: with the sites' key, and without naming the sender.
+  const check = vi.spyOn(SenderChecks.prototype, 'refusalOf').mockResolvedValue(undefined);
+  onTestFinished(() => check.mockRestore());
   const peer = new Site({ url: b.address.url, ...b.siteKey });
   const send = (path: string, message: object) =>
     peer.admin('PUT', `site-replication/peer/${path}`, {}, Buffer.from(JSON.stringify(message)));

@@ -33,9 +33,12 @@ export interface Address {
 export class Site {
   readonly s3: S3;
 
-  constructor(readonly address: Address) {
+  constructor(
+    readonly address: Address,
+    name = 'site',
+  ) {
     const { url, accessKey, secretKey } = address;
-    const alias = { name: 'site', url, accessKey, secretKey, api: 's3v4', path: 'on', source: 'test' } as const;
+    const alias = { name, url, accessKey, secretKey, api: 's3v4', path: 'on', source: 'test' } as const;
     this.s3 = new S3(alias, { insecure: true });
   }
 

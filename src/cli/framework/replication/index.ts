@@ -1,3 +1,4 @@
 /** Text of the `replicate` and `admin replicate` commands. */
 export { backlogLine, nodesText, resyncText, ruleText, statusText } from './bucket.js';
 export * from './sites.js';
+export * from './join-plan.js';

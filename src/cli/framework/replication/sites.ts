@@ -95,6 +95,7 @@ export function sitesStatusText(status: SitesStatus, query: Readonly<Record<stri
   const uncompared = uncomparedSites(status);
   if (status.mts === undefined) peers.push(...uncompared.map((name) => `Site ${name}: offline, not compared`));
   peers.push(...(status.mts?.waits ?? []).map((wait) => `Unfinished: ${wait}`));
+  peers.push(...(status.mts?.quarantined ?? []).map((text) => `Quarantine: ${text}`));
   const incomplete = (status.mts?.incomplete ?? []).flatMap(({ bucket, site, awaited, waits = [] }) => [
     `Bucket ${bucket} on ${site}: catching up with ${awaited.join(', ')}`,
     ...waits.map((wait) => `  ${wait}`),

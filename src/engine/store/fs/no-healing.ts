@@ -27,7 +27,12 @@ export const NO_HEALING: Healing = {
   wakeScanner: () => undefined,
   usage: () => ({ lastUpdateMs: undefined, buckets: new Map() }),
   journal: () => Promise.resolve([]),
-  quarantine: { list: () => Promise.resolve([]), restore: reject, empty: () => Promise.resolve(0) },
+  quarantine: {
+    dropped: () => Promise.resolve({ count: 0, example: '' }),
+    list: () => Promise.resolve([]),
+    restore: reject,
+    empty: () => Promise.resolve(0),
+  },
   unreadable: { list: () => [], refresh: () => Promise.resolve() },
   start: () => undefined,
   close: () => Promise.resolve(),

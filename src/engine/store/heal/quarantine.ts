@@ -1,63 +1,50 @@
 /**
- * Quarantines dangling versions instead of deleting them. Each drive that holds part of one gets the directory
+ * The quarantine of dangling versions, and of those that site replication has dropped. Each drive gets the directory
  * `.minio.sys/mts/quarantine/<id>` with the version's own xl.meta, its data dir, and `about.json`. The id is derived
  * from the version's name and mod time, so that a retry after a crash resumes. MinIO ignores this directory.
  */
-import { createHash } from 'node:crypto';
 
-import { errorMessage, isStorageError, StorageError, toError } from '../../../shared/base/index.js';
+import { errorMessage, isStorageError, orUndefined, StorageError, toError } from '../../../shared/base/index.js';
 import { allSets, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
-  SYSTEM_VOLUME,
   decodeObjectPath,
   decodeVersion,
   encodeObjectPath,
+  encodeVersion,
   entryDataDir,
+  entryShardIndex,
   parseXlMeta,
-  serializeXlMeta,
+  SYSTEM_VOLUME,
   type XlVersionEntry,
 } from '../../../shared/format/index.js';
-import { storedDocument } from '../../../shared/encoding/index.js';
-import { withLock, type StoreContext } from '../context.js';
+import { locate, lockName, objectRef, withLock, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
 import { changeDrive, type LockedObject } from './change-drive.js';
 import type { Remnant, DanglingVersion } from './heal-options.js';
+import {
+  DIRECTORY,
+  DROPPED_PREFIX,
+  entryInfoDocument,
+  entryInfoPath,
+  hasData,
+  hashOf,
+  idOf,
+  writeEntry,
+  type EntryInfo,
+} from './quarantine-entry.js';
 import type { HealSubject } from './survey.js';
-import type { HealFailure, Quarantine, QuarantinedObject } from './types.js';
+import type { Quarantine, QuarantinedObject, RestoreHooks } from './types.js';
 import { dataDirsBeside } from './unreadable.js';
 
-const DIRECTORY = 'mts/quarantine';
 /** Two checks at least this far apart must agree, on a version at least this old. */
 const RECHECK_MS = 10 * 60_000;
 const AGE_MIN_MS = 60 * 60_000;
 /** The most dangling versions remembered between checks; forgotten ones only wait longer. */
 const SEEN_MAX = 100_000;
 
-/** `versionId` is empty where the metadata cannot be read. */
-interface EntryInfo extends HealFailure {
-  readonly size: number;
-  readonly quarantinedMs: number;
-}
-
-const entryInfoDocument = storedDocument<EntryInfo>({
-  name: 'quarantine record',
-  version: 1,
-  schema: (v) =>
-    v.openFields({
-      bucket: v.pipe(v.string(), v.nonEmpty()),
-      object: v.pipe(v.string(), v.nonEmpty()),
-      versionId: v.string(),
-      size: v.number(),
-      quarantinedMs: v.number(),
-      reason: v.string(),
-    }),
-});
-
 /** Listed for an entry whose record cannot be read. */
 const UNKNOWN = { bucket: '', object: '', versionId: '', size: 0, quarantinedMs: 0 };
-
-const entryInfoPath = (id: string): string => `${DIRECTORY}/${id}/about.json`;
 
 type DanglingResult = DanglingVersion['result'];
 
@@ -65,7 +52,7 @@ export class DriveQuarantine implements Quarantine {
   /** When each dangling version was first seen, in monotonic time. */
   readonly #seen = new Map<string, number>();
 
-  constructor(private readonly context: Pick<StoreContext, 'deployment' | 'locker' | 'clock' | 'random' | 'log'>) {}
+  constructor(private readonly context: StoreContext) {}
 
   /** Handles a dangling version found by a background heal: quarantines it once it has dangled long enough. */
   async handleDangling(dangling: DanglingVersion): Promise<DanglingResult> {
@@ -160,11 +147,22 @@ export class DriveQuarantine implements Quarantine {
     return found.sort((a, b) => b.quarantinedMs - a.quarantinedMs);
   }
 
-  async restore(id: string): Promise<void> {
-    for (const set of allSets(this.context.deployment)) {
-      const drives = (await entriesOf(set)).get(id);
-      const info = drives && (await readEntryInfo(drives, id));
-      if (drives === undefined || info === undefined) continue;
+  async dropped(): Promise<{ count: number; example: string }> {
+    const found = { count: 0, example: '' };
+    for (const set of allSets(this.context.deployment))
+      for (const [id, drives] of await entriesOf(set)) {
+        if (!id.startsWith(DROPPED_PREFIX) || found.count++ > 0) continue;
+        const info = await readEntryInfo(drives, id);
+        found.example = info === undefined || info instanceof Error ? id : `${info.bucket}/${info.object}`;
+      }
+    return found;
+  }
+
+  async restore(id: string, hooks: RestoreHooks = {}): Promise<void> {
+    for (const set of /^[\w-]{1,64}$/.test(id) ? allSets(this.context.deployment) : []) {
+      const drives = await holdersOf(set, id);
+      const info = await readEntryInfo(drives, id);
+      if (info === undefined) continue;
       if (info instanceof Error) throw info;
       if (info.versionId === '') {
         throw new StorageError(
@@ -173,10 +171,14 @@ export class DriveQuarantine implements Quarantine {
             `are in ${DIRECTORY}/${id} of ${SYSTEM_VOLUME} on ${drives.map(({ endpoint }) => endpoint).join(', ')}`,
         );
       }
+      if (id.startsWith(DROPPED_PREFIX)) return this.#restoreDropped(drives, id, info, hooks);
       const subject = { volume: info.bucket, path: encodeObjectPath(info.object) };
       await withLock(this.context, `${subject.volume}/${subject.path}`, async (lock) => {
         await rejectIfExists(set, subject, info, { id, drives });
-        for (const drive of drives) await this.#restoreOnDrive({ subject, lock }, drive, id);
+        for (const drive of drives) {
+          await this.#restoreOnDrive({ subject, lock }, drive, id, info.versionId);
+          await drive.remove(SYSTEM_VOLUME, `${DIRECTORY}/${id}`);
+        }
       });
       return;
     }
@@ -213,9 +215,7 @@ export class DriveQuarantine implements Quarantine {
     // Without the lock, what was just read may be a newer object.
     await locked.lock.check();
     const inline = meta.inline.get(versionId);
-    const own = { versions: [entry], inline: new Map(inline === undefined ? [] : [[versionId, inline]]) };
-    await drive.writeFile(SYSTEM_VOLUME, `${DIRECTORY}/${id}/xl.meta`, serializeXlMeta(own));
-    await drive.writeFile(SYSTEM_VOLUME, entryInfoPath(id), entryInfoDocument.encode(info));
+    await writeEntry(drive, id, { entry, inline }, info);
     const dataDir = entryDataDir(entry);
     const isShared = meta.versions.some((other) => other !== entry && entryDataDir(other) === dataDir);
     if (dataDir !== undefined && !isShared && inline === undefined) {
@@ -236,38 +236,76 @@ export class DriveQuarantine implements Quarantine {
     await drive.remove(volume, `${path}/xl.meta`);
   }
 
-  async #restoreOnDrive(locked: LockedObject, drive: Drive, id: string): Promise<void> {
-    const directory = `${DIRECTORY}/${id}`;
-    const { versions, inline } = parseXlMeta(await drive.readFile(SYSTEM_VOLUME, `${directory}/xl.meta`));
-    const [entry] = versions;
-    if (entry !== undefined) {
-      const data = inline.get(entry.header.versionId);
-      const dataDir = entryDataDir(entry);
-      const hasParts = dataDir !== undefined && (await drive.listDir(SYSTEM_VOLUME, directory)).includes(`${dataDir}/`);
-      await changeDrive(drive, this.context.random.uuid(), locked, {
-        kind: 'put',
-        entry,
-        ...(data && { inline: data }),
-        ...(hasParts && { dataFrom: `${directory}/${dataDir}` }),
-      });
-    }
-    await drive.remove(SYSTEM_VOLUME, directory);
+  /** Replaces nothing: if another version has its ID by now, it gets a new one. The entry stays until all is done. */
+  async #restoreDropped(drives: readonly Drive[], id: string, info: EntryInfo, hooks: RestoreHooks): Promise<void> {
+    const { context } = this;
+    const { bucket, object: key } = info;
+    const ref = objectRef(bucket, key);
+    const subject = { volume: bucket, path: ref.path };
+    const newId = id.slice(DROPPED_PREFIX.length).replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
+    await hooks.before?.(bucket);
+    const restoredId = await withLock(context, lockName(ref), async (lock) => {
+      const find = (versionId: string): ReturnType<typeof locate> =>
+        locate(context, { ...ref, versionId }, { inline: false, queryAll: true });
+      const holder = await find(info.versionId);
+      const isTaken = holder !== undefined && DROPPED_PREFIX + idOf({ subject, entry: holder.entry }) !== id;
+      const versionId = isTaken ? newId : info.versionId;
+      for (const drive of drives) await this.#restoreOnDrive({ subject, lock }, drive, id, versionId);
+      if ((await find(versionId))?.version.kind === 'object') return versionId;
+      const message = `Too few drives have ${bucket}/${key} in their quarantine: bring all drives online, then retry`;
+      throw new StorageError('read-quorum', message, { bucket, key });
+    });
+    await hooks.after?.(bucket, key, restoredId);
+    await Promise.all(drives.map((drive) => drive.remove(SYSTEM_VOLUME, `${DIRECTORY}/${id}`)));
   }
+
+  /** A record that the drive still has, after an interrupted move or restore, stays and only gets its data back. */
+  async #restoreOnDrive(locked: LockedObject, drive: Drive, id: string, versionId: string): Promise<void> {
+    const { volume, path } = locked.subject;
+    const { versions, inline } = parseXlMeta(await drive.readFile(SYSTEM_VOLUME, `${DIRECTORY}/${id}/xl.meta`));
+    const [entry] = versions;
+    if (entry === undefined) return;
+    const data = inline.get(entry.header.versionId);
+    const dataDir = entryDataDir(entry);
+    const hasParts = dataDir !== undefined && (await hasData(drive, id, dataDir));
+    const meta = await orUndefined(
+      drive.readXlMeta(volume, path, { inline: false }).then(parseXlMeta),
+      'file-not-found',
+      'metadata-corrupt',
+    );
+    const current = meta?.versions.find(({ header }) => header.versionId === versionId);
+    if (current !== undefined && !(hasParts && entryDataDir(current) === dataDir)) return;
+    await changeDrive(drive, this.context.random.uuid(), locked, {
+      kind: 'put',
+      entry: current ?? withVersionId(entry, versionId),
+      ...(data && { inline: data }),
+      ...(hasParts && { dataFrom: `${DIRECTORY}/${id}/${dataDir}` }),
+    });
+  }
+}
+
+function withVersionId(entry: XlVersionEntry, versionId: string): XlVersionEntry {
+  if (entry.header.versionId === versionId) return entry;
+  if (entry.header.type === 'legacy')
+    throw new StorageError(
+      'precondition-failed',
+      'An object in the format before 2020 can only be the null version: delete the current null version to restore it',
+    );
+  return encodeVersion({ ...decodeVersion(entry), versionId }, { shardIndex: entryShardIndex(entry) });
+}
+
+async function holdersOf({ drives }: ErasureSet, id: string): Promise<Drive[]> {
+  const holds = async (drive: Drive | undefined): Promise<Drive[]> =>
+    drive?.state === 'online' && (await outcomeOf(drive.listDir(SYSTEM_VOLUME, `${DIRECTORY}/${id}`))).ok
+      ? [drive]
+      : [];
+  return (await Promise.all(drives.map(holds))).flat();
 }
 
 /** True if all drives of the set are online, none is being healed, and each gave a conclusive response. */
 function isCertainlyDangling({ isCertain, subject }: DanglingVersion): boolean {
   const { set } = subject;
   return isCertain && set.drives.every((drive) => drive?.state === 'online' && !set.isHealing(drive));
-}
-
-function idOf({ subject, entry }: { subject: Pick<HealSubject, 'volume' | 'path'>; entry: XlVersionEntry }): string {
-  const { versionId, modTimeNs } = entry.header;
-  return hashOf(`${subject.volume}/${subject.path}\0${versionId}\0${modTimeNs}`);
-}
-
-function hashOf(name: string): string {
-  return createHash('sha256').update(name).digest('hex').slice(0, 32);
 }
 
 function sizeOf(entry: XlVersionEntry): number {

@@ -216,7 +216,7 @@ export interface JournalStatus {
   }[];
 }
 
-/** An object version, or its remains, that was quarantined because too few drives had it. */
+/** An object version, or its remains, that was quarantined because too few drives had it or another site deleted it. */
 export interface QuarantinedObject extends HealFailure {
   readonly id: string;
   readonly size: number;
@@ -227,11 +227,19 @@ export interface QuarantinedObject extends HealFailure {
   readonly drives: readonly string[];
 }
 
+/** They are called only for a version that site replication has dropped. */
+export interface RestoreHooks {
+  readonly before?: (bucket: string) => Promise<void>;
+  readonly after?: (bucket: string, key: string, versionId: string) => Promise<void>;
+}
+
 export interface Quarantine {
+  /** The versions that site replication has dropped, with the `BUCKET/KEY` of one. */
+  dropped(): Promise<{ readonly count: number; readonly example: string }>;
   /** Newest first. */
   list(): Promise<QuarantinedObject[]>;
   /** Restores an entry to its drives. Throws object-not-found, or precondition-failed if the version was rewritten. */
-  restore(id: string): Promise<void>;
+  restore(id: string, hooks?: RestoreHooks): Promise<void>;
   /** Permanently deletes the entries quarantined longer ago than this, and returns their number. */
   empty(options: { readonly olderThanMs: number }): Promise<number>;
 }

@@ -9,9 +9,9 @@ import {
   awaitsDeletion,
   isPendingFor,
   isReplica,
-  logsDeletions,
   notForwarded,
   replicationRules,
+  siteArns,
   tagsOf,
   type BucketSettings,
 } from '../../../shared/bucket/index.js';
@@ -69,7 +69,7 @@ export class ChangeRecorder {
 
   async recordsDeletions(): Promise<boolean> {
     const settings = await this.options.settings.read(this.bucket);
-    return replicationRules(settings).length > 0 || logsDeletions(settings);
+    return replicationRules(settings).length > 0;
   }
 
   async created(version: ObjectVersion): Promise<ObjectVersion> {
@@ -114,7 +114,7 @@ export class ChangeRecorder {
     const settings = await this.options.settings.read(this.bucket);
     if (isPurged(version.metaSys)) return awaitsDeletion(settings, version) ? 'keep' : 'remove';
     if (isLocal === true && isReplicated !== true) return 'remove';
-    if (logsDeletions(settings))
+    if (siteArns(settings).length > 0)
       this.#deleted = { versionId: version.versionId, modifiedMs: nsToMs(version.modTimeNs || this.#nowNs) };
     if (replicationRules(settings).length === 0) return 'remove';
     const tombstone =

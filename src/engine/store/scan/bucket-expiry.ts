@@ -6,11 +6,12 @@ import { errorMessage, isStorageError, StorageError } from '../../../shared/base
 import {
   awaitsReplication,
   datedVersion,
+  DAY_MS,
   dueNow,
   expiryRules,
+  isJoining,
   keptUntilMs,
   midnightAfter,
-  DAY_MS,
   type BucketSettings,
   type DatedVersion,
   type Expiry,
@@ -113,6 +114,7 @@ class BucketExpiry implements ScanVisitor {
 
   #due(key: string, versions: readonly ListedVersion[]): Expiry<ListedVersion>[] {
     const { nowMs, context } = this.options;
+    if (isJoining(this.#settings, nowMs)) return [];
     // The clock may have been set back since the scan began.
     const earliestMs = Math.min(nowMs, context.clock.now());
     return dueNow(expiryRules(this.#settings), key, versions, earliestMs, context.lifecycleDayMs);

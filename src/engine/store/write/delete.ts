@@ -20,6 +20,7 @@ import {
   type ObjectRef,
   type StoreContext,
 } from '../context.js';
+import { quarantineShards } from '../heal/quarantine-entry.js';
 import { rejectIfLocked, rejectIfReplacingLocked } from '../locks.js';
 import { versionInfo } from '../object-info.js';
 import type { FoundVersion } from '../read/read-version.js';
@@ -121,19 +122,22 @@ async function removeVersion(
   lock: LockHandle,
   options: VersionedDelete,
 ): Promise<DeleteResult> {
-  const { mayBypass, recorder } = options;
+  const { mayBypass, recorder, quarantineReason: reason } = options;
+  const kept = { keepsTierData: reason !== undefined };
   let found: FoundVersion | undefined;
   const cleared = new Set<number>();
   for (;;) {
     // A lock counts even if only some drives record it.
     const next = await locate(context, ref, { inline: false, queryAll: true });
     rejectIfLocked(context, ref, next, mayBypass);
+    if (reason !== undefined && next !== undefined && found === undefined)
+      await quarantineShards({ ref, found: next, lock }, { reason, quarantinedMs: context.clock.now() });
     const outcome = next && found === undefined ? await recorder?.deleted(next.version, options) : undefined;
     found ??= next;
     if (outcome === 'keep') break;
     if (next !== undefined && typeof outcome === 'object') {
       await writeOnlyCopy(context, { ref, set: next.queried, lock, versionId, staysInPool: true }, () =>
-        replaceWithMarker(context, ref, next, outcome, lock),
+        replaceWithMarker(context, ref, next, outcome, lock, kept),
       );
       break;
     }
@@ -141,7 +145,7 @@ async function removeVersion(
     const sets =
       next === undefined ? setsOf(context, ref).filter((set) => !cleared.has(set.poolIndex)) : [next.queried];
     for (const { poolIndex } of sets) cleared.add(poolIndex);
-    for (const set of sets) await removeFrom(context, ref, set, versionId, lock);
+    for (const set of sets) await removeFrom(context, ref, set, versionId, lock, kept);
     if (next === undefined || context.deployment.pools.length === 1) break;
   }
   if (found === undefined) {

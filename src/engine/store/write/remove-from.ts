@@ -39,6 +39,7 @@ export async function replaceWithMarker(
   found: FoundVersion | undefined,
   marker: DeleteMarker,
   lock: LockHandle,
+  options: Pick<TransactionRequest, 'keepsTierData'> = {},
 ): Promise<void> {
   const set = found?.queried ?? (await setForMarker(context, ref));
   const isInPlace = found?.version.kind === 'delete-marker';
@@ -47,7 +48,7 @@ export async function replaceWithMarker(
     : [marker];
   for (const record of records) {
     const entry = encodeVersion(record, { shardIndex: 1 });
-    await changeOnAll(context, ref, set, lock, () => ({ kind: 'put', entry }), { isInPlace });
+    await changeOnAll(context, ref, set, lock, () => ({ kind: 'put', entry }), { ...options, isInPlace });
   }
 }
 

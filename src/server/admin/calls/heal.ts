@@ -1,6 +1,7 @@
 /** `heal/...`: start, poll, stop; `background-heal/status`; and the quarantine, which only mts has. */
+import { isStorageError, orUndefined } from '../../../shared/base/index.js';
 import { defineSchema, type SchemaOutput } from '../../../shared/encoding/index.js';
-import type { HealDriveState, HealTarget } from '../../../engine/store/index.js';
+import type { HealDriveState, HealTarget, RestoreHooks } from '../../../engine/store/index.js';
 import { clientOf } from '../../../shared/net/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError, invalidArgument } from '../errors.js';
@@ -213,9 +214,18 @@ export async function listQuarantine(context: AdminContext): Promise<AdminRespon
 
 export async function restoreQuarantined(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const id = request.query.get('id') ?? '';
-  const known = await context.healing.quarantine.list();
-  if (!known.some((item) => item.id === id)) throw new AdminError('XMinioAdminNoSuchQuarantineItem');
-  await context.healing.quarantine.restore(id);
+  const { store, healing, replication } = context;
+  const hooks: RestoreHooks = {
+    // Its bucket may have been deleted with it.
+    async before(bucket) {
+      if ((await orUndefined(store.bucketSettings(bucket), 'bucket-not-found')) === undefined)
+        await orUndefined(store.makeBucket(bucket, { versioning: 'enabled', objectLock: false }), 'bucket-exists');
+    },
+    after: (...version) => replication.sendAsNew(...version),
+  };
+  await healing.quarantine.restore(id, hooks).catch((error: unknown) => {
+    throw isStorageError(error, 'object-not-found') ? new AdminError('XMinioAdminNoSuchQuarantineItem') : error;
+  });
   return { json: { id } };
 }
 

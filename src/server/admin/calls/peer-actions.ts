@@ -87,3 +87,15 @@ export async function authorizePeerIdentity(request: AdminRequest, body: Uint8Ar
   const action = entryOf(GRANTS, item['type'])?.(item);
   if (action) await refuseDenied(request, [action]);
 }
+
+/** Aligning a site with the members can replace every setting of a bucket, drop its versions and remove it. */
+export function authorizeAlignment(request: AdminRequest, bucket: string): Promise<void> {
+  const removals = [
+    's3:DeleteBucket',
+    's3:ForceDeleteBucket',
+    's3:DeleteBucketPolicy',
+    's3:DeleteObject',
+    's3:DeleteObjectVersion',
+  ];
+  return refuseDenied(request, request.who.isOwner ? [] : [...Object.values(SETTINGS), ...removals], bucket);
+}

@@ -1,10 +1,18 @@
 /** Site replication: the calls of `admin replicate`, and those that peer sites make. */
 import { SITE_ACCESS_KEY } from '../../iam/index.js';
+import { loadJoinCalls } from '../../join/index.js';
+import { requireMemberSite } from '../../s3/index.js';
 import type { SiteService } from '../../sites/index.js';
 import type { AdminCall, AdminRequest } from '../context.js';
 import { invalidArgument } from '../errors.js';
+import { jsonLines } from '../json-lines.js';
 import { readLargeJson, readSealedText } from '../sealed.js';
-import { authorizePeerBucketOperation, authorizePeerIdentity, authorizePeerSetting } from './peer-actions.js';
+import {
+  authorizeAlignment,
+  authorizePeerBucketOperation,
+  authorizePeerIdentity,
+  authorizePeerSetting,
+} from './peer-actions.js';
 import { metricsStream } from './streams.js';
 
 /** A group with some ten thousand members, or the largest bucket setting in base64. */
@@ -25,13 +33,36 @@ function demandAllIdentities(request: AdminRequest): void {
 
 const add: SiteCall = async (sites, request) => {
   demandAllIdentities(request);
-  const options = { replicatesExpiry: isSet(request, 'replicateILMExpiry'), isForced: isSet(request, 'force') };
-  return sites.add(request.who, await readSealedText(request), options);
+  const options = {
+    replicatesExpiry: isSet(request, 'replicateILMExpiry'),
+    isForced: isSet(request, 'force'),
+    allowsRemovals: isSet(request, 'allowRemovals'),
+    returning: request.query.get('returning')?.split('\n') ?? [],
+  };
+  const [body, { prepareJoin }] = await Promise.all([readSealedText(request), loadJoinCalls()]);
+  return sites.add(request.who, () => prepareJoin(sites.context, body, options));
+};
+
+const align: AdminCall = async ({ sites, store }, request) => {
+  demandAllIdentities(request);
+  for (const { name } of await store.listBuckets()) await authorizeAlignment(request, name);
+  const [body, { context }, { alignSite }] = await Promise.all([
+    readSealedText(request),
+    sites.service(),
+    loadJoinCalls(),
+  ]);
+  const options = {
+    isDryRun: request.query.get('dryRun') !== 'false',
+    isReturning: isSet(request, 'returning'),
+    replicatesExpiry: isSet(request, 'replicateILMExpiry'),
+  };
+  return jsonLines((signal) => alignSite(context, body, { ...options, signal }));
 };
 
 const join: SiteCall = async (sites, request) => {
   demandAllIdentities(request);
-  await sites.join(request.who, await readSealedText(request));
+  const [body, { admitUnaligned }] = await Promise.all([readSealedText(request), loadJoinCalls()]);
+  await sites.join(request.who, body, (peers) => admitUnaligned(sites.context, request.who, peers));
 };
 
 const edit: SiteCall = async (sites, request) => {
@@ -44,7 +75,8 @@ const edit: SiteCall = async (sites, request) => {
   return sites.edit(await readSealedText(request), enables === disables ? undefined : enables);
 };
 
-const metainfo: SiteCall = (sites, request) => {
+const metainfo: SiteCall = async (sites, request) => {
+  if (isSet(request, 'mts-history')) return { mtsHistory: await (await loadJoinCalls()).siteHistory(sites.context) };
   const isMinio = request.message.headers['user-agent']?.startsWith('MinIO') === true;
   return sites.metainfo({ 'minio-view': String(isMinio), ...queryOf(request) });
 };
@@ -86,6 +118,9 @@ export function withSiteResync(otherMetrics: AdminCall): AdminCall {
 
 function row(method: string, path: string, name: string, action: string, siteCall: SiteCall) {
   const call: AdminCall = async (context, request) => {
+    // A site that has moved announces its endpoint while nothing responds at the old one.
+    if (request.who.accessKey === SITE_ACCESS_KEY)
+      await requireMemberSite(context.sites, request.message, { mayBeUnreachable: path === 'peer/edit' });
     const json = await siteCall(await context.sites.service(), request);
     return json === undefined ? { empty: 200 } : { json };
   };
@@ -107,6 +142,13 @@ export const SITE_CALLS = [
   row('PUT', 'state/edit', 'SRStateEdit', 'Operation', receiving('receiveState')),
   row('GET', 'peer/idp-settings', 'SRPeerGetIDPSettings', 'Add', (sites) => sites.idpSettings()),
   row('PUT', 'peer/join', 'SRPeerJoin', 'Add', join),
+  {
+    method: 'PUT',
+    path: 'site-replication/peer/align',
+    name: 'SRPeerAlign',
+    needs: ['SiteReplicationAdd'],
+    call: align,
+  },
   row('PUT', 'peer/edit', 'SRPeerEdit', 'Add', receiving('receiveEdit')),
   row('PUT', 'peer/remove', 'SRPeerRemove', 'Remove', receiving('receiveRemoval')),
   row(

@@ -5,8 +5,7 @@ import { useDirectIo } from '../../../engine/drive/index.js';
 import type { EventDispatcher } from '../../events/index.js';
 import { policyWarnings, type Authority, type PolicyListener } from '../../iam/index.js';
 import type { TargetProxy, Replication } from '../../replication/index.js';
-import { createS3Handler, type S3RequestHandler, type Traffic } from '../../s3/index.js';
-import type { Sites } from '../../sites/index.js';
+import { createS3Handler, type S3RequestHandler, type SiteChecks, type Traffic } from '../../s3/index.js';
 import type { Store } from '../../../engine/store/index.js';
 import type { CacheSync } from '../node/cache-sync.js';
 import type { IdentitySettings } from '../node/identities.js';
@@ -19,6 +18,8 @@ export interface S3Settings extends IdentitySettings {
   readonly encryptsAll: boolean;
   /** Their subdomains are buckets. */
   readonly domains: readonly string[];
+  /** Identifies this start of the node to peer sites. */
+  readonly instanceId: string;
   readonly hasConsole: boolean;
   /** The console has no port of its own. */
   readonly isBesideConsole: boolean;
@@ -34,7 +35,7 @@ interface Tools {
   readonly onPolicy?: PolicyListener | undefined;
   readonly events: EventDispatcher;
   readonly replication?: Replication;
-  readonly sites?: Sites;
+  readonly sites?: SiteChecks;
   readonly proxy?: TargetProxy;
   readonly deploymentId: string;
   readonly clock: Clock;

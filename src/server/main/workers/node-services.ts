@@ -41,5 +41,6 @@ export function serveWorkers(
     replication.proxied(...(payload as Parameters<Replication['proxied']>)),
   );
   service.handle('sites.deliver', ({ payload }) => sites.deliver((payload as string) || undefined));
+  service.handle('sites.sender', ({ payload }) => sites.refusalOf(payload as string));
   serveNotices(service, opened, store.reported);
 }

@@ -65,7 +65,7 @@ import { NODE_NAME, removeSocket } from './node-endpoint.js';
 import { nodeNotices } from './node-notices.js';
 import { nodeQuotas } from './node-quotas.js';
 import { relayRequest } from './relay.js';
-import { reportingTo, workerProxy } from './worker-replication.js';
+import { reportingTo, workerProxy, workerSites } from './worker-replication.js';
 import { WorkerDrives } from './worker-drives.js';
 
 /** A bucket change is acknowledged once all processes know of it; this limits the wait for an unresponsive one. */
@@ -219,7 +219,13 @@ export class RequestWorker implements WorkerCalls {
       store: this.#identities.recorder.store(store),
       kms,
       authority: this.#identities.authority,
-      proxy: workerProxy(node, settings.authorities, { ...common, kms }),
+      proxy: workerProxy(node, settings.authorities, {
+        ...common,
+        kms,
+        deploymentId: this.#opened.deployment.id,
+        instanceId: settings.instanceId,
+      }),
+      sites: workerSites(node),
       deploymentId: this.#opened.deployment.id,
       events,
       log: this.#log,

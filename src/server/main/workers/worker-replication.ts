@@ -1,7 +1,8 @@
 /** A request worker's part in bucket replication. Its node does the sending. */
 import type { Peer } from '../../../shared/net/index.js';
-import { TargetProxy, TargetClients, TRANSFER_WAIT_MS } from '../../replication/index.js';
+import { senderName, TargetClients, TargetProxy, TRANSFER_WAIT_MS } from '../../replication/index.js';
 import type { RecordedChange } from '../../../engine/store/index.js';
+import type { SenderRefusal, SiteChecks } from '../../s3/index.js';
 
 /** A change that does not reach the node is still marked on the drives, where the scanner finds it. */
 export function reportingTo(node: Peer): (change: RecordedChange) => Promise<void> {
@@ -11,12 +12,22 @@ export function reportingTo(node: Peer): (change: RecordedChange) => Promise<voi
   };
 }
 
-type ProxyTools = Pick<ConstructorParameters<typeof TargetProxy>[0], 'kms' | 'clock'>;
+type ProxyTools = Pick<ConstructorParameters<typeof TargetProxy>[0], 'kms' | 'clock'> &
+  Parameters<typeof senderName>[0];
 
 export function workerProxy(node: Peer, authorities: readonly string[], tools: ProxyTools): TargetProxy {
   return new TargetProxy({
     ...tools,
-    clients: new TargetClients(authorities),
+    clients: new TargetClients(authorities, senderName(tools)),
     onProxied: (...counted) => void node.call('replication.proxied', counted).catch(() => undefined),
   });
+}
+
+export function workerSites(node: Peer): SiteChecks {
+  return {
+    refusalOf: async (sender) =>
+      ((await node.call('sites.sender', sender, { deadlineMs: TRANSFER_WAIT_MS })) ?? undefined) as
+        | SenderRefusal
+        | undefined,
+  };
 }

@@ -95,8 +95,8 @@ export interface KeySyncOptions {
   readonly onOutcome: (outcome: VersionOutcome) => Promise<void>;
   /** Called when another target needs a key again. */
   readonly onPending: (arn: string, key: string) => void;
-  /** Throws while this site may hold versions that were deleted on the peer site with this deployment ID. */
-  readonly requireCurrent: (deploymentId: string) => Promise<void>;
+  /** Throws while this site may not send to the peer site. @param isNew this process has accepted the change */
+  readonly requireCurrent: (deploymentId: string, isNew: boolean) => Promise<void>;
 }
 
 export interface KeyRequest {
@@ -149,8 +149,9 @@ export class KeySync {
     if (this.#isPlain) for (const version of all) this.#claimed.add(remoteVersionOf(version, arn) ?? '');
     const site = siteOfArn(settings, arn);
     // After a restore from a backup, the backlog has versions that were sent and deleted long ago.
-    if (site !== undefined && all.some((version) => !this.#isFirstAttempt(version)))
-      await this.options.requireCurrent(site).catch((error: unknown) => {
+    const isNew = all.every((version) => this.#isFirstAttempt(version));
+    if (site !== undefined && all.length > 0)
+      await this.options.requireCurrent(site, isNew).catch((error: unknown) => {
         this.#failure = { message: errorMessage(error), isRejection: false, isPostponed: true };
       });
     let isStopped = this.#failure !== undefined;

@@ -1,5 +1,5 @@
 /** DeleteObject from another server: creates a delete marker with its id and time, or deletes a version or a marker. */
-import { markedAsReplica } from '../../../shared/bucket/index.js';
+import { markedAsReplica, quarantineReasonOf } from '../../../shared/bucket/index.js';
 import { msToNs, NULL_VERSION_ID } from '../../../shared/format/index.js';
 import type { VersionInfo } from '../../../engine/store/index.js';
 import { refuseVersionDeletion } from '../access/permission.js';
@@ -82,11 +82,13 @@ export async function receiveVersionDeletion(
   checkKey(key);
   await refuseVersionDeletion(permission, bucket, key, versionId);
   const mayBypass = await replicaMayBypass(request, claim);
-  requireSameBucket(claim.source, await context.store.bucketSettings(bucket));
+  const settings = await context.store.bucketSettings(bucket);
+  requireSameBucket(claim.source, settings);
+  const quarantineReason = claim.isFromSite ? quarantineReasonOf(bucket, settings) : undefined;
   const precondition = async (current: VersionInfo | undefined): Promise<void> => {
     if (current !== undefined && (await isSuperseded(context, bucket, claim, current))) throw new Superseded();
   };
-  const options = { versionId, mayBypass, isLocal: true, isReplicated: true };
+  const options = { versionId, mayBypass, quarantineReason, isLocal: true, isReplicated: true };
   const deleted = await context.store
     .delete(bucket, key, versionId === NULL_VERSION_ID ? { ...options, precondition } : options)
     .catch((error: unknown) => {

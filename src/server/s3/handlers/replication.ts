@@ -22,7 +22,7 @@ async function protectSiteRules(
   bucket: string,
   rules: readonly ReplicationRule[],
 ): Promise<void> {
-  if ((await sites?.keepsSiteRules(bucket, rules)) !== false) return;
+  if ((await sites?.keepsSiteRules?.(bucket, rules)) !== false) return;
   throw new S3Error(
     'InvalidRequest',
     'The rules named site-repl-* belong to site replication. Change them with "mts admin replicate".',

@@ -216,7 +216,7 @@ function checkedQuota(bytes: Uint8Array): Uint8Array | undefined {
 }
 
 /** The peer's expiration rules with this site's own transitions and rules for incomplete uploads. */
-function mergedLifecycle(
+export function mergedLifecycle(
   settings: BucketSettings,
   bytes: Uint8Array | undefined,
   isMinioView: boolean,

@@ -14,6 +14,7 @@ import {
   hasExcludedPrefix,
   isReplica,
   pendingSinceMs,
+  quarantineReasonOf,
   replaces,
   sentTimeNs,
   siteStateDocuments,
@@ -144,6 +145,7 @@ async function deleteReplicated(
   const deleter = peers.find(({ deploymentID }) => deploymentID === by);
   const holders = deleter === undefined ? peers : [deleter];
   const { restoredMs = 0 } = bucketSiteState(bucket, settings);
+  const quarantineReason = quarantineReasonOf(bucket, settings);
   // The site that wrote a replica decides for it.
   const wasSent = (key: string, version: Version): boolean =>
     !hasExcludedPrefix(settings, key) &&
@@ -163,7 +165,12 @@ async function deleteReplicated(
         if (current !== undefined && current.modTimeNs !== version.modTimeNs)
           throw new StorageError('precondition-failed', `${bucket}/${key} was replaced`);
       };
-      const deleting = store.delete(bucket, key, { versionId: version.versionId, isLocal: true, precondition });
+      const deleting = store.delete(bucket, key, {
+        versionId: version.versionId,
+        isLocal: true,
+        precondition,
+        quarantineReason,
+      });
       await orUndefined(deleting, 'precondition-failed', 'object-locked');
     }
   };

@@ -1,9 +1,10 @@
 /** The replication rule and remote target that every bucket has for each peer, with MinIO's names. */
 import {
+  isJoining,
   isSiteRule,
-  siteRuleId,
-  replicationRules,
   NEW_VERSIONING_DOCUMENTS,
+  replicationRules,
+  siteRuleId,
   type BucketSettings,
   type ReplicationRule,
 } from '../../../shared/bucket/index.js';
@@ -60,6 +61,7 @@ export async function linkBucket(context: SiteContext, bucket: string, empty: re
     const current = await replication.configuration.read(bucket);
     if (JSON.stringify(wanted(current)) !== JSON.stringify(current))
       await replication.configuration.edit(bucket, wanted);
+    if (isJoining(settings, 0)) await changeSiteState(context, bucket, () => ({ joinsUntilMs: undefined }));
   });
 }
 

@@ -157,7 +157,7 @@ function present<Value>(value: Value | null | undefined, member: string): Value 
   return value;
 }
 
-function changeIn(context: SiteContext, item: IdentityItem): IdentityChange | Promise<IdentityChange> {
+export function changeIn(context: SiteContext, item: IdentityItem): IdentityChange | Promise<IdentityChange> {
   switch (item.type) {
     case 'policy':
       return policyChange(item.name, item.policy);

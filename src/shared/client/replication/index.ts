@@ -90,9 +90,21 @@ export class ReplicationAdmin {
 
   async addSites(
     sites: readonly { name: string; endpoints: string; accessKey: string; secretKey: string }[],
-    options: { readonly replicateILMExpiry: boolean; readonly force: boolean },
+    options: {
+      readonly replicateILMExpiry: boolean;
+      readonly force: boolean;
+      /** The names of the returning sites. */
+      readonly returning?: readonly string[];
+      /** Confirms that the join quarantines versions or revokes access. */
+      readonly allowRemovals?: boolean;
+    },
   ): Promise<SitesResult> {
-    const query = { replicateILMExpiry: String(options.replicateILMExpiry), force: String(options.force) };
+    const query = {
+      replicateILMExpiry: String(options.replicateILMExpiry),
+      force: String(options.force),
+      returning: options.returning?.join('\n') || undefined,
+      allowRemovals: options.allowRemovals ? 'true' : undefined,
+    };
     return this.#site('PUT', 'add', query, await this.#calls.seal(sites));
   }
 

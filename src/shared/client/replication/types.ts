@@ -130,6 +130,8 @@ export interface SitesStatus {
   readonly mts?: {
     /** Unfinished exchanges of state, and changes that this site or a peer has refused. */
     readonly waits?: readonly string[];
+    /** For each site that has quarantined versions in a join or a restore, a text with the command that restores them. */
+    readonly quarantined?: readonly string[];
     /** The buckets that have not yet received the existing versions of the `awaited` sites. */
     readonly incomplete?: readonly {
       readonly bucket: string;

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
 
 import { silentLog, SystemClock, ThreadPool, type Log, type Schedule } from '../../../../src/shared/base/index.js';
+import { Admin } from '../../../../src/shared/client/admin/index.js';
 import { Identities } from '../../../../src/shared/client/identities/index.js';
 import { isS3Error, type VersionEntry } from '../../../../src/shared/client/index.js';
 import { ReplicationAdmin } from '../../../../src/shared/client/replication/index.js';
@@ -101,7 +102,7 @@ export class Member extends Site implements AsyncDisposable {
     readonly gateway: Gateway,
     private readonly options: MemberOptions,
   ) {
-    super({ url: `http://127.0.0.1:${port}`, ...ROOT });
+    super({ url: `http://127.0.0.1:${port}`, ...ROOT }, name);
   }
 
   static async start(name: string, options: MemberOptions = {}): Promise<Member> {
@@ -182,6 +183,24 @@ export class Member extends Site implements AsyncDisposable {
     return this.#copy('backup', 'drive');
   }
 
+  /** Starts a second server, at another address, on a copy of the drives. */
+  async startCopy(): Promise<Member> {
+    const port = await reservePort();
+    const copy = new Member(this.name, port, await Gateway.to(port), this.options);
+    await this.stop();
+    cpSync(this.#folder.toString(), copy.#folder.toString(), { recursive: true });
+    await this.start();
+    await copy.start();
+    return copy;
+  }
+
+  /** The versions in the quarantine, as `BUCKET/KEY VERSION`. */
+  async quarantined(): Promise<string[]> {
+    return (await new Admin(this.s3).listQuarantine())
+      .map(({ bucket, object, versionId }) => `${bucket}/${object} ${versionId}`)
+      .sort();
+  }
+
   async #copy(from: string, to: string): Promise<void> {
     const folder = this.#folder.toString();
     await this.stop();
@@ -195,16 +214,25 @@ export class Member extends Site implements AsyncDisposable {
     return { [`MC_HOST_${this.name}`]: this.address.url.replace('//', `//${ROOT.accessKey}:${ROOT.secretKey}@`) };
   }
 
-  /** Gives the failures of the first synchronization. */
+  /** Gives the failures of the first synchronization. @param force also confirms removals */
   async join(others: readonly Member[], force = false, replicateILMExpiry = false): Promise<string | undefined> {
     const sites = [this, ...others].map(({ name, gateway }) => ({ name, endpoints: gateway.url, ...ROOT }));
-    return (await this.sites.addSites(sites, { replicateILMExpiry, force })).initialSyncErrorMessage || undefined;
+    return (
+      (await this.sites.addSites(sites, { replicateILMExpiry, force, allowRemovals: force })).initialSyncErrorMessage ||
+      undefined
+    );
   }
 
   /** Empty for a bucket that is missing. */
   async versions(bucket: string): Promise<readonly VersionEntry[]> {
     try {
-      return (await this.s3.listVersions(bucket)).entries;
+      let page = await this.s3.listVersions(bucket);
+      const entries = [...page.entries];
+      while (page.next !== undefined) {
+        page = await this.s3.listVersions(bucket, { marker: page.next });
+        entries.push(...page.entries);
+      }
+      return entries;
     } catch (error) {
       if (isS3Error(error, 'NoSuchBucket')) return [];
       throw error;

@@ -5,7 +5,6 @@ import { expect, vi } from 'vitest';
 import { Admin } from '../../../../src/shared/client/admin/admin.js';
 import { isS3Error } from '../../../../src/shared/client/index.js';
 import { compareBuckets, s3Repairs, s3Side } from '../../../../src/shared/client/verify/index.js';
-import { compareSites } from '../../../../src/shared/client/verify/site.js';
 import { generator } from '../../fuzzing.js';
 import { keyOf } from '../../sites/site.js';
 import { scaled } from '../../soak.js';
@@ -13,6 +12,8 @@ import { COLLECTIONS, entriesIn, ENTRIES, EXPIRY, policyOf, type Collection } fr
 import { EXPIRE_MARKERS, EXPIRE_NONCURRENT, oddPolicy, publicPolicy, retentionOf } from './documents.js';
 import { NONE, Register, versionViolations, type Written } from './expected.js';
 import { KMS, Member, ROOT, shortenTimers, skewClocks, skipArgon2, UNPROXIED } from './member.js';
+import { contentsOf, expectNoLoss, misuse, OUTSIDER, planReturn, type Contents } from './operators.js';
+import { pendingWork, reportedLosses } from './progress.js';
 import { ModelUser, USER_CHANGES } from './users.js';
 
 const BUCKETS = ['docs', 'share', 'vault'] as const;
@@ -22,7 +23,7 @@ const STEPS_PER_ROUND = process.env['MTS_TEST_SEED'] || process.env['MTS_TEST_MI
 const SETTLED = { timeout: Number(process.env['MTS_TEST_SETTLE_MS'] ?? 200_000), interval: 500 };
 
 /** Each is one round of a history. */
-const EVENTS = ['add', 'restore', 'rejoin', 'rejoinEmpty'] as const;
+const EVENTS = ['add', 'restore', 'rejoin', 'rejoinEmpty', 'drill'] as const;
 type Event = (typeof EVENTS)[number];
 
 interface HistoryOptions {
@@ -59,11 +60,11 @@ class History {
   readonly #written: Written[] = [];
   readonly #registers = new Map<string, Register>();
   /** Whether each access key must work. */
-  readonly #keys = new Map<string, boolean>();
+  readonly #keys = new Map([[OUTSIDER, false]]);
   readonly #users = ['bert', 'cleo'].map((name) => new ModelUser(name));
   /** The only site that changes a subject in this round, so that its last change must win. */
   readonly #owners = new Map<string, Member>();
-  readonly #backups = new Set<Member>();
+  readonly #backups = new Map<Member, Contents>();
   /** The versions of `logs/app.log` that each site must keep. Only site b expires them, unless the rules are shared. */
   readonly #archived = new Map<Member, string[]>();
   /** What is left to draw of each list. */
@@ -76,6 +77,7 @@ class History {
   readonly #deleted = new Set<string>();
   /** In this round. */
   #hadOutage = false;
+  #expires = true;
   #counter = 100;
   #rounds = 0;
 
@@ -101,6 +103,7 @@ class History {
       if (a.isMts) await new Admin(a.s3).setQuota('vault', 0);
       for (const { event } of order) {
         if (event === 'add') await this.add(third).then(() => this.#steps());
+        else if (event === 'drill') await this.#drill();
         else await (event === 'restore' ? this.#restore() : this.#rejoin(event === 'rejoinEmpty'));
         await this.settle();
       }
@@ -147,6 +150,7 @@ class History {
     const [near, far] = this.members.filter((one) => one !== lost) as [Member, Member];
     await near.sites.removeSites([lost.name], false);
     lost.gateway.refuses = /^GET [^ ]*[?&]versions/;
+    this.#archived.delete(lost);
     await near.join([far, lost], true, this.#sharesExpiry);
     await vi.waitFor(async () => expect(await lost.targets('docs')).toHaveLength(2), SETTLED);
     far.gateway.isCut = true;
@@ -200,39 +204,58 @@ class History {
     this.#archived.delete(site);
     await site.restore();
     await this.#attempt(site, 'putDocs');
+    await this.settle();
+    await expectNoLoss(site, this.#backups.get(site)!);
   }
 
-  /** A site is removed, both sides go on, and it joins again: with its data, or after its buckets were emptied. */
+  /** A second server runs on a copy of a site's drives, and is used for tests. */
+  async #drill(): Promise<void> {
+    const site = this.#pick(this.members.filter(({ isMts }) => isMts));
+    await using copy = await site.startCopy();
+    this.#log.push(`a copy of ${site.name} ${await misuse(copy, () => true)}`);
+    await this.#steps(STEPS_PER_ROUND / 2);
+    await this.settle();
+  }
+
+  /** A site is removed, both sides go on, and it joins again after some or all kinds of misuse. */
   async #rejoin(isEmptied: boolean): Promise<void> {
     const site = this.#pick(this.members.filter(({ isMts }) => isMts));
     const adder = this.members.find((one) => one !== site && one.isMts);
     if (adder === undefined) return;
-    this.#log.push(`${site.name} is removed${isEmptied ? ' and emptied' : ''}`);
+    // Versions that expire meanwhile would change the counts of the plan.
+    const expiring = this.members.find(({ name }) => name === 'b')!;
+    await expiring.call({ method: 'DELETE', bucket: 'logs', query: { lifecycle: '' } });
+    this.#expires = false;
+    const isUnaware = this.#random() < 0.4;
+    this.#log.push(`${site.name} is removed${isUnaware ? ' while it is offline' : ''}`);
+    if (isUnaware) await site.stop();
     await adder.sites.removeSites([site.name], false);
+    await site.start();
     this.members.splice(this.members.indexOf(site), 1);
+    this.#archived.delete(site);
     // The sites get a new key.
     if (this.members.length === 1) this.#backups.clear();
     const [inside, outside] = this.#users as [ModelUser, ModelUser];
     const wasThere = inside.exists;
     await this.#changeUser(adder, inside, this.#pick(['remove', 'recreate']));
     if (wasThere) await inside.changeRemoved(site);
-    await this.#changeUser(site, outside, this.#draw(USER_CHANGES));
+    this.#owners.set(outside.name, site);
     await this.#deleteSettled(adder);
-    if (isEmptied) {
-      this.#archived.delete(site);
-      for (const { key, versionId } of await site.versions('docs')) await site.s3.delete('docs', key, { versionId });
-      for (const bucket of ['share', 'full']) await site.s3.deleteBucket(bucket, { force: true });
-    }
+    this.#log.push(`${site.name} ${await misuse(site, () => isEmptied || this.#random() < 0.6)}`);
     await this.#steps(STEPS_PER_ROUND / 2);
+    await this.settle();
+    if (isUnaware) await site.sites.removeSites([], true);
+    this.#log.push(`${site.name}: ${await outside.changeOutside(site, this.#draw(USER_CHANGES))}`);
     await this.#attempt(site, 'putDocs');
-    await this.#endFaults();
+    const others = this.members.filter((one) => one !== adder);
+    const expectPlanned = await planReturn([adder, ...others], site, this.#sharesExpiry);
     this.#log.push(`${site.name} joins again`);
     this.members.push(site);
-    await adder.join(
-      this.members.filter((one) => one !== adder),
-      true,
-      this.#sharesExpiry,
-    );
+    await adder.join([...others, site], true, this.#sharesExpiry);
+    await this.settle();
+    await expectPlanned();
+    await expiring.putDocument('logs', '', { lifecycle: '' }, EXPIRE_NONCURRENT);
+    this.#expires = true;
   }
 
   async #deleteSettled(site: Member): Promise<void> {
@@ -299,8 +322,8 @@ class History {
     for (const key of KEYS) {
       const first = this.#pick(holders);
       for (const site of [first, ...holders.filter((one) => one !== first)]) {
-        for (const earlier of this.#written) if (earlier.key === key) earlier.disposition = 'deleted';
         await this.#put(site, 'docs', key);
+        if (site !== a) this.#written.at(-1)!.disposition = 'deleted';
       }
     }
     await this.#prepare(a);
@@ -373,8 +396,10 @@ class History {
     user: (site) => this.#changeUser(site, this.#pick(this.#users), this.#draw(USER_CHANGES)),
     backUp: async (site) => {
       if (!site.isMts || this.members.length === 1) return undefined;
+      const before = await contentsOf(site);
       await site.backUp();
-      this.#backups.add(site);
+      const { versions } = await contentsOf(site);
+      this.#backups.set(site, { ...before, versions: before.versions.filter((one) => versions.includes(one)) });
       return 'of its drives';
     },
     folder: async (site) => {
@@ -559,7 +584,11 @@ class History {
         const body = Buffer.from(JSON.stringify(peer));
         await site.admin('PUT', 'site-replication/resync/op', { operation: 'start' }, body).catch(() => undefined);
       }
-    const checks = [() => this.#pending(), () => this.#violations(), () => this.#losses()];
+    const checks = [
+      () => pendingWork(this.members),
+      () => this.#violations(),
+      () => reportedLosses(this.members, this.#rounds),
+    ];
     await vi
       .waitFor(async () => {
         await this.#repairFolder();
@@ -594,38 +623,6 @@ class History {
     }
   }
 
-  async #pending(): Promise<string[]> {
-    const found: string[] = [];
-    for (const site of this.members.filter(({ isMts }) => isMts)) {
-      const { peers, incomplete = [], waits = [] } = (await site.sites.sitesStatus({ buckets: 'true' })).mts!;
-      found.push(...[...waits, ...incomplete].map((wait) => `${site.name} waits: ${JSON.stringify(wait)}`));
-      if (peers.length !== this.members.length - 1) found.push(`${site.name} has ${peers.length} peers`);
-      for (const { name, pendingChanges, errors } of peers)
-        if (pendingChanges > 0) found.push(`${site.name} has changes for ${name}: ${errors.join()}`);
-      for (const { bucket, backlog, scanning, lastError } of await site.targets(''))
-        if (backlog.count > 0 || scanning) found.push(`${site.name} has a backlog in ${bucket}: ${lastError?.message}`);
-    }
-    return found;
-  }
-
-  /** What `verify` reports, apart from the lifecycle rules that each site has for itself and from the root user's key. */
-  async #losses(): Promise<string[]> {
-    const found: string[] = [];
-    const options = { withBytes: false, signal: new AbortController().signal };
-    // A chain that starts elsewhere in each round, so that each site is a source and a target.
-    for (let index = this.#rounds; index < this.#rounds + this.members.length - 1; index++) {
-      const [source, target] = [index, index + 1].map((one) => this.members[one % this.members.length]) as [
-        Member,
-        Member,
-      ];
-      for await (const line of compareSites(source.s3, target.s3, options)) {
-        if (!('isLoss' in line) || !line.isLoss || line.bucket === 'logs' || 'isNotReplicated' in line) continue;
-        found.push(`verify ${source.name} ${target.name}: ${JSON.stringify(line)}`);
-      }
-    }
-    return found;
-  }
-
   async #violations(): Promise<string[]> {
     const found: string[] = [];
     for (const bucket of BUCKETS) {
@@ -655,7 +652,8 @@ class History {
       const ids = (await site.versions('logs')).map(({ versionId }) => versionId);
       if (ids.length === 0 || this.#archived.get(site)?.some((id) => !ids.includes(id)))
         found.push(`${site.name}: lost a version of logs/app.log`);
-      if (site.name === 'b' && !this.#hasSkew && ids.length > 1) found.push('b: logs/app.log does not expire');
+      if (site.name === 'b' && this.#expires && !this.#hasSkew && ids.length > 1)
+        found.push('b: logs/app.log does not expire');
     }
     const keys = [['anna', true] as const, ...this.#keys].map(([name, works]) => [keyOf(name), works] as const);
     for (const [key, works] of [...keys, ...this.#users.flatMap(({ expected }) => expected)])

@@ -49,6 +49,19 @@ export class ModelUser {
     return `${name} ${change}`;
   }
 
+  /** A change on a removed site. Its revocations reach the members with the join, and its grants never do. */
+  async changeOutside(site: Member, change: (typeof USER_CHANGES)[number]): Promise<string> {
+    const before = this.#current && { ...this.#current };
+    const text = await this.change(site, change);
+    const after = this.#current;
+    if (after === undefined || after.user === before?.user) return text;
+    const isRotated = after.key === before?.key;
+    if (isRotated) this.#revoked.pop();
+    this.#revoked.push(after.user, ...(isRotated ? [] : [after.key]));
+    this.#current = isRotated ? before : undefined;
+    return text;
+  }
+
   /** New credentials on a site that has missed the removal of the user. They must end with it. */
   async changeRemoved(site: Member): Promise<void> {
     const [user, key] = [this.#newKey(this.name), this.#newKey(`${this.name}-key-${this.#counter}`)];

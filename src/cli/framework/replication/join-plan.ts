@@ -1,0 +1,37 @@
+/** The plan of a join as text. */
+import { sanitize } from '../../../shared/base/index.js';
+import type { JoinChange, JoinEffect, Sides } from '../../../shared/client/index.js';
+
+const LABELS: Readonly<Record<JoinEffect, string>> = {
+  bucketsAdded: '+ Buckets',
+  versionsAdded: '+ Object versions',
+  objectsOverwritten: '~ Existing keys that get a new current version',
+  identitiesAdded: '+ Identities',
+  accessRevoked: '- Access that the returning site has revoked',
+  versionsQuarantined: '- Object versions, moved to the quarantine',
+  objectsHidden: "- Objects hidden by the members' delete markers",
+  markersRemoved: '- Delete markers',
+  bucketsRemoved: '- Buckets',
+  settingsReplaced: '~ Bucket settings, replaced or removed',
+  propertiesReplaced: "~ Object tags and folder objects, replaced by the members'",
+  identitiesRemoved: '- Identities',
+  identitiesReplaced: "~ Identities, replaced by the members'",
+};
+
+export function joinPlanText({ members, joiners }: Sides, changes: readonly JoinChange[]): string {
+  const section = (title: string, name: string): string[] => {
+    const lines = changes
+      .filter(({ site }) => site === name)
+      .map(({ effect, count, examples, isMinimum }) => {
+        const shown = [...examples, ...(count > examples.length ? ['...'] : [])].join(', ');
+        return `  ${LABELS[effect]}: ${isMinimum === true ? 'at least ' : ''}${count} (${shown})`;
+      });
+    return [title, ...(lines.length > 0 ? lines : ['  No changes'])];
+  };
+  return [
+    ...section(`${members.length === 1 ? 'Member' : 'Members'} ${members.map(({ name }) => name).join(', ')}`, ''),
+    ...joiners.flatMap(({ name, isReturning }) => section(`${isReturning ? 'Returning' : 'New'} site ${name}`, name)),
+  ]
+    .map((line) => sanitize(line))
+    .join('\n');
+}

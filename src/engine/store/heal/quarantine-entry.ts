@@ -1,0 +1,114 @@
+/** The files of a quarantine entry, and the move of an intact version into one. */
+import { createHash } from 'node:crypto';
+import { errorMessage, StorageError } from '../../../shared/base/index.js';
+import { storedDocument } from '../../../shared/encoding/index.js';
+import {
+  entryDataDir,
+  parseXlMeta,
+  serializeXlMeta,
+  SYSTEM_VOLUME,
+  tierAloneOf,
+  type XlVersionEntry,
+} from '../../../shared/format/index.js';
+import { writeQuorum, type LockHandle } from '../../cluster/index.js';
+import type { Drive } from '../../drive/index.js';
+import type { ObjectRef } from '../context.js';
+import { outcomeOf } from '../outcomes.js';
+import type { FoundVersion } from '../read/read-version.js';
+import type { HealFailure } from './types.js';
+
+export const DIRECTORY = 'mts/quarantine';
+/** The IDs of the versions that site replication has dropped begin with it, so they are counted without being read. */
+export const DROPPED_PREFIX = 'site-';
+
+/** `versionId` is empty where the metadata cannot be read. */
+export interface EntryInfo extends HealFailure {
+  readonly size: number;
+  readonly quarantinedMs: number;
+}
+
+export const entryInfoDocument = storedDocument<EntryInfo>({
+  name: 'quarantine record',
+  version: 1,
+  schema: (v) =>
+    v.openFields({
+      bucket: v.pipe(v.string(), v.nonEmpty()),
+      object: v.pipe(v.string(), v.nonEmpty()),
+      versionId: v.string(),
+      size: v.number(),
+      quarantinedMs: v.number(),
+      reason: v.string(),
+    }),
+});
+
+export const entryInfoPath = (id: string): string => `${DIRECTORY}/${id}/about.json`;
+
+export function idOf({ subject, entry }: { subject: { volume: string; path: string }; entry: XlVersionEntry }): string {
+  const { versionId, modTimeNs } = entry.header;
+  return hashOf(`${subject.volume}/${subject.path}\0${versionId}\0${modTimeNs}`);
+}
+
+export function hashOf(name: string): string {
+  return createHash('sha256').update(name).digest('hex').slice(0, 32);
+}
+
+/** Writes one drive's record of a version, with its inline data, to an entry. */
+export async function writeEntry(
+  drive: Drive,
+  id: string,
+  { entry, inline }: { readonly entry: XlVersionEntry; readonly inline: Uint8Array | undefined },
+  info: EntryInfo,
+): Promise<void> {
+  const own = { versions: [entry], inline: new Map(inline === undefined ? [] : [[entry.header.versionId, inline]]) };
+  await drive.writeFile(SYSTEM_VOLUME, `${DIRECTORY}/${id}/xl.meta`, serializeXlMeta(own));
+  await drive.writeFile(SYSTEM_VOLUME, entryInfoPath(id), entryInfoDocument.encode(info));
+}
+
+/**
+ * Moves the shards of a version to the quarantine, before the caller removes its record under the same lock. No shard
+ * moves until a write quorum has the entry, and a retry continues it. Throws write-quorum.
+ */
+export async function quarantineShards(
+  { ref, found, lock }: { readonly ref: ObjectRef; readonly found: FoundVersion; readonly lock: LockHandle },
+  about: Pick<EntryInfo, 'reason' | 'quarantinedMs'>,
+): Promise<void> {
+  const { version, queried, slots } = found;
+  if (version.kind !== 'object') return;
+  const { bucket, key, path } = ref;
+  const { versionId, size, erasure } = version;
+  const id = DROPPED_PREFIX + idOf({ subject: { volume: bucket, path }, entry: found.entry });
+  const onQuorum = async <T>(work: readonly Promise<T>[]): Promise<T[]> => {
+    const outcomes = await Promise.all(work.map(outcomeOf));
+    const values = outcomes.flatMap((one) => (one.ok ? [one.value] : []));
+    if (values.length >= writeQuorum(erasure.dataShards, erasure.parityShards)) return values;
+    const [reason = 'drives are offline or lack it'] = outcomes.flatMap((one) =>
+      one.ok ? [] : errorMessage(one.error),
+    );
+    const message = `${bucket}/${key} cannot be moved to the quarantine (${reason}); run "mts admin heal", then retry`;
+    throw new StorageError('write-quorum', message, { bucket, key, versionId });
+  };
+  const prepare = async (drive: Drive): Promise<{ drive: Drive; dataDir: string | undefined }> => {
+    const meta = parseXlMeta(await drive.readXlMeta(bucket, path, { inline: true }));
+    const entry = meta.versions.find(({ header }) => header.versionId === versionId);
+    if (entry === undefined) throw new StorageError('file-not-found', `${drive.endpoint} lacks the version`);
+    const inline = meta.inline.get(versionId);
+    const hasFiles = inline === undefined && size > 0 && tierAloneOf(version) === undefined;
+    const dataDir = hasFiles ? entryDataDir(entry) : undefined;
+    if (dataDir !== undefined && meta.versions.some((other) => other !== entry && entryDataDir(other) === dataDir))
+      throw new StorageError('precondition-failed', 'it shares its data with another version');
+    await writeEntry(drive, id, { entry, inline }, { bucket, object: key, versionId, size, ...about });
+    return { drive, dataDir };
+  };
+  const holders = await onQuorum(slots.flatMap((slot) => queried.drives[slot] ?? []).map(prepare));
+  await lock.check();
+  await onQuorum(
+    holders.map(async ({ drive, dataDir }) => {
+      if (dataDir !== undefined && !(await hasData(drive, id, dataDir)))
+        await drive.moveData(bucket, path, dataDir, `${DIRECTORY}/${id}/${dataDir}`);
+    }),
+  );
+}
+
+export async function hasData(drive: Drive, id: string, dataDir: string): Promise<boolean> {
+  return (await drive.listDir(SYSTEM_VOLUME, `${DIRECTORY}/${id}`)).includes(`${dataDir}/`);
+}

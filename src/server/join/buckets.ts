@@ -1,0 +1,122 @@
+/** Aligns the buckets of a joining site and their settings with those of the members. */
+import { NEW_VERSIONING_DOCUMENTS } from '../../shared/bucket/index.js';
+import { isS3Error, readText, type S3 } from '../../shared/client/index.js';
+import { parseJson } from '../../shared/encoding/index.js';
+import type { BucketDocumentName } from '../../shared/format/index.js';
+import { loadJoinParts, SiteError, type SettingType } from '../sites/index.js';
+import type { Alignment } from './alignment.js';
+import { alignVersions } from './versions.js';
+
+/** If the join fails, lifecycle expiration continues after this time. */
+const EXPIRY_PAUSE_MS = 24 * 3_600_000;
+
+const RESOURCES: Readonly<Record<SettingType, string>> = {
+  'version-config': 'versioning',
+  'object-lock-config': 'object-lock',
+  'public-access-block': 'publicAccessBlock',
+  'policy-config': 'policy',
+  tags: 'tagging',
+  'sse-config': 'encryption',
+  'quota-config': 'quota',
+  'lc-config': 'lifecycle',
+  'cors-config': 'cors',
+};
+
+export async function alignBuckets(alignment: Alignment): Promise<void> {
+  const { context, members, isDryRun, signal } = alignment;
+  const { changeSiteState } = await loadJoinParts();
+  const created = members.map(
+    ({ buckets }) => new Map(buckets.map(({ name, createdAt }) => [name, createdAt.getTime()])),
+  );
+  for (const { name } of await context.store.listBuckets()) {
+    signal.throwIfAborted();
+    const originMs = created[0]?.get(name);
+    if (created.some((buckets) => buckets.has(name) !== (originMs !== undefined)))
+      throw new SiteError(
+        `Only some members have the bucket ${name}; retry when "mts admin replicate status" shows them in sync`,
+      );
+    const nowMs = context.clock.now();
+    // No earlier deletion of a bucket with this name applies to it any more.
+    if (!isDryRun)
+      await changeSiteState(context, name, ({ liveMs }) => ({
+        ...(originMs !== undefined && { originMs: Math.max(originMs, 1) }),
+        liveMs: Math.max(liveMs, originMs ?? nowMs),
+        joinsUntilMs: nowMs + EXPIRY_PAUSE_MS,
+      }));
+    await (originMs === undefined ? alignOwnBucket(alignment, name) : alignSharedBucket(alignment, name, originMs));
+  }
+}
+
+/** A setting that differs is removed, and all are dated like the bucket, so that those of the members prevail. */
+async function alignSharedBucket(alignment: Alignment, bucket: string, originMs: number): Promise<void> {
+  const {
+    context,
+    joiner,
+    members: [member],
+    plan,
+  } = alignment;
+  const { canonicalSetting, mergedLifecycle, SETTINGS } = await loadJoinParts();
+  const settings = await context.store.bucketSettings(bucket);
+  const documents = new Map<BucketDocumentName, Uint8Array>();
+  for (const setting of SETTINGS) {
+    const { type, document, isMtsOnly } = setting;
+    documents.set(document, settings.documents.get(document) ?? new Uint8Array());
+    if (type === 'lc-config' ? !alignment.replicatesExpiry : isMtsOnly && member.history === undefined) continue;
+    const [own, theirs] = await Promise.all([joiner, member].map(({ s3 }) => readSetting(s3, bucket, type)));
+    if (canonicalSetting(setting, own) === canonicalSetting(setting, theirs)) continue;
+    if (type === 'object-lock-config' && theirs === undefined)
+      throw new SiteError(
+        `Its bucket ${bucket} has object lock, which the members' bucket has not and which cannot be turned off. ` +
+          'Remove that bucket there, or add an empty deployment',
+      );
+    plan.note(joiner.name, 'settingsReplaced', `${RESOURCES[type]} of ${bucket}`);
+    const isPermanent = type === 'version-config' || type === 'object-lock-config';
+    const rest = type === 'lc-config' ? mergedLifecycle(settings, undefined, false) : isPermanent ? theirs : undefined;
+    documents.set(document, rest ?? new Uint8Array());
+  }
+  await alignVersions(alignment, bucket, member);
+  if (!alignment.isDryRun) await context.store.updateBucket(bucket, documents, Math.max(originMs, 1));
+}
+
+/** Undefined where it is not set. The join enables versioning everywhere. */
+async function readSetting(s3: S3, bucket: string, type: SettingType): Promise<Uint8Array | undefined> {
+  const where =
+    type === 'quota-config'
+      ? { plainPath: '/minio/admin/v3/get-bucket-quota', query: { bucket } }
+      : { bucket, query: { [RESOURCES[type]]: '' } };
+  try {
+    const text = await readText((await s3.request({ method: 'GET', ...where })).body);
+    return Buffer.from(
+      type !== 'version-config' || text.includes('>Enabled</Status>') ? text : NEW_VERSIONING_DOCUMENTS.enabled,
+    );
+  } catch (error) {
+    if (isS3Error(error) && [404, 501].includes(error.status) && error.code !== 'NoSuchBucket') return undefined;
+    throw error;
+  }
+}
+
+/** The members may have deleted it, so a returning site brings it only for its new versions, and without its grants. */
+async function alignOwnBucket(alignment: Alignment, bucket: string): Promise<void> {
+  const {
+    context: { store },
+    joiner,
+    isDryRun,
+    plan,
+  } = alignment;
+  const keepsVersions = await alignVersions(alignment, bucket, undefined);
+  if (joiner.isReturning && !keepsVersions) {
+    plan.note(joiner.name, 'bucketsRemoved', bucket);
+    if (!isDryRun) await store.deleteBucket(bucket, { force: false });
+    return;
+  }
+  plan.noteForMembers('bucketsAdded', bucket);
+  const bytes = (await store.bucketSettings(bucket)).documents.get('PolicyConfigJSON');
+  if (!joiner.isReturning || bytes === undefined) return;
+  const policy = parseJson(bytes) as { readonly Statement?: unknown };
+  const statements = [policy.Statement ?? []].flat() as readonly { readonly Effect?: unknown }[];
+  const denials = statements.filter(({ Effect }) => Effect === 'Deny');
+  if (denials.length === statements.length) return;
+  plan.note(joiner.name, 'settingsReplaced', `Allow statements in the policy of ${bucket}`);
+  const rest = Buffer.from(denials.length === 0 ? '' : JSON.stringify({ ...policy, Statement: denials }));
+  if (!isDryRun) await store.updateBucket(bucket, new Map([['PolicyConfigJSON', rest]]));
+}

@@ -1,0 +1,133 @@
+/** The server's part in a join: checking the sites for `add`, and aligning this site with the members. */
+import { errorMessage } from '../../shared/base/index.js';
+import { loadJoin, type AlignmentResult, type JoinOptions, type S3 } from '../../shared/client/index.js';
+import { parseJson } from '../../shared/encoding/index.js';
+import type { Requester } from '../iam/index.js';
+import { loadJoinParts, SiteError, type PreparedJoin, type SiteContext } from '../sites/index.js';
+import type { Alignment } from './alignment.js';
+import { alignBuckets } from './buckets.js';
+import { alignIdentities, removeIdentities, siteHistory } from './identities.js';
+
+export { siteHistory };
+
+export interface AddOptions extends JoinOptions {
+  /** Lets sites join that already have buckets. */
+  readonly isForced: boolean;
+  readonly allowsRemovals: boolean;
+}
+
+/** Checks all sites before any is changed, then aligns the joining ones. Throws SiteError. */
+export function prepareJoin(context: SiteContext, body: string, options: AddOptions): Promise<PreparedJoin> {
+  return withClients(context, body, async (clients) => {
+    const { Join, siteAccess } = await loadJoin();
+    const join = await Join.of(clients, options);
+    const self = join.sites.find(({ deploymentID }) => deploymentID === context.deploymentId);
+    if (self === undefined) throw new SiteError('The site that receives this request must be one of the sites');
+    if (self.group.length === 0 && join.sides.members[0].group.length > 0)
+      throw new SiteError('The site that receives this request must be one of the members');
+    const candidates = join.sites.map(({ s3, deploymentID, buckets }) => {
+      const access = siteAccess(s3);
+      return { ...access, endpoint: access.endpoints, deploymentID, hasBuckets: buckets.length > 0 };
+    });
+    await Promise.all(candidates.map((site) => requireSameProviders(context, site)));
+    if (!options.isForced) join.requireForce();
+    const [removal] = (await join.plan({ isComplete: false })).removals;
+    if (removal !== undefined && !options.allowsRemovals)
+      throw new SiteError(
+        `The join would remove data or access (${removal.examples.join(', ')}). Review it with ` +
+          '"mts admin replicate add --dry-run", then confirm it with --yes',
+      );
+    await join.align();
+    return { candidates, replicatesExpiry: join.replicatesExpiry };
+  });
+}
+
+async function requireSameProviders(context: SiteContext, site: PreparedJoin['candidates'][number]): Promise<void> {
+  const { idpDifference, idpSettings } = await loadJoinParts();
+  await context.clients.using(site, async (client) => {
+    const settings = parseJson(await client.call('GET', 'site-replication/peer/idp-settings'));
+    const difference = idpDifference(idpSettings(context), settings);
+    if (difference !== undefined)
+      throw new SiteError(
+        `Its identity provider settings differ from this site's in ${difference}`,
+        'XMinioSiteReplicationIAMConfigMismatch',
+      );
+  });
+}
+
+type AlignOptions = Pick<Alignment, 'replicatesExpiry' | 'isDryRun' | 'signal'> & { readonly isReturning: boolean };
+
+/** Never throws, because its response has begun. @param body this site, then the members */
+export async function* alignSite(
+  context: SiteContext,
+  body: string,
+  options: AlignOptions,
+): AsyncGenerator<AlignmentResult, void> {
+  const align = async (clients: readonly S3[]): Promise<AlignmentResult> => {
+    const { inspectSite, JoinPlan } = await loadJoin();
+    const [self, member, ...others] = await Promise.all(clients.map(inspectSite));
+    if (
+      self?.deploymentID !== context.deploymentId ||
+      member === undefined ||
+      member.deploymentID === self.deploymentID
+    )
+      throw new SiteError('The site cannot reach itself and the members at the URLs of their aliases');
+    if (self.group.length > 0) throw new SiteError('It already replicates with other sites');
+    const plan = new JoinPlan();
+    const joiner = { ...self, isReturning: options.isReturning };
+    const alignment: Alignment = { ...options, context, joiner, members: [member, ...others], plan };
+    await alignBuckets(alignment);
+    // They come last, so that a revocation on the members during a long comparison is not missed.
+    await alignIdentities(alignment);
+    if (!options.isDryRun) await forgetDeletions(context);
+    return { changes: plan.changes };
+  };
+  const run = (): Promise<AlignmentResult> => withClients(context, body, align);
+  yield await (options.isDryRun ? run() : context.outbox.exclusively('alignment', run)).catch((error: unknown) => ({
+    error: errorMessage(error),
+  }));
+}
+
+/** MinIO and earlier releases of mts align no site. They can add a former member that brings nothing along. */
+export async function admitUnaligned(
+  context: SiteContext,
+  who: Requester,
+  sites: readonly { readonly deploymentID: string }[],
+): Promise<void> {
+  const { peers } = await siteHistory(context);
+  if (['*', ...sites.map(({ deploymentID }) => deploymentID)].some((id) => Object.hasOwn(peers, id))) {
+    if ((await context.store.listBuckets()).length > 0)
+      throw new SiteError(
+        'This site is returning and has buckets; add it with "mts admin replicate add" and a current release of mts',
+      );
+    if (!who.isRoot)
+      throw new SiteError("This site is returning, so its users are replaced; add it with the root user's credentials");
+    await removeIdentities(context, new Set());
+  }
+  await forgetDeletions(context);
+}
+
+/** Without these records, nothing that was deleted here can be deleted on the members. */
+async function forgetDeletions({ outbox, deletions }: SiteContext): Promise<void> {
+  await deletions.clear();
+  for (const category of ['identities', 'buckets'] as const) await outbox.clearTombstones(category);
+}
+
+async function withClients<T>(
+  context: SiteContext,
+  body: string,
+  work: (clients: readonly S3[]) => Promise<T>,
+): Promise<T> {
+  const [{ addSchema, readMessage }, { JoinRefusal }] = await Promise.all([loadJoinParts(), loadJoin()]);
+  const clients = readMessage(addSchema, body).map(
+    (site) => context.clients.open({ ...site, endpoint: site.endpoints }).s3,
+  );
+  try {
+    return await work(clients);
+  } catch (error) {
+    if (!(error instanceof JoinRefusal)) throw error;
+    throw new SiteError(error.message, error.cause === undefined ? undefined : 'XMinioSiteReplicationPeerResp');
+  } finally {
+    for (const { transport } of clients) transport.close();
+  }
+}

@@ -1,0 +1,220 @@
+/** Leaves a joining site with only such versions as can be added to the members' without deleting or hiding one. */
+import { isDeepStrictEqual } from 'node:util';
+import type { VersionInfo } from '../../engine/store/index.js';
+import { compareKeys, mapInOrder } from '../../shared/base/index.js';
+import {
+  isBelowAny,
+  isLocked,
+  isReplica,
+  lockOf,
+  lockText,
+  REPLICATED_PROPERTIES,
+  replicationStatus,
+  tagsOf,
+  targetStatuses,
+  wasChanged,
+  withChangeTime,
+  withUnsentChanges,
+} from '../../shared/bucket/index.js';
+import {
+  loadVerify,
+  type InspectedSite,
+  type JoinEffect,
+  type ListedKey,
+  type ListedVersion,
+} from '../../shared/client/index.js';
+import {
+  decodeVersion,
+  isPurged,
+  nsToMs,
+  NULL_VERSION_ID,
+  type ObjectVersion,
+  type Version,
+} from '../../shared/format/index.js';
+import { keyPages, loadTransfer } from '../replication/index.js';
+import { SiteError } from '../sites/index.js';
+import type { Alignment } from './alignment.js';
+
+const CONCURRENCY = 16;
+
+interface ComparedKey {
+  readonly bucket: string;
+  readonly key: string;
+  /** Both are newest first. */
+  readonly own: readonly Version[];
+  readonly theirs: readonly ListedVersion[];
+}
+
+const REASONS = {
+  replaced: 'at a join, the members had another object under this version ID',
+  deleted: 'at a join, the members no longer had this replicated version',
+  hidden: 'it was written and deleted here before a join, and would have overwritten an object of the members',
+};
+
+/** True if a version stays. @param member undefined if the members lack the bucket */
+export async function alignVersions(
+  alignment: Alignment,
+  bucket: string,
+  member: InspectedSite | undefined,
+): Promise<boolean> {
+  const { excludedPrefixes } = await (member ?? alignment.joiner).s3.versioningState(bucket);
+  const align = async (compared: ComparedKey): Promise<boolean> => {
+    if (isBelowAny(excludedPrefixes, compared.key)) return true;
+    if (member === undefined || !needsLookup(alignment, compared)) return alignKey(alignment, compared);
+    return alignKey(alignment, { ...compared, theirs: await lookUp(alignment, compared) });
+  };
+  let keepsVersions = false;
+  for await (const keeps of mapInOrder(comparedKeys(alignment, bucket, member), CONCURRENCY, align))
+    keepsVersions ||= keeps;
+  return keepsVersions;
+}
+
+/** Merges the two listings, so that memory does not grow with the bucket. */
+async function* comparedKeys(
+  { context, signal }: Alignment,
+  bucket: string,
+  member: InspectedSite | undefined,
+): AsyncGenerator<ComparedKey, void> {
+  const { s3Side } = await loadVerify();
+  const listing =
+    member && s3Side(member.s3, bucket, { prefix: '', withBytes: false, signal }).keys()[Symbol.asyncIterator]();
+  const next = async (): Promise<ListedKey | undefined> => (await listing?.next())?.value as ListedKey | undefined;
+  let there = await next();
+  for await (const page of keyPages(context.store, bucket, { signal }))
+    for (const { key, versions } of page) {
+      for (; there !== undefined && compareKeys(there.key, key) < 0; there = await next())
+        yield { bucket, key: there.key, own: [], theirs: there.versions };
+      const own = versions.filter(({ header }) => !header.isFreeVersion).map((entry) => decodeVersion(entry));
+      yield { bucket, key, own, theirs: there?.key === key ? there.versions : [] };
+      if (there?.key === key) there = await next();
+    }
+  for (; there !== undefined; there = await next()) yield { bucket, key: there.key, own: [], theirs: there.versions };
+}
+
+/** A listing can lack a version: one member lags behind another, and MinIO omits `a/b` if `a` is an object. */
+function needsLookup(alignment: Alignment, { own, theirs }: ComparedKey): boolean {
+  const { members } = alignment;
+  if (members.length === 1 && (theirs.length > 0 || members[0].history !== undefined)) return false;
+  const listed = new Set(theirs.map(({ versionId }) => versionId));
+  return own
+    .filter(({ versionId }) => !listed.has(versionId))
+    .some((one) => one.kind !== 'object' || one.versionId === NULL_VERSION_ID || wasShared(alignment, one));
+}
+
+/** The versions of a key that any member has. */
+async function lookUp({ members, signal }: Alignment, { bucket, key, theirs }: ComparedKey): Promise<ListedVersion[]> {
+  const { listedVersions } = await loadTransfer();
+  const found = new Map(theirs.map((one) => [one.versionId, one]));
+  for (const { s3 } of members)
+    for await (const one of listedVersions({ s3, bucket, protocol: 'replica', signal }, key))
+      if (!found.has(one.versionId))
+        found.set(one.versionId, { ...one, size: one.sizeBytes, modifiedMs: one.modifiedAt.getTime() });
+  return [...found.values()].sort((a, b) => b.modifiedMs - a.modifiedMs);
+}
+
+function wasShared({ joiner, members }: Alignment, version: Version): boolean {
+  const ids = [...members.map(({ deploymentID }) => deploymentID), ...Object.keys(joiner.history?.peers ?? {})];
+  const wasSent = [...targetStatuses(version)].some(
+    ([arn, status]) => status === 'COMPLETED' && ids.some((id) => arn.includes(id)),
+  );
+  return joiner.isReturning && (wasSent || isReplica(version));
+}
+
+/** True if a version stays. */
+async function alignKey(alignment: Alignment, compared: ComparedKey): Promise<boolean> {
+  const {
+    context: { store, clock },
+    joiner,
+    isDryRun,
+    plan,
+  } = alignment;
+  const { bucket, key, theirs } = compared;
+  const name = `${bucket}/${key}`;
+  const own = compared.own.filter(({ metaSys }) => !isPurged(metaSys));
+  const listed = new Map(theirs.map((one) => [one.versionId, one]));
+  const isCommon = ({ versionId, kind, modTimeNs }: Version): boolean => {
+    const copy = listed.get(versionId);
+    if (copy?.isDeleteMarker !== (kind !== 'object')) return false;
+    return copy.modifiedMs === nsToMs(modTimeNs) || (copy.isDeleteMarker && versionId !== NULL_VERSION_ID);
+  };
+  const drop = async (version: Version, effect: JoinEffect, quarantineReason?: string): Promise<void> => {
+    plan.note(joiner.name, effect, name);
+    const precondition = (current: VersionInfo | undefined): void => {
+      if (current !== undefined && current.modTimeNs !== version.modTimeNs)
+        throw new SiteError(`${name} was written during the join; stop the clients of this site, then retry`);
+    };
+    if (!isDryRun)
+      await store.delete(bucket, key, { versionId: version.versionId, isLocal: true, precondition, quarantineReason });
+  };
+  const [latest] = own;
+  const isUncovered = theirs.length > 0 && latest?.kind === 'delete-marker' && !isCommon(latest);
+  const common = new Set<string>();
+  let added: Version | undefined;
+  // The oldest goes first, so that a retry after an interruption still finds the marker above a hidden version.
+  for (const version of own.toReversed()) {
+    const isReplaced = listed.has(version.versionId);
+    if (isCommon(version)) {
+      common.add(version.versionId);
+      if (version.kind === 'object') await alignProperties(alignment, compared, version);
+    } else if (version.kind !== 'object') {
+      if (theirs.length > 0 || added === undefined) await drop(version, 'markersRemoved');
+    } else {
+      const reason = isReplaced
+        ? 'replaced'
+        : wasShared(alignment, version)
+          ? 'deleted'
+          : isUncovered
+            ? 'hidden'
+            : undefined;
+      const lock = lockOf(version.metaUser);
+      if (reason !== undefined && !isLocked(lock, { nowMs: clock.now() })) {
+        const isFolder = isReplaced && key.endsWith('/') && version.size === 0;
+        await (isFolder ? drop(version, 'propertiesReplaced') : drop(version, 'versionsQuarantined', REASONS[reason]));
+        continue;
+      }
+      if (isReplaced)
+        throw new SiteError(
+          `${name} is ${lockText(lock)}, and would replace the members' object; add an empty deployment instead`,
+        );
+      plan.noteForMembers('versionsAdded', name);
+      added = version;
+    }
+  }
+  // A deletion that was pending when this site left would be sent now.
+  for (const { versionId, metaSys } of isDryRun ? [] : compared.own)
+    if (isPurged(metaSys))
+      await store.records.update(bucket, key, versionId, (current) =>
+        current && isPurged(current.metaSys) ? 'remove' : undefined,
+      );
+  for (const { versionId, isDeleteMarker } of theirs)
+    if (!isDeleteMarker && !common.has(versionId)) plan.note(joiner.name, 'versionsAdded', name);
+  const [current] = theirs;
+  if (current !== undefined && added !== undefined && nsToMs(added.modTimeNs) >= current.modifiedMs)
+    plan.noteForMembers('objectsOverwritten', name);
+  else if (current?.isDeleteMarker === true && latest?.kind === 'object') plan.note(joiner.name, 'objectsHidden', name);
+  return added !== undefined || common.size > 0;
+}
+
+/** The members' tags replace those here. A lock that is dated like its version can no longer weaken theirs. */
+async function alignProperties(
+  alignment: Alignment,
+  { bucket, key }: ComparedKey,
+  version: ObjectVersion,
+): Promise<void> {
+  const { context, joiner, members, isDryRun, plan } = alignment;
+  const isDated = REPLICATED_PROPERTIES.some((property) => wasChanged(version, property));
+  // Only a version with a replication status records its changes.
+  if (!isDated && replicationStatus(version) !== undefined) return;
+  const tags = await members[0].s3.tagsOf(bucket, key, version.versionId);
+  const differs = !isDeepStrictEqual({ ...tags }, Object.fromEntries(new URLSearchParams(tagsOf(version))));
+  if (differs) plan.note(joiner.name, 'propertiesReplaced', `${bucket}/${key}`);
+  if (isDryRun || !(differs || isDated)) return;
+  await context.store.records.update(bucket, key, version.versionId, (current) => {
+    if (current?.kind !== 'object') return undefined;
+    const metaUser = new Map([...current.metaUser].filter(([name]) => name.toLowerCase() !== 'x-amz-tagging'));
+    if (Object.keys(tags).length > 0) metaUser.set('X-Amz-Tagging', new URLSearchParams(tags).toString());
+    let metaSys = withUnsentChanges(current.metaSys, []);
+    for (const property of REPLICATED_PROPERTIES) metaSys = withChangeTime(metaSys, property, current.modTimeNs);
+    return { ...current, metaUser, metaSys };
+  });
+}

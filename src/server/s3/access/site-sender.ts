@@ -1,0 +1,29 @@
+/** The check of who sends a change with the service account of site replication. */
+import type { IncomingMessage } from 'node:http';
+import { SENDER_HEADER, type ReplicationRule } from '../../../shared/bucket/index.js';
+import { S3Error } from '../errors.js';
+
+export interface SenderRefusal {
+  readonly reason: string;
+  /** False if the sender could not be checked. */
+  readonly isCertain: boolean;
+}
+
+export interface SiteChecks {
+  /** @param sender empty for MinIO and earlier releases of mts, which do not name themselves */
+  refusalOf(sender: string): Promise<SenderRefusal | undefined>;
+  /** A request worker passes these requests to its node. */
+  keepsSiteRules?(bucket: string, rules: readonly ReplicationRule[]): Promise<boolean>;
+}
+
+/** Reads are not checked, because the check itself is one. @throws S3Error AccessDenied, ServiceUnavailable */
+export async function requireMemberSite(
+  sites: SiteChecks | undefined,
+  { method, headers }: Pick<IncomingMessage, 'method' | 'headers'>,
+  { mayBeUnreachable = false } = {},
+): Promise<void> {
+  if (method === 'GET' || method === 'HEAD') return;
+  const refusal = await sites?.refusalOf(String(headers[SENDER_HEADER] ?? ''));
+  if (refusal !== undefined && (refusal.isCertain || !mayBeUnreachable))
+    throw new S3Error(refusal.isCertain ? 'AccessDenied' : 'ServiceUnavailable', refusal.reason);
+}

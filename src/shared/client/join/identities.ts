@@ -1,0 +1,123 @@
+/** What a join does with identities. Those of the members prevail, and a returning site can only take access away. */
+import { isDeepStrictEqual } from 'node:util';
+import { Identities } from '../identities/index.js';
+import { identitiesOf, type Identity } from '../verify/site-identities.js';
+import type { JoinPlan } from './plan.js';
+import type { InspectedSite, Joiner } from './sides.js';
+
+export interface IdentityPlan {
+  /** The members' identities that the joining site lacks, or has in another form, in the order of their dependencies. */
+  readonly copied: readonly Identity[];
+  /** The identities of the joining site that stay as they are, as `KIND NAME`. */
+  readonly kept: ReadonlySet<string>;
+  /** Those of them that the members have too. */
+  readonly common: ReadonlySet<string>;
+  /** Each takes access away on the members. */
+  readonly revocations: readonly (() => Promise<unknown>)[];
+}
+
+interface Revocation {
+  readonly text: string;
+  readonly run: (iam: Identities) => Promise<unknown>;
+}
+
+type ById = ReadonlyMap<string, Identity>;
+
+const BUILT_IN = /^policy (consoleAdmin|diagnostics|readonly|readwrite|writeonly)$/;
+const idOf = ({ kind, name }: Identity): string => `${kind} ${name}`;
+const namesIn = (identity: Identity | undefined, field: string): string[] =>
+  JSON.parse(identity?.fields[field] ?? '[]') as string[];
+
+async function sharedIdentities({ s3 }: InspectedSite): Promise<ById> {
+  return new Map((await identitiesOf(s3)).flatMap((one) => (one.isLocal === true ? [] : [[idOf(one), one]])));
+}
+
+/** Changes nothing. */
+export async function planIdentities(member: InspectedSite, joiner: Joiner, plan: JoinPlan): Promise<IdentityPlan> {
+  const [theirs, own] = await Promise.all([sharedIdentities(member), sharedIdentities(joiner)]);
+  const [copied, kept, revocations] = [[] as Identity[], new Set<string>(), [] as Revocation[]];
+  for (const [id, identity] of theirs) {
+    const { changedMs = {}, removedMs = {} } = joiner.history ?? {};
+    // Releases differ in their built-in policies.
+    const isBuiltIn = BUILT_IN.test(id) && changedMs[id] === undefined;
+    if (isBuiltIn || isDeepStrictEqual(identity.fields, own.get(id)?.fields)) {
+      kept.add(id);
+      continue;
+    }
+    // MinIO shows no times, so its state is never taken for the earlier one.
+    const isLater = (ms = 0): boolean => joiner.isReturning && ms > (member.history?.changedMs[id] ?? Infinity);
+    const isRemoved = isLater(removedMs[id]);
+    const revoked = isRemoved || isLater(changedMs[id]) ? revocationsOf(identity, own.get(id), isRemoved, theirs) : [];
+    // An access key or a membership goes before its user, whose removal would make the request fail.
+    revocations.unshift(...revoked);
+    copied.push(identity);
+    for (const { text } of revoked) plan.noteForMembers('accessRevoked', text);
+    if (revoked.length === 0) plan.note(joiner.name, own.has(id) ? 'identitiesReplaced' : 'identitiesAdded', id);
+  }
+  const common = new Set(kept);
+  for (const id of own.keys()) {
+    if (theirs.has(id) || BUILT_IN.test(id)) continue;
+    if (joiner.isReturning || member.history?.removedMs[id] !== undefined)
+      plan.note(joiner.name, 'identitiesRemoved', id);
+    else {
+      plan.noteForMembers('identitiesAdded', id);
+      kept.add(id);
+    }
+  }
+  const iam = new Identities(member.s3);
+  return {
+    copied,
+    kept,
+    common,
+    revocations: revocations.map(
+      ({ run }) =>
+        () =>
+          run(iam),
+    ),
+  };
+}
+
+/** The parts of a later change that grant nothing. Taking away a policy with a Deny statement would grant access. */
+function revocationsOf(before: Identity, after: Identity | undefined, isRemoved: boolean, all: ById): Revocation[] {
+  const { kind, name } = before;
+  const isDisabled = before.fields['status'] === 'enabled' && after?.fields['status'] === 'disabled';
+  const denies = (policy: string): boolean =>
+    namesIn(all.get(`policy ${policy}`), 'statements').some((text) => text.includes('Effect="Deny"'));
+  const lost = (field: string): string[] => {
+    const left = new Set(namesIn(after, field));
+    return namesIn(before, field).filter((one) => !left.has(one));
+  };
+  const disabling = (run: Revocation['run']): Revocation[] =>
+    isDisabled ? [{ text: `${kind} ${name} is disabled`, run }] : [];
+  if (kind === 'policy') return [];
+  if (kind === 'user' || kind === 'access key') {
+    if (isRemoved)
+      return [
+        {
+          text: `${kind} ${name} is removed`,
+          run: (iam) => iam[kind === 'user' ? 'users' : 'accessKeys'].remove(name),
+        },
+      ];
+    return disabling(({ users, accessKeys }) =>
+      kind === 'user' ? users.setStatus(name, 'disabled') : accessKeys.edit(name, { newStatus: 'off' }),
+    );
+  }
+  if (kind === 'group') {
+    if (namesIn(all.get(`policies of group ${name}`), 'policies').some(denies)) return [];
+    return [
+      ...disabling(({ groups }) => groups.setStatus(name, 'disabled')),
+      ...lost('members').map((user): Revocation => ({
+        text: `user ${user} leaves group ${name}`,
+        run: ({ groups }) => groups.remove(name, [user]),
+      })),
+    ];
+  }
+  const holder = kind === 'policies of group' ? 'group' : 'user';
+  const directory = all.has(`${holder} ${name}`) ? 'builtin' : 'ldap';
+  return lost('policies')
+    .filter((policy) => !denies(policy))
+    .map((policy) => ({
+      text: `policy ${policy} is detached from ${holder} ${name}`,
+      run: ({ policies }) => policies.detach([policy], holder === 'user' ? { user: name } : { group: name }, directory),
+    }));
+}

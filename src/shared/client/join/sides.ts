@@ -1,0 +1,137 @@
+/** Which of the listed sites are the members, whose state prevails, and which join them. */
+import { Admin } from '../admin/admin.js';
+import { IdentityCalls } from '../identities/calls.js';
+import { ReplicationAdmin } from '../replication/index.js';
+import type { Site } from '../replication/types.js';
+import type { BucketEntry } from '../s3-types.js';
+import type { S3 } from '../s3.js';
+import { JoinRefusal } from './plan.js';
+
+/** What an mts site remembers of site replication. */
+export interface SiteHistory {
+  /** By deployment ID, or `*` for peers that an earlier release has not recorded: how this site parted from each. */
+  readonly peers: Readonly<Record<string, 'stayed' | 'left' | ''>>;
+  /** Both by `KIND NAME`, with the kinds of `identitiesOf`. Built-in policies have no entry. */
+  readonly changedMs: Readonly<Record<string, number>>;
+  readonly removedMs: Readonly<Record<string, number>>;
+}
+
+export interface InspectedSite {
+  readonly name: string;
+  readonly s3: S3;
+  readonly deploymentID: string;
+  /** The sites with which it replicates, itself included. */
+  readonly group: readonly Site[];
+  readonly buckets: readonly BucketEntry[];
+  /** Undefined for MinIO and earlier releases of mts, which cannot be aligned. */
+  readonly history: SiteHistory | undefined;
+}
+
+export interface Joiner extends InspectedSite {
+  readonly isReturning: boolean;
+}
+
+export interface Sides {
+  /** The joining sites are compared with the first. */
+  readonly members: readonly [InspectedSite, ...InspectedSite[]];
+  readonly joiners: readonly Joiner[];
+}
+
+export async function inspectSite(s3: S3): Promise<InspectedSite> {
+  const { deploymentID = '' } = await new Admin(s3).info();
+  if (!/^[\w-]{1,64}$/.test(deploymentID)) throw new JoinRefusal('It reports no deployment ID');
+  const { enabled, sites } = await new ReplicationAdmin(s3).sites();
+  const query = { 'mts-history': 'true', 'api-version': '1' };
+  const info = await new IdentityCalls(s3).json<{ mtsHistory?: SiteHistory }>('GET', 'site-replication/metainfo', {
+    query,
+  });
+  const group = enabled ? (sites ?? []) : [];
+  return { name: s3.alias.name, s3, deploymentID, group, buckets: await s3.listBuckets(), history: info.mtsHistory };
+}
+
+const namesOf = (sites: readonly { name: string }[]): string => sites.map(({ name }) => name).join(', ');
+
+/** Throws JoinRefusal. @param returning the names of the sites that the operator has declared as returning */
+export function chooseSides(sites: readonly InspectedSite[], returning: readonly string[]): Sides {
+  for (const site of sites) {
+    const twin = sites.find(
+      (other) => other !== site && (other.deploymentID === site.deploymentID || other.name === site.name),
+    );
+    if (twin !== undefined)
+      throw new JoinRefusal(`The sites ${site.name} and ${twin.name} have the same name or the same deployment ID`);
+  }
+  const unknown = returning.find((name) => !sites.some((site) => site.name === name));
+  if (unknown !== undefined) throw new JoinRefusal(`--returning names ${unknown}, which is not among the sites`);
+  const eligible = sites.filter(({ name }) => !returning.includes(name));
+  const [first] = eligible;
+  if (first === undefined) throw new JoinRefusal('Not all sites can be returning; omit the one that stayed in use');
+  const isUnused = first.group.length + first.buckets.length === 0 && !sites.some((site) => werePeers(first, site));
+  const leader = (isUnused && eligible.find(({ buckets }) => buckets.length > 0)) || first;
+  const members = first.group.length > 0 ? membersOf(first, eligible) : [leader];
+  const joiners = sites
+    .filter((site) => !members.includes(site))
+    .map((site) => ({
+      ...site,
+      isReturning: returning.includes(site.name) || members.some((one) => werePeers(one, site)),
+    }));
+  if (joiners.length === 0) throw new JoinRefusal('These sites already replicate with each other');
+  const joined =
+    first.group.length > 0
+      ? joiners.find(({ group }) => group.length > 0)
+      : sites.find(({ group }) => group.length > 0);
+  if (joined !== undefined)
+    throw new JoinRefusal(
+      `The site ${joined.name} already replicates with other sites. If it is a member, list it first; if it was removed, run ` +
+        `"mts admin replicate remove ${joined.name} --all --force"`,
+    );
+  for (const joiner of joiners) {
+    if (first.group.length === 0 && joiner.isReturning && !returning.includes(joiner.name))
+      requireClear(leader, joiner);
+    for (const other of joiners) if (other !== joiner) refuseSharedBucket(joiner, other, 'Add one site at a time');
+  }
+  const [reference = leader, ...others] = members.toSorted((a, b) => Number(!a.history) - Number(!b.history));
+  return { members: [reference, ...others], joiners };
+}
+
+function membersOf({ group }: InspectedSite, listed: readonly InspectedSite[]): InspectedSite[] {
+  const missing = group.filter((site) => !listed.some(({ deploymentID }) => deploymentID === site.deploymentID));
+  if (missing.length > 0) throw new JoinRefusal(`All existing sites must be listed too. Missing: ${namesOf(missing)}`);
+  const members = listed.filter((site) => group.some(({ deploymentID }) => deploymentID === site.deploymentID));
+  // A join request would make such a site a member again without aligning it.
+  const former = members.find((site) => site.group.length === 0);
+  if (former === undefined) return members;
+  throw new JoinRefusal(
+    `The site ${former.name} has left site replication, but the first site still lists it. Remove it there with ` +
+      '"mts admin replicate remove", then add it again',
+  );
+}
+
+/** Also true for sites with a common former peer, through which they have shared their data. */
+function werePeers(one: InspectedSite, other: InspectedSite): boolean {
+  const knows = ({ history }: InspectedSite, site: InspectedSite): boolean => {
+    const theirs = Object.keys(site.history?.peers ?? { '*': '' });
+    return Object.keys(history?.peers ?? {}).some((id) =>
+      id === '*' ? theirs.length > 0 : id === site.deploymentID || theirs.includes(id),
+    );
+  };
+  return one !== other && (knows(one, other) || knows(other, one));
+}
+
+/** The order of the list decides only if the sites' own records confirm it, or if the later site is empty. */
+function requireClear(first: InspectedSite, joiner: InspectedSite): void {
+  const [own, theirs] = [first.history?.peers[joiner.deploymentID], joiner.history?.peers[first.deploymentID]];
+  const isContradicted = own === 'left' || theirs === 'stayed';
+  if (!isContradicted && (own === 'stayed' || theirs === 'left' || joiner.buckets.length === 0)) return;
+  throw new JoinRefusal(
+    `The sites ${first.name} and ${joiner.name} have replicated before, and it is unclear which one stayed in use` +
+      `${isContradicted ? `: ${first.name} is listed first, but was removed` : ''}. Name the other one, which takes over its ` +
+      'deletions, settings and users, with "mts admin replicate add --returning ALIAS --dry-run"',
+  );
+}
+
+export function refuseSharedBucket(one: InspectedSite, other: InspectedSite, remedy: string): void {
+  const names = new Set(other.buckets.map(({ name }) => name));
+  const shared = one.buckets.find(({ name }) => names.has(name));
+  if (shared !== undefined)
+    throw new JoinRefusal(`The sites ${one.name} and ${other.name} both have the bucket ${shared.name}. ${remedy}`);
+}

@@ -1,0 +1,144 @@
+// @module-tag long
+/** The return of a removed site, through the commands. test/server/sites/model.test.ts has the seeded histories. */
+import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+
+import { forEachParallel } from '../../../src/shared/base/index.js';
+import { runMts } from '../../support/clients/mts.js';
+import { publicPolicy } from '../../support/models/sites/documents.js';
+import { Member, shortenTimers, skipArgon2 } from '../../support/models/sites/member.js';
+import { planReturn } from '../../support/models/sites/operators.js';
+import { pendingWork, reportedLosses } from '../../support/models/sites/progress.js';
+import { Site } from '../../support/servers/replication-site.js';
+import { keyOf, setPolicy, WAIT } from '../../support/sites/site.js';
+import { IS_SOAK } from '../../support/soak.js';
+
+beforeEach(() => {
+  shortenTimers();
+  // The soak suite runs commands in processes of their own.
+  if (!IS_SOAK) skipArgon2();
+});
+
+const settled = (...sites: Member[]): Promise<void> =>
+  vi.waitFor(
+    async () => {
+      expect(await pendingWork(sites)).toEqual([]);
+      expect(await reportedLosses(sites)).toEqual([]);
+    },
+    { ...WAIT, interval: 500 },
+  );
+
+const commandOf = (a: Member, b: Member) => (line: string) => runMts(line.split(' '), { ...a.alias, ...b.alias });
+
+it('shows the plan, needs its own confirmation, and restores what it has quarantined on all sites', async () => {
+  await using a = await Member.start('a');
+  await using b = await Member.start('b');
+  const mts = commandOf(a, b);
+  for (const bucket of ['lab', 'old']) {
+    await a.makeBucket(bucket);
+    await a.put(bucket, 'archive', 'x'.repeat(300_000));
+  }
+  await a.putDocument('lab', '', { policy: '' }, publicPolicy('lab'));
+  expect((await mts('admin replicate add a b')).stdout).toMatch(/New site b\n.*Buckets: 2.*\n.*versions: 2 /);
+  await settled(a, b);
+  await a.sites.removeSites([], true);
+  for (const bucket of ['lab', 'old']) await a.s3.deleteBucket(bucket, { force: true });
+  await b.put('lab', 'recent');
+
+  expect((await mts('admin replicate add a b --force --yes')).stderr).toContain('unclear which one stayed in use');
+  const add = 'admin replicate add a b --returning b --force';
+  expect((await mts(`${add} --yes --dry-run`)).stdout).toContain('quarantine: 2 (lab/archive, old/archive)');
+  expect(await mts(add)).toMatchObject({ code: 1, stderr: expect.stringContaining('--yes') as string });
+  const sites = [a, b].map(({ name, address }) => ({ ...address, name, endpoints: address.url }));
+  await expect(a.sites.addSites(sites, { replicateILMExpiry: false, force: true, returning: ['b'] })).rejects.toThrow(
+    '--yes',
+  );
+  expect(await b.keys('lab')).toEqual(['archive', 'recent']);
+
+  expect(await mts(`${add} --yes`)).toMatchObject({ code: 0 });
+  await settled(a, b);
+  expect([await a.keys('lab'), await a.setting('lab', 'policy')]).toEqual([['recent'], '']);
+  const [, restore = ''] =
+    /2 versions of site b.*? run "mts (.+?)"/.exec((await mts('admin replicate status a')).stdout) ?? [];
+  expect(await mts(restore)).toMatchObject({ code: 0 });
+  await settled(a, b);
+  expect([await a.keys('lab'), await a.keys('old'), await b.quarantined()]).toEqual([
+    ['archive', 'recent'],
+    ['archive'],
+    [],
+  ]);
+  expect(await a.call({ method: 'GET', bucket: 'old', key: 'archive' })).toHaveLength(300_000);
+});
+
+it('takes over the revocations of a returning site, but not the removal of a Deny statement', async () => {
+  await using a = await Member.start('a');
+  await using b = await Member.start('b');
+  const denial = { Effect: 'Deny', Action: 's3:*', Resource: 'arn:aws:s3:::*' };
+  await a.iam.policies.create('denial', JSON.stringify({ Version: '2012-10-17', Statement: [denial] }));
+  const policies = { anna: 'readwrite,denial', bert: 'readwrite', cleo: 'readwrite', dora: 'readwrite' };
+  for (const [name, attached] of Object.entries(policies))
+    await a.putUser(keyOf(name)).then(() => setPolicy(a.s3, name, attached));
+  await a.iam.groups.add('barred', ['bert']);
+  await setPolicy(a.s3, 'barred', 'denial', true);
+  await a.join([b]);
+  await a.sites.removeSites(['b'], false);
+  await setPolicy(b.s3, 'anna', 'readwrite');
+  await b.iam.groups.remove('barred', ['bert']);
+  await setPolicy(b.s3, 'cleo', 'consoleAdmin');
+  await expect(b.join([a], true)).rejects.toThrow('b is listed first, but was removed');
+  await expect(a.join([b])).rejects.toThrow('(policy readwrite is detached from user cleo)');
+  await a.join([b], true);
+  await settled(a, b);
+  for (const site of [a, b])
+    expect(await Promise.all(Object.keys(policies).map((name) => site.accepts(keyOf(name))))).toEqual([
+      false,
+      false,
+      false,
+      true,
+    ]);
+});
+
+it('refuses the changes of a copy and of a sender without a name', async () => {
+  await using a = await Member.start('a');
+  await using b = await Member.start('b');
+  await a.makeBucket('docs');
+  await a.join([b]);
+  await settled(a, b);
+  const { deploymentID } = (await a.sites.sites()).sites!.find(({ name }) => name === 'b')!;
+  const sender = new Site({ url: a.address.url, ...a.siteKey });
+  onTestFinished(() => sender.close());
+  const put = (name: string) =>
+    sender.call({
+      method: 'PUT',
+      bucket: 'docs',
+      key: 'test',
+      body: Buffer.from('test'),
+      headers: { 'x-mts-sender': name || undefined },
+    });
+  await expect(put(`${deploymentID}/other`)).rejects.toThrow('second copy of site b');
+  for (const name of ['', 'former/node']) await expect(put(name)).rejects.toThrow('was removed');
+  await b.stop();
+  await expect(put(`${deploymentID}/third`)).rejects.toMatchObject({ status: 503 });
+  expect(await a.keys('docs')).toEqual([]);
+});
+
+it('joins as planned when both listings have several pages', { tags: ['soak'] }, async () => {
+  await using a = await Member.start('a');
+  await using b = await Member.start('b');
+  await a.makeBucket('docs');
+  const keys = Array.from({ length: 3000 }, (_, index) => `${['a', 'a/', 'a-', 'ü', '😀', 'ｚ'][index % 6]}${index}`);
+  const ids = new Map<string, string>();
+  await forEachParallel(keys, 16, async (key) => void ids.set(key, await a.put('docs', key)));
+  await a.join([b]);
+  await settled(a, b);
+  await a.sites.removeSites(['b'], false);
+  await forEachParallel([...keys.entries()], 16, async ([index, key]) => {
+    if (index % 5 === 0) await a.s3.delete('docs', key, { versionId: ids.get(key)! });
+    if (index % 7 === 0) await b.mark('docs', key);
+    if (index % 11 === 0) await b.put('docs', key);
+  });
+  const expectPlanned = await planReturn([a], b, false);
+  await a.join([b], true);
+  await settled(a, b);
+  await expectPlanned();
+  expect(await b.quarantined()).toHaveLength(600);
+});

@@ -1,0 +1,124 @@
+/** What operators do with a removed site or a copy of one, and what joins and restores must make of it. */
+import { expect } from 'vitest';
+
+import { Admin } from '../../../../src/shared/client/admin/index.js';
+import { isS3Error } from '../../../../src/shared/client/index.js';
+import { Join, type JoinEffect } from '../../../../src/shared/client/join/index.js';
+import { keyOf, setPolicy } from '../../sites/site.js';
+import { publicPolicy, retentionOf } from './documents.js';
+import type { Member } from './member.js';
+
+/** A user who exists only outside the members, and must never have access to them. */
+export const OUTSIDER = 'outsider';
+
+const eachVersion = async (
+  site: Member,
+  bucket: string,
+  work: (key: string, versionId: string) => Promise<unknown>,
+) => {
+  for (const { key, versionId, isDeleteMarker } of await site.versions(bucket))
+    if (!isDeleteMarker) await work(key, versionId);
+};
+
+const MISUSES: Readonly<Record<string, (site: Member) => Promise<unknown>>> = {
+  'overwrites docs/one': (site) => site.put('docs', 'one', 'a test').then(() => site.mark('docs', 'one')),
+  'hides docs': (site) => eachVersion(site, 'docs', (key) => site.s3.delete('docs', key)),
+  'purges docs': (site) => eachVersion(site, 'docs', (key, versionId) => site.s3.delete('docs', key, { versionId })),
+  'recreates share': (site) => site.s3.deleteBucket('share', { force: true }).then(() => site.s3.createBucket('share')),
+  'opens share': (site) => site.putDocument('share', '', { policy: '' }, publicPolicy('share', OUTSIDER)),
+  'shortens the retention': (site) => site.putDocument('vault', '', { 'object-lock': '' }, retentionOf(1)),
+  'tags vault': (site) => eachVersion(site, 'vault', (key, id) => site.tag('vault', key, id, { state: 't0' })),
+  'releases holds': (site) =>
+    eachVersion(site, 'vault', (key, versionId) =>
+      site.putDocument('vault', key, { 'legal-hold': '', versionId }, '<LegalHold><Status>OFF</Status></LegalHold>'),
+    ),
+  'replaces a null version': async (site) => {
+    await new Admin(site.s3).setQuota('full', 0);
+    await site.s3.setVersioning('full', 'Suspended');
+    await site.put('full', 'old', 'a test');
+  },
+  'removes logs': (site) => site.s3.deleteBucket('logs', { force: true }),
+  'grants access': (site) => site.putUser(keyOf(OUTSIDER)).then(() => setPolicy(site.s3, OUTSIDER, 'readwrite')),
+};
+
+/** Gives what was done. The members' expected state stays as it is. */
+export async function misuse(site: Member, isChosen: () => boolean): Promise<string> {
+  const done: string[] = [];
+  for (const [name, run] of Object.entries(MISUSES).filter(isChosen))
+    await run(site).then(
+      () => done.push(name),
+      (error: unknown) => expect(isS3Error(error), String(error)).toBe(true),
+    );
+  return done.join(', ');
+}
+
+export interface Contents {
+  readonly buckets: readonly string[];
+  /** `BUCKET/KEY VERSION TIME`. */
+  readonly versions: readonly string[];
+  readonly markers: readonly string[];
+}
+
+export async function contentsOf(site: Member): Promise<Contents> {
+  const buckets = (await site.s3.listBuckets()).map(({ name }) => name);
+  const contents = { buckets, versions: [] as string[], markers: [] as string[] };
+  for (const bucket of buckets)
+    for (const { key, versionId, modifiedAt, isDeleteMarker } of await site.versions(bucket))
+      contents[isDeleteMarker ? 'markers' : 'versions'].push(`${bucket}/${key} ${versionId} ${modifiedAt.getTime()}`);
+  return contents;
+}
+
+const without = (some: readonly string[], others: readonly string[]): string[] =>
+  some.filter((one) => !others.includes(one));
+
+/** Each version that the site had is still there, or in its quarantine, apart from folder objects and expiring logs. */
+export async function expectNoLoss(site: Member, before: Contents): Promise<void> {
+  const gone = without(before.versions, (await contentsOf(site)).versions).filter((one) => !/^logs|\/ null/.test(one));
+  expect(
+    without(
+      gone.map((one) => one.replace(/ \d+$/, '')),
+      await site.quarantined(),
+    ),
+    'lost versions',
+  ).toEqual([]);
+}
+
+/** Plans the return of a site to settled members. Gives the check, for after the join, that just this has happened. */
+export async function planReturn(
+  members: readonly Member[],
+  site: Member,
+  replicatesExpiry: boolean,
+): Promise<() => Promise<void>> {
+  const member = members[0]!;
+  await new Admin(site.s3).emptyQuarantine(0);
+  const [theirs, own] = await Promise.all([contentsOf(member), contentsOf(site)]);
+  const join = await Join.of(
+    [...members, site].map(({ s3 }) => s3),
+    { returning: [], replicatesExpiry },
+  );
+  const { changes } = await join.plan({ isComplete: true });
+  const planned = (name: string, effect: JoinEffect): number =>
+    changes.find((change) => change.site === name && change.effect === effect)?.count ?? 0;
+  expect((await contentsOf(site)).versions, 'versions after the dry run').toEqual(own.versions);
+  return async () => {
+    const [theirsNow, ownNow] = await Promise.all([contentsOf(member), contentsOf(site)]);
+    expect(without(theirs.versions, theirsNow.versions), 'versions that the members lost').toEqual([]);
+    const keys = theirs.versions.map((one) => one.split(' ')[0]);
+    expect(
+      without(theirsNow.markers, theirs.markers).filter((one) => keys.includes(one.split(' ')[0])),
+      'new markers',
+    ).toEqual([]);
+    await expectNoLoss(site, own);
+    for (const [name, effect, actual] of [
+      ['', 'bucketsAdded', without(theirsNow.buckets, theirs.buckets)],
+      ['', 'versionsAdded', without(theirsNow.versions, theirs.versions)],
+      [site.name, 'bucketsAdded', without(ownNow.buckets, own.buckets)],
+      [site.name, 'bucketsRemoved', without(own.buckets, ownNow.buckets)],
+      [site.name, 'versionsAdded', without(ownNow.versions, own.versions)],
+      [site.name, 'versionsQuarantined', await site.quarantined()],
+    ] as const)
+      expect(actual, `${effect} on ${name || 'the members'}: ${JSON.stringify({ actual, changes })}`).toHaveLength(
+        planned(name, effect),
+      );
+  };
+}
