@@ -85,8 +85,7 @@ export function chooseSides(sites: readonly InspectedSite[], returning: readonly
         `"mts admin replicate remove ${joined.name} --all --force"`,
     );
   for (const joiner of joiners) {
-    if (first.group.length === 0 && joiner.isReturning && !returning.includes(joiner.name))
-      requireClear(leader, joiner);
+    if (joiner.isReturning && !returning.includes(joiner.name)) requireClear(leader, joiner);
     for (const other of joiners) if (other !== joiner) refuseSharedBucket(joiner, other, 'Add one site at a time');
   }
   const [reference = leader, ...others] = members.toSorted((a, b) => Number(!a.history) - Number(!b.history));
@@ -97,13 +96,18 @@ function membersOf({ group }: InspectedSite, listed: readonly InspectedSite[]): 
   const missing = group.filter((site) => !listed.some(({ deploymentID }) => deploymentID === site.deploymentID));
   if (missing.length > 0) throw new JoinRefusal(`All existing sites must be listed too. Missing: ${namesOf(missing)}`);
   const members = listed.filter((site) => group.some(({ deploymentID }) => deploymentID === site.deploymentID));
-  // A join request would make such a site a member again without aligning it.
-  const former = members.find((site) => site.group.length === 0);
-  if (former === undefined) return members;
-  throw new JoinRefusal(
-    `The site ${former.name} has left site replication, but the first site still lists it. Remove it there with ` +
-      '"mts admin replicate remove", then add it again',
-  );
+  // A join request would make a removed site a member again without aligning it.
+  for (const site of members) {
+    const other = members.find(
+      (one) => one !== site && !site.group.some(({ deploymentID }) => deploymentID === one.deploymentID),
+    );
+    if (other !== undefined)
+      throw new JoinRefusal(
+        `The site ${site.name} no longer replicates with ${other.name}, but the first site lists both. Complete the removal ` +
+          'with "mts admin replicate remove" on each site that has missed it, then add the removed site again',
+      );
+  }
+  return members;
 }
 
 /** Also true for sites with a common former peer, through which they have shared their data. */
@@ -121,7 +125,11 @@ function werePeers(one: InspectedSite, other: InspectedSite): boolean {
 function requireClear(first: InspectedSite, joiner: InspectedSite): void {
   const [own, theirs] = [first.history?.peers[joiner.deploymentID], joiner.history?.peers[first.deploymentID]];
   const isContradicted = own === 'left' || theirs === 'stayed';
-  if (!isContradicted && (own === 'stayed' || theirs === 'left' || joiner.buckets.length === 0)) return;
+  if (
+    !isContradicted &&
+    (first.group.length > 0 || own === 'stayed' || theirs === 'left' || joiner.buckets.length === 0)
+  )
+    return;
   throw new JoinRefusal(
     `The sites ${first.name} and ${joiner.name} have replicated before, and it is unclear which one stayed in use` +
       `${isContradicted ? `: ${first.name} is listed first, but was removed` : ''}. Name the other one, which takes over its ` +
