@@ -15,6 +15,8 @@ import type { SiteDocuments } from './state.js';
 
 export interface SiteOptions {
   readonly deploymentId: string;
+  /** Until February 2024, MinIO signed session tokens with it instead of the sites' shared key. */
+  readonly rootSecret: string;
   readonly region: () => string;
   readonly recorder: SiteRecorder;
   readonly documents: SiteDocuments;

@@ -82,6 +82,8 @@ export const removeSchema = defineSchema((v) =>
   wireObject(v, { requestingDepID: text(v), sites: names(v), all: flag(v) }),
 );
 
+export const siteListSchema = defineSchema((v) => wireObject(v, { sites: v.array(wireObject(v, siteFields(v))) }));
+
 export const stateEditSchema = defineSchema((v) => wireObject(v, { peers: sitesField(v), updatedAt: timeField(v) }));
 
 export const checkpointSchema = defineSchema((v) =>

@@ -5,7 +5,7 @@ import { SITE_ACCESS_KEY } from '../iam/index.js';
 import { sealPayload } from '../../shared/encoding/index.js';
 import { isBehind, type Epoch, type Epochs } from './epochs.js';
 import { SiteError } from './errors.js';
-import { readMessage, siteInfoSchema, type SiteInfo } from './messages.js';
+import { readMessage, siteInfoSchema, siteListSchema, type SiteInfo } from './messages.js';
 import { PeerClock } from './peer-clock.js';
 import type { Site } from './state.js';
 
@@ -189,10 +189,15 @@ export class PeerClients {
     const own = await this.epochs.of(site);
     const {
       mtsEpochs,
-      State: state,
+      State,
       mts: isMts,
       mtsTombstones: takesTombstones,
     } = await client.info(site, { 'peer-state': 'true' }, PROBE_TIMEOUT_MS);
+    // Until November 2023, MinIO listed its sites only in another call.
+    const state =
+      isMts || State.peers.length > 0
+        ? State
+        : { ...State, peers: readMessage(siteListSchema, await client.call('GET', 'site-replication/info')).sites };
     if (!state.peers.some(({ deploymentID }) => deploymentID === this.deploymentId))
       throw new SiteError('It has removed this site; run "mts admin replicate remove --all --force" here');
     const epoch = mtsEpochs.get(this.deploymentId);

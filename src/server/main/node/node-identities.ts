@@ -57,6 +57,7 @@ export function openNodeIdentities(settings: IdentitySettings, tools: Tools): No
   const { changes, identitySync } = shareIdentities({ ...tools, open, root: settings.accessKey });
   const sites: Sites = new Sites({
     ...tools,
+    rootSecret: settings.secretKey,
     recorder: open.recorder,
     changes: changes.through(open.unrecorded),
     identityDocuments: open.unrecorded,

@@ -316,7 +316,7 @@ function sessionPolicyIn(sealed: unknown): unknown {
 }
 
 async function temporaryChange(
-  { recorder, sources }: SiteContext,
+  { recorder, sources, rootSecret }: SiteContext,
   {
     accessKey,
     secretKey,
@@ -327,7 +327,7 @@ async function temporaryChange(
   sentGroups: readonly string[] | undefined,
 ): Promise<IdentityChange> {
   const subject = { kind: 'temporary', name: accessKey } as const;
-  const claims = openToken(sessionToken, await recorder.secretKey());
+  const claims = openToken(sessionToken, await recorder.secretKey()) ?? openToken(sessionToken, rootSecret);
   const { exp, accessKey: owner, parent = user, ldapUser, ldapActualUser = ldapUser, ldapUsername } = claims ?? {};
   const expiresMs = Number(exp) * 1000;
   if (claims === undefined || owner !== accessKey || parent !== user || 'sa-policy' in claims || !(expiresMs > 0))

@@ -209,25 +209,33 @@ function keyFields({ accessKey, secretKey, isEnabled, name, description, expires
   };
 }
 
-async function sendTemporary({ context, entry, document, send }: Sending): Promise<void> {
+async function sendTemporary({ context, peer, entry, document, send }: Sending): Promise<void> {
   const { name: accessKey, detail: parentUser = '' } = entry;
   const siteSecret = await context.recorder.secretKey();
   const account = document && accountOf(document, accessKey);
   const nowMs = context.clock.now();
   if (account === undefined) {
     const claims = { accessKey, parent: parentUser, exp: Math.floor((nowMs + REVOKED_LIFETIME_MS) / 1000) };
-    const sessionToken = signToken({ ...claims, [REVOKED_CLAIM]: true }, siteSecret);
-    return send({
-      type: 'sts-account',
-      stsCredential: { accessKey, secretKey: newSecretKey(), sessionToken, parentUser },
+    const revoke = (signer: string): Promise<void> => {
+      const sessionToken = signToken({ ...claims, [REVOKED_CLAIM]: true }, signer);
+      const stsCredential = { accessKey, secretKey: newSecretKey(), sessionToken, parentUser };
+      return send({ type: 'sts-account', stsCredential });
+    };
+    return revoke(siteSecret).catch(async (error: unknown) => {
+      ignoreUnverified(error);
+      // Credentials that the peer lacks end the delivery here, because its root secret may be another one.
+      await peer.client.call('GET', 'temporary-account-info', { query: { accessKey } });
+      await revoke(context.rootSecret);
     });
   }
   const { secretKey, sessionToken, parent, groups, expiresMs = 0 } = account;
   // Credentials from before this site joined were signed with its root secret, which no peer can verify.
   if (expiresMs <= nowMs || openToken(sessionToken, siteSecret) === undefined) return;
-  await send({
-    type: 'sts-account',
-    stsCredential: { accessKey, secretKey, sessionToken, parentUser: parent },
-    mts: { groups },
-  });
+  const stsCredential = { accessKey, secretKey, sessionToken, parentUser: parent };
+  await send({ type: 'sts-account', stsCredential, mts: { groups } }).catch(ignoreUnverified);
+}
+
+/** Until February 2024, MinIO accepted only session tokens that its root secret had signed. */
+function ignoreUnverified(error: unknown): void {
+  if (!isS3Error(error) || !error.message.includes('STS credential could not be verified')) throw error;
 }
