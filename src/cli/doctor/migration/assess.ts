@@ -65,6 +65,7 @@ export function assess(inventory: Inventory): FeatureUse[] {
     ...(users > 0 ? [use('supported', `IAM users (${users})`)] : []),
     ...(groups > 0 ? [use('supported', `IAM groups (${groups})`)] : []),
     ...(inventory.hasSiteReplication === true ? [use('supported', 'site replication')] : []),
+    ...(inventory.joinLimit === undefined ? [] : [use('differs', 'live migration', [], inventory.joinLimit)]),
     ...inventory.gaps.map(({ feature, usedBy, reason }) => use('unknown', feature, usedBy, reason)),
   ];
   const merged = groupBy(uses, ({ support, feature, note }) => JSON.stringify([support, feature, note]));

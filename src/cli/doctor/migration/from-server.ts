@@ -1,5 +1,12 @@
 /** The inventory of a running server, by read-only admin calls. */
-import { loadConfiguration, loadIdentities, readText, type Admin } from '../../../shared/client/index.js';
+import { UsageError } from '../../../shared/base/index.js';
+import {
+  loadConfiguration,
+  loadIdentities,
+  readText,
+  requireJoinable,
+  type Admin,
+} from '../../../shared/client/index.js';
 import {
   MAIN_TARGET,
   settingNamed,
@@ -79,8 +86,19 @@ export async function serverInventory(admin: Admin, signal: AbortSignal): Promis
     users,
     groups,
     hasSiteReplication: sites === undefined ? undefined : sites?.enabled === true,
+    joinLimit: isMts ? undefined : await gaps.read('live migration', () => joinLimitOf(admin)),
     gaps: gaps.all,
   };
+}
+
+async function joinLimitOf({ s3 }: Admin): Promise<string | undefined> {
+  try {
+    await requireJoinable(s3, { replicatesExpiry: true });
+    return undefined;
+  } catch (error) {
+    if (error instanceof UsageError) return `${error.message} ${error.hint}`;
+    throw error;
+  }
 }
 
 /** Only the export has all access keys in one call. Their secrets are not kept. */

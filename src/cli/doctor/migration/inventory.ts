@@ -27,6 +27,8 @@ export interface Inventory {
   readonly users: number | undefined;
   readonly groups: number | undefined;
   readonly hasSiteReplication: boolean | undefined;
+  /** What this release cannot do in a live migration, and what to do instead. */
+  readonly joinLimit?: string | undefined;
   readonly gaps: readonly Gap[];
 }
 

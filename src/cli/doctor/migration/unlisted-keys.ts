@@ -3,7 +3,7 @@
  * well. They are found by a search of its drives through the admin API.
  */
 import { mapInOrder } from '../../../shared/base/index.js';
-import { loadAdmin, loadVerify } from '../../../shared/client/index.js';
+import { literalPattern, loadAdmin, loadVerify } from '../../../shared/client/index.js';
 import type { Admin, ListedKey, ListedVersion, Marker, S3, VerifyOptions } from '../../../shared/client/index.js';
 import { decodeObjectPath, isHidden, parseXlMetaIndex } from '../../../shared/format/index.js';
 
@@ -53,7 +53,7 @@ async function* searchPatterns(s3: S3, bucket: string, options: VerifyOptions): 
 
 function patternsBelow(key: string): string[] {
   if (key.search(WILDCARD) < 0) return [`${key}/**/*/xl.meta`];
-  return FIXED_DEPTHS.map((depth) => `${key.replace(WILDCARD, '[\\$&]')}/${depth}/xl.meta`);
+  return FIXED_DEPTHS.map((depth) => `${literalPattern(key)}/${depth}/xl.meta`);
 }
 
 async function search(admin: Admin, bucket: string, pattern: string, signal: AbortSignal): Promise<ListedKey[]> {

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import {
   isS3Error,
+  namesMts,
   type Destination,
   type Marker,
   type ObjectHead,
@@ -18,8 +19,6 @@ export type Found = ObjectHead | 'absent' | 'marker' | 'sealed' | 'sealed-on-mts
 const FIRST_PAGE_KEYS = 10;
 
 /** @param server the `Server` header of a response */
-const namesMts = (server: unknown): boolean => typeof server === 'string' && server.startsWith('mts');
-
 export const isOnMts = (found: Found): boolean =>
   typeof found === 'object' ? namesMts(found.headers['server']) : found === 'sealed-on-mts';
 

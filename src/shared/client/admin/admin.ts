@@ -9,6 +9,7 @@ import { metricsPath, type MetricsEndpoint } from '../metrics-path.js';
 import type { S3ClientResponse } from '../s3-request.js';
 import { encodeStrict } from '../sign.js';
 import { rejectWebPage, responseBytes } from './response.js';
+import { namesMts } from '../versions/description.js';
 import { jsonObjects } from './json-stream.js';
 import type {
   BackgroundHeal,
@@ -266,15 +267,19 @@ export class Admin {
 
   /** Exports the metadata of a bucket, or of all buckets if `bucket` is empty, as a zip archive. */
   async exportBuckets(bucket: string): Promise<Buffer> {
-    return responseBytes(await this.#call('GET', 'export-bucket-metadata', { query: { bucket } }));
+    const response = await this.#call('GET', 'export-bucket-metadata', { query: { bucket } });
+    const archive = await responseBytes(response);
+    if (namesMts(response.headers['server'])) return archive;
+    return (await import('./bucket-archive.js')).withPolicies(this.s3, archive);
   }
 
   /**
    * Imports the metadata of a bucket, or of all buckets if `bucket` is empty. Throws before sending an invalid archive.
    */
   async importBuckets(archive: Buffer, bucket: string): Promise<Readonly<Record<string, BucketImport>>> {
-    const { settingsOfBucket } = await import('./bucket-archive.js');
+    const { requireKnownRules, settingsOfBucket } = await import('./bucket-archive.js');
     const body = await settingsOfBucket(archive, bucket);
+    await requireKnownRules(this.s3, body);
     const answer = await this.#text(await this.#call('PUT', 'import-bucket-metadata', { query: { bucket }, body }));
     return (JSON.parse(answer) as { readonly buckets?: Readonly<Record<string, BucketImport>> }).buckets ?? {};
   }

@@ -1,6 +1,22 @@
 /** Archives with the settings of buckets: `BUCKET/policy.json` and so on. */
-import { UsageError } from '../../base/index.js';
-import { readZip, writeZip } from '../../encoding/index.js';
+import { errorMessage, forEachParallel, UsageError } from '../../base/index.js';
+import { readZip, writeZip, type ZipEntry } from '../../encoding/index.js';
+import { minioRelease } from '../abilities.js';
+import { isS3Error } from '../errors.js';
+import type { S3 } from '../s3.js';
+import { responseBytes } from './response.js';
+
+const CONCURRENT_READS = 16;
+/** Each element has the first release of MinIO that knows it. */
+const LIFECYCLE_ELEMENTS: Readonly<Record<string, string>> = {
+  ObjectSizeGreaterThan: '2023-12-02',
+  ObjectSizeLessThan: '2023-12-02',
+  DelMarkerExpiration: '2024-05-01',
+};
+
+const bucketsIn = (entries: readonly ZipEntry[]): string[] => [
+  ...new Set(entries.map(({ name }) => name.replace(/\/.*/s, ''))),
+];
 
 /**
  * Filters the archive to one bucket (all if `bucket` is empty), because MinIO imports everything. Throws if it is
@@ -11,9 +27,50 @@ export async function settingsOfBucket(archive: Buffer, bucket: string): Promise
   if (bucket === '') return archive;
   const wanted = entries.filter(({ name }) => name.startsWith(`${bucket}/`));
   if (wanted.length > 0) return writeZip(wanted);
-  const there = [...new Set(entries.map(({ name }) => name.replace(/\/.*/s, '')))];
   throw new UsageError(
     `The archive contains no metadata for bucket ${bucket}.`,
-    `Buckets in the archive: ${there.join(', ') || 'none'}.`,
+    `Buckets in the archive: ${bucketsIn(entries).join(', ') || 'none'}.`,
   );
+}
+
+/**
+ * Adds the bucket policies, which MinIO omitted until August 2024. Throws if the archive is damaged or cannot be
+ * completed.
+ */
+export async function withPolicies(s3: S3, archive: Buffer): Promise<Buffer> {
+  const entries = await readZip(archive);
+  if (entries.some(({ name }) => name.endsWith('/policy.json'))) return archive;
+  const policies: ZipEntry[] = [];
+  await forEachParallel(bucketsIn(entries), CONCURRENT_READS, async (bucket) => {
+    try {
+      const bytes = await responseBytes(await s3.request({ method: 'GET', bucket, query: { policy: '' } }));
+      policies.push({ name: `${bucket}/policy.json`, bytes });
+    } catch (cause) {
+      if (isS3Error(cause, 'NoSuchBucketPolicy', 'NoSuchBucket')) return;
+      throw new Error(
+        `The server's export is incomplete without the policy of bucket ${bucket}, and reading it (which needs ` +
+          `s3:GetBucketPolicy) failed: ${errorMessage(cause)}`,
+        { cause },
+      );
+    }
+  });
+  return policies.length === 0 ? archive : writeZip([...entries, ...policies]);
+}
+
+/** Throws a UsageError for a lifecycle rule of which the server would ignore a part. */
+export async function requireKnownRules(s3: S3, archive: Buffer): Promise<void> {
+  const uses = (await readZip(archive))
+    .filter(({ name }) => name.endsWith('/lifecycle.xml'))
+    .flatMap(({ name, bytes }) =>
+      Object.entries(LIFECYCLE_ELEMENTS).flatMap(([element, since]) =>
+        Buffer.from(bytes).includes(`<${element}>`) ? { name, element, since } : [],
+      ),
+    );
+  const release = uses.length === 0 ? undefined : await minioRelease(s3);
+  const unknown = uses.find(({ since }) => release !== undefined && release < since);
+  if (unknown !== undefined)
+    throw new UsageError(
+      `Nothing was imported, because MinIO RELEASE.${release} does not support ${unknown.element} in ${unknown.name}.`,
+      `Upgrade MinIO to RELEASE.${unknown.since} or later, or remove that rule and export again.`,
+    );
 }

@@ -1,8 +1,10 @@
 /** The admin API for server configuration. */
 import { IdentityCalls } from '../identities/calls.js';
 import type { S3 } from '../s3.js';
+import { namesMts } from '../versions/description.js';
+import { readShown } from './shown.js';
 
-export { readShown } from './shown.js';
+export { readShown };
 
 export interface SettingsHelp {
   readonly subSys: string;
@@ -30,6 +32,9 @@ export interface PastChange {
   readonly createTime: string;
   readonly data: string;
 }
+
+/** MinIO still applies these deprecated subsystems, but leaves them out of its export. */
+const UNEXPORTED = ['region', 'policy_opa'];
 
 export class Configuration {
   readonly #calls: IdentityCalls;
@@ -69,13 +74,35 @@ export class Configuration {
   }
 
   /** Exports all settings, including secrets. */
-  export(signal?: AbortSignal): Promise<string> {
-    return this.#calls.sealedText('GET', 'config', { ...(signal && { signal }) });
+  async export(signal?: AbortSignal): Promise<string> {
+    let text = await this.#calls.sealedText('GET', 'config', { ...(signal && { signal }) });
+    if (await this.#isMts()) return text;
+    const exported = readShown(text).map(({ subSystem }) => subSystem);
+    for (const name of UNEXPORTED.filter((one) => !exported.includes(one))) {
+      const lines = await this.get(name);
+      const values = readShown(lines).flatMap(({ kv }) => kv);
+      if (values.every(({ value }) => value === '')) continue;
+      if (name === 'policy_opa' && !values.some(({ key }) => key === 'auth_token'))
+        throw new Error(
+          "The server's export is incomplete without the token of policy_opa; move that setting to policy_plugin",
+        );
+      text = `${text.trimEnd()}\n${lines}`;
+    }
+    return text;
   }
 
-  /** Replaces all settings. */
-  import(text: string): Promise<Applied> {
-    return this.#change('PUT', 'config', text);
+  /** Replaces all settings. Throws a UsageError before that if the server lacks one that is not at its default. */
+  async import(text: string): Promise<Applied> {
+    if (await this.#isMts()) return this.#change('PUT', 'config', text);
+    const { supportedLines } = await import('./supported.js');
+    const targets = readShown((await this.#calls.sealedText('GET', 'config')).replace(/^# (?!MINIO_)/gm, ''));
+    // MinIO's export and its help each omit some keys.
+    const keysOf = async (name: string): Promise<string[]> => {
+      const shown = targets.flatMap(({ subSystem, kv }) => (subSystem === name ? kv : []));
+      const described = shown.length === 0 ? [] : (await this.help(name, '', false)).keysHelp;
+      return [...shown, ...described].map(({ key }) => key);
+    };
+    return this.#change('PUT', 'config', await supportedLines(text, keysOf));
   }
 
   async history(count: number): Promise<readonly PastChange[]> {
@@ -91,6 +118,11 @@ export class Configuration {
 
   async restore(restoreId: string): Promise<Applied> {
     return this.#applied(await this.#calls.send('PUT', 'restore-config-history-kv', { query: { restoreId } }));
+  }
+
+  async #isMts(): Promise<boolean> {
+    const { headers } = await this.#calls.send('GET', 'help-config-kv', { query: { subSys: '', key: '' } });
+    return namesMts(headers['server']);
   }
 
   async #change(method: 'PUT' | 'DELETE', path: string, text: string): Promise<Applied> {

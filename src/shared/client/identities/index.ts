@@ -1,9 +1,12 @@
 /** The admin API for users, groups, policies, access keys and identity providers. */
 import { errorMessage } from '../../base/index.js';
 import { readZip } from '../../encoding/index.js';
+import { responseBytes } from '../admin/response.js';
 import { isS3Error } from '../errors.js';
 import type { S3 } from '../s3.js';
+import { namesMts } from '../versions/description.js';
 import { AccessKeys } from './access-keys.js';
+import { withKeyDetails } from './archive.js';
 import { IdentityCalls } from './calls.js';
 import { Groups } from './groups.js';
 import { Policies } from './policies.js';
@@ -49,8 +52,10 @@ export class Identities {
   }
 
   /** Exports all identities as a zip archive, with unencrypted secrets. */
-  export(): Promise<Buffer> {
-    return this.#calls.bytes('GET', 'export-iam');
+  async export(): Promise<Buffer> {
+    const response = await this.#calls.send('GET', 'export-iam');
+    const archive = await responseBytes(response);
+    return namesMts(response.headers['server']) ? archive : withKeyDetails(archive, this.accessKeys);
   }
 
   /**
@@ -63,10 +68,11 @@ export class Identities {
     // MinIO enables all groups and access keys that it imports.
     const isIn = (kind: 'groups' | 'serviceAccounts', name: string): boolean =>
       report === undefined || report.added?.[kind]?.includes(name) === true;
-    for (const group of disabled.groups.filter((name) => isIn('groups', name)))
+    for (const [group] of disabled.groups.filter(([name]) => isIn('groups', name)))
       await this.groups.setStatus(group, 'disabled').catch(notDisabled(group));
-    for (const key of disabled.accessKeys.filter((name) => isIn('serviceAccounts', name)))
-      await this.accessKeys.edit(key, { newStatus: 'off' }).catch(notDisabled(key));
+    // It also removes the policy of a key if an update does not repeat it.
+    for (const [key, newPolicy] of disabled.accessKeys.filter(([name]) => isIn('serviceAccounts', name)))
+      await this.accessKeys.edit(key, { newStatus: 'off', newPolicy }).catch(notDisabled(key));
     return report;
   }
 
@@ -94,17 +100,21 @@ const notDisabled =
     );
   };
 
-/** The names of the disabled groups and access keys in an archive. */
-async function disabledIn(
-  archive: Buffer,
-): Promise<{ readonly groups: readonly string[]; readonly accessKeys: readonly string[] }> {
+type Disabled = readonly (readonly [name: string, policy: object | undefined])[];
+
+/** The disabled groups and access keys in an archive. */
+async function disabledIn(archive: Buffer): Promise<{ readonly groups: Disabled; readonly accessKeys: Disabled }> {
   const files = new Map((await readZip(archive)).map(({ name, bytes }) => [name, bytes]));
-  const withStatus = (file: string, status: string): string[] => {
+  const withStatus = (file: string, status: string): Disabled => {
     const text = Buffer.from(files.get(`iam-assets/${file}.json`) ?? '').toString('utf8') || '{}';
     const entries = Object.entries(
-      (JSON.parse(text) ?? {}) as Readonly<Record<string, { readonly status?: unknown } | null>>,
+      (JSON.parse(text) ?? {}) as Readonly<
+        Record<string, { readonly status?: unknown; readonly sessionPolicy?: object | null } | null>
+      >,
     );
-    return entries.flatMap(([name, entry]) => (entry?.status === status ? [name] : []));
+    return entries.flatMap(([name, entry]) =>
+      entry?.status === status ? [[name, entry.sessionPolicy ?? undefined] as const] : [],
+    );
   };
   return { groups: withStatus('groups', 'disabled'), accessKeys: withStatus('svcaccts', 'off') };
 }

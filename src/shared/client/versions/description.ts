@@ -128,6 +128,9 @@ export function encodeTags(tags: Readonly<Record<string, string>>): string {
 export const isMinioResponse = ({ headers }: Pick<ObjectHead, 'headers'>): boolean =>
   /^(?:minio|mts\b)/i.test(String(headers['server']));
 
+/** True for the Server header of mts. */
+export const namesMts = (server: unknown): boolean => typeof server === 'string' && server.startsWith('mts');
+
 /** The headers of a HEAD that inspects a copy. Without the first, a server may answer for its replication target. */
 export const INSPECTION_HEADERS = { 'x-minio-source-proxy-request': 'false', 'x-amz-tagging-directive': 'ACCESS' };
 

@@ -14,6 +14,10 @@ export const REGION = subsystem('region', 'region (MinIO until 2021)', { isForme
 
 export const API = subsystem('api', 'S3 API', { isLive: true }, [
   idle('requests_max', 'number', '0', 'maximum number of concurrent requests; 0 derives it from memory'),
+  idle('requests_deadline', 'duration', '10s', 'timeout for queued requests (MinIO until 2024)', {
+    isFormer: true,
+    isHiddenIfDefault: true,
+  }),
   idle('cluster_deadline', 'duration', '10s', 'timeout for cluster health checks'),
   setting('cors_allow_origin', 'csv', '*', 'comma-separated origins allowed by CORS'),
   idle('remote_transport_deadline', 'duration', '2h', 'timeout for requests to other deployments'),

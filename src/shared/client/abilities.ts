@@ -1,0 +1,61 @@
+/** Asks a server what it can do, before a request that it would accept and then misapply. */
+import { isRecord, UsageError } from '../base/index.js';
+import type { ServerInfo } from './admin/types.js';
+import { readText } from './body.js';
+import { isS3Error } from './errors.js';
+import type { S3 } from './s3.js';
+import { isMinioResponse } from './versions/description.js';
+
+/** The oldest release with which site replication is tested. */
+const OLDEST_SITE_RELEASE = '2023-08-23';
+
+async function adminJson(s3: S3, path: string): Promise<Readonly<Record<string, unknown>>> {
+  const { body } = await s3.request({ method: 'GET', plainPath: `/minio/admin/v3/${path}` });
+  const value: unknown = JSON.parse(await readText(body));
+  return isRecord(value) ? value : {};
+}
+
+/** The release date of the oldest MinIO node, as YYYY-MM-DD. mts and builds from source have none. */
+export async function minioRelease(s3: S3): Promise<string | undefined> {
+  const { servers = [] } = (await adminJson(s3, 'info')) as Partial<ServerInfo>;
+  return servers
+    .flatMap(({ mts, version = '' }) => (mts ? [] : (/\d{4}-\d\d-\d\d/.exec(version)?.[0] ?? [])))
+    .sort()[0];
+}
+
+/**
+ * Throws a UsageError, whose hint is the route that works, unless the server can be a site beside mts. It also throws
+ * if the server cannot be asked.
+ */
+export async function requireJoinable(
+  s3: S3,
+  { replicatesExpiry }: { readonly replicatesExpiry: boolean },
+): Promise<void> {
+  const release = await minioRelease(s3);
+  const server = `${s3.alias.name} runs ${release === undefined ? 'an unknown release' : `MinIO RELEASE.${release}`}`;
+  const tooOld = new UsageError(
+    `${server}, but site replication needs mts or MinIO RELEASE.${OLDEST_SITE_RELEASE} or later.`,
+    'Upgrade MinIO first, or migrate in place or to new drives: see docs/migration.md.',
+  );
+  if (release !== undefined && release < OLDEST_SITE_RELEASE) throw tooOld;
+  const info = await adminJson(s3, 'site-replication/metainfo');
+  if (info['mts'] === true || 'ILMExpiryRules' in info) return;
+  if (release === undefined) throw tooOld;
+  if (replicatesExpiry)
+    throw new UsageError(
+      `${server}, which cannot replicate lifecycle expiration rules.`,
+      'Join the sites without --replicate-ilm-expiry, and copy the rules with "mts ilm rule export" and "mts ilm rule import".',
+    );
+}
+
+/** Other services ignore the headers of a replica, and take its requests for ordinary writes and deletions. */
+export async function acceptsReplicas(s3: S3, bucket: string): Promise<boolean> {
+  if (isMinioResponse(await s3.request({ method: 'HEAD', bucket }))) return true;
+  try {
+    // A reverse proxy may have replaced the Server header.
+    return typeof (await adminJson(s3, 'info'))['deploymentID'] === 'string';
+  } catch (error) {
+    if (isS3Error(error) || error instanceof SyntaxError) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,30 @@
+/** The files of an IAM archive. */
+import { errorMessage, forEachParallel } from '../../base/index.js';
+import { readZip, writeZip } from '../../encoding/index.js';
+import type { AccessKeys } from './access-keys.js';
+
+const KEYS_FILE = 'iam-assets/svcaccts.json';
+const CONCURRENT_READS = 4;
+
+/**
+ * Adds the expirations, names and descriptions of access keys, which MinIO omitted until April 2024. Throws if the
+ * archive is damaged or cannot be completed.
+ */
+export async function withKeyDetails(archive: Buffer, accessKeys: AccessKeys): Promise<Buffer> {
+  const files = await readZip(archive);
+  const file = files.find(({ name }) => name === KEYS_FILE);
+  if (file === undefined) throw new Error(`The server's export is incomplete: it has no ${KEYS_FILE}`);
+  const keys = (JSON.parse(Buffer.from(file.bytes).toString()) ?? {}) as Readonly<Record<string, object>>;
+  if (Object.values(keys).some((key) => 'expiration' in key)) return archive;
+  await forEachParallel(Object.entries(keys), CONCURRENT_READS, async ([accessKey, key]) => {
+    const { name, description, expiration } = await accessKeys.serviceAccount(accessKey).catch((cause: unknown) => {
+      throw new Error(
+        `The server's export is incomplete without the expiration of access key ${accessKey}, and reading it ` +
+          `(which needs admin:ListServiceAccounts) failed: ${errorMessage(cause)}`,
+        { cause },
+      );
+    });
+    Object.assign(key, { name, description, expiration });
+  });
+  return writeZip(files.map((one) => (one === file ? { ...one, bytes: Buffer.from(JSON.stringify(keys)) } : one)));
+}
