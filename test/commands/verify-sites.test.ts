@@ -1,5 +1,6 @@
 // @module-tag long
 /** The comparison of two deployments, between two servers in this process. */
+import { writeFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { Admin } from '../../src/shared/client/admin/admin.js';
@@ -119,8 +120,25 @@ it.each<[string, (s3: S3) => Promise<unknown>, object]>([
   await change(old);
   const found = await losses();
   expect(found).toMatchObject([line]);
-  expect(JSON.stringify(found)).not.toContain('-secret');
+  expect(JSON.stringify(found)).not.toMatch(/\w-secret/);
   await change(next);
+  expect(await losses()).toEqual([]);
+});
+
+it("prints commands that recreate root's access key with all of its restrictions", async () => {
+  const expiration = new Date(Date.now() + 86_400_000).toISOString();
+  const limited = { ...rootKey, accessKey: 'limited', status: 'off', sessionPolicy: policy(READ), expiration };
+  await imported('svcaccts', { limited })(old);
+  await imported('svcaccts', { limited: { ...rootKey, accessKey: 'limited' } })(next);
+  const env = { MC_HOST_old: hostOf(endpoints[0]!), MC_HOST_new: hostOf(endpoints[1]!) };
+  const { stdout } = await runMts(['replicate', 'verify', 'old', 'new'], env);
+  const remedy = /Remedy: run "(.+)"/.exec(stdout)![1]!.replace('SECRET', rootKey.secretKey);
+  for (const line of remedy.replaceAll('key-policy.json', `${folder.toString()}/policy.json`).split(' && ')) {
+    const [command = '', file] = line.split(' > ');
+    const ended = await runMts(command.split(' ').slice(1), env);
+    expect(ended, line).toMatchObject({ code: 0 });
+    if (file !== undefined) await writeFile(file, ended.stdout);
+  }
   expect(await losses()).toEqual([]);
 });
 

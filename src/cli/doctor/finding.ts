@@ -42,9 +42,4 @@ export interface Finding {
   readonly command: string;
 }
 
-/** A template for shell commands that quotes its values, which come from servers and users. */
-export function shell(texts: TemplateStringsArray, ...values: readonly string[]): string {
-  const quote = (value: string): string =>
-    /^[\w@%+=:,./-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`;
-  return String.raw({ raw: texts }, ...values.map(quote));
-}
+export { shell } from '../../shared/base/index.js';

@@ -36,5 +36,6 @@ export * from './thread.js';
 export * from './thread-pool.js';
 export * from './trace.js';
 export * from './typed-flags.js';
+export * from './shell.js';
 export * from './values.js';
 export * from './wildcard.js';

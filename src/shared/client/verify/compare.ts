@@ -62,8 +62,8 @@ async function* differences(
     const { versionId = '', isDeleteMarker = false } = pair.own ?? pair.copy ?? {};
     const line: Difference = { ...outcome, key: pair.key, versionId, isDeleteMarker };
     // Sending it again would undo a deletion.
-    const work = line.reason === CAUSES.deleting.reason ? undefined : comparison.planRepair?.(line, pair);
-    return withRepair(line, comparison.repair, work);
+    const plan = line.reason === CAUSES.deleting.reason ? undefined : comparison.planRepair;
+    return withRepair(line, comparison.repair, () => plan?.(line, pair));
   });
   for await (const outcome of compared) {
     if (outcome === 'outside') totals.outsideRules++;

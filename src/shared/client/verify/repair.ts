@@ -1,8 +1,8 @@
 /** Sends a version again from one S3 server to another, through this process. Nothing is deleted, and no lock weakened. */
-import { errorMessage } from '../../base/index.js';
+import { errorMessage, matchesWildcard } from '../../base/index.js';
 import { weakensLock } from '../../bucket/index.js';
+import { acceptsReplicas } from '../abilities.js';
 import { isS3Error } from '../errors.js';
-import type { S3 } from '../s3.js';
 import type { ObjectHead } from '../s3-types.js';
 import { describeHead, INSPECTION_HEADERS, tagsOfHead } from '../versions/description.js';
 import { headWithChecksum, remoteContent, remoteLayout } from '../versions/remote-version.js';
@@ -10,53 +10,98 @@ import { sendMarker, sendVersion } from '../versions/send-version.js';
 import { updateVersion } from '../versions/update-version.js';
 import { CAUSES } from './causes.js';
 import { s3Side } from './s3-side.js';
-import type { Difference, ListedVersion, RepairPlanner, VerifyOptions } from './types.js';
+import type {
+  BucketOnServer,
+  Difference,
+  ListedVersion,
+  Repair,
+  RepairPlanner,
+  Route,
+  VerifyOptions,
+} from './types.js';
 
 /** They can change after a version was written. */
 export const MUTABLE_FIELDS: readonly string[] = ['tags', 'retention', 'legalHold'];
 
-interface Bucket {
-  readonly s3: S3;
-  readonly bucket: string;
-}
-
-interface Route {
-  readonly from: Bucket;
-  readonly to: Bucket;
-  /** The buckets belong to sites that replicate with each other, where a later null version replaces an earlier one. */
-  readonly isJoined: boolean;
-  readonly signal: AbortSignal;
-}
+/** The repair would be unsafe. The message is the remedy. */
+class RepairRefusal extends Error {}
 
 /** Adds the outcome of a repair to a difference. A failure stops no other repair. */
 export async function withRepair<Line extends Pick<Difference, 'isLoss' | 'remedy'>>(
   line: Line,
   repair: VerifyOptions['repair'],
-  work: ReturnType<RepairPlanner>,
+  plan: () => ReturnType<RepairPlanner>,
 ): Promise<Line> {
   if (!repair || !line.isLoss) return line;
-  if (repair === 'dry-run') return { ...line, repairable: work !== undefined };
-  if (work === undefined) return { ...line, queued: false };
+  const outcome = repair === 'dry-run' ? 'repairable' : 'queued';
   try {
+    const work = await plan();
+    if (repair === 'dry-run' || work === undefined) return { ...line, [outcome]: work !== undefined };
     await work();
     return { ...line, queued: true, remedy: 'compare again' };
   } catch (error) {
     if ((error as Error).name === 'AbortError') throw error;
-    const remedy = isS3Error(error, 'XMinioAdminBucketQuotaExceeded')
-      ? 'the target applies its quota to replicas: raise it with "mts quota set", then repair again'
-      : `correct the cause, then repair again: ${errorMessage(error)}`;
-    return { ...line, queued: false, remedy };
+    return { ...line, [outcome]: false, remedy: remedyFor(error) };
   }
 }
 
+function remedyFor(error: unknown): string {
+  if (error instanceof RepairRefusal) return error.message;
+  return isS3Error(error, 'XMinioAdminBucketQuotaExceeded')
+    ? 'the target applies its quota to replicas: raise it with "mts quota set", then repair again'
+    : `correct the cause, then repair again: ${errorMessage(error)}`;
+}
+
 export function s3Repairs(route: Route): RepairPlanner {
-  return ({ reason, fields = [] }, { key, own }) => {
-    if (own === undefined) return undefined;
+  const { to, isJoined } = route;
+  let isReplicaTarget: Promise<boolean> | undefined;
+  return async ({ reason, fields = [] }, { key, own }) => {
     const isOutdated = reason === CAUSES.outdated.reason;
-    if (isOutdated && !fields.includes('time')) return () => copyProperties(route, key, own.versionId, fields);
-    if (reason !== CAUSES.missing.reason && !(isOutdated && route.isJoined && !own.isDeleteMarker)) return undefined;
+    if (own === undefined || (!isOutdated && reason !== CAUSES.missing.reason)) return undefined;
+    if (!isJoined && !(await (isReplicaTarget ??= acceptsReplicas(to.s3, to.bucket))))
+      throw new RepairRefusal(
+        'copy it with "mts mirror", because the target does not identify itself as MinIO or mts (behind a proxy, that needs admin:ServerInfo)',
+      );
+    if (isOutdated && !fields.includes('time')) return planProperties(route, key, own.versionId, fields);
+    if (isOutdated && (!isJoined || own.isDeleteMarker)) return undefined;
+    if (!(await canHold(to, key, own)))
+      throw new RepairRefusal(
+        'enable versioning for this key on the target with "mts version enable", then repair again',
+      );
     return () => (own.isDeleteMarker ? copyMarker(route, key, own) : copyObject(route, key, own, isOutdated));
   };
+}
+
+/** Without versioning, a version could replace the target's object, and a delete marker could remove it. */
+async function canHold({ s3, bucket }: BucketOnServer, key: string, own: ListedVersion): Promise<boolean> {
+  if (own.versionId === 'null' && !own.isDeleteMarker) return true;
+  const { status, excludedPrefixes } = await s3.versioningState(bucket);
+  if (own.versionId === 'null') return status !== '';
+  return status === 'Enabled' && !excludedPrefixes.some((prefix) => matchesWildcard(`${prefix}*`, key));
+}
+
+/** Locks are repaired even where the tags must stay. */
+async function planProperties(
+  route: Route,
+  key: string,
+  versionId: string,
+  fields: readonly string[],
+): Promise<Repair> {
+  const locks = fields.filter((name) => name !== 'tags');
+  const { hasLaterTags } = await import('./tag-order.js');
+  try {
+    if (fields.includes('tags') && !(await hasLaterTags(route, key, versionId)))
+      throw new RepairRefusal(
+        'the tags on the target may be the later ones: swap source and target, or set the correct tags with "mts tag set --version-id"',
+      );
+  } catch (error) {
+    if (locks.length === 0) throw error;
+    return async () => {
+      await copyProperties(route, key, versionId, locks);
+      throw error;
+    };
+  }
+  return () => copyProperties(route, key, versionId, fields);
 }
 
 async function copyMarker(
@@ -114,7 +159,7 @@ async function copyProperties(
   versionId: string,
   fields: readonly string[],
 ): Promise<void> {
-  const read = ({ s3, bucket }: Bucket): Promise<ObjectHead> =>
+  const read = ({ s3, bucket }: BucketOnServer): Promise<ObjectHead> =>
     s3.head(bucket, key, { versionId, signal, headers: INSPECTION_HEADERS });
   const [head, copy] = await Promise.all([read(from), read(to)]);
   if (/^(PENDING|FAILED)$/.test(String(copy.headers['x-amz-replication-status'])))

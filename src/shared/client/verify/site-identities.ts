@@ -1,4 +1,5 @@
 /** The users, groups, policies and access keys of a server, in a form that can be compared with another's. */
+import { shell } from '../../base/index.js';
 import { readZip } from '../../encoding/index.js';
 import { Identities } from '../identities/index.js';
 import type { S3 } from '../s3.js';
@@ -98,4 +99,19 @@ function accessKey(name: string, key: Exported, users: ReadonlyMap<string, unkno
   };
   const item = { type: 'service-account', serviceAccountChange: { crSvcAccCreate: { ...key, accessKey: name } } };
   return [{ kind: 'access key', name, isLocal: isOfRoot, fields, item }];
+}
+
+/** The commands that recreate an access key of the root user. Without its policy, it would have every permission. */
+export function rootKeyRemedy({ name, fields }: Identity, old: string, next: string, exists: boolean): string {
+  const hasPolicy = fields['policy'] !== sorted([]);
+  const expiryMs = Number(fields['expiration']) * 1000;
+  const commands = [
+    hasPolicy && shell`mts admin user svcacct info ${old} ${name} --policy > key-policy.json`,
+    exists && shell`mts admin accesskey remove ${next} ${name}`,
+    shell`mts admin accesskey create ${next} --access-key ${name} --secret-key SECRET` +
+      (hasPolicy ? ' --policy key-policy.json' : '') +
+      (expiryMs > 0 ? ` --expiry ${new Date(expiryMs).toISOString().replace('.000', '')}` : ''),
+    fields['status'] === 'disabled' && shell`mts admin accesskey disable ${next} ${name}`,
+  ].filter((command) => command !== false);
+  return `run "${commands.join(' && ')}" with its secret key, or remove it from ${old}`;
 }

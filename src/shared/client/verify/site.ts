@@ -12,7 +12,7 @@ import { NO_REMEDY, REPAIR, unreadable } from './causes.js';
 import { compareBuckets } from './compare.js';
 import { s3Repairs, withRepair } from './repair.js';
 import { s3Side } from './s3-side.js';
-import { identitiesOf, type Identity } from './site-identities.js';
+import { identitiesOf, rootKeyRemedy, type Identity } from './site-identities.js';
 import { BUCKET_SETTINGS, type BucketSetting } from './site-settings.js';
 import type { SiteDifference, SiteLine, VerifyOptions } from './types.js';
 
@@ -71,6 +71,8 @@ class SiteComparison {
   #isJoined = true;
   /** Until the servers are known, a repair replaces nothing. */
   #isKnownJoined = false;
+  /** The sites are joined, but do not replicate lifecycle expiration rules. */
+  #isExpiryLocal = false;
 
   constructor(
     private readonly old: S3,
@@ -118,6 +120,7 @@ class SiteComparison {
     const { sites = [] } = await new ReplicationAdmin(this.next).sites();
     this.#isJoined = sites?.some(({ deploymentID }) => deploymentID === here.deploymentID) === true;
     this.#isKnownJoined = this.#isJoined;
+    this.#isExpiryLocal = this.#isJoined && sites?.some((site) => site['replicate-ilm-expiry']) !== true;
   }
 
   async *#identities(read: (s3: S3) => Promise<Identity[]>): Lines {
@@ -143,8 +146,12 @@ class SiteComparison {
           throw new Error('an identity was changed meanwhile');
         await new ReplicationAdmin(this.next).sendIdentity(identity.item ?? {});
       };
-      const line = { ...subject, ...difference, ...(isRepairable && { remedy: REPAIR }) };
-      yield await withRepair(line, this.options.repair, isRepairable ? repair : undefined);
+      const remedy =
+        isLocal && kind === 'access key'
+          ? rootKeyRemedy(identity, this.old.alias.name, this.next.alias.name, copy !== undefined)
+          : isRepairable && REPAIR;
+      const line = { ...subject, ...difference, ...(remedy && { remedy }) };
+      yield await withRepair(line, this.options.repair, () => (isRepairable ? repair : undefined));
     }
     for (const { kind, name, isLocal } of copies.values())
       if (isLocal !== true) yield { kind, name, difference: 'extra', isLoss: this.#isJoined };
@@ -195,7 +202,7 @@ class SiteComparison {
         difference: 'missing',
         reason: missing,
         isLoss: true,
-        ...(isLocal && { isNotReplicated: true }),
+        ...((isLocal || (this.#isExpiryLocal && name === 'lifecycle expiration')) && { isNotReplicated: true }),
       };
     if (extra !== undefined && !isLocal)
       yield { ...subject, difference: 'extra', reason: extra, isLoss: isExact || this.#isJoined };

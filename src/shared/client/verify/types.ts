@@ -114,5 +114,20 @@ export interface Pair {
   readonly isRedundant?: boolean;
 }
 
-/** Gives the work that resolves a difference without deleting anything; undefined if there is none. */
-export type RepairPlanner = (difference: Difference, pair: Pair) => (() => Promise<unknown>) | undefined;
+export interface BucketOnServer {
+  readonly s3: S3;
+  readonly bucket: string;
+}
+
+export interface Route {
+  readonly from: BucketOnServer;
+  readonly to: BucketOnServer;
+  /** The buckets belong to sites that replicate with each other, where a later null version replaces an earlier one. */
+  readonly isJoined: boolean;
+  readonly signal: AbortSignal;
+}
+
+export type Repair = () => Promise<unknown>;
+
+/** Gives the work that resolves a difference without deleting anything; undefined if there is none. It only reads. */
+export type RepairPlanner = (difference: Difference, pair: Pair) => Promise<Repair | undefined> | Repair | undefined;

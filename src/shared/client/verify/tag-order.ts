@@ -1,0 +1,49 @@
+/** Decides which copy of a version has the later tags. No S3 response shows that, so the stored metadata is read. */
+import { errorMessage } from '../../base/index.js';
+import { changeTimeNs, replicationStatus, wasChanged } from '../../bucket/index.js';
+import { decodeVersion, encodeObjectPath, parseXlMetaIndex } from '../../format/index.js';
+import { Admin } from '../admin/admin.js';
+import { literalPattern } from '../admin/pattern.js';
+import type { BucketOnServer, Route } from './types.js';
+
+interface TagHistory {
+  /** The time of the last dated change, or 0 if there was none. */
+  readonly changedNs: bigint;
+  /** mts dates every change of a replicated version. MinIO dates changes while it replicates, except removals. */
+  readonly isComplete: boolean;
+}
+
+/** Gives false also if the order is unknown. */
+export async function hasLaterTags(route: Route, key: string, versionId: string): Promise<boolean> {
+  const read = (side: BucketOnServer): Promise<TagHistory> =>
+    tagHistory(side, key, versionId, route.signal).catch((cause: unknown) => {
+      route.signal.throwIfAborted();
+      const needs = 'admin:ServerInfo and admin:InspectData';
+      throw new Error(`dating the tags on ${side.s3.alias.name} needs ${needs}: ${errorMessage(cause)}`, { cause });
+    });
+  const [source, target] = await Promise.all([read(route.from), read(route.to)]);
+  // Different tags with equal times mean that one side has made an undated change.
+  if (source.changedNs === target.changedNs) return target.isComplete;
+  return source.changedNs > target.changedNs && (target.isComplete || route.isJoined);
+}
+
+async function tagHistory(
+  { s3, bucket }: BucketOnServer,
+  key: string,
+  versionId: string,
+  signal: AbortSignal,
+): Promise<TagHistory> {
+  const admin = new Admin(s3);
+  const isMts = (await admin.info(signal)).servers?.some(({ mts }) => mts !== undefined) === true;
+  const path = `${encodeObjectPath(key)}/xl.meta`;
+  const copies = (await admin.inspect(bucket, isMts ? path : literalPattern(path), signal))
+    .flatMap(({ drive, bytes }) => (bytes && !drive.endsWith('/format.json') ? parseXlMetaIndex(bytes).versions : []))
+    .filter(({ header }) => header.versionId === versionId)
+    .map(decodeVersion);
+  if (copies.length === 0) throw new Error('no drive has the version');
+  const times = copies.map((copy) => (wasChanged(copy, 'tags') ? changeTimeNs(copy, 'tags') : 0n));
+  return {
+    changedNs: times.reduce((latest, ns) => (ns > latest ? ns : latest)),
+    isComplete: isMts && copies.every((copy) => replicationStatus(copy) !== undefined),
+  };
+}
