@@ -1,12 +1,17 @@
-// @module-tag soak
 /** Runs the commands of docs/live-migration.md against a real MinIO, while a client writes and reads without a pause. */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 
-import { readText, type S3 } from '../../src/shared/client/index.js';
+import { plural } from '../../src/shared/base/index.js';
+import { readText, requireJoinable, type S3 } from '../../src/shared/client/index.js';
 import { runMts } from '../support/clients/mts.js';
-import { TestSite, WAIT } from '../support/sites/site.js';
-import { STEPS } from './migration-guide.js';
+import { temporaryFolder } from '../support/folders.js';
+import { expectPermissions } from '../support/sites/scenarios.js';
+import { allowing, BUCKET as NEW_BUCKET, keyOf, TestSite, WAIT } from '../support/sites/site.js';
+import { followPipes, STEPS } from './migration-guide.js';
+import { RELEASES } from './releases.js';
 import { MINIO } from './servers.js';
 
 const BUCKET = 'photos';
@@ -53,93 +58,131 @@ class Application {
   }
 }
 
-it(
-  'migrates to mts, back to MinIO and to mts again without a failed request or a lost write',
-  { timeout: 400_000 },
-  async () => {
-    const env = { MINIO_SITE_REGION: 'eu-central-1' };
-    await using old = await TestSite.start('old', { program: MINIO, env });
-    await using next = await TestSite.start('new', { env });
-    await using backup = await TestSite.start('backup', { program: MINIO });
-    const aliases = { ...old.alias, ...next.alias };
-    const backupUrl = backup.alias['MC_HOST_backup']!;
-    const existing = ['archive/a', 'archive/b', 'archive/c'];
-    for (const bucket of [BUCKET, 'unversioned']) {
-      await old.s3.createBucket(bucket);
-      for (const key of existing) await old.put(key, bucket);
-    }
-    // MinIO serves this object, but does not list it.
-    await old.put('archive/a/below', 'unversioned');
-    await old.s3.createBucket('records', { withLock: true });
-    await old.setSetting('object-lock', DEFAULT_RETENTION, 'records');
-    await old.put('locked', 'records');
-    await backup.s3.createBucket(BUCKET);
-    for (const { s3 } of [old, backup]) await s3.setVersioning(BUCKET, 'Enabled');
-    await old.setSetting('lifecycle', LIFECYCLE, BUCKET);
-    const addBackup = [
-      'replicate',
-      'add',
-      `old/${BUCKET}`,
-      '--remote-bucket',
-      `${backupUrl}/${BUCKET}`,
-      '--priority',
-      '1',
-    ];
-    expect(await runMts(addBackup, aliases)).toMatchObject({ code: 0 });
-    const rootKey = await old.addAccessKey(old.root.accessKey, 'root-key');
-    const filledIn = (word: string): string =>
-      word
-        .replace('ROOT-KEY-SECRET', rootKey.secretKey)
-        .replace('ROOT-KEY', rootKey.accessKey)
-        .replace('BACKUP-URL', backupUrl);
-    await old.addUser('app', 'readwrite');
-    const key = await old.addAccessKey('app', 'app-key');
-    const [onOld, onNew] = [old.client(key), next.client(key)];
+/** In a container, the release of 2023 forms no cluster on loopback addresses. */
+const CASES = [...RELEASES.map((release) => ({ ...release, nodeCount: 1 })), { ...RELEASES.at(-1)!, nodeCount: 3 }];
 
-    const done = new Set<string>();
-    const follow = async (heading: string): Promise<void> => {
-      done.add(heading);
-      for (const words of STEPS.get(heading)!) {
-        const run = (): ReturnType<typeof runMts> => runMts(words.map(filledIn), aliases);
-        // The guide says to repeat these.
-        if (words.includes('verify')) await expect.poll(run, WAIT).toMatchObject({ code: 0 });
-        else if (words.join(' ').includes('resync status'))
-          await expect.poll(async () => (await run()).stdout, WAIT).toContain('Status: Completed');
-        else expect(await run(), words.join(' ')).toMatchObject({ code: 0 });
-      }
-    };
+for (const [index, { program, date, nodeCount }] of CASES.entries())
+  it(
+    `migrates from MinIO ${date} on ${plural(nodeCount, 'node')}, back and again without a failed request or a lost write`,
+    { timeout: 400_000, tags: index === 0 ? [] : ['soak'] },
+    () => migrate(program, nodeCount, date > '2023-12'),
+  );
 
-    const application = new Application(onOld);
-    try {
-      await application.use(onOld);
-      for (const heading of ['1. Join the sites', '2. Copy the existing objects']) await follow(heading);
-      const early = await runMts(['replicate', 'verify', '--json', 'old', 'new'], aliases);
-      expect(early.code).toBe(1);
-      expect(early.objects.filter((line) => line['isNotReplicated'] === true)).toMatchObject([
-        { kind: 'access key', name: rootKey.accessKey },
-        { bucket: BUCKET, name: 'replication rule' },
-      ]);
-      for (const heading of ['3. Recreate what is not replicated', '4. Compare']) await follow(heading);
-      await application.use(onNew);
-      await follow('5. Switch the clients');
-      await follow('Rollback');
-      await application.use(onOld);
-      const beforeRollback = [...existing, ...application.written];
-      await expect.poll(() => old.keys(BUCKET), WAIT).toEqual(expect.arrayContaining(beforeRollback));
-      await application.use(onNew);
-      await follow('6. Remove MinIO');
-      await old.server.end('SIGKILL');
-      await application.use(onNew);
-    } finally {
-      await application.stop();
+/** A bucket and an access key that are created on mts reach MinIO, and so does each kind of revocation. */
+async function expectChangesToReturn(old: TestSite, next: TestSite): Promise<void> {
+  await next.s3.createBucket(NEW_BUCKET);
+  await next.put('report');
+  await expect.poll(() => old.keys(), WAIT).toEqual(['report']);
+  const [removed, disabled, owner] = [keyOf('removed'), keyOf('disabled'), keyOf('app')];
+  const key = await next.addAccessKey('app', 'later-key');
+  const revoked = [removed, disabled, key, await old.temporaryKey(owner)];
+  for (const one of revoked) for (const site of [old, next]) await expectPermissions(site, one, ['list', 'tags']);
+  const expectDelivered = (): Promise<void> =>
+    expect.poll(async () => (await next.admin.sitesStatus({})).mts?.peers, WAIT).toMatchObject([{ pendingChanges: 0 }]);
+  revoked.push(await next.temporaryKey(owner));
+  await expectDelivered();
+  await next.iam.users.remove(removed.accessKey);
+  await next.iam.users.setStatus(disabled.accessKey, 'disabled');
+  await next.iam.accessKeys.remove(key.accessKey);
+  await next.iam.accessKeys.revokeTemporary(owner.accessKey);
+  for (const one of revoked) await expectPermissions(old, one, []);
+  await expectDelivered();
+}
+
+async function migrate(program: string, nodeCount: number, replicatesExpiry: boolean): Promise<void> {
+  using folder = temporaryFolder('live-migration');
+  const env = { MINIO_SITE_REGION: 'eu-central-1' };
+  await using old = await TestSite.start('old', { program, env, nodeCount });
+  await using next = await TestSite.start('new', { env, nodeCount, root: old.root });
+  await using backup = await TestSite.start('backup', { program: MINIO });
+  const aliases = { ...old.alias, ...next.alias };
+  const backupUrl = backup.alias['MC_HOST_backup']!;
+  const existing = ['archive/a', 'archive/b', 'archive/c'];
+  for (const bucket of [BUCKET, 'unversioned']) {
+    await old.s3.createBucket(bucket);
+    for (const key of existing) await old.put(key, bucket);
+  }
+  // MinIO serves this object, but does not list it.
+  await old.put('archive/a/below', 'unversioned');
+  await old.s3.createBucket('records', { withLock: true });
+  await old.setSetting('object-lock', DEFAULT_RETENTION, 'records');
+  await old.put('locked', 'records');
+  await backup.s3.createBucket(BUCKET);
+  for (const { s3 } of [old, backup]) await s3.setVersioning(BUCKET, 'Enabled');
+  await old.setSetting('lifecycle', LIFECYCLE, BUCKET);
+  const addBackup = [
+    'replicate',
+    'add',
+    `old/${BUCKET}`,
+    '--remote-bucket',
+    `${backupUrl}/${BUCKET}`,
+    '--priority',
+    '1',
+  ];
+  expect(await runMts(addBackup, aliases)).toMatchObject({ code: 0 });
+  const rootKey = await old.addAccessKey(old.root.accessKey, 'root-key', allowing('ListBucket'));
+  const filledIn = (word: string): string =>
+    word
+      .replace('ROOT-KEY-SECRET', rootKey.secretKey)
+      .replace('ROOT-KEY', rootKey.accessKey)
+      .replace('key-policy.json', join(folder.toString(), 'key-policy.json'))
+      .replace('BACKUP-URL', backupUrl);
+  for (const name of ['app', 'removed', 'disabled']) await old.addUser(name, 'readwrite');
+  const key = await old.addAccessKey('app', 'app-key');
+  const [onOld, onNew] = [old.client(key), next.client(key)];
+
+  for (const { s3 } of [old, next]) await requireJoinable(s3, { replicatesExpiry });
+  if (!replicatesExpiry)
+    await expect(requireJoinable(old.s3, { replicatesExpiry: true })).rejects.toThrow(/lifecycle expiration/);
+
+  const done = new Set<string>();
+  const follow = async (heading: string): Promise<void> => {
+    done.add(heading);
+    for (const line of STEPS.get(heading)!) {
+      const words = line.filter((word) => replicatesExpiry || word !== '--replicate-ilm-expiry').map(filledIn);
+      const run = (): ReturnType<typeof runMts> => runMts(words, aliases);
+      // The guide says to repeat these.
+      if (words.includes('verify')) await expect.poll(run, WAIT).toMatchObject({ code: 0 });
+      else if (words.join(' ').includes('resync status'))
+        await expect.poll(async () => (await run()).stdout, WAIT).toContain('Status: Completed');
+      else if (words.includes('>')) await writeFile(words.at(-1)!, (await runMts(words.slice(0, -2), aliases)).stdout);
+      else expect(await run(), words.join(' ')).toMatchObject({ code: 0 });
     }
-    expect(await next.keys(BUCKET)).toEqual([...existing, ...application.written]);
-    await expect.poll(() => backup.keys(BUCKET), WAIT).toEqual(expect.arrayContaining(application.written));
-    expect(await next.keys('unversioned')).toEqual([...existing, 'archive/a/below'].sort());
-    expect(await next.setting('object-lock', 'records')).toContain('<Mode>COMPLIANCE</Mode><Days>30</Days>');
-    expect((await next.s3.head('records', 'locked')).headers['x-amz-object-lock-mode']).toBe('COMPLIANCE');
-    expect(await next.setting('lifecycle', BUCKET)).toContain('<NoncurrentDays>30</NoncurrentDays>');
-    expect(await next.client(rootKey).listBuckets()).toHaveLength(3);
-    expect([...done]).toEqual([...STEPS.keys()]);
-  },
-);
+  };
+
+  const application = new Application(onOld);
+  try {
+    await application.use(onOld);
+    for (const heading of ['1. Join the sites', '2. Copy the existing objects']) await follow(heading);
+    const early = await runMts(['replicate', 'verify', '--json', 'old', 'new'], aliases);
+    expect(early.code).toBe(1);
+    expect(early.objects.filter((line) => line['isNotReplicated'] === true)).toMatchObject([
+      { kind: 'access key', name: rootKey.accessKey },
+      ...(replicatesExpiry ? [] : [{ bucket: BUCKET, name: 'lifecycle expiration' }]),
+      { bucket: BUCKET, name: 'replication rule' },
+    ]);
+    for (const { remedy } of early.objects) await followPipes(String(remedy), aliases);
+    for (const heading of ['3. Recreate what is not replicated', '4. Compare']) await follow(heading);
+    await application.use(onNew);
+    await follow('5. Switch the clients');
+    await expectChangesToReturn(old, next);
+    await follow('Rollback');
+    await application.use(onOld);
+    const beforeRollback = [...existing, ...application.written];
+    await expect.poll(() => old.keys(BUCKET), WAIT).toEqual(expect.arrayContaining(beforeRollback));
+    await application.use(onNew);
+    await follow('6. Remove MinIO');
+    await old.kill();
+    await application.use(onNew);
+  } finally {
+    await application.stop();
+  }
+  expect(await next.keys(BUCKET)).toEqual([...existing, ...application.written]);
+  await expect.poll(() => backup.keys(BUCKET), WAIT).toEqual(expect.arrayContaining(application.written));
+  expect(await next.keys('unversioned')).toEqual([...existing, 'archive/a/below'].sort());
+  expect(await next.setting('object-lock', 'records')).toContain('<Mode>COMPLIANCE</Mode><Days>30</Days>');
+  expect((await next.s3.head('records', 'locked')).headers['x-amz-object-lock-mode']).toBe('COMPLIANCE');
+  expect(await next.setting('lifecycle', BUCKET)).toContain('<NoncurrentDays>30</NoncurrentDays>');
+  expect(await next.permissions(rootKey)).toEqual(['list']);
+  expect([...done]).toEqual([...STEPS.keys()]);
+}

@@ -1,6 +1,10 @@
 /** The commands of docs/live-migration.md. */
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { expect } from 'vitest';
+
+import { runMts, spawnMts } from '../support/clients/mts.js';
 
 export const GUIDE = readFileSync(join(import.meta.dirname, '../../docs/live-migration.md'), 'utf8');
 
@@ -11,3 +15,13 @@ export const STEPS = new Map(
     return commands.length === 0 ? [] : [[section.slice(0, section.indexOf('\n')), commands] as const];
   }),
 );
+
+/** Follows the remedies of `verify` that pipe one command into another. */
+export async function followPipes(remedies: string, aliases: Record<string, string>): Promise<void> {
+  for (const [, from = '', to = ''] of remedies.matchAll(/run "mts (.+) \| mts (.+)"/g)) {
+    const { stdout } = await runMts(from.split(' '), aliases);
+    const child = spawnMts(to.split(' '), aliases, 'pipe');
+    child.stdin!.end(stdout);
+    expect(await once(child, 'exit'), to).toEqual([0, null]);
+  }
+}

@@ -1,14 +1,13 @@
 /** Follows docs/live-migration.md, and the remedies that it refers to, on generated deployments while clients write. */
-import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, vi } from 'vitest';
 
-import { runMts, spawnMts, type Ended } from '../support/clients/mts.js';
+import { runMts, type Ended } from '../support/clients/mts.js';
 import { KMS, Member } from '../support/models/sites/member.js';
 import { WAIT } from '../support/sites/site.js';
 import { scaled } from '../support/soak.js';
 import { MessyDeployment } from './messy-deployment.js';
-import { GUIDE, STEPS } from './migration-guide.js';
+import { followPipes, GUIDE, STEPS } from './migration-guide.js';
 import { MINIO } from './servers.js';
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
@@ -51,17 +50,10 @@ class Operator {
       this.comparisons++;
       if (code === 0) return;
       expect(count, stdout).toBeLessThan(COMPARISONS_MAX);
-      for (const [, from, to] of stdout.matchAll(/Remedy: run "mts (.+) \| mts (.+)"/g)) await this.#pipe(from!, to!);
+      await followPipes(stdout, this.aliases);
       if (count > 1) await this.#run(repair);
       await sleep(count * 2000);
     }
-  }
-
-  async #pipe(from: string, to: string): Promise<void> {
-    const { stdout } = await this.#run(from.split(' '));
-    const child = spawnMts(to.split(' '), this.aliases, 'pipe');
-    child.stdin!.end(stdout);
-    expect(await once(child, 'exit'), to).toEqual([0, null]);
   }
 
   async #run(words: readonly string[]): Promise<Ended> {

@@ -9,6 +9,7 @@ import { isS3Error, md5Header, readText, S3 } from '../../../src/shared/client/i
 import { ReplicationAdmin } from '../../../src/shared/client/replication/index.js';
 import { sealPayload } from '../../../src/shared/encoding/index.js';
 import { temporaryFolder } from '../folders.js';
+import { reservePort } from '../ports.js';
 import { ServerProcess } from '../servers/server-process.js';
 import { WAIT_MS } from '../wait.js';
 
@@ -25,6 +26,9 @@ interface SiteOptions {
   /** The path of MinIO; mts where it is left out. */
   readonly program?: string | undefined;
   readonly env?: Readonly<Record<string, string>>;
+  readonly root?: Key;
+  /** Each node of a cluster has two drives. Clients and peers use the first node. */
+  readonly nodeCount?: number;
 }
 
 export const keyOf = (name: string): Key => ({ accessKey: name, secretKey: `secret-of-${name}` });
@@ -56,7 +60,6 @@ export async function setPolicy(s3: S3, userOrGroup: string, policyName: string,
 }
 
 export class TestSite implements AsyncDisposable {
-  readonly root: Key;
   readonly s3: S3;
   readonly iam: Identities;
   readonly admin: ReplicationAdmin;
@@ -66,25 +69,36 @@ export class TestSite implements AsyncDisposable {
     readonly name: string,
     public server: ServerProcess,
     private readonly folder: Disposable,
+    readonly root: Key,
+    private readonly otherNodes: readonly ServerProcess[],
   ) {
-    this.root = keyOf(`root-of-${name}`);
     this.s3 = this.client(this.root);
     this.iam = new Identities(this.s3);
     this.admin = new ReplicationAdmin(this.s3);
   }
 
-  static async start(name: string, { program, env }: SiteOptions = {}): Promise<TestSite> {
+  static async start(name: string, options: SiteOptions = {}): Promise<TestSite> {
+    const { program, env, root = keyOf(`root-of-${name}`), nodeCount = 1 } = options;
     const folder = temporaryFolder('site');
-    const { accessKey, secretKey } = keyOf(`root-of-${name}`);
+    const { accessKey, secretKey } = root;
     const settings = {
       MINIO_CI_CD: '1',
       MINIO_BROWSER: 'off',
       MINIO_ROOT_USER: accessKey,
       MINIO_ROOT_PASSWORD: secretKey,
     };
-    const drives = [join(folder.toString(), 'drive')];
-    const server = await ServerProcess.start(drives, { ...settings, ...env }, program === undefined ? {} : { program });
-    return new TestSite(name, server, folder);
+    const ports = await Promise.all(Array.from({ length: nodeCount }, () => reservePort()));
+    const path = join(folder.toString(), 'drive');
+    const drives =
+      nodeCount === 1
+        ? [path]
+        : ports.flatMap((port) => [1, 2].map((n) => `http://127.0.0.1:${port}${path}-${port}-${n}`));
+    const [server, ...otherNodes] = await Promise.all(
+      ports.map((port) =>
+        ServerProcess.start(drives, { ...settings, ...env }, { port, ...(program !== undefined && { program }) }),
+      ),
+    );
+    return new TestSite(name, server!, folder, root, otherNodes);
   }
 
   /** Serves the same drives at the same address with another program. */
@@ -131,7 +145,8 @@ export class TestSite implements AsyncDisposable {
 
   async temporaryKey({ accessKey, secretKey }: Key, policy?: object): Promise<Key> {
     const credentials = { accessKeyId: accessKey, secretAccessKey: secretKey };
-    const sts = new STSClient({ endpoint: this.server.url, region: 'us-east-1', credentials });
+    const region = this.server.env['MINIO_SITE_REGION'] ?? 'us-east-1';
+    const sts = new STSClient({ endpoint: this.server.url, region, credentials });
     const role = { RoleArn: 'arn:aws:iam::000000000000:role/any', RoleSessionName: 'test' };
     const { Credentials: issued } = await sts.send(
       new AssumeRoleCommand({ ...role, Policy: policy && JSON.stringify(policy) }),
@@ -198,9 +213,13 @@ export class TestSite implements AsyncDisposable {
     await readText((await this.s3.request({ ...change, bucket, query: { [name]: '' } })).body);
   }
 
+  async kill(): Promise<void> {
+    await Promise.all([this.server, ...this.otherNodes].map((node) => node.end('SIGKILL')));
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     for (const client of this.#clients) client.transport.close();
-    await this.server.end('SIGKILL');
+    await this.kill();
     this.folder[Symbol.dispose]();
   }
 }
