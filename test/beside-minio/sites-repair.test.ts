@@ -2,11 +2,15 @@
 import { expect, it } from 'vitest';
 
 import { Admin } from '../../src/shared/client/admin/admin.js';
+import { tagsOfHead } from '../../src/shared/client/index.js';
 import { compareSites } from '../../src/shared/client/verify/site.js';
+import { updateVersion } from '../../src/shared/client/versions/update-version.js';
+import { runMts } from '../support/clients/mts.js';
 import { Site } from '../support/servers/replication-site.js';
 import { Member, shortenTimers } from '../support/models/sites/member.js';
 import { oddPolicy } from '../support/models/sites/documents.js';
-import { allowing, keyOf, WAIT } from '../support/sites/site.js';
+import { allowing, BUCKET, keyOf, TestSite, WAIT } from '../support/sites/site.js';
+import { RELEASES } from './releases.js';
 import { MINIO } from './servers.js';
 
 it(
@@ -117,3 +121,31 @@ it('names the quota that keeps a deletion from MinIO, until it is raised', async
   await expect.poll(waits, WAIT).toBe('');
   expect(await old.keys('full')).toContain('hidden');
 });
+
+it.each(RELEASES)(
+  'repairs a removal of tags on MinIO $date, and never undoes it',
+  { tags: ['soak'] },
+  async ({ program }) => {
+    await using old = await TestSite.start('old', { program });
+    await using next = await TestSite.start('new');
+    await old.join(next);
+    await next.s3.createBucket(BUCKET);
+    const [bucket, key] = [BUCKET, 'a[1]'];
+    const { versionId = '' } = await next.s3.put(bucket, key, Buffer.from('a'));
+    const sent = ({ s3 }: TestSite): Promise<void> =>
+      expect
+        .poll(async () => (await s3.head(bucket, key)).headers['x-amz-replication-status'], WAIT)
+        .toMatch(/COMPLETED|REPLICA/);
+    const tagsAfterRepair = async (...route: string[]): Promise<string[]> => {
+      await runMts(['replicate', 'verify', '--repair', ...route], { ...old.alias, ...next.alias });
+      return Promise.all([old, next].map(async ({ s3 }) => tagsOfHead(s3, bucket, await s3.head(bucket, key))));
+    };
+    await sent(next);
+    await updateVersion({ s3: next.s3, bucket, key, versionId, signal: new AbortController().signal }, { tags: 'a=1' });
+    await sent(next);
+    await old.s3.request({ method: 'DELETE', bucket, key, query: { tagging: '', versionId } });
+    await sent(old);
+    expect(await tagsAfterRepair('new', 'old')).toEqual(['', 'a=1']);
+    expect(await tagsAfterRepair('old', 'new')).toEqual(['', '']);
+  },
+);

@@ -1,6 +1,6 @@
 /** Decides which copy of a version has the later tags. No S3 response shows that, so the stored metadata is read. */
 import { errorMessage } from '../../base/index.js';
-import { changeTimeNs, replicationStatus, wasChanged } from '../../bucket/index.js';
+import { changeTimeNs, replicationStatus, sentTimeNs, tagsOf, wasChanged } from '../../bucket/index.js';
 import { decodeVersion, encodeObjectPath, parseXlMetaIndex } from '../../format/index.js';
 import { Admin } from '../admin/admin.js';
 import { literalPattern } from '../admin/pattern.js';
@@ -9,14 +9,14 @@ import type { BucketOnServer, Route } from './types.js';
 interface TagHistory {
   /** The time of the last dated change, or 0 if there was none. */
   readonly changedNs: bigint;
-  /** mts dates every change of a replicated version. MinIO dates changes while it replicates, except removals. */
+  /** mts dates every change of a replicated version. MinIO dates its clients' changes only while it replicates. */
   readonly isComplete: boolean;
 }
 
 /** Gives false also if the order is unknown. */
 export async function hasLaterTags(route: Route, key: string, versionId: string): Promise<boolean> {
   const read = (side: BucketOnServer): Promise<TagHistory> =>
-    tagHistory(side, key, versionId, route.signal).catch((cause: unknown) => {
+    tagHistory(side, key, versionId, route).catch((cause: unknown) => {
       route.signal.throwIfAborted();
       const needs = 'admin:ServerInfo and admin:InspectData';
       throw new Error(`dating the tags on ${side.s3.alias.name} needs ${needs}: ${errorMessage(cause)}`, { cause });
@@ -31,7 +31,7 @@ async function tagHistory(
   { s3, bucket }: BucketOnServer,
   key: string,
   versionId: string,
-  signal: AbortSignal,
+  { isJoined, signal }: Route,
 ): Promise<TagHistory> {
   const admin = new Admin(s3);
   const isMts = (await admin.info(signal)).servers?.some(({ mts }) => mts !== undefined) === true;
@@ -41,7 +41,11 @@ async function tagHistory(
     .filter(({ header }) => header.versionId === versionId)
     .map(decodeVersion);
   if (copies.length === 0) throw new Error('no drive has the version');
-  const times = copies.map((copy) => (wasChanged(copy, 'tags') ? changeTimeNs(copy, 'tags') : 0n));
+  const times = copies.flatMap((copy) => [
+    wasChanged(copy, 'tags') ? changeTimeNs(copy, 'tags') : 0n,
+    // MinIO does not date the removal of all tags, but it records when it replicated that.
+    (isJoined && !isMts && tagsOf(copy) === '' && sentTimeNs(copy)) || 0n,
+  ]);
   return {
     changedNs: times.reduce((latest, ns) => (ns > latest ? ns : latest)),
     isComplete: isMts && copies.every((copy) => replicationStatus(copy) !== undefined),
