@@ -9,7 +9,7 @@ import { compareSites } from '../../src/shared/client/verify/site.js';
 import { runMts } from '../support/clients/mts.js';
 import { KMS } from '../support/models/sites/member.js';
 import { tagging } from '../support/sites/scenarios.js';
-import { allowing, BUCKET, keyOf, setPolicy, TestSite } from '../support/sites/site.js';
+import { allowing, BUCKET, keyOf, setPolicy, TestSite, WAIT } from '../support/sites/site.js';
 import { RELEASES } from './releases.js';
 
 const EXPIRATION = new Date(Math.floor(Date.now() / 1000 + 86_400) * 1000);
@@ -89,17 +89,21 @@ describe.each(RELEASES)('MinIO $date', ({ program, date }) => {
 
   it('exchanges its configuration with mts, except settings that it lacks', async () => {
     const of = ({ s3 }: TestSite): Configuration => new Configuration(s3);
+    // MinIO shows the region only after a restart, and old releases are healthy before they have loaded it.
+    const restart = async (site: TestSite): Promise<void> => {
+      await site.restartAs(program);
+      await expect.poll(() => of(site).get('region'), WAIT).toContain('us-east-1');
+    };
     const settings = [
       ['api', 'cors_allow_origin=https://app.invalid'],
       ['compression', 'extensions=.log'],
       ['region', 'name=us-east-1'],
     ] as const;
     for (const setting of settings) await of(old).set(setting.join(' '));
-    // MinIO shows the region only after a restart.
-    await old.restartAs(program);
+    await restart(old);
     for (const [from, to] of routes()) {
       await of(to).import(await of(from).export());
-      if (to === back) await back.restartAs(program);
+      if (to === back) await restart(back);
       for (const [name, pair] of settings) expect(await of(to).get(name), to.name).toContain(pair);
     }
     await of(next).set('heal max_io=7');

@@ -1,4 +1,5 @@
-/** Runs the commands of docs/live-migration.md against a real MinIO, while a client writes and reads without a pause. */
+/** Runs the commands of docs/live-migration.md against a real MinIO, while a client writes and reads. */
+import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -27,6 +28,7 @@ const LIFECYCLE =
 class Application {
   readonly written: string[] = [];
   #isStopped = false;
+  #isReadOnly = false;
   readonly #running: Promise<void>;
 
   constructor(public s3: S3) {
@@ -41,6 +43,13 @@ class Application {
     await Promise.race([this.#running, expect.poll(() => this.written.length, WAIT).toBeGreaterThan(count)]);
   }
 
+  /** On a busy machine, every comparison would find a write that is still being replicated. */
+  async withoutWrites(work: () => Promise<void>): Promise<void> {
+    this.#isReadOnly = true;
+    await work();
+    this.#isReadOnly = false;
+  }
+
   stop(): Promise<void> {
     this.#isStopped = true;
     return this.#running;
@@ -52,17 +61,21 @@ class Application {
       await this.s3.put(BUCKET, key, Buffer.from(key));
       this.written.push(key);
       // After a switch, this is a read from the other site than the write.
-      await sleep(400);
-      expect(await readText((await this.s3.get(BUCKET, key)).body)).toBe(key);
+      do {
+        await sleep(400);
+        expect(await readText((await this.s3.get(BUCKET, key)).body)).toBe(key);
+      } while (this.#isReadOnly && !this.#isStopped);
     }
   }
 }
 
-/** In a container, the release of 2023 forms no cluster on loopback addresses. */
-const CASES = [...RELEASES.map((release) => ({ ...release, nodeCount: 1 })), { ...RELEASES.at(-1)!, nodeCount: 3 }];
+/** In a container, MinIO's nodes need an address outside 127.0.0.0/8: see docs/internals/testing.md. */
+const nodeHost = process.env['MTS_TEST_NODE_HOST'];
+const canFormCluster = nodeHost !== undefined || !['/.dockerenv', '/run/.containerenv'].some(existsSync);
+const CASES = [...RELEASES.map((release) => ({ ...release, nodeCount: 1 })), { ...RELEASES[0]!, nodeCount: 3 }];
 
 for (const [index, { program, date, nodeCount }] of CASES.entries())
-  it(
+  it.runIf(nodeCount === 1 || canFormCluster)(
     `migrates from MinIO ${date} on ${plural(nodeCount, 'node')}, back and again without a failed request or a lost write`,
     { timeout: 400_000, tags: index === 0 ? [] : ['soak'] },
     () => migrate(program, nodeCount, date > '2023-12'),
@@ -92,7 +105,7 @@ async function expectChangesToReturn(old: TestSite, next: TestSite): Promise<voi
 async function migrate(program: string, nodeCount: number, replicatesExpiry: boolean): Promise<void> {
   using folder = temporaryFolder('live-migration');
   const env = { MINIO_SITE_REGION: 'eu-central-1' };
-  await using old = await TestSite.start('old', { program, env, nodeCount });
+  await using old = await TestSite.start('old', { program, env, nodeCount, nodeHost });
   await using next = await TestSite.start('new', { env, nodeCount, root: old.root });
   await using backup = await TestSite.start('backup', { program: MINIO });
   const aliases = { ...old.alias, ...next.alias };
@@ -142,8 +155,10 @@ async function migrate(program: string, nodeCount: number, replicatesExpiry: boo
       const words = line.filter((word) => replicatesExpiry || word !== '--replicate-ilm-expiry').map(filledIn);
       const run = (): ReturnType<typeof runMts> => runMts(words, aliases);
       // The guide says to repeat these.
-      if (words.includes('verify')) await expect.poll(run, WAIT).toMatchObject({ code: 0 });
-      else if (words.join(' ').includes('resync status'))
+      if (words.includes('verify')) {
+        if ((await run()).code !== 0)
+          await application.withoutWrites(() => expect.poll(run, WAIT).toMatchObject({ code: 0 }));
+      } else if (words.join(' ').includes('resync status'))
         await expect.poll(async () => (await run()).stdout, WAIT).toContain('Status: Completed');
       else if (words.includes('>')) await writeFile(words.at(-1)!, (await runMts(words.slice(0, -2), aliases)).stdout);
       else expect(await run(), words.join(' ')).toMatchObject({ code: 0 });

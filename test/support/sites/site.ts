@@ -29,6 +29,8 @@ interface SiteOptions {
   readonly root?: Key;
   /** Each node of a cluster has two drives. Clients and peers use the first node. */
   readonly nodeCount?: number;
+  /** MinIO's nodes reach each other at this address, and then listen on all addresses. */
+  readonly nodeHost?: string | undefined;
 }
 
 export const keyOf = (name: string): Key => ({ accessKey: name, secretKey: `secret-of-${name}` });
@@ -78,7 +80,7 @@ export class TestSite implements AsyncDisposable {
   }
 
   static async start(name: string, options: SiteOptions = {}): Promise<TestSite> {
-    const { program, env, root = keyOf(`root-of-${name}`), nodeCount = 1 } = options;
+    const { program, env, root = keyOf(`root-of-${name}`), nodeCount = 1, nodeHost } = options;
     const folder = temporaryFolder('site');
     const { accessKey, secretKey } = root;
     const settings = {
@@ -92,10 +94,18 @@ export class TestSite implements AsyncDisposable {
     const drives =
       nodeCount === 1
         ? [path]
-        : ports.flatMap((port) => [1, 2].map((n) => `http://127.0.0.1:${port}${path}-${port}-${n}`));
+        : ports.flatMap((port) => [1, 2].map((n) => `http://${nodeHost ?? '127.0.0.1'}:${port}${path}-${port}-${n}`));
     const [server, ...otherNodes] = await Promise.all(
       ports.map((port) =>
-        ServerProcess.start(drives, { ...settings, ...env }, { port, ...(program !== undefined && { program }) }),
+        ServerProcess.start(
+          drives,
+          { ...settings, ...env },
+          {
+            port,
+            flags: nodeHost === undefined ? [] : ['--address', `:${port}`],
+            ...(program !== undefined && { program }),
+          },
+        ),
       ),
     );
     return new TestSite(name, server!, folder, root, otherNodes);
