@@ -195,6 +195,7 @@ export class Scripted {
         soleMinio: () => minios[0],
         possibleMinios: () => minios,
       },
+      rootSecret: 'secret-of-root',
     } as unknown as SiteContext;
   }
 
