@@ -78,6 +78,10 @@ export default class Server extends Command {
     'read-only': Flags.boolean({
       description: 'serve drives of any release without modifying them, and reject all writes',
     }),
+    isolated: Flags.boolean({
+      description:
+        'for a test restore: turn off replication, notifications, log targets, lifecycle rules, and changes in tiers and the KMS',
+    }),
     'without-pool': Flags.string({
       ...lastOf,
       helpValue: 'DIRS',
@@ -142,6 +146,7 @@ export default class Server extends Command {
       isJson: flags.json,
       isQuiet: flags.quiet,
       isReadOnly: flags['read-only'],
+      isIsolated: flags.isolated,
       withoutPools: flags['without-pool'] ?? [],
       sftp: flags.sftp ?? [],
       ignored: ignored.map((flag) => `--${flag}`),

@@ -75,6 +75,8 @@ export interface StoreContext {
   readonly inUse?: (() => Deployment) | undefined;
   /** Overrides the length of a day in lifecycle rules. */
   readonly lifecycleDayMs?: number | undefined;
+  /** No lifecycle rule is applied, and deletions in tiers stay pending. */
+  readonly isIsolated?: boolean | undefined;
   /** undefined if tiered objects cannot be read. */
   readonly tiers?: Tiers | undefined;
 }

@@ -48,7 +48,7 @@ export interface StoreOptions
   extends
     Pick<HealingOptions, 'cluster' | 'isBusy' | 'speeds'>,
     Pick<TieringOptions, 'onTierEvent' | 'forwardTierWork'>,
-    Pick<StoreContext, 'deployment' | 'locker' | 'clock' | 'random' | 'log'> {
+    Pick<StoreContext, 'deployment' | 'locker' | 'clock' | 'random' | 'log' | 'isIsolated'> {
   /** Notifies other servers on the same drives that a bucket changed. Resolves when all reachable ones know. */
   readonly announceBucket?: (bucket: string) => Promise<void>;
   /** The same for a drive that has been healed. */
@@ -146,10 +146,13 @@ export function createStore(options: StoreOptions): Store {
     new Throttle({ clock, schedule, isBusy, speed: () => speeds().jobs, active: activeThrottles }),
   );
   const expiryOf = expiryIn(context, settings, activity.working(tiering.following('deletion', expire)));
-  const hooks: ScanHook[] = [
-    (scan) => (scan.isClockSuspect ? undefined : expiryOf(scan.bucket, scan.nowMs, scan.fail, scan.totals)),
-    tiering.scanHook,
-  ];
+  const hooks: ScanHook[] =
+    options.isIsolated === true
+      ? []
+      : [
+          (scan) => (scan.isClockSuspect ? undefined : expiryOf(scan.bucket, scan.nowMs, scan.fail, scan.totals)),
+          tiering.scanHook,
+        ];
   const healing = new StoreHealing({
     context,
     notices,

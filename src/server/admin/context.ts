@@ -72,6 +72,8 @@ export interface AdminContext {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Additional CA certificates (PEM) for verifying other servers. */
   readonly authorities: readonly string[];
+  /** The server was started with --isolated. */
+  readonly isIsolated: boolean;
   /** undefined if there is no redundancy to heal from. */
   readonly sequences: HealSequences | undefined;
   readonly statuses: () => readonly DriveStatus[];

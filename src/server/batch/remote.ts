@@ -1,5 +1,5 @@
 /** The other server of a replicate job. */
-import { errorMessage } from '../../shared/base/index.js';
+import { errorMessage, isolatedError } from '../../shared/base/index.js';
 import { childrenOf, isS3Error, parseResponse, readText, S3, textOf } from '../../shared/client/index.js';
 import type { ReplicateDefinition } from './definition/definition.js';
 import { BatchError, type BatchTools } from './types.js';
@@ -19,9 +19,10 @@ export class RemoteBucket {
   readonly bucket: string;
 
   constructor(
-    { authorities }: BatchTools,
+    { authorities, isIsolated }: BatchTools,
     private readonly definition: ReplicateDefinition,
   ) {
+    if (isIsolated === true) throw isolatedError('run batch jobs with a remote bucket');
     const { bucket, ...alias } = definition.remote;
     this.s3 = new S3({ ...alias, name: 'remote', api: 's3v4', source: 'batch job' }, { authorities });
     this.bucket = bucket;

@@ -55,11 +55,11 @@ export function jobMetric(status: JobStatus): object {
 
 /** A delivery that fails is logged, and does not change the job's outcome. Never rejects. */
 export async function notify(
-  { authorities, log }: BatchTools,
+  { authorities, isIsolated, log }: BatchTools,
   { notify: target }: Definition,
   status: JobStatus,
 ): Promise<void> {
-  if (target === undefined) return;
+  if (target === undefined || isIsolated === true) return;
   const { origin, pathname, search } = new URL(target.endpoint);
   const agent = await openAgent({ authorities });
   try {

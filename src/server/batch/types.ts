@@ -17,6 +17,8 @@ export interface BatchTools {
   readonly authority: Authority;
   /** Additional CA certificates, PEM. */
   readonly authorities: readonly string[];
+  /** Refuses jobs with a remote bucket, and sends no reports. */
+  readonly isIsolated?: boolean | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;

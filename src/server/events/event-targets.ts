@@ -22,24 +22,27 @@ export interface TargetOptions {
   /** Lets `folder` move to another drive. */
   readonly home?: QueueHome;
   readonly authorities: readonly string[];
+  /** Opens no target and no queue, because a `queue_dir` may belong to another server. New events are dropped. */
+  readonly isIsolated?: boolean | undefined;
   readonly clock: Clock;
   readonly log: Log;
 }
 
 export class EventTargets {
-  private constructor(private readonly deliveries: ReadonlyMap<string, Delivery<SentEvent>>) {}
+  private constructor(
+    /** `primary:webhook` */
+    readonly names: readonly string[],
+    private readonly deliveries: ReadonlyMap<string, Delivery<SentEvent>>,
+  ) {}
 
   /** Does not wait for connections, so the server starts even if targets are offline. */
   static async open(settings: Settings, options: TargetOptions): Promise<EventTargets> {
+    const names = targetNames(settings);
+    if (options.isIsolated === true) return new EventTargets(names, new Map());
     const deliveries = await Promise.all(
       targetsIn(settings).map(({ kind, target }) => openDelivery(kind, target, settings, options)),
     );
-    return new EventTargets(new Map(deliveries.map((delivery) => [delivery.name, delivery])));
-  }
-
-  /** `primary:webhook` */
-  get names(): readonly string[] {
-    return [...this.deliveries.keys()];
+    return new EventTargets(names, new Map(deliveries.map((delivery) => [delivery.name, delivery])));
   }
 
   /** By name. */

@@ -59,6 +59,7 @@ export class LogTargets {
 
   /** Opens, closes and reopens targets to match the settings. */
   follow(settings: Settings): void {
+    if (this.options.isIsolated === true) return;
     const wanted = new Map(
       KINDS.flatMap((kind) =>
         settings

@@ -72,6 +72,8 @@ export interface ServerConfig extends DeploymentSettings {
   readonly requestWorkers?: number | 'auto';
   /** The `KEY=VALUE` options of the SFTP server, which is off without any. */
   readonly sftp?: readonly string[];
+  /** See `S3Settings`. */
+  readonly isIsolated?: boolean | undefined;
 }
 
 /** What exists before the store opens. */
@@ -99,7 +101,8 @@ export interface OpenNode {
   readonly traffic: Traffic;
 }
 
-function s3Settings({ accessKey, secretKey, authorities = [], environment = {} }: ServerConfig): S3Settings {
+function s3Settings(config: ServerConfig): S3Settings {
+  const { accessKey, secretKey, authorities = [], environment = {}, isIsolated = false } = config;
   checkCompression(environment);
   // Rejects an invalid list before any drive is touched.
   defaultBuckets(environment);
@@ -115,6 +118,7 @@ function s3Settings({ accessKey, secretKey, authorities = [], environment = {} }
     environment: configured(environment),
     hasConsole: hasConsole(environment),
     isBesideConsole: hasConsole(environment) && (sharesPublicOrigin(environment) || consoleAddress(environment) === ''),
+    isIsolated,
     authorities,
   };
 }
@@ -129,8 +133,8 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
   const tracer = new Tracer();
   const log = new RecentLog(config.log, clock);
   const s3 = s3Settings(config);
-  const { accessKey, secretKey, former } = s3;
-  const kms = await openNodeKms(s3.kms, { log, mayCreate: config.isReadOnly !== true, services });
+  const { accessKey, secretKey, former, isIsolated } = s3;
+  const kms = await openNodeKms(s3.kms, { log, mayCreate: config.isReadOnly !== true && !isIsolated, services });
   const clientAuthorities = clientCaCertificates(environment, s3.authorities);
 
   const layout = await readLayout(config.drives, { listen: address, scheme, setDriveCount, stopped, log });
@@ -139,7 +143,9 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
   const isReadOnly = config.isReadOnly === true || fsDrive !== undefined;
 
   const peers =
-    layout.nodes.length === 0 ? undefined : new Peers({ layout, accessKey, secretKey, former, clock, random, log });
+    layout.nodes.length === 0
+      ? undefined
+      : new Peers({ layout, accessKey, secretKey, former, isIsolated, clock, random, log });
   const leave = async (): Promise<void> => peers?.close();
   services.defer(leave);
   const drives = new NodeDrives({ layout, threads, peers, tracer, isReadOnly });

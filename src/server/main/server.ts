@@ -2,6 +2,7 @@
  * The composition root: opens each service after its dependencies, and closes them in reverse order. Several servers
  * can run in one process; nothing here is global.
  */
+import { ISOLATED_NOTICE } from '../../shared/base/index.js';
 import type { DriveStatus } from '../../engine/cluster/index.js';
 import { EventTargets, type EventDispatcher } from '../events/index.js';
 import type { Certificate, ListenAddress } from '../../shared/net/index.js';
@@ -123,7 +124,7 @@ export async function openServer(config: ServerConfig): Promise<OpenServer> {
       consolePort,
       frontEnds,
       drives: opened.statuses,
-      notice: fsDrive ? fsNotice(fsDrive) : IS_WINDOWS ? WINDOWS_NOTICE : undefined,
+      notice: noticeOf(node),
       setCertificate,
       logUnsupportedRules: async ({ isWhole }) => {
         if (!fsDrive) await logUnsupportedRules(store, documents, log, { isWhole, targets, onPolicy, sites });
@@ -136,6 +137,11 @@ export async function openServer(config: ServerConfig): Promise<OpenServer> {
   }
 }
 
+function noticeOf({ s3, fsDrive }: OpenNode): string | undefined {
+  const ofDrives = fsDrive ? fsNotice(fsDrive) : IS_WINDOWS ? WINDOWS_NOTICE : undefined;
+  return [s3.isIsolated && ISOLATED_NOTICE, ofDrives].filter(Boolean).join('; ') || undefined;
+}
+
 /** Opens the store and everything that keeps its state there. */
 async function openServices(
   config: ServerConfig,
@@ -146,7 +152,7 @@ async function openServices(
   const { environment = {}, oldConfig, standardClass, reducedClass, allowRootDrive } = config;
   const { self, s3, served, isReadOnly, layout, fsDrive, drives, opened, locker, peers, workers } = node;
   const { kms, clock, random, log, tracer, traffic } = node;
-  const { authorities } = s3;
+  const { authorities, isIsolated } = s3;
   const deploymentId = opened.deployment.id;
   const expired = new Hook<Expired>();
   const tierEvent = new Hook<TierEvent>();
@@ -172,6 +178,7 @@ async function openServices(
     workers,
     kms,
     authorities,
+    isIsolated,
     onExpired: expired.call,
     onTierEvent: tierEvent.call,
     onRecorded: recorded.call,
@@ -207,6 +214,7 @@ async function openServices(
     locker,
     kms,
     authorities,
+    isIsolated,
     onOutcome: replicated.call,
     clock,
     random,
@@ -233,10 +241,10 @@ async function openServices(
   services.defer(identities.close);
   caches.start();
   await served.loadedSoon();
-  const { folder, home } = await pools.openQueues();
-  const targets = await EventTargets.open(served.atStart, { folder, home, authorities, clock, log });
+  const delivery = { ...(await pools.openQueues()), authorities, isIsolated, clock, log };
+  const targets = await EventTargets.open(served.atStart, delivery);
   services.defer(() => targets.close());
-  const records = sendLogs({ served, folder, home, authorities, deploymentId, node: self, tracer, clock, log });
+  const records = sendLogs({ ...delivery, served, deploymentId, node: self, tracer });
   services.defer(() => records.close());
   const endpoint = `${node.scheme}://${self}`;
   // Workers release the requests that they hold, so the event and audit targets must be open by now.
@@ -285,6 +293,7 @@ function openAdminApi(
     tiers,
     kms,
     authorities: s3.authorities,
+    isIsolated: s3.isIsolated,
     targets,
     records,
     replication,
@@ -390,7 +399,7 @@ function startBackgroundWork(
   store.healing.start();
   const staleUploadMs = (): number => served.latest.milliseconds('api.stale_uploads_expiry');
   services.defer(startHousekeeping(store, { staleUploadMs, lifecycleDayMs: dayMs, random, log }));
-  startReplication(replication, services);
+  if (!s3.isIsolated) startReplication(replication, services);
   startJobs(store, services, {
     store,
     deployment: opened.deployment,
@@ -399,6 +408,7 @@ function startBackgroundWork(
     caches,
     kms,
     authorities: s3.authorities,
+    isIsolated: s3.isIsolated,
     authority,
     onPolicy,
     sites,

@@ -17,7 +17,9 @@ import { readTargets, type RemoteTarget } from './targets.js';
 const STATUS_MS = 3000;
 
 export interface ReplicationOptions
-  extends Omit<SendersOptions, 'clients' | 'store' | 'requireCurrent'>, Pick<ResyncOptions, 'documents' | 'random'> {
+  extends
+    Omit<SendersOptions, 'clients' | 'store' | 'requireCurrent'>,
+    Pick<ResyncOptions, 'documents' | 'random' | 'isIsolated'> {
   readonly store: Store;
   readonly deploymentId: string;
   readonly authorities: readonly string[];
@@ -62,7 +64,7 @@ export class Replication {
   #adopting: Promise<void> | undefined;
 
   constructor(private readonly options: ReplicationOptions) {
-    const clients = new TargetClients(options.authorities);
+    const clients = new TargetClients(options.authorities, options.isIsolated);
     const senders = new Senders({ ...options, clients, requireCurrent: async (id) => this.sites?.requireCurrent(id) });
     const onChange = (bucket: string): Promise<void> => senders.configured(bucket);
     this.clients = clients;

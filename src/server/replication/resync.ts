@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import {
+  isolatedError,
   pause,
   StorageError,
   unlessStorageError,
@@ -49,6 +50,7 @@ export interface ResyncOptions {
   readonly random: Random;
   readonly configuration: ReplicationConfiguration;
   readonly senders: Senders;
+  readonly isIsolated?: boolean | undefined;
 }
 
 export interface ResyncRequest {
@@ -100,7 +102,8 @@ export class Resync {
 
   /** Throws ReplicationError. */
   async start(bucket: string, request: ResyncRequest): Promise<{ readonly arn: string; readonly id: string }> {
-    const { configuration, clock, random } = this.options;
+    const { configuration, clock, random, isIsolated } = this.options;
+    if (isIsolated === true) throw isolatedError('replicate');
     const { rules, targets } = await configuration.read(bucket);
     if (rules.length === 0) throw noConfiguration(bucket);
     const arns = [...new Set(rules.map((rule) => rule.arn))];

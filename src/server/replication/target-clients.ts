@@ -1,4 +1,5 @@
 /** S3 clients for remote targets, over one pool of connections. The client code is loaded with the first of them. */
+import { isolatedError } from '../../shared/base/index.js';
 import type { S3, Transport } from '../../shared/client/index.js';
 import { targetUrl, type RemoteTarget } from './targets.js';
 
@@ -7,9 +8,13 @@ export class TargetClients {
   #transport: Transport | undefined;
 
   /** @param authorities PEM certificates that are trusted in addition to the system's */
-  constructor(private readonly authorities: readonly string[]) {}
+  constructor(
+    private readonly authorities: readonly string[],
+    private readonly isIsolated: boolean = false,
+  ) {}
 
   async of(target: RemoteTarget): Promise<S3> {
+    if (this.isIsolated) throw isolatedError('contact replication targets');
     const known = this.#clients.get(target);
     if (known !== undefined) return known;
     const client = await import('../../shared/client/index.js');

@@ -61,6 +61,7 @@ const storageRows: Record<StorageErrorCode, S3ErrorCode> = {
   'write-quorum': 'SlowDownWrite',
   'storage-full': 'XMinioStorageFull',
   'store-read-only': 'MethodNotAllowed',
+  'server-isolated': 'MethodNotAllowed',
   'quota-exceeded': 'XMinioAdminBucketQuotaExceeded',
   'object-locked': 'AccessDenied',
   'bucket-locked': 'InvalidBucketState',
@@ -188,6 +189,7 @@ function messageOf(error: StorageError): string | undefined {
     case 'object-name-invalid':
     case 'bucket-cross-device':
     case 'store-read-only':
+    case 'server-isolated':
     case 'object-on-tier':
     case 'tier-away':
     case 'object-locked':

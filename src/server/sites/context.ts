@@ -28,6 +28,7 @@ export interface SiteOptions {
   readonly kms: Kms | undefined;
   /** CA certificates in PEM, trusted in addition to the usual ones. */
   readonly authorities: readonly string[];
+  readonly isIsolated?: boolean | undefined;
   readonly clock: Clock;
   readonly log: Log;
 }

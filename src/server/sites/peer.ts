@@ -1,5 +1,5 @@
 /** Calls to another site. */
-import { errorMessage, withLimit, type Clock } from '../../shared/base/index.js';
+import { errorMessage, isolatedError, withLimit, type Clock } from '../../shared/base/index.js';
 import { S3 } from '../../shared/client/index.js';
 import { SITE_ACCESS_KEY } from '../iam/index.js';
 import { sealPayload } from '../../shared/encoding/index.js';
@@ -36,10 +36,11 @@ export class PeerClient {
 
   constructor(
     { name, endpoint, accessKey, secretKey }: Access,
-    authorities: readonly string[],
+    { authorities, isIsolated }: PeerClients['network'],
     readonly signal: AbortSignal,
     private readonly clock: Clock,
   ) {
+    if (isIsolated === true) throw isolatedError('contact other sites');
     const url = new URL(endpoint).origin;
     this.s3 = new S3(
       { name, url, accessKey, secretKey, api: 's3v4', path: 'on', source: 'site' },
@@ -149,14 +150,14 @@ export class PeerClients {
     private readonly deploymentId: string,
     private readonly secretKey: () => Promise<string>,
     private readonly epochs: Epochs,
-    private readonly authorities: readonly string[],
+    readonly network: { readonly authorities: readonly string[]; readonly isIsolated?: boolean | undefined },
     private readonly signal: AbortSignal,
     private readonly clock: Clock,
   ) {}
 
   /** Runs work with a client that is closed afterwards. */
   async using<T>(access: Access, work: (client: PeerClient) => Promise<T>): Promise<T> {
-    const client = new PeerClient(access, this.authorities, this.signal, this.clock);
+    const client = new PeerClient(access, this.network, this.signal, this.clock);
     try {
       return await work(client);
     } catch (error) {
@@ -172,12 +173,8 @@ export class PeerClients {
     const known = this.#clients.get(site.deploymentID);
     if (known?.s3.alias.url === new URL(site.endpoint).origin && known.s3.alias.secretKey === secretKey) return known;
     known?.s3.transport.close();
-    const client = new PeerClient(
-      { ...site, accessKey: SITE_ACCESS_KEY, secretKey },
-      this.authorities,
-      this.signal,
-      this.clock,
-    );
+    const access = { ...site, accessKey: SITE_ACCESS_KEY, secretKey };
+    const client = new PeerClient(access, this.network, this.signal, this.clock);
     this.#clients.set(site.deploymentID, client);
     return client;
   }

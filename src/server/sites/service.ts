@@ -68,7 +68,7 @@ export class SiteService {
   #prunedMs = -Infinity;
 
   constructor(options: SiteOptions) {
-    const { recorder, documents, deploymentId, authorities, clock, log } = options;
+    const { recorder, documents, deploymentId, clock, log } = options;
     const { signal } = this.#closing;
     const { outbox } = recorder;
     setMaxListeners(0, signal);
@@ -78,7 +78,7 @@ export class SiteService {
       outbox,
       epochs,
       signal,
-      clients: new PeerClients(deploymentId, () => recorder.secretKey(), epochs, authorities, signal, clock),
+      clients: new PeerClients(deploymentId, () => recorder.secretKey(), epochs, options, signal, clock),
       known: new KnownIdentities(documents, outbox, signal, log),
       deletions: new DeletionLog(options),
       problems: new Problems(clock),

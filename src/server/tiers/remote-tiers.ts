@@ -13,6 +13,8 @@ export interface TierOptions {
   readonly kms: Kms | undefined;
   /** Additional CA certificates, PEM. */
   readonly authorities: readonly string[];
+  /** Refuses writes and deletions. */
+  readonly isIsolated?: boolean | undefined;
   readonly clock: Clock;
 }
 
@@ -137,7 +139,7 @@ export class RemoteTiers implements Tiers {
   async #bucket(name: string, tier: Tier): Promise<TierBucket> {
     const { TierBucket: Bucket } = await import('./tier-bucket.js');
     const identity = `${name} ${JSON.stringify(tier.remote)}`;
-    const bucket = this.#open.get(identity) ?? new Bucket(name, tier, this.options.authorities);
+    const bucket = this.#open.get(identity) ?? new Bucket(name, tier, this.options);
     this.#open.set(identity, bucket);
     return bucket;
   }

@@ -140,7 +140,7 @@ export class TierAdmin {
     timeoutMs = REQUEST_MS,
   ): Promise<T> {
     const { TierBucket: Bucket } = await import('./tier-bucket.js');
-    const bucket = new Bucket(name, tier, this.tiers.options.authorities);
+    const bucket = new Bucket(name, tier, this.tiers.options);
     const signal = AbortSignal.timeout(timeoutMs);
     try {
       return await request(bucket, signal);

@@ -1,6 +1,7 @@
 /** The remote bucket of one S3-compatible tier. Loaded on first use. Methods throw what the S3 client throws. */
 import { createHash, randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
+import { isolatedError } from '../../shared/base/index.js';
 import {
   isS3Error,
   knownSize,
@@ -33,9 +34,17 @@ export class TierBucket {
   readonly #bucket: string;
   readonly #prefix: string;
   readonly #storageClass: string | undefined;
+  readonly #isIsolated: boolean;
   #probing: Promise<void> | undefined;
 
-  constructor(name: string, { remote }: Tier, authorities: readonly string[]) {
+  constructor(
+    name: string,
+    { remote }: Tier,
+    {
+      authorities,
+      isIsolated = false,
+    }: { readonly authorities: readonly string[]; readonly isIsolated?: boolean | undefined },
+  ) {
     const alias = {
       name,
       url: new URL(remote.Endpoint).origin,
@@ -47,6 +56,7 @@ export class TierBucket {
     } as const;
     this.#s3 = new S3(alias, { authorities });
     if (remote.Region !== '') this.#s3.setRegion(remote.Bucket, remote.Region);
+    this.#isIsolated = isIsolated;
     this.#bucket = remote.Bucket;
     this.#prefix = prefixOf(remote);
     this.#storageClass = remote.StorageClass || undefined;
@@ -64,6 +74,7 @@ export class TierBucket {
 
   /** Returns the remote version ID, which is empty in an unversioned bucket. The tier verifies the MD5 of each part. */
   async write({ object, key: name, metadata, size, stream }: TierUpload, signal: AbortSignal): Promise<string> {
+    if (this.#isIsolated) throw isolatedError('write to tiers');
     const key = this.#prefix + object;
     const headers = {
       ...metadata,
@@ -103,6 +114,7 @@ export class TierBucket {
 
   /** Deletes every version of an object; its name is unique. An object that does not exist counts as deleted. */
   async remove({ object, versionId, uploadSize = 0 }: TierObject, signal: AbortSignal): Promise<void> {
+    if (this.#isIsolated) throw isolatedError('delete from tiers');
     const key = this.#prefix + object;
     if (uploadSize > PART_BYTES_MIN) await this.#abortUploads(key, signal);
     if (versionId !== '') await this.#deleting(this.#s3.delete(this.#bucket, key, { versionId, signal }));

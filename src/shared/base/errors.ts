@@ -65,6 +65,7 @@ const OBJECT_ERROR_CODES = [
   'write-quorum',
   'storage-full',
   'store-read-only',
+  'server-isolated',
   'quota-exceeded',
   'object-locked',
   'bucket-locked',
@@ -198,3 +199,14 @@ export class UsageError extends Error {
 export function assert(claim: unknown, sentence: string): asserts claim {
   if (!claim) throw new Error(`assertion failed: ${sentence}`);
 }
+
+/** The refusal of `mts server --isolated`. @param action what the server does not do: `write to tiers` */
+export function isolatedError(action: string): StorageError {
+  return new StorageError(
+    'server-isolated',
+    `The server is isolated and does not ${action}; to allow that, start it without --isolated`,
+  );
+}
+
+export const ISOLATED_NOTICE =
+  'the server is isolated (--isolated): replication, notifications, log targets, lifecycle rules, and changes in tiers and the KMS are off';

@@ -1,6 +1,6 @@
 /** `cluster status` as text for a given terminal width, and as a JSON object. */
 import stringWidth from 'string-width';
-import { plural, sanitize } from '../../../shared/base/index.js';
+import { ISOLATED_NOTICE, plural, sanitize } from '../../../shared/base/index.js';
 import type { ClusterState, DriveState, DriveView, NodeView, SetHealth, SetView } from '../../operations/index.js';
 import { drivesSentence, formatPercent, HEALTH_LABELS, toleranceSentence, usageSentence } from './cluster-summary.js';
 import { distinctNames, endOf } from './drive-names.js';
@@ -24,7 +24,7 @@ export function clusterText(state: ClusterState, width: number, paint: Palette):
   );
   return [
     headLines(state, paint).join('\n'),
-    ...(state.warnings ?? []).map((warning) =>
+    ...[...(state.isIsolated ? [ISOLATED_NOTICE] : []), ...(state.warnings ?? [])].map((warning) =>
       wrap(`Warning: ${warning}.`.split(' '), width, ' ')
         .map((line) => paint.bad(line))
         .join('\n'),

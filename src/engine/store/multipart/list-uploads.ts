@@ -111,7 +111,11 @@ export async function expireUploads(
     const [, bucket = '', key = ''] = /^([^/]*)\/(.*)$/s.exec(targetOf(version) ?? '') ?? [];
     if (bucket === '') return false;
     const settings = await outcomeOf(settingsOf(bucket).then(bucketLifecycle));
-    return settings.ok && uploadDueMs(settings.value?.rules ?? [], key, startedMs, context.lifecycleDayMs) <= nowMs;
+    return (
+      context.isIsolated !== true &&
+      settings.ok &&
+      uploadDueMs(settings.value?.rules ?? [], key, startedMs, context.lifecycleDayMs) <= nowMs
+    );
   };
   let count = 0;
   for await (const { set, directory, name, version, isUnreadable } of allUploads(context)) {

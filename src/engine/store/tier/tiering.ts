@@ -163,7 +163,8 @@ export class StoreTiering implements Tiering {
   };
 
   #processQueued(bucket: string, key: string, tierQueue: string | undefined): Promise<RetryReason | undefined> {
-    const filter: TierFilter = (_, tier) => {
+    const filter: TierFilter = (operation, tier) => {
+      if (this.#context.isIsolated === true && operation !== 'restore') return false;
       // Only the first queue passes keys on: two tiers could otherwise pass a key back and forth while its work fails.
       if (tierQueue === undefined) this.#queue.add(bucket, key, tier);
       return tier === tierQueue;
@@ -251,9 +252,9 @@ export class StoreTiering implements Tiering {
   }
 
   async #sweepOnce(signal: AbortSignal): Promise<void> {
-    const { clock, tiers } = this.#context;
+    const { clock, tiers, isIsolated } = this.#context;
     const startedMs = clock.monotonicMs();
-    if (tiers === undefined || (await tiers.configured()).size === 0) return;
+    if (tiers === undefined || isIsolated === true || (await tiers.configured()).size === 0) return;
     const remaining = await this.#sweep.run(signal);
     const restMs = Math.min((clock.monotonicMs() - startedMs) * SWEEP_REST_FACTOR, HOUR_MS);
     this.#sweepPauseMs = remaining === 0 ? SWEEP_IDLE_MS : Math.max(SWEEP_SOON_MS, restMs);

@@ -24,7 +24,8 @@ export async function checkSettings(
       if (configTarget.subsystem.name === 'storage_class') checkClasses(context, settings);
       if (/^identity_(openid|ldap|tls)$/.test(configTarget.subsystem.name))
         await checkSource(context, settings, configTarget);
-      if (configTarget.subsystem.name.startsWith('notify_')) await checkTarget(context, settings, configTarget);
+      if (configTarget.subsystem.name.startsWith('notify_') && !context.isIsolated)
+        await checkTarget(context, settings, configTarget);
     }
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;

@@ -30,7 +30,8 @@ export async function serverInfo(context: AdminContext, request: AdminRequest): 
   const retiredPools = context.deployment.pools.flatMap(({ index }) =>
     inUse.pools.some((pool) => pool.index === index) ? [] : index,
   );
-  const extensions = Object.entries({ warnings, replication, retiredPools }).filter(([, list]) => list.length > 0);
+  const lists = Object.entries({ warnings, replication, retiredPools }).filter(([, list]) => list.length > 0);
+  const extensions = { ...Object.fromEntries(lists), ...(context.isIsolated && { isolated: true }) };
   return {
     json: {
       mode: 'online',
@@ -63,7 +64,7 @@ export async function serverInfo(context: AdminContext, request: AdminRequest): 
       },
       servers: reports.map((report) => server(context, request, report)),
       pools: pools(context, drives, usage),
-      ...(extensions.length > 0 && { mts: Object.fromEntries(extensions) }),
+      ...(Object.keys(extensions).length > 0 && { mts: extensions }),
     },
   };
 }

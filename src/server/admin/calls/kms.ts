@@ -1,5 +1,5 @@
 /** KMS keys: status, listing and creation. */
-import { matchesWildcard } from '../../../shared/base/index.js';
+import { isolatedError, matchesWildcard } from '../../../shared/base/index.js';
 import { requireKms } from '../../../engine/content/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { requiredParameter } from '../sealed.js';
@@ -47,6 +47,7 @@ export async function listKeys(context: AdminContext, { query, may }: AdminReque
 }
 
 export async function createKey(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  if (context.isIsolated) throw isolatedError('create KMS keys');
   await requireKms(context.kms).createKey(requiredParameter(request, 'key-id'));
   return { empty: 200 };
 }

@@ -1,4 +1,5 @@
 /** Site replication: the calls of `admin replicate`, and those that peer sites make. */
+import { isolatedError } from '../../../shared/base/index.js';
 import { SITE_ACCESS_KEY } from '../../iam/index.js';
 import type { SiteService } from '../../sites/index.js';
 import type { AdminCall, AdminRequest } from '../context.js';
@@ -86,6 +87,7 @@ export function withSiteResync(otherMetrics: AdminCall): AdminCall {
 
 function row(method: string, path: string, name: string, action: string, siteCall: SiteCall) {
   const call: AdminCall = async (context, request) => {
+    if (context.isIsolated && !['info', 'status'].includes(path)) throw isolatedError('take part in site replication');
     const json = await siteCall(await context.sites.service(), request);
     return json === undefined ? { empty: 200 } : { json };
   };

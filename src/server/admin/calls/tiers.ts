@@ -1,4 +1,5 @@
 /** Remote tiers, with MinIO's routes and JSON. */
+import { isolatedError } from '../../../shared/base/index.js';
 import type { Tier, TierUsage } from '../../../shared/format/index.js';
 import { defineSchema } from '../../../shared/encoding/index.js';
 import { TierError, type RecallParams } from '../../tiers/index.js';
@@ -144,7 +145,8 @@ function statsJson({ size, versions, objects }: TierUsage): object {
   return { totalSize: size, numVersions: versions, numObjects: objects };
 }
 
-export const recallTier = tierCall(async ({ tiers, jobs, healing }, request) => {
+export const recallTier = tierCall(async ({ tiers, jobs, healing, isIsolated }, request) => {
+  if (isIsolated) throw isolatedError('move objects out of tiers');
   const tier = requiredParameter(request, 'tier');
   await tiers.admin.usable(tier);
   const { versions, size } = usageByTier(healing).get(tier) ?? NO_TIER_USAGE;

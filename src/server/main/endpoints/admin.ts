@@ -32,6 +32,7 @@ interface AdminOptions extends Pick<
   | 'authority'
   | 'changes'
   | 'authorities'
+  | 'isIsolated'
   | 'region'
   | 'version'
   | 'environment'
@@ -168,6 +169,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
       settings: options.settings,
       environment,
       authorities: options.authorities,
+      isIsolated: options.isIsolated,
       sequences,
       statuses,
       service,

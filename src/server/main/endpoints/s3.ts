@@ -22,6 +22,8 @@ export interface S3Settings extends IdentitySettings {
   readonly hasConsole: boolean;
   /** The console has no port of its own. */
   readonly isBesideConsole: boolean;
+  /** The server changes nothing outside its drives, and applies no lifecycle rules. */
+  readonly isIsolated: boolean;
 }
 
 interface Tools {
@@ -46,8 +48,8 @@ interface Tools {
 }
 
 export function openS3(
-  { encryptsAll, domains, isBesideConsole, trustedProxies, policyRules }: S3Settings,
-  { served, caches, ...tools }: Tools,
+  { encryptsAll, domains, isBesideConsole, isIsolated, trustedProxies, policyRules }: S3Settings,
+  { served, caches, proxy, ...tools }: Tools,
 ): S3RequestHandler {
   let compression: CompressionRules | undefined;
   served.follow((latest) => {
@@ -65,6 +67,7 @@ export function openS3(
     isBesideConsole,
     onPolicy: policyWarnings(tools.log, { policyRules, trustedProxies }),
     serverName: SERVER_NAME,
+    ...(proxy !== undefined && !isIsolated && { proxy }),
     ...tools,
   });
   return (request, response, websiteDomains) => {

@@ -14,12 +14,13 @@ import type { Replication } from '../../replication/index.js';
 import { Sites } from '../../sites/index.js';
 import type { Store } from '../../../engine/store/index.js';
 import { Closing } from '../closing.js';
+import type { S3Settings } from '../endpoints/s3.js';
 import type { OpenNode } from '../open-node.js';
 import { regionIn } from '../settings/index.js';
 import { startIdentityCleanup } from '../upkeep/identities.js';
 import type { CacheSync } from './cache-sync.js';
 import { adoptFormerRoot, adoptRootOnce, type AdoptedRoot } from './former-root.js';
-import { openIdentities, type IdentitySettings } from './identities.js';
+import { openIdentities } from './identities.js';
 import { shareIdentities } from './shared-identities.js';
 import type { SystemDocuments } from './system-documents.js';
 
@@ -45,7 +46,7 @@ export interface NodeIdentities {
   readonly close: () => Promise<void>;
 }
 
-export function openNodeIdentities(settings: IdentitySettings, tools: Tools): NodeIdentities {
+export function openNodeIdentities(settings: S3Settings, tools: Tools): NodeIdentities {
   const { isReadOnly, log } = tools;
   const services = new Closing();
   const onPolicy = policyWarnings(log, settings);
@@ -64,6 +65,7 @@ export function openNodeIdentities(settings: IdentitySettings, tools: Tools): No
     sourceSettings: () => sourceSettings(tools.served.atStart),
     region: () => regionIn(tools.served.atStart),
     authorities: settings.authorities,
+    isIsolated: settings.isIsolated,
   });
   services.defer(() => sites.close());
   if (!isReadOnly) {

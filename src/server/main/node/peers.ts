@@ -1,6 +1,6 @@
 /** This node's view of its cluster: peer connections, quorum locks and internode notifications. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { assert, type Clock, type Log, type Random } from '../../../shared/base/index.js';
+import { assert, isRecord, type Clock, type Log, type Random } from '../../../shared/base/index.js';
 import {
   LockGroup,
   LockTable,
@@ -30,6 +30,7 @@ interface PeersOptions {
   readonly secretKey: string;
   /** The previous root credentials, which other nodes may still use. */
   readonly former: RootUser | undefined;
+  readonly isIsolated: boolean;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -42,7 +43,7 @@ const SETTLE_MS = 5000;
 
 /** How a process of this node identifies itself to other nodes. */
 export function internodeOptions(options: Omit<PeersOptions, 'random'>, processId: string): NodeOptions {
-  const { layout, former, clock, log } = options;
+  const { layout, former, isIsolated, clock, log } = options;
   const own = layout.nodes.find(({ isThisNode }) => isThisNode);
   assert(own !== undefined, 'this node is part of the layout');
   return {
@@ -53,10 +54,19 @@ export function internodeOptions(options: Omit<PeersOptions, 'random'>, processI
     clock,
     log,
     clusterInfo: {
-      own: () => layoutInfo(layout),
-      check: (node, clusterInfo) => layoutDifference(layout, node, clusterInfo),
+      own: () => layoutInfo(layout).map((pool) => ({ ...pool, ...(isIsolated && { isIsolated }) })),
+      check: (node, clusterInfo) =>
+        layoutDifference(layout, node, clusterInfo) ?? isolationDifference(own.name, isIsolated, node, clusterInfo),
     },
   };
+}
+
+/** Any node can replicate or expire any object, so a cluster is isolated only if all of its nodes are. */
+function isolationDifference(self: string, isIsolated: boolean, node: string, pools: unknown): string | undefined {
+  const isOtherIsolated = Array.isArray(pools) && pools.some((pool) => isRecord(pool) && pool['isIsolated'] === true);
+  if (isOtherIsolated === isIsolated) return undefined;
+  const [isolated, other] = isIsolated ? [self, node] : [node, self];
+  return `node ${isolated} was started with --isolated, node ${other} without it; start all nodes with the same arguments`;
 }
 
 export class Peers {

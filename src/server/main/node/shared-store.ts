@@ -25,8 +25,8 @@ export async function openSharedStore({ opened, peers, workers, services, ...opt
   const announceBucket = async (bucket: string): Promise<void> => {
     await Promise.all([peers?.broadcast('bucket.changed', bucket), workers?.forgetBucket(bucket)]);
   };
-  const { layout, kms, authorities, isReadOnly, clock, log } = options;
-  const tiers = openTiers(() => store, { kms, authorities, clock, services });
+  const { layout, kms, authorities, isReadOnly, isIsolated, clock, log } = options;
+  const tiers = openTiers(() => store, { kms, authorities, isIsolated, clock, services });
   const pools = new NodePools({ layout, peers, workers, isReadOnly, log });
   const store: Store = openStore({
     ...options,

@@ -16,7 +16,7 @@ import { convertHint } from './fs-drive.js';
 
 export interface StoreOptions extends Pick<
   Parameters<typeof createStore>[0],
-  'announcePools' | 'cluster' | 'isBusy' | 'speeds'
+  'announcePools' | 'cluster' | 'isBusy' | 'isIsolated' | 'speeds'
 > {
   /** undefined if the drives use erasure coding. */
   readonly fsDrive: FsDrive | undefined;
@@ -55,6 +55,7 @@ export function openStore(options: StoreOptions): Store {
     ...(isReadOnly && { schedule: never }),
     cluster: options.cluster,
     isBusy: options.isBusy,
+    isIsolated: options.isIsolated,
     speeds: options.speeds,
     onExpired: options.onExpired,
     onRecorded: options.onRecorded,

@@ -4,9 +4,9 @@ import type { Closing } from '../closing.js';
 
 export function openTiers(
   storeOf: TierOptions['storeOf'],
-  { kms, authorities, clock, services }: Omit<TierOptions, 'storeOf'> & { readonly services: Closing },
+  { kms, authorities, isIsolated, clock, services }: Omit<TierOptions, 'storeOf'> & { readonly services: Closing },
 ): RemoteTiers {
-  const tiers = new RemoteTiers({ storeOf, kms, authorities, clock });
+  const tiers = new RemoteTiers({ storeOf, kms, authorities, isIsolated, clock });
   services.defer(() => Promise.resolve(tiers.close()));
   return tiers;
 }

@@ -50,6 +50,7 @@ interface RunOptions {
   readonly isJson: boolean;
   readonly isQuiet: boolean;
   readonly isReadOnly: boolean;
+  readonly isIsolated: boolean;
   /** Permanently removed pools, as they were last specified. */
   readonly withoutPools: readonly string[];
   /** The values of `--sftp`. */
@@ -143,6 +144,7 @@ async function open(options: OpenOptions, address: string, log: Log, stopped: Pr
     allowRootDrive: isSwitchedOn(environment['MINIO_CI_CD']),
     rootThresholdBytes: rootThresholdBytes(environment),
     isReadOnly: options.isReadOnly,
+    isIsolated: options.isIsolated,
     withoutPools: options.withoutPools,
     sftp: options.sftp,
     log,

@@ -10,6 +10,7 @@ interface Options {
   readonly folder: string | undefined;
   readonly home: QueueHome;
   readonly authorities: readonly string[];
+  readonly isIsolated?: boolean;
   readonly deploymentId: string;
   /** `host:port` of this node. */
   readonly node: string;

@@ -213,6 +213,8 @@ export interface ServerInfo {
   readonly region?: string;
   /** Only from an mts server. */
   readonly mts?: {
+    /** It was started with --isolated. */
+    readonly isolated?: boolean;
     readonly warnings?: readonly string[];
     readonly replication?: readonly ReplicationLag[];
     /** Indexes of the pools whose decommission is complete. */

@@ -63,6 +63,7 @@ export function clusterState({ info, storage, background, nowMs }: ClusterInfo):
       objects: isCounted ? info.objects?.count : undefined,
       usedByObjectsBytes: isCounted ? info.usage?.size : undefined,
       ...(info.mts?.waitingFor !== undefined && { waitingFor: info.mts.waitingFor }),
+      ...(info.mts?.isolated === true && { isIsolated: true }),
       ...(info.mts?.warnings !== undefined && { warnings: info.mts.warnings }),
       ...(info.mts?.replication !== undefined && { replication: info.mts.replication }),
       ...(unreadable.size > 0 && { unreadable: [...unreadable.values()] }),

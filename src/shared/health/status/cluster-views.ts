@@ -118,6 +118,8 @@ export interface ClusterState {
   readonly rawUsedBytes: number;
   /** The nodes that the queried node needs to start; empty if it needs only drives. Absent once it has started. */
   readonly waitingFor?: readonly string[];
+  /** Present if the server was started with --isolated. */
+  readonly isIsolated?: true;
   /** About the configuration; they do not affect `health`. Absent where there are none. */
   readonly warnings?: readonly string[];
   /** It does not affect `health` either. Absent where no bucket is replicated. */
