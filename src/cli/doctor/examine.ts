@@ -16,7 +16,15 @@ import { checkJobs } from './checks/jobs.js';
 import { checkNodeLoss, checkQuorum, checkSharedDisks } from './checks/layout.js';
 import { checkClocks, checkNodes, checkVersions, startingFinding, type ClockOffset } from './checks/nodes.js';
 import { checkPolicies, checkPolicyEvaluation } from './checks/policies.js';
-import { checkKms, checkQueues, checkReplication, checkSites, checkTiers, checkUnreadable } from './checks/services.js';
+import {
+  checkDecryption,
+  checkKms,
+  checkQueues,
+  checkReplication,
+  checkSites,
+  checkTiers,
+  checkUnreadable,
+} from './checks/services.js';
 import { CHECKS, shell, type Check, type Finding, type Severity } from './finding.js';
 import { IncompleteCheck, orNone, probe } from './requests.js';
 
@@ -72,6 +80,7 @@ class Examination {
     const rest = await Promise.all([
       this.#cluster(),
       this.#attempt('tiers', () => this.#tiers()),
+      this.#attempt('kms', () => checkDecryption(s3, this.#signal)),
       this.#attempt('credentials', () => checkCredentials(s3, this.#signal)),
       this.#attempt('public-buckets', () => checkPublicBuckets(s3, this.#signal)),
       this.#attempt('policies', () => checkPolicies(s3, this.#signal)),

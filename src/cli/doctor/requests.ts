@@ -1,7 +1,7 @@
 /** Requests that the checks share. */
 import { TLSSocket } from 'node:tls';
 import { errorMessage, mapParallel } from '../../shared/base/index.js';
-import { isS3Error, type S3 } from '../../shared/client/index.js';
+import { isS3Error, readText, type S3 } from '../../shared/client/index.js';
 import type { Finding } from './finding.js';
 
 const REQUESTS_AT_ONCE = 16;
@@ -88,4 +88,16 @@ export function orNone<T>(response: Promise<T>): Promise<T | null> {
     if (isS3Error(error) && (error.status === 426 || error.status === 501)) return null;
     throw error;
   });
+}
+
+/** The response to an admin call of mts; undefined from MinIO and from releases that lack the call. */
+export async function mtsReport<T>(s3: S3, name: string, signal: AbortSignal): Promise<T | undefined> {
+  try {
+    const { body } = await s3.request({ method: 'GET', plainPath: `/minio/admin/v3/mts/${name}`, signal });
+    return JSON.parse(await readText(body)) as T;
+  } catch (error) {
+    const isOfKms = isS3Error(error) && error.code.startsWith('kms:');
+    if (isS3Error(error) && !isOfKms && [400, 404, 426, 501].includes(error.status)) return undefined;
+    throw error;
+  }
 }

@@ -33,6 +33,8 @@ export interface ServiceControl {
 /** The server configuration stored on the drives. */
 interface StoredDocument {
   read(): Promise<StoredSettings>;
+  /** True if the stored document cannot be parsed, so that `read` returns no settings. */
+  isInvalid(): Promise<boolean>;
   /** `typed` is saved in the history for replay. If `edit` throws, the error propagates and nothing changes. */
   change(edit: (settings: StoredSettings) => StoredSettings | Promise<StoredSettings>, typed?: string): Promise<void>;
   /** The latest changes, oldest first; 0 for all. `text` is undefined if it cannot be decrypted. */
@@ -49,7 +51,8 @@ export interface AdminContext {
   readonly health: NodeHealth;
   readonly deployment: Deployment;
   readonly locker: Locker;
-  readonly store: AccessStore & Pick<ObjectStore, 'makeBucket' | 'listBuckets' | 'bucketSettings' | 'updateBucket'>;
+  readonly store: AccessStore &
+    Pick<ObjectStore, 'list' | 'makeBucket' | 'listBuckets' | 'bucketSettings' | 'updateBucket'>;
   readonly kms: Kms | undefined;
   /** The targets that bucket notification rules may use. */
   readonly events: Pick<EventDispatcher, 'targets'>;

@@ -82,6 +82,7 @@ import {
   verifyTier,
 } from './calls/tiers.js';
 import { traffic } from './calls/traffic.js';
+import { listUndecryptable } from './calls/undecryptable.js';
 import { groupInfo, listGroups, setStatusOfGroup, updateMembers } from './calls/groups.js';
 import { addUser, deleteUser, listUsers, setStatusOfUser, userInfo } from './calls/users.js';
 
@@ -371,6 +372,13 @@ export const ADMIN_CALLS: readonly Row[] = [
     name: 'ListNarrowedPolicies',
     needs: ['ServerInfo'],
     call: listNarrowedPolicies,
+  },
+  {
+    method: 'GET',
+    path: 'mts/undecryptable',
+    name: 'ListUndecryptable',
+    needs: ['ServerInfo'],
+    call: listUndecryptable,
   },
   { method: 'POST', path: 'mts/simulate-policy', name: 'SimulatePolicy', needs: ['GetPolicy'], call: simulatePolicy },
   { method: 'POST', path: 'mts/permissions', name: 'OwnPermissions', needs: [], call: ownPermissions },

@@ -60,6 +60,8 @@ export class Identities {
   #looks = 0;
   /** Documents whose latest reload failed. */
   readonly #unreadable = new Set<string>();
+  /** Documents that were found but did not load. They are invalid, need another key, or have been deleted since. */
+  readonly #ignored = new Set<string>();
 
   constructor(
     private readonly documents: IamDocuments,
@@ -128,6 +130,18 @@ export class Identities {
   /** The paths under a prefix whose latest reload failed. */
   unreadable(folder: string): readonly string[] {
     return [...this.#unreadable].filter((path) => path.startsWith(folder));
+  }
+
+  /** The stored documents that the directory lacks, except temporary credentials. Throws store errors. */
+  async unusable(): Promise<readonly string[]> {
+    await this.whole();
+    const suspects = new Set([...this.#ignored, ...this.#unreadable]);
+    const stored: string[] = [];
+    for (const folder of [...RIGHTS, ...ACCOUNTS]) {
+      if (folder === 'sts/' || ![...suspects].some((path) => path.startsWith(folder))) continue;
+      for await (const { path } of this.documents.list(folder)) if (suspects.has(path)) stored.push(path);
+    }
+    return stored;
   }
 
   /** Resolves when the document is durable and loaded in this process. */
@@ -224,6 +238,8 @@ export class Identities {
         this.#unreadable.delete(path);
         if (tag === undefined) this.#trackUnlisted(path, bytes !== undefined);
         else this.#tags.set(path, tag);
+        if (isUsable || !this.#tags.has(path)) this.#ignored.delete(path);
+        else this.#ignored.add(path);
         if (isUsable) this.#reportPolicy(path);
         return isUsable;
       });

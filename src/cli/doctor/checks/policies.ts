@@ -2,6 +2,7 @@
 import { isS3Error, readText, type S3, type ServerInfo } from '../../../shared/client/index.js';
 import type { NarrowedPolicy } from '../../../server/iam/index.js';
 import { shell, type Finding } from '../finding.js';
+import { mtsReport } from '../requests.js';
 
 interface Report {
   readonly policies: readonly NarrowedPolicy[];
@@ -11,7 +12,8 @@ interface Report {
 
 export async function checkPolicies(s3: S3, signal: AbortSignal): Promise<Finding[]> {
   const alias = s3.alias.name;
-  const { policies, hidden } = await reportOf(s3, signal);
+  // A server that lacks this call narrows no policy.
+  const { policies = [], hidden = 0 } = (await mtsReport<Report>(s3, 'narrowed-policies', signal)) ?? {};
   const findings = policies.map(({ kind, name, narrowings }): Finding => ({
     check: 'policies',
     severity: 'warning',
@@ -32,17 +34,6 @@ export async function checkPolicies(s3: S3, signal: AbortSignal): Promise<Findin
       command: shell`mts doctor ${alias}`,
     },
   ];
-}
-
-/** MinIO and older versions of mts lack this call, and narrow no policy. */
-async function reportOf(s3: S3, signal: AbortSignal): Promise<Report> {
-  try {
-    const { body } = await s3.request({ method: 'GET', plainPath: '/minio/admin/v3/mts/narrowed-policies', signal });
-    return JSON.parse(await readText(body)) as Report;
-  } catch (error) {
-    if (isS3Error(error) && [400, 404, 426, 501].includes(error.status)) return { policies: [], hidden: 0 };
-    throw error;
-  }
 }
 
 function editCommand(alias: string, kind: NarrowedPolicy['kind'], name: string): string {

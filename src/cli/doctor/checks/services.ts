@@ -1,7 +1,13 @@
 /** Checks of what the server reports about its data and its dependencies. */
-import type { EventTargetStatus, ServerInfo, UnavailableTier } from '../../../shared/client/index.js';
+import {
+  type EventTargetStatus,
+  type S3,
+  type ServerInfo,
+  type UnavailableTier,
+} from '../../../shared/client/index.js';
 import type { ClusterState } from '../../operations/index.js';
 import { shell, type Finding } from '../finding.js';
+import { mtsReport } from '../requests.js';
 
 export function checkUnreadable({ unreadable = [], sets }: ClusterState): Finding[] {
   const paths = [...new Set(sets.flatMap(({ drives }) => drives.map(({ path }) => path)))];
@@ -89,6 +95,20 @@ export function checkKms({ services }: ServerInfo, alias: string): Finding[] {
     problem: `the KMS server is offline${mts?.reason === undefined ? '' : ` (${mts.reason})`}`,
     advice: 'Start it, because encrypted objects are unavailable without a KMS. Then check the key.',
     command: shell`mts admin kms key status ${alias}`,
+  }));
+}
+
+/** A KMS that is online can still hold other keys than those that encrypted the data. */
+export async function checkDecryption(s3: S3, signal: AbortSignal): Promise<Finding[]> {
+  const { problems = [] } = (await mtsReport<{ readonly problems: string[] }>(s3, 'undecryptable', signal)) ?? {};
+  return problems.map((problem) => ({
+    check: 'kms',
+    severity: 'critical',
+    subject: s3.alias.name,
+    problem,
+    advice:
+      'Restart the server with the MINIO_KMS_SECRET_KEY or KES key store, and the root credentials, that wrote the data.',
+    command: shell`mts admin logs --last 100 ${s3.alias.name}`,
   }));
 }
 

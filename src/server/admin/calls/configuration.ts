@@ -103,8 +103,14 @@ export async function resetSettings(context: AdminContext, request: AdminRequest
 }
 
 /** Includes secrets, so that another server can import the result. */
-export const exportSettings = async (context: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
-  sealedText(request, exportedLines(await latest(context)));
+export async function exportSettings(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  if (await context.settings.isInvalid())
+    throw new AdminError(
+      'XMinioAdminExportIncomplete',
+      'The export would be incomplete: the stored settings are invalid. Set or import them again.',
+    );
+  return sealedText(request, exportedLines(await latest(context)));
+}
 
 /** Settings missing from the import are reset to their defaults. */
 export async function importSettings(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {

@@ -1,5 +1,5 @@
 /** `export-iam` and `import-iam`: all users, groups, policies and access keys as a zip file, secrets unencrypted. */
-import { shortened, suggestion } from '../../../shared/base/index.js';
+import { plural, shortened, suggestion } from '../../../shared/base/index.js';
 import { SchemaError, type ZipEntry } from '../../../shared/encoding/index.js';
 import {
   ARCHIVE_KINDS,
@@ -20,7 +20,16 @@ const FOLDER = 'iam-assets';
 const REDUNDANT_FILE = 'stsgroup_mappings.json';
 
 export async function exportIam({ changes }: AdminContext): Promise<AdminResponse> {
-  const archive = exportIdentities(await changes.directory());
+  const directory = await changes.latest();
+  const unusable = await changes.unusable();
+  if (unusable.length > 0)
+    throw new AdminError(
+      'XMinioAdminExportIncomplete',
+      `The export would be incomplete: ${plural(unusable.length, 'IAM document')} cannot be decrypted or read, such as ` +
+        `${unusable[0]}. Check the drives, and start the server with the KMS key and root credentials that wrote them. ` +
+        'If those are lost, create each entry again under its name.',
+    );
+  const archive = exportIdentities(directory);
   const entries = ARCHIVE_KINDS.map((kind) => ({
     name: `${FOLDER}/${kind}.json`,
     bytes: Buffer.from(JSON.stringify(archive[kind])),

@@ -72,6 +72,11 @@ export class Changes {
     return this.options.identities.unreadable('sts/');
   }
 
+  /** The paths of stored users, groups, policies and access keys that the directory lacks. Throws store errors. */
+  unusable(): Promise<readonly string[]> {
+    return this.options.identities.unusable();
+  }
+
   /** Makes all processes load documents that have only now become decryptable. */
   async found(paths: readonly string[]): Promise<void> {
     if (paths.length === 0) return;

@@ -50,6 +50,11 @@ export class SettingsDocument {
     await this.announce();
   }
 
+  async isInvalid(): Promise<boolean> {
+    const bytes = await this.documents.read(SETTINGS_PATH);
+    return bytes !== undefined && openStored(bytes) === undefined;
+  }
+
   async isThere(): Promise<boolean> {
     return (await this.#find()) !== undefined;
   }

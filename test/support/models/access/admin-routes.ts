@@ -3,7 +3,7 @@
  * actions that MinIO checks. It is not derived from the server's tables.
  */
 const TABLE = `
-  ServerInfo: GET info, GET metrics, GET mts/narrowed-policies, GET mts/traffic
+  ServerInfo: GET info, GET metrics, GET mts/narrowed-policies, GET mts/traffic, GET mts/undecryptable
   StorageInfo: GET storageinfo
   DataUsageInfo: GET datausageinfo
   ServiceRestart: POST service?action=restart&dry-run=true, POST mts/restart-node

@@ -1,0 +1,67 @@
+/** `mts/undecryptable`: the identities, settings and objects that this server's keys do not decrypt. */
+import { Content, encryptionKind, kmsKeyName } from '../../../engine/content/index.js';
+import type { ObjectInfo } from '../../../engine/store/index.js';
+import { forEachParallel, orUndefined, plural, withLimit } from '../../../shared/base/index.js';
+import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
+
+const BUCKETS_AT_ONCE = 16;
+/** The sample of a bucket is the start of its listing. */
+const SAMPLE_KEYS = 200;
+/** Most servers without a KMS have never had one, so they do not wait for slow listings. */
+const WITHOUT_KMS_MS = 1000;
+
+/** Each problem is a sentence. It names an object only to a requester who may list its bucket. */
+export async function listUndecryptable(
+  context: AdminContext,
+  { permission, signal }: AdminRequest,
+): Promise<AdminResponse> {
+  const { changes, settings, store, kms } = context;
+  const problems: string[] = [];
+  const { length: documents } = await changes.unusable();
+  if (documents > 0)
+    problems.push(`${plural(documents, 'IAM document')} cannot be decrypted or read; the server log has the names`);
+  if (await lacksKey(settings.read())) problems.push('the stored settings cannot be decrypted');
+
+  let count = 0;
+  let example = '';
+  let isOver = false;
+  const sample = async (): Promise<void> =>
+    forEachParallel(await store.listBuckets(), BUCKETS_AT_ONCE, async ({ name }) => {
+      const key = isOver || signal.aborted ? undefined : await undecryptableKey(context, name);
+      if (key === undefined) return;
+      count++;
+      if (await permission.may('ListBucket', name, '')) example ||= `, such as ${name}/${key}`;
+    });
+  await (kms === undefined ? withLimit(orUndefined(sample(), 'read-quorum'), WITHOUT_KMS_MS) : sample());
+  isOver = true;
+  if (count > 0) problems.push(`objects in ${plural(count, 'bucket')} cannot be decrypted${example}`);
+  return { json: { problems } };
+}
+
+/** Tries the oldest and the newest object of each KMS key, because a key can have been replaced under its name. */
+async function undecryptableKey({ store, kms }: AdminContext, bucket: string): Promise<string | undefined> {
+  const listing = store.list(bucket, { prefix: '', delimiter: '', after: '', limit: SAMPLE_KEYS });
+  const { objects = [] } = (await orUndefined(listing, 'bucket-not-found')) ?? {};
+  const encrypted = objects
+    .filter(({ metaSys }) => ['SSE-S3', 'SSE-KMS'].includes(encryptionKind(metaSys) ?? ''))
+    .sort((a, b) => Number(a.modTimeNs - b.modTimeNs));
+  const lastOfEachKey = (all: readonly ObjectInfo[]): Iterable<ObjectInfo> =>
+    new Map(all.map((info) => [kmsKeyName(info.metaSys), info])).values();
+  for (const info of new Set([...lastOfEachKey(encrypted), ...lastOfEachKey(encrypted.toReversed())]))
+    if (await lacksKey(Content.open(info, { bucket, key: info.key }, { kms }))) return info.key;
+  return undefined;
+}
+
+/** Any other failure is thrown, because the result is then unknown. */
+async function lacksKey(reading: Promise<object>): Promise<boolean> {
+  return (
+    (await orUndefined(
+      reading,
+      'key-wrong',
+      'kms-key-missing',
+      'kms-key-unknown',
+      'content-unknown',
+      'content-corrupt',
+    )) === undefined
+  );
+}
