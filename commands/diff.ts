@@ -39,7 +39,8 @@ export default class Diff extends ObjectCommand<typeof Diff> {
     }),
     versions: Flags.boolean({
       exclusive: ['min-size', 'max-size'],
-      description: 'compare all versions and delete markers of two buckets, with their order, metadata, tags and locks',
+      description:
+        'compare all versions and delete markers of two buckets or aliases, with their order, metadata, tags and locks',
     }),
     ...readKeyFlags,
     ...linkFlags,

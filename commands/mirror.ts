@@ -37,7 +37,8 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     '30 seconds, or less often if that takes long. --max-delete then limits the removals between two comparisons. ' +
     'A file that is still being written is copied again even without --overwrite.\n' +
     'If the target is an alias, missing buckets are created, and each subdirectory of a local source becomes a ' +
-    `bucket. With --preserve, new buckets get the policy and object lock configuration of their source. ${EXIT_HELP}`;
+    'bucket. With --preserve, new buckets get the policy and object lock configuration of their source. With ' +
+    `--versions, they get only its versioning and object lock, without a default retention. ${EXIT_HELP}`;
   static override usage = 'mirror [FLAGS] SOURCE TARGET';
   static override args = {
     source: argument('ALIAS[/BUCKET[/PREFIX]], or a local directory'),
@@ -74,7 +75,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
         ...['rewind', 'watch', 'remove', 'backup-dir', 'update', 'no-overwrite'],
         ...['older-than', 'newer-than', 'min-size', 'max-size', 'exclude-bucket', 'exclude-storageclass'],
       ],
-      description: 'copy all versions and delete markers in order, into a versioned bucket; implies --preserve',
+      description: 'copy all versions and delete markers in order, with their IDs and times; implies --preserve',
     }),
     'backup-dir': Flags.string({
       description:
@@ -125,7 +126,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     const startMs = monotonicMs();
     try {
       await checkBackupDir(source, target, options);
-      if (!this.flags.versions) await this.#makeBuckets(source, target, options);
+      if (!this.flags.versions || source.kind === 'remote') await this.#makeBuckets(source, target, options);
       if (this.flags.watch) {
         const watching = {
           ...listener,
@@ -215,7 +216,13 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     if (target.kind === 'local' || target.bucket !== '') return;
     const { mirrorBuckets } = await loadMirror();
     const { childLocation, locationName } = await loadTransfers();
-    for await (const { name, isNew, error } of mirrorBuckets(source, target, options, this.flags.region)) {
+    for await (const { name, isNew, error } of mirrorBuckets(
+      source,
+      target,
+      options,
+      this.flags.region,
+      this.flags.versions,
+    )) {
       const names = [childLocation(source, name), childLocation(target, name)].map((location) =>
         locationName(location).replace(/\/$/, ''),
       ) as [string, string];

@@ -19,7 +19,7 @@ import { ServerProcess } from '../support/servers/server-process.js';
 
 const REFUSAL = /is isolated and does not/;
 
-async function checkIsolation(workers: number): Promise<void> {
+async function checkIsolation(workers: number, isThorough: boolean): Promise<void> {
   using folder = temporaryFolder('isolated');
   const at = (name: string): string => join(String(folder), name);
   await using peer = await startServer({ drives: [at('peer')], ...KEYS });
@@ -110,13 +110,16 @@ async function checkIsolation(workers: number): Promise<void> {
     REFUSAL,
   );
 
-  // The scanner has seen the new rule once it has counted a later object.
-  await site.put('drill', 'counted', Buffer.alloc(10_000));
-  await expect.poll(async () => (await new Admin(site.s3).info()).usage?.size, WAIT).toBeGreaterThan(10_000);
+  if (isThorough) {
+    // The scanner has seen the new rule once it has counted a later object.
+    await site.put('drill', 'counted', Buffer.alloc(10_000));
+    await expect.poll(async () => (await new Admin(site.s3).info()).usage?.size, WAIT).toBeGreaterThan(10_000);
+  }
   expect(await site.keys('data')).toContain('expiring');
   await isolated.end();
   expect([...received, ...toTier.writes]).toEqual([]);
   expect(queued()).toEqual(queuedBefore);
+  if (!isThorough) return;
 
   // Without the flag, the same drives have these effects.
   await original.start();
@@ -126,8 +129,11 @@ async function checkIsolation(workers: number): Promise<void> {
   await expect.poll(() => site.keys('data'), WAIT).not.toContain('expiring');
 }
 
-it('changes nothing outside its drives, with request workers', () => checkIsolation(2));
-it('changes nothing outside its drives, as one process', { tags: ['soak'] }, () => checkIsolation(1));
+it('changes nothing outside its drives, with request workers', () => checkIsolation(2, false));
+for (const workers of [1, 2])
+  it(`holds its work back through a scan, until a normal start (workers: ${workers})`, { tags: ['soak'] }, () =>
+    checkIsolation(workers, true),
+  );
 
 const CONFIG = { ...KEYS, address: '127.0.0.1:0', allowRootDrive: true, log: silentLog };
 

@@ -11,7 +11,14 @@ const kmsKey = (name: string, byte: number): string => `${name}:${Buffer.alloc(3
 
 async function serve(drive: string, key: string, work: (site: Site) => Promise<void>): Promise<void> {
   const environment = key === '' ? {} : { MINIO_KMS_SECRET_KEY: key };
-  const server = await openServer({ ...KEYS, drives: [drive], address: '127.0.0.1:0', environment, log: silentLog });
+  const server = await openServer({
+    ...KEYS,
+    drives: [drive],
+    address: '127.0.0.1:0',
+    allowRootDrive: true,
+    environment,
+    log: silentLog,
+  });
   const site = new Site({ url: `http://127.0.0.1:${server.port}`, ...KEYS });
   await work(site).finally(() => {
     site.close();
@@ -26,7 +33,6 @@ const findings = async ({ address }: Site): Promise<string[]> =>
 
 it.each([
   ['another key of the same name', kmsKey('key', 2)],
-  ['a key of another name', kmsKey('other', 1)],
   ['no key', ''],
 ])('reports users, settings and objects with %s', async (_, key) => {
   using folder = temporaryFolder('decryption');

@@ -22,6 +22,7 @@ export async function* mirrorBuckets(
   target: RemoteLocation,
   options: MirrorRunOptions,
   region: string,
+  isForVersions = false,
 ): AsyncGenerator<MirroredBucket> {
   if (source.kind === 'remote' && source.bucket !== '') return;
   const [buckets, names] = [options.excludeBuckets.map(compilePattern), new NameFilter(options)];
@@ -36,6 +37,8 @@ export async function* mirrorBuckets(
     const isNew = !present.has(name);
     try {
       if (dryRun !== undefined) dryRun.addBucket(target.alias, name);
+      else if (isNew && isForVersions && source.kind === 'remote')
+        await createForVersions(source.s3, target.s3, name, region);
       else if (isNew && source.kind === 'remote' && options.transfer.isPreserving)
         await createLike(source.s3, target.s3, name, region);
       else if (isNew) await target.s3.createBucket(name, { region });
@@ -47,13 +50,28 @@ export async function* mirrorBuckets(
   }
 }
 
+function ifUnsupported(error: unknown): undefined {
+  if (isS3Error(error, 'NotImplemented')) return undefined;
+  throw error;
+}
+
+/** Creates a bucket that can hold the versions and locks of its source. A default retention would add locks. */
+async function createForVersions(source: S3, target: S3, name: string, region: string): Promise<void> {
+  const { getObjectLock } = await import('../object-lock/stored.js');
+  const withLock = (await getObjectLock(source, name).catch(ifUnsupported)) !== undefined;
+  const isVersioned = await hasVersioning(source, name);
+  await target.createBucket(name, { region, withLock });
+  if (isVersioned && !withLock) await target.setVersioning(name, 'Enabled');
+}
+
+/** True if versioning is enabled or suspended. */
+export async function hasVersioning(s3: S3, bucket: string): Promise<boolean> {
+  return ['Enabled', 'Suspended'].includes((await s3.versioningOf(bucket).catch(ifUnsupported)) ?? '');
+}
+
 /** Creates a bucket with the object lock configuration and the policy of its source. */
 async function createLike(source: S3, target: S3, bucket: string, region: string): Promise<void> {
   const { getObjectLock, putObjectLock } = await import('../object-lock/stored.js');
-  const ifUnsupported = (error: unknown): undefined => {
-    if (isS3Error(error, 'NotImplemented')) return undefined;
-    throw error;
-  };
   const lock = await getObjectLock(source, bucket).catch(ifUnsupported);
   const policy = await getBucketPolicy(source, bucket).catch(ifUnsupported);
   await target.createBucket(bucket, { region, withLock: lock !== undefined });

@@ -8,7 +8,7 @@ import { ObjectSource } from '../transfer/source/object-source.js';
 import { walkHistories } from '../transfer/walk.js';
 import { DIFFERENCE, type CompareOptions, type Difference } from './differences.js';
 import { KnownPairs } from './known-pairs.js';
-import { versionEntry, type MirrorEntry } from './listing.js';
+import { BARE, versionEntry, type MirrorEntry } from './listing.js';
 import { ContentComparison } from './same-content.js';
 import { differingMetadata } from './same-properties.js';
 import { sideBySide } from './side-by-side.js';
@@ -23,10 +23,26 @@ export interface History {
   readonly copies: readonly VersionEntry[];
 }
 
+export interface BucketPair {
+  readonly source: RemoteLocation;
+  readonly target: RemoteLocation;
+  /** Precedes each name in filters and results: `BUCKET/` if the command names two servers, and otherwise empty. */
+  readonly path: string;
+}
+
+export const isServer = (location: Location): location is RemoteLocation & { readonly bucket: '' } =>
+  location.kind === 'remote' && location.bucket === '';
+
+export async function bucketNames({ s3 }: RemoteLocation, signal: AbortSignal): Promise<string[]> {
+  return (await s3.listBuckets(signal)).map(({ name }) => name);
+}
+
 /** Throws UsageError. */
 export function inBucket(location: Location): RemoteLocation {
   if (location.kind === 'remote' && location.bucket !== '') return location;
-  throw new UsageError(`--versions requires a bucket or prefix on both sides, but \`${location.text}\` is neither.`);
+  throw new UsageError(
+    `--versions requires two aliases, or a bucket or prefix on both sides, but \`${location.text}\` names no bucket.`,
+  );
 }
 
 export async function* listHistories(
@@ -104,6 +120,32 @@ export async function* compareVersions(
   memoryDir: string,
   context: ReadContext,
   onUnreadable: (error: Error) => void,
+  options: CompareOptions,
+): AsyncGenerator<Difference> {
+  const compare = (a: Location, b: Location, path: string): AsyncGenerator<Difference> =>
+    compareBucket({ source: inBucket(a), target: inBucket(b), path }, memoryDir, context, onUnreadable, options);
+  if (!isServer(first) || !isServer(second)) return yield* compare(first, second, '');
+  const [here, there] = [await bucketNames(first, context.signal), await bucketNames(second, context.signal)];
+  for (const bucket of [...new Set([...here, ...there])].sort()) {
+    const path = `${bucket}/`;
+    const named = (entry: MirrorEntry | undefined): MirrorEntry | undefined =>
+      entry && { ...entry, name: path + entry.name };
+    if (options.filter?.skipsDirectory(path) === true) continue;
+    if (!there.includes(bucket))
+      yield { first: { ...BARE, name: path }, second: undefined, code: DIFFERENCE.onlyFirst };
+    else if (!here.includes(bucket))
+      yield { first: undefined, second: { ...BARE, name: path }, code: DIFFERENCE.onlySecond };
+    else
+      for await (const found of compare(childLocation(first, path), childLocation(second, path), path))
+        yield { ...found, first: named(found.first), second: named(found.second) };
+  }
+}
+
+async function* compareBucket(
+  { source: first, target: second, path }: BucketPair,
+  memoryDir: string,
+  context: ReadContext,
+  onUnreadable: (error: Error) => void,
   { filter, isDownloading = false }: CompareOptions,
 ): AsyncGenerator<Difference> {
   const known = await KnownPairs.open(isDownloading ? undefined : memoryDir, first, second);
@@ -119,7 +161,7 @@ export async function* compareVersions(
   };
   const compare = async (history: History): Promise<Difference[]> => {
     const { name, originals, copies } = history;
-    if (filter?.selects(name) === false) return [];
+    if (filter?.selects(path + name) === false) return [];
     const matches = await matchVersions(history, content);
     const matched = new Set(matches.values());
     const inOrder = copies.filter((each) => matched.has(each)).values();
@@ -142,11 +184,11 @@ export async function* compareVersions(
         differences.push({ first: undefined, second: versionEntry(name, copy), code: DIFFERENCE.onlySecond });
     return differences;
   };
-  const histories = listHistories(inBucket(first), inBucket(second), context.signal);
+  const histories = listHistories(first, second, context.signal);
   const compared = mapInOrder(histories, COMPARE_PARALLEL, (history) =>
     compare(history).catch((error: unknown) => {
       if (context.signal.aborted || error instanceof ConnectionError) throw error;
-      onUnreadable(new Error(`\`${history.name}\` cannot be read: ${errorMessage(error)}`));
+      onUnreadable(new Error(`\`${path}${history.name}\` cannot be read: ${errorMessage(error)}`));
       return [];
     }),
   );

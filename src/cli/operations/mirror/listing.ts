@@ -134,7 +134,7 @@ async function* listAt(
   if (entry?.key === key) yield objectEntry(name, entry);
 }
 
-const BARE = { sizeBytes: 0, modifiedMs: 0, etag: '', storageClass: '', state: '' } as const;
+export const BARE = { sizeBytes: 0, modifiedMs: 0, etag: '', storageClass: '', state: '' } as const;
 
 async function* listLocal(folder: string, signal: AbortSignal, filter?: ListingFilter): AsyncGenerator<MirrorEntry> {
   const present = await stat(folder).catch((error: NodeJS.ErrnoException) => {

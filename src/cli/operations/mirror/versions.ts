@@ -17,17 +17,28 @@ import { childLocation, locationName, type Location, type RemoteLocation } from 
 import { addressOf } from '../transfer/real-path.js';
 import type { TransferTotals } from '../transfer/totals.js';
 import { TreeCopy } from '../transfer/tree-copy.js';
-import { areAlike, copyIdOf, inBucket, listHistories, matchVersions, type History } from './histories.js';
+import {
+  areAlike,
+  bucketNames,
+  copyIdOf,
+  inBucket,
+  isServer,
+  listHistories,
+  matchVersions,
+  type BucketPair,
+  type History,
+} from './histories.js';
 import { KnownPairs } from './known-pairs.js';
 import { requireVersioning, versionEntry } from './listing.js';
 import { copyItemFor, refuseNesting } from './plan.js';
 import { isForAll, type MirrorListener, type MirrorRunOptions } from './run.js';
 import { ContentComparison } from './same-content.js';
 import { PropertyComparison } from './same-properties.js';
+import { hasVersioning } from './buckets.js';
 
 const KEY_PARALLEL = 10;
 
-/** Failures of keys go to the listener; a listing that fails is thrown. */
+/** Failures of keys go to the listener, as do those of a server's buckets. Any other listing that fails is thrown. */
 export async function mirrorVersions(
   from: Location,
   to: Location,
@@ -36,14 +47,44 @@ export async function mirrorVersions(
   listener: MirrorListener,
   totals: TransferTotals,
 ): Promise<void> {
-  const [source, target] = [inBucket(from), inBucket(to)];
+  const { signal, transfer } = options;
+  if (!isServer(from) || !isServer(to))
+    return mirrorBucket({ source: inBucket(from), target: inBucket(to), path: '' }, options, context, listener, totals);
+  const filter = new NameFilter(options);
+  const present = await bucketNames(to, signal);
+  for (const name of await bucketNames(from, signal)) {
+    const path = `${name}/`;
+    if (filter.excludes(path) || filter.skipsDirectory(path)) continue;
+    // A dry run has reported the new bucket as a whole.
+    if (transfer.dryRun !== undefined && !present.includes(name)) continue;
+    const [source, target] = [inBucket(childLocation(from, name)), inBucket(childLocation(to, name))];
+    try {
+      await mirrorBucket({ source, target, path }, options, context, listener, totals);
+    } catch (error) {
+      if (signal.aborted || (isForAll(error) && !options.isSkippingErrors)) throw error;
+      totals.failedCount += 1;
+      listener.onObstacle(source, error as Error);
+    }
+  }
+}
+
+async function mirrorBucket(
+  { source, target, path }: BucketPair,
+  options: MirrorRunOptions,
+  context: TransferContext,
+  listener: MirrorListener,
+  totals: TransferTotals,
+): Promise<void> {
   const { signal, transfer } = options;
   if ((await addressOf(source)) === (await addressOf(target)))
     throw new UsageError('The source and the target are the same.');
   await refuseNesting(source, target, options);
-  const { excludedPrefixes } = await requireVersioning(target, '--versions');
   const response = await target.s3.request({ method: 'GET', bucket: target.bucket, query: { versioning: '' }, signal });
   await readText(response.body);
+  const acceptsIds = isMinioResponse(response);
+  const isUnversioned =
+    acceptsIds && !(await hasVersioning(target.s3, target.bucket)) && !(await hasVersioning(source.s3, source.bucket));
+  const excludedPrefixes = isUnversioned ? [] : (await requireVersioning(target, '--versions')).excludedPrefixes;
   const known = await KnownPairs.open(options.memoryDir, source, target);
   const copier = new HistoryCopier(source, target, options, context, listener, totals, known);
   const filter = new NameFilter(options);
@@ -63,11 +104,11 @@ export async function mirrorVersions(
     transfer.itemParallel || KEY_PARALLEL,
     async (history) => {
       const { name, originals } = history;
-      if (originals.length === 0 || !filter.selects(name)) return;
+      if (originals.length === 0 || !filter.selects(path + name)) return;
       try {
         if (excludedPrefixes.some((prefix) => matchesWildcard(`${prefix}*`, target.key + name)))
           throw new UsageError('The target excludes it from versioning, so its versions would overwrite each other.');
-        await copier.copy(history, isMinioResponse(response));
+        await (isUnversioned ? copier.copyUnversioned(history) : copier.copy(history, acceptsIds));
         tree.use(name);
       } catch (error) {
         if (signal.aborted || (isForAll(error) && !options.isSkippingErrors)) throw error;
@@ -151,6 +192,21 @@ class HistoryCopier {
     // The target has a later version of its own, or one that the source has removed.
     if (history.copies.includes(current) && (await areAlike(name, latest, current, this.#content))) return;
     if (this.options.isOverwriting) return this.#write(name, latest);
+    this.totals.conflictCount += 1;
+    this.listener.onConflict(childLocation(this.target, name), 'content');
+  }
+
+  /** Copies the only version of a key with its time. It replaces another only with --overwrite. */
+  async copyUnversioned({ name, originals, copies: [copy] }: History): Promise<void> {
+    const [version, ...others] = originals;
+    if (version === undefined || version.isDeleteMarker || others.length > 0)
+      throw new UsageError('It has versions, but the target has no versioning.', 'See `mts version --help`.');
+    const { isOverwriting } = this.options;
+    const mayStay = !isOverwriting || copy?.modifiedAt.getTime() === version.modifiedAt.getTime();
+    if (copy !== undefined && mayStay && (await areAlike(name, version, copy, this.#content)))
+      return this.#update(name, version, copy);
+    if (copy === undefined || isOverwriting)
+      return this.#write(name, version, { versionId: '', modTime: version.modifiedAt.toISOString() });
     this.totals.conflictCount += 1;
     this.listener.onConflict(childLocation(this.target, name), 'content');
   }

@@ -113,10 +113,19 @@ export async function copyToObject(
     const layout =
       wanted.checksum && size < Infinity ? await remoteLayout(version, await source.head(), { size }) : undefined;
     // The checksum of an object without parts can be verified only in one request.
-    const own =
-      layout?.checksum && !layout.parts && size <= PUT_SIZE_MAX ? { ...context, isMultipartDisabled: true } : context;
+    const hasWholeChecksum = layout?.checksum !== undefined && !layout.parts;
+    // A version keeps its ETag only if it is uploaded as its original was.
+    const partCount = origin && Number(/-(\d+)$/.exec(source.state)?.[1] ?? 0);
+    const isWhole = size <= PUT_SIZE_MAX && (hasWholeChecksum || partCount === 0 || partCount === 1);
+    const isOnePart = isWhole && partCount === 1 && !hasWholeChecksum && !context.isMultipartDisabled;
+    const own = isWhole ? { ...context, isMultipartDisabled: true } : context;
     const headers = { ...descriptionHeaders(wanted), ...changedHeaders(options) };
-    const sink = new ObjectSink(target, { headers, keepsExisting, origin, layout, keepsParts: true }, own);
+    const etag = origin && (await opaqueEtag(source, wanted));
+    const sink = new ObjectSink(
+      target,
+      { headers, keepsExisting, origin, etag, isOnePart, layout, keepsParts: true },
+      own,
+    );
     const evidence = await transfer(source, sink, own, options);
     if (wanted.checksum && !sink.hasChecksum)
       context.onLoss(
@@ -126,6 +135,15 @@ export async function copyToObject(
       );
     return evidence;
   });
+}
+
+/** The source's ETag, if it results from an encryption that the copy gets too. */
+async function opaqueEtag(source: ObjectSource, { encryption }: Wanted): Promise<string | undefined> {
+  if (encryption === undefined) return undefined;
+  const { headers } = await source.head();
+  const algorithm = headers['x-amz-server-side-encryption'];
+  if (algorithm !== (encryption.kind === 'SSE-KMS' ? 'aws:kms' : 'AES256')) return undefined;
+  return algorithm === 'aws:kms' || (await source.parts()) !== undefined ? source.state : undefined;
 }
 
 /** Flags and the default encryption of the target's bucket take precedence over the source. */

@@ -70,7 +70,7 @@ export async function transfer<S extends Source>(
     const isLimited = (context.uploadLimit ?? context.downloadLimit) !== undefined;
     const isSmall = sizeBytes !== undefined && sizeBytes <= (isLimited ? 0 : SMALL_BYTES_MAX);
     const move = { source, sink, verification, context, count };
-    const { segments, state } = await (isSmall && verification.units.length === 1
+    const { segments, state } = await (isSmall && verification.units.length === 1 && sink.isOnePart !== true
       ? moveInMemory(move)
       : moveInRanges(move, planRanges(move, parts)));
     const total = segments.reduce((sum, segment) => sum + partSize(segment), 0);

@@ -25,15 +25,20 @@ export function compareFieldsOf(description: VersionDescription, etag = '', stat
 export const compareFieldsOfHead = (head: ObjectHead, tags: string): CompareFields =>
   compareFieldsOf(describeHead(head, tags), head.etag, head.headers['x-amz-replication-status']?.toString());
 
-/** The names of the facts in which a copy differs. A target may add a content type and encryption by default. */
+/**
+ * The names of the facts in which a copy differs. A target may add a content type and encryption by default. It may lack a
+ * retention that has ended, which only a replica can be given.
+ */
 export function differingFields(original: CompareFields, copy: CompareFields): string[] {
-  const isDefault = (name: string): boolean =>
-    ['content-type', 'encryption', 'kmsKey'].includes(name) && !original[name];
+  const isAllowed = (name: string): boolean =>
+    name === 'retention'
+      ? !copy[name] && Number(original[name]?.split(' ')[1]) + 1 < Date.now() / 1000
+      : ['content-type', 'encryption', 'kmsKey'].includes(name) && !original[name];
   return Object.keys({ ...original, ...copy }).filter((name) =>
     // The lifecycle rules of each side choose the other classes.
     name === 'storageClass'
       ? original[name] === 'REDUCED_REDUNDANCY' && !copy[name]
-      : name !== 'status' && !isDefault(name) && normalized(name, original[name]) !== normalized(name, copy[name]),
+      : name !== 'status' && !isAllowed(name) && normalized(name, original[name]) !== normalized(name, copy[name]),
   );
 }
 

@@ -42,8 +42,11 @@ export interface ObjectSinkOptions {
   readonly keepsParts?: boolean;
   /** The source's checksum is stored if it applies to the requests of this upload. */
   readonly layout?: VersionLayout | undefined;
-  /** The ID and time of the new version, on MinIO and mts. */
+  /** The ID and time of the new version, on MinIO and mts. An empty ID replaces the object of an unversioned bucket. */
   readonly origin?: VersionOrigin | undefined;
+  /** With `origin`: an ETag that the content does not determine. It is kept if it states the number of parts correctly. */
+  readonly etag?: string | undefined;
+  readonly isOnePart?: boolean;
 }
 
 /** The header that makes a write fail if the object exists. */
@@ -59,6 +62,8 @@ export class ObjectSink implements Sink {
   #isBuffered = false;
   #sizeBytes = 0;
   #etag = '';
+  /** `-3` for an upload in three parts, and only the dash if their number is unknown. */
+  #etagSuffix = '';
 
   constructor(
     private readonly target: ObjectLocation,
@@ -68,6 +73,10 @@ export class ObjectSink implements Sink {
 
   get needsMd5(): boolean {
     return !this.#isBuffered && !this.target.s3.hasVerifiedChunks;
+  }
+
+  get isOnePart(): boolean {
+    return this.options.isOnePart === true;
   }
 
   takesParts(parts: readonly PartRange[]): boolean {
@@ -88,11 +97,13 @@ export class ObjectSink implements Sink {
     const { sizeBytes } = source;
     this.#refuseSize(source);
     const fitsRequest = context.isMultipartDisabled || (sizeBytes ?? Infinity) <= context.partSizeBytes;
-    if (ranges.length === 1 && fitsRequest) {
+    const isWhole = ranges.length === 1 && !this.isOnePart;
+    if (isWhole && fitsRequest) {
       await clearUploads(target, '', context);
       return new Map();
     }
-    this.#isBuffered = ranges.length === 1;
+    this.#isBuffered = isWhole;
+    this.#etagSuffix = `-${isWhole ? '' : ranges.length}`;
     this.#sizeBytes = sizeBytes ?? 0;
     const headers = { ...this.options.headers, ...context.checksum?.uploadHeaders };
     // Reading the file changes its access time.
@@ -100,7 +111,11 @@ export class ObjectSink implements Sink {
     const { layout, origin } = this.options;
     const lengths = layout?.checksum && layout.parts?.map(({ length }) => length);
     this.hasChecksum = !this.#isBuffered && lengths?.join() === ranges.map(partSize).join();
-    const location = { ...target, versionId: origin?.versionId, layout: this.hasChecksum ? layout : undefined };
+    const location = {
+      ...target,
+      versionId: origin?.versionId || undefined,
+      layout: this.hasChecksum ? layout : undefined,
+    };
     const checksum = context.checksum?.name ?? location.layout?.checksum?.algorithm;
     const settings = [
       stable,
@@ -136,8 +151,9 @@ export class ObjectSink implements Sink {
   }
 
   get #originHeaders(): Headers | undefined {
-    const { origin } = this.options;
-    return origin && originHeaders({ protocol: 'copy' }, origin.modTime);
+    const { origin, etag = '' } = this.options;
+    const fits = etag.replace(/^[\da-f]{32}/, '') === this.#etagSuffix;
+    return origin && originHeaders({ protocol: 'copy' }, origin.modTime, fits ? etag : '');
   }
 
   readonly #put: Send = (body, own, isRepair) => {
@@ -153,7 +169,7 @@ export class ObjectSink implements Sink {
       ...writeCondition(this.options.keepsExisting && !isRepair),
     };
     return s3
-      .put(bucket, key, body, { headers, versionId: origin?.versionId, signal: this.context.signal })
+      .put(bucket, key, body, { headers, versionId: origin?.versionId || undefined, signal: this.context.signal })
       .catch(this.#explain);
   };
 

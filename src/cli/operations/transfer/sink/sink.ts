@@ -11,6 +11,8 @@ export interface Sink {
   readonly isRemote: boolean;
   /** True if ranges can be written concurrently. */
   readonly takesRanges: boolean;
+  /** The source is stored as the only part of a multipart upload, however small it is. */
+  readonly isOnePart?: boolean;
   /** True if the sink asks its readers for MD5s, which then need no second digest. Known after `begin`. */
   readonly needsMd5: boolean;
   /** True if the parts of the source make good ranges. */
