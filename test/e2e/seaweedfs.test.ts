@@ -2,7 +2,7 @@
 /** mts as a client of an S3 server that is neither mts nor MinIO. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { test } from 'vitest';
+import { expect, test } from 'vitest';
 import { reservePort } from '../support/ports.js';
 import { RemoteSetup } from '../support/servers/remote-server.js';
 import { temporaryFolder } from '../support/folders.js';
@@ -44,5 +44,19 @@ test.skipIf(!existsSync(WEED))(
     await setup.checkTransfers();
     await setup.checkTier();
     await setup.checkBatchJobs();
+
+    // SeaweedFS marks the null version of a deleted key as latest, and applies If-Match to the current version.
+    for (const command of [
+      'mb far/history srv/history',
+      'cp tree/small far/history/key',
+      'version enable far/history',
+      'version enable srv/history',
+      'cp tree/large far/history/key',
+      'rm far/history/key',
+      'mirror --versions far/history srv/history',
+      'diff --versions --download far/history srv/history',
+    ])
+      await setup.mts(command);
+    expect(await setup.mts('ls --versions srv/history')).toMatch(/ DEL .*\n.* PUT .*\n.* null .*\n$/);
   },
 );

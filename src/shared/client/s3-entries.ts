@@ -61,8 +61,12 @@ export function versionEntry(row: XmlElement, decode: Decoder): Stated<VersionEn
 }
 
 /** Orders the versions of one key: the latest first, then by descending time. */
-const newestFirst = (a: VersionEntry, b: VersionEntry): number =>
-  Number(b.isLatest) - Number(a.isLatest) || b.modifiedAt.getTime() - a.modifiedAt.getTime() || 0;
+function newestFirst(versions: VersionEntry[]): VersionEntry[] {
+  const byTime = (a: VersionEntry, b: VersionEntry): number => b.modifiedAt.getTime() - a.modifiedAt.getTime() || 0;
+  // SeaweedFS also marks the null version of a deleted key as latest.
+  const [latest] = versions.filter(({ isLatest }) => isLatest).sort(byTime);
+  return versions.sort((a, b) => Number(b === latest) - Number(a === latest) || byTime(a, b));
+}
 
 /**
  * Groups a page's rows by key, newest first. S3 does not define how versions and delete markers are interleaved, and
@@ -80,7 +84,7 @@ export function inVersionOrder(rows: readonly VersionEntry[]): VersionEntry[] {
   const groups = [...byKey];
   // Otherwise the server's key order is kept, because the next page continues it.
   if (kindChanges === 1) groups.sort(([a], [b]) => compareKeys(a, b));
-  return groups.flatMap(([, versions]) => versions.sort(newestFirst));
+  return groups.flatMap(([, versions]) => (versions.length === 1 ? versions : newestFirst(versions)));
 }
 
 export function uploadEntry(row: XmlElement, decode: Decoder): UploadEntry {

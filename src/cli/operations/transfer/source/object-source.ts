@@ -166,21 +166,24 @@ export class ObjectSource implements Source {
   async #request<T extends ObjectHead | ObjectBody>(
     send: (options: GetOptions) => Promise<T>,
     statesSize = true,
+    isConditional = this.state !== '',
   ): Promise<T> {
     const [versionId, { signal }] = [this.#versionId, this.context];
-    const headers = this.state === '' ? {} : { 'if-match': `"${this.state}"` };
+    const headers = isConditional ? { 'if-match': `"${this.state}"` } : {};
     let answer: T;
     try {
       answer = await send({ versionId, headers, signal });
     } catch (error) {
       const isFallback = versionId !== this.location.versionId;
       if (!isS3Error(error) || !(error.status === 412 || (isFallback && !isTransient(error)))) throw error;
+      // SeaweedFS applies the condition to the current version. The ETag of the response then has to confirm a named one.
+      if (this.location.versionId !== undefined && isConditional) return this.#request(send, statesSize, false);
       const known = this.#head?.versionId ?? 'null';
       if (versionId !== undefined || known === 'null') throw new SourceChanged(this.name);
       this.#versionId = known;
       return this.#request(send, statesSize);
     }
-    const isOther = answer.etag !== '' && this.state !== '' && !isSameEtag(answer.etag, this.state);
+    const isOther = (answer.etag !== '' || !isConditional) && this.state !== '' && !isSameEtag(answer.etag, this.state);
     const hasOtherSize = statesSize && (answer.sizeBytes ?? this.sizeBytes) !== (this.sizeBytes ?? answer.sizeBytes);
     if (!isOther && !hasOtherSize) return answer;
     if ('body' in answer) answer.body.destroy();
