@@ -146,13 +146,9 @@ export function createStore(options: StoreOptions): Store {
     new Throttle({ clock, schedule, isBusy, speed: () => speeds().jobs, active: activeThrottles }),
   );
   const expiryOf = expiryIn(context, settings, activity.working(tiering.following('deletion', expire)));
-  const hooks: ScanHook[] =
-    options.isIsolated === true
-      ? []
-      : [
-          (scan) => (scan.isClockSuspect ? undefined : expiryOf(scan.bucket, scan.nowMs, scan.fail, scan.totals)),
-          tiering.scanHook,
-        ];
+  const expiryHook: ScanHook = (scan) =>
+    scan.isClockSuspect ? undefined : expiryOf(scan.bucket, scan.nowMs, scan.fail, scan.totals);
+  const hooks: ScanHook[] = options.isIsolated === true ? [] : [expiryHook, tiering.scanHook];
   const healing = new StoreHealing({
     context,
     notices,

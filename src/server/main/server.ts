@@ -152,7 +152,7 @@ async function openServices(
   const { environment = {}, oldConfig, standardClass, reducedClass, allowRootDrive } = config;
   const { self, s3, served, isReadOnly, layout, fsDrive, drives, opened, locker, peers, workers } = node;
   const { kms, clock, random, log, tracer, traffic } = node;
-  const { authorities, isIsolated } = s3;
+  const outgoing = { authorities: s3.authorities, isIsolated: s3.isIsolated };
   const deploymentId = opened.deployment.id;
   const expired = new Hook<Expired>();
   const tierEvent = new Hook<TierEvent>();
@@ -177,8 +177,7 @@ async function openServices(
     peers,
     workers,
     kms,
-    authorities,
-    isIsolated,
+    ...outgoing,
     onExpired: expired.call,
     onTierEvent: tierEvent.call,
     onRecorded: recorded.call,
@@ -213,8 +212,7 @@ async function openServices(
     peers,
     locker,
     kms,
-    authorities,
-    isIsolated,
+    ...outgoing,
     onOutcome: replicated.call,
     clock,
     random,
@@ -241,7 +239,7 @@ async function openServices(
   services.defer(identities.close);
   caches.start();
   await served.loadedSoon();
-  const delivery = { ...(await pools.openQueues()), authorities, isIsolated, clock, log };
+  const delivery = { ...(await pools.openQueues()), ...outgoing, clock, log };
   const targets = await EventTargets.open(served.atStart, delivery);
   services.defer(() => targets.close());
   const records = sendLogs({ ...delivery, served, deploymentId, node: self, tracer });

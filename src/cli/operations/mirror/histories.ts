@@ -121,8 +121,8 @@ export async function* compareVersions(
   context: ReadContext,
   onUnreadable: (error: Error) => void,
   options: CompareOptions,
-): AsyncGenerator<Difference> {
-  const compare = (a: Location, b: Location, path: string): AsyncGenerator<Difference> =>
+): AsyncGenerator<Difference, void> {
+  const compare = (a: Location, b: Location, path: string): AsyncGenerator<Difference, void> =>
     compareBucket({ source: inBucket(a), target: inBucket(b), path }, memoryDir, context, onUnreadable, options);
   if (!isServer(first) || !isServer(second)) return yield* compare(first, second, '');
   const [here, there] = [await bucketNames(first, context.signal), await bucketNames(second, context.signal)];
@@ -147,7 +147,7 @@ async function* compareBucket(
   context: ReadContext,
   onUnreadable: (error: Error) => void,
   { filter, isDownloading = false }: CompareOptions,
-): AsyncGenerator<Difference> {
+): AsyncGenerator<Difference, void> {
   const known = await KnownPairs.open(isDownloading ? undefined : memoryDir, first, second);
   const content = new ContentComparison(first, second, known, context, true);
   const describe = (side: Location, entry: MirrorEntry): ReturnType<typeof describeSource> => {
