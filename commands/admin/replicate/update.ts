@@ -1,6 +1,7 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../src/shared/base/index.js';
 import { argument, EXIT_HELP, failWith, parseBandwidth, ReplicationCommand } from '../../../src/cli/framework/index.js';
+import { requireJoinable } from '../../../src/shared/client/index.js';
 
 export default class AdminReplicateUpdate extends ReplicationCommand<typeof AdminReplicateUpdate> {
   static override summary = 'Change the endpoint or the settings of a site in a site replication.';
@@ -46,6 +47,7 @@ export default class AdminReplicateUpdate extends ReplicationCommand<typeof Admi
       bandwidthLimitPerBucket: parseBandwidth(bandwidth ?? '0', '--bucket-bandwidth'),
       set: bandwidth !== undefined,
     };
+    if (enables) await requireJoinable(admin.s3, { replicatesExpiry: true });
     const result = await admin
       .editSite({ deploymentID, endpoint, sync, defaultbandwidth }, enables === disables ? undefined : enables)
       .catch(failWith('Unable to update the site.'));

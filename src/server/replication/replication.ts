@@ -17,7 +17,9 @@ import { readTargets, type RemoteTarget } from './targets.js';
 const STATUS_MS = 3000;
 
 export interface ReplicationOptions
-  extends Omit<SendersOptions, 'clients' | 'store' | 'requireCurrent'>, Pick<ResyncOptions, 'documents' | 'random'> {
+  extends
+    Omit<SendersOptions, 'clients' | 'store' | 'requireCurrent'>,
+    Pick<ResyncOptions, 'documents' | 'random' | 'isIsolated'> {
   readonly store: Store;
   readonly deploymentId: string;
   readonly instanceId: string;
@@ -66,7 +68,7 @@ export class Replication {
 
   constructor(private readonly options: ReplicationOptions) {
     this.sender = senderName(options);
-    const clients = new TargetClients(options.authorities, this.sender);
+    const clients = new TargetClients(options.authorities, this.sender, options.isIsolated);
     const senders = new Senders({
       ...options,
       clients,

@@ -1,5 +1,6 @@
 /** S3 clients for remote targets, over one pool of connections. The client code is loaded with the first of them. */
 import { SENDER_HEADER } from '../../shared/bucket/index.js';
+import { isolatedError } from '../../shared/base/index.js';
 import type { S3, Transport } from '../../shared/client/index.js';
 import { SITE_ACCESS_KEY } from '../iam/index.js';
 import { targetUrl, type RemoteTarget } from './targets.js';
@@ -16,9 +17,11 @@ export class TargetClients {
   constructor(
     private readonly authorities: readonly string[],
     private readonly sender: string,
+    private readonly isIsolated: boolean = false,
   ) {}
 
   async of(target: RemoteTarget): Promise<S3> {
+    if (this.isIsolated) throw isolatedError('contact replication targets');
     const known = this.#clients.get(target);
     if (known !== undefined) return known;
     const client = await import('../../shared/client/index.js');

@@ -1,6 +1,6 @@
 /** Adding, changing and removing sites. The caller holds the membership lock. */
 import { errorMessage, orUndefined } from '../../shared/base/index.js';
-import { isS3Error } from '../../shared/client/index.js';
+import { isS3Error, requireJoinable } from '../../shared/client/index.js';
 import { SITE_REPLICATION_PATH } from '../../shared/format/index.js';
 import { importAccessKey, newSecretKey, SITE_ACCESS_KEY, updateAccessKey, type Requester } from '../iam/index.js';
 import type { SchemaOutput } from '../../shared/encoding/index.js';
@@ -232,7 +232,12 @@ export async function editSite(
     await clients.using(access, (client) => client.info(before, {}));
   }
   if (expiry === true)
-    for (const { client } of await clients.others(state.peers, state.self)) await protectMarkerRules(context, client);
+    for (const { client } of await clients.others(state.peers, state.self)) {
+      await requireJoinable(client.s3, { replicatesExpiry: true }).catch((error: unknown) => {
+        throw new SiteError(errorMessage(error));
+      });
+      await protectMarkerRules(context, client);
+    }
   const nowMs = clock.now();
   const after = before && {
     ...before,

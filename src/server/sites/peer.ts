@@ -1,5 +1,5 @@
 /** Calls to another site. */
-import { errorMessage, withLimit, type Clock } from '../../shared/base/index.js';
+import { errorMessage, isolatedError, withLimit, type Clock } from '../../shared/base/index.js';
 import { SENDER_HEADER } from '../../shared/bucket/index.js';
 import { S3 } from '../../shared/client/index.js';
 import { SITE_ACCESS_KEY } from '../iam/index.js';
@@ -31,21 +31,27 @@ interface Access {
   readonly secretKey: string;
 }
 
+interface Network {
+  readonly authorities: readonly string[];
+  readonly isIsolated?: boolean | undefined;
+  readonly replication: { readonly sender: string };
+}
+
 export class PeerClient {
   readonly s3: S3;
   readonly peerClock = new PeerClock();
 
   constructor(
     { name, endpoint, accessKey, secretKey }: Access,
-    authorities: readonly string[],
+    { authorities, isIsolated, replication }: Network,
     readonly signal: AbortSignal,
     private readonly clock: Clock,
-    sender: string,
   ) {
+    if (isIsolated === true) throw isolatedError('contact other sites');
     const url = new URL(endpoint).origin;
     this.s3 = new S3(
       { name, url, accessKey, secretKey, api: 's3v4', path: 'on', source: 'site' },
-      { authorities, idleTimeoutMs: CALL_TIMEOUT_MS, headers: { [SENDER_HEADER]: sender } },
+      { authorities, idleTimeoutMs: CALL_TIMEOUT_MS, headers: { [SENDER_HEADER]: replication.sender } },
     );
   }
 
@@ -147,15 +153,14 @@ export class PeerClients {
     private readonly deploymentId: string,
     private readonly secretKey: () => Promise<string>,
     private readonly epochs: Epochs,
-    private readonly authorities: readonly string[],
+    private readonly network: Network,
     private readonly signal: AbortSignal,
     private readonly clock: Clock,
-    private readonly sender: string,
   ) {}
 
   /** The caller closes it. */
   open(access: Access): PeerClient {
-    return new PeerClient(access, this.authorities, this.signal, this.clock, this.sender);
+    return new PeerClient(access, this.network, this.signal, this.clock);
   }
 
   /** Runs work with a client that is closed afterwards. */

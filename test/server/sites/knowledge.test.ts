@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { runMts } from '../../support/clients/mts.js';
 import { Member, ROOT, skewClocks, UNPROXIED } from '../../support/models/sites/member.js';
 import { publicPolicy } from '../../support/models/sites/documents.js';
+import { pendingWork } from '../../support/models/sites/progress.js';
 import { keyOf, WAIT } from '../../support/sites/site.js';
 
 const LONG = { tags: ['long'] };
@@ -26,6 +27,7 @@ it('applies deletions to what arrives later, and refuses those that it cannot ch
   for (const bucket of ['docs', 'empty']) await a.makeBucket(bucket);
   await a.makeBucket('vault', true);
   await a.putDocument('empty', '', { policy: '' }, publicPolicy('empty'));
+  await expect.poll(() => pendingWork([a, b]), WAIT).toEqual([]);
   expect(await a.mark('docs', 'never-written')).toBe('');
   let [hidden, deleted, locked, kept] = ['', '', '', ''];
   await unseen(a, b, async () => {

@@ -1,4 +1,5 @@
 /** Site replication: the calls of `admin replicate`, and those that peer sites make. */
+import { isolatedError } from '../../../shared/base/index.js';
 import { SITE_ACCESS_KEY } from '../../iam/index.js';
 import { loadJoinCalls } from '../../join/index.js';
 import { requireMemberSite } from '../../s3/index.js';
@@ -118,6 +119,7 @@ export function withSiteResync(otherMetrics: AdminCall): AdminCall {
 
 function row(method: string, path: string, name: string, action: string, siteCall: SiteCall) {
   const call: AdminCall = async (context, request) => {
+    if (context.isIsolated && !['info', 'status'].includes(path)) throw isolatedError('take part in site replication');
     // A site that has moved announces its endpoint while nothing responds at the old one.
     if (request.who.accessKey === SITE_ACCESS_KEY)
       await requireMemberSite(context.sites, request.message, { mayBeUnreachable: path === 'peer/edit' });

@@ -2,8 +2,9 @@
  * Plans a join of sites, and has each joining site align itself with the members before replication starts. The command
  * shows the plan; the server that adds the sites makes it again, so that the rules hold for every client.
  */
-import { errorMessage } from '../../base/index.js';
+import { errorMessage, UsageError } from '../../base/index.js';
 import { isBelowAny } from '../../bucket/index.js';
+import { requireJoinable } from '../abilities.js';
 import { IdentityCalls } from '../identities/calls.js';
 import type { Marker } from '../s3-types.js';
 import type { S3 } from '../s3.js';
@@ -40,6 +41,10 @@ export class Join {
     const sides = chooseSides(sites, options.returning);
     const replicatesExpiry =
       options.replicatesExpiry || sides.members[0].group.some((site) => site['replicate-ilm-expiry']);
+    // Without an mts site, the rules of MinIO apply.
+    if (sites.some(({ history }) => history !== undefined))
+      for (const { s3, history } of sites)
+        if (history === undefined) await naming(s3, requireJoinable(s3, { replicatesExpiry }));
     return new Join(sites, sides, replicatesExpiry);
   }
 
@@ -117,6 +122,7 @@ export function siteAccess({ alias }: S3): { name: string; endpoints: string; ac
 /** The `cause` of the refusal is set if a request has failed. */
 function naming<T>({ alias }: S3, work: Promise<T>): Promise<T> {
   return work.catch((cause: unknown) => {
+    if (cause instanceof UsageError) throw new JoinRefusal(`${cause.message} ${cause.hint}`);
     throw new JoinRefusal(
       `Site ${alias.name} (${alias.url}): ${errorMessage(cause)}`,
       cause instanceof JoinRefusal ? {} : { cause },

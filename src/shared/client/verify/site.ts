@@ -108,7 +108,9 @@ class SiteComparison {
 
   async *#servers(): Lines {
     const [here, there] = await this.#both((s3) => new Admin(s3).info(this.options.signal));
-    if (here.deploymentID !== undefined && here.deploymentID === there.deploymentID)
+    // An isolated copy of the drives has the ID and the site membership of its original.
+    const isCopy = here.mts?.isolated !== there.mts?.isolated;
+    if (!isCopy && here.deploymentID !== undefined && here.deploymentID === there.deploymentID)
       throw new SameDeployment(
         `${this.old.alias.name} and ${this.next.alias.name} have the same deployment ID.`,
         'Name two different deployments, at addresses that no load balancer shares between them.',
@@ -118,7 +120,7 @@ class SiteComparison {
       yield { kind: 'server', name: this.old.alias.name, difference: 'unreadable', reason, isLoss: true };
     }
     const { sites = [] } = await new ReplicationAdmin(this.next).sites();
-    this.#isJoined = sites?.some(({ deploymentID }) => deploymentID === here.deploymentID) === true;
+    this.#isJoined = !isCopy && sites?.some(({ deploymentID }) => deploymentID === here.deploymentID) === true;
     this.#isKnownJoined = this.#isJoined;
     this.#isExpiryLocal = this.#isJoined && sites?.some((site) => site['replicate-ilm-expiry']) !== true;
   }
