@@ -107,8 +107,8 @@ export function hasExcludedPrefix({ documents, objectLockEnabled }: VersioningSe
   return !objectLockEnabled && isBelowAny(excludedPrefixes(documents), key);
 }
 
-export function isBelowAny(prefixes: readonly string[] | undefined, key: string): boolean {
-  return prefixes?.some((prefix) => matchesWildcard(`${prefix}*`, key)) === true;
+export function isBelowAny(prefixes: readonly string[], key: string): boolean {
+  return prefixes.some((prefix) => matchesWildcard(`${prefix}*`, key));
 }
 
 /** Keyed by the document, which stays the same bytes until the bucket's settings change. */

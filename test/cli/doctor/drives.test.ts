@@ -113,8 +113,11 @@ it('reports a drive that lacks recent writes', async () => {
   const drives = drivesNamed('behind', 4);
   await using before = await startServer({ ...KEYS, drives });
   unplug(drives[0]!);
+  // The server would create a missing directory again.
+  writeFileSync(drives[0]!, '');
   await putObject(before);
   await before.close();
+  rmSync(drives[0]!);
   plugIn(drives[0]!);
 
   // A server that may write would heal the drive before the check.

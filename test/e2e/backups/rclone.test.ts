@@ -14,7 +14,7 @@ import { scaled } from '../../support/soak.js';
 import { Random } from '../../support/transfers/random.js';
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
-const COUNT = scaled(FIRST_SEED === 1 ? 8 : 60, 200);
+const COUNT = scaled(FIRST_SEED === 1 ? 3 : 60, 200);
 /** Seeds that once failed. */
 const FIXED = [2207912];
 

@@ -18,7 +18,6 @@ export type Found = ObjectHead | 'absent' | 'marker' | 'sealed' | 'sealed-on-mts
 /** Most keys have few versions, and other keys with the same prefix follow them. */
 const FIRST_PAGE_KEYS = 10;
 
-/** @param server the `Server` header of a response */
 export const isOnMts = (found: Found): boolean =>
   typeof found === 'object' ? namesMts(found.headers['server']) : found === 'sealed-on-mts';
 

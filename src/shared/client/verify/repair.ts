@@ -1,6 +1,6 @@
 /** Sends a version again from one S3 server to another, through this process. Nothing is deleted, and no lock weakened. */
-import { errorMessage, matchesWildcard } from '../../base/index.js';
-import { weakensLock } from '../../bucket/index.js';
+import { errorMessage } from '../../base/index.js';
+import { isBelowAny, weakensLock } from '../../bucket/index.js';
 import { acceptsReplicas } from '../abilities.js';
 import { isS3Error } from '../errors.js';
 import type { ObjectHead } from '../s3-types.js';
@@ -77,7 +77,7 @@ async function canHold({ s3, bucket }: BucketOnServer, key: string, own: ListedV
   if (own.versionId === 'null' && !own.isDeleteMarker) return true;
   const { status, excludedPrefixes } = await s3.versioningState(bucket);
   if (own.versionId === 'null') return status !== '';
-  return status === 'Enabled' && !excludedPrefixes.some((prefix) => matchesWildcard(`${prefix}*`, key));
+  return status === 'Enabled' && !isBelowAny(excludedPrefixes, key);
 }
 
 /** Locks are repaired even where the tags must stay. */

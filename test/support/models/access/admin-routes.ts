@@ -61,7 +61,7 @@ const TABLE = `
   KMSKeyStatus: POST kms/status, GET kms/key/status
   KMSCreateKey: POST kms/key/create
   SiteReplicationAdd: PUT site-replication/add, PUT site-replication/edit, GET site-replication/peer/idp-settings
-  SiteReplicationAdd: PUT site-replication/peer/join, PUT site-replication/peer/edit
+  SiteReplicationAdd: PUT site-replication/peer/join, PUT site-replication/peer/edit, PUT site-replication/peer/align
   SiteReplicationRemove: PUT site-replication/remove, PUT site-replication/peer/remove
   SiteReplicationInfo: GET site-replication/info, GET site-replication/status, GET site-replication/metainfo
   SiteReplicationResync: PUT site-replication/resync/op
