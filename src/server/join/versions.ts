@@ -17,11 +17,15 @@ import {
   withUnsentChanges,
 } from '../../shared/bucket/index.js';
 import {
+  INSPECTION_HEADERS,
+  isS3Error,
+  knownTime,
   loadVerify,
   type InspectedSite,
   type JoinEffect,
   type ListedKey,
   type ListedVersion,
+  type S3,
 } from '../../shared/client/index.js';
 import {
   decodeVersion,
@@ -31,7 +35,7 @@ import {
   type ObjectVersion,
   type Version,
 } from '../../shared/format/index.js';
-import { keyPages, loadTransfer } from '../replication/index.js';
+import { keyPages } from '../replication/index.js';
 import { SiteError } from '../sites/index.js';
 import type { Alignment } from './alignment.js';
 
@@ -101,15 +105,44 @@ function needsLookup(alignment: Alignment, { own, theirs }: ComparedKey): boolea
     .some((one) => one.kind !== 'object' || one.versionId === NULL_VERSION_ID || wasShared(alignment, one));
 }
 
-/** The versions of a key that any member has. */
-async function lookUp({ members, signal }: Alignment, { bucket, key, theirs }: ComparedKey): Promise<ListedVersion[]> {
-  const { listedVersions } = await loadTransfer();
-  const found = new Map(theirs.map((one) => [one.versionId, one]));
-  for (const { s3 } of members)
-    for await (const one of listedVersions({ s3, bucket, protocol: 'replica', signal }, key))
-      if (!found.has(one.versionId))
-        found.set(one.versionId, { ...one, size: one.sizeBytes, modifiedMs: one.modifiedAt.getTime() });
+/** Adds the unlisted versions of this site that a member has, and the current one of an unlisted key. */
+async function lookUp(alignment: Alignment, compared: ComparedKey): Promise<ListedVersion[]> {
+  const found = new Map(compared.theirs.map((one) => [one.versionId, one]));
+  for (const version of [...compared.own, undefined])
+    for (const { s3 } of alignment.members) {
+      if (version === undefined ? found.size > 0 : found.has(version.versionId)) break;
+      const copy = await copyOn(s3, alignment, compared, version);
+      if (copy !== undefined) found.set(copy.versionId, copy);
+    }
   return [...found.values()].sort((a, b) => b.modifiedMs - a.modifiedMs);
+}
+
+/** @param own undefined for the current version */
+async function copyOn(
+  s3: S3,
+  alignment: Alignment,
+  { bucket, key }: ComparedKey,
+  own: Version | undefined,
+): Promise<ListedVersion | undefined> {
+  const { versionId = '', modTimeNs = 0n } = own ?? {};
+  // Only its time identifies a null version, and a response shows that in whole seconds, if at all.
+  const isNull = versionId === NULL_VERSION_ID;
+  const copy = { versionId, isDeleteMarker: false, size: 0, modifiedMs: isNull ? 0 : nsToMs(modTimeNs) };
+  try {
+    const head = await s3.head(bucket, key, {
+      versionId: own?.versionId,
+      headers: INSPECTION_HEADERS,
+      signal: alignment.signal,
+    });
+    const [shownMs, ownMs] = [knownTime(head).getTime(), nsToMs(modTimeNs)];
+    const isSame = own !== undefined && ownMs - (ownMs % 1000) === shownMs && (!isNull || wasShared(alignment, own));
+    return { ...copy, modifiedMs: isSame ? ownMs : shownMs };
+  } catch (error) {
+    // 400 is the response for an SSE-C object, and 405 for a delete marker or a pending deletion.
+    if (!isS3Error(error) || ![400, 404, 405].includes(error.status)) throw error;
+    if (error.status === 400) return copy;
+    return error.status === 405 && (isNull || own?.kind !== 'object') ? { ...copy, isDeleteMarker: true } : undefined;
+  }
 }
 
 function wasShared({ joiner, members }: Alignment, version: Version): boolean {

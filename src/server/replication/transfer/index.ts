@@ -3,4 +3,4 @@ export { checksumOf, describeStored, openOutgoing, type OutgoingObject } from '.
 export { sendObject } from './send-object.js';
 export { deleteVersion, sendDeleteMarker } from './send-deletion.js';
 export { deleteNullVersion } from './null-version.js';
-export { inspectVersion, listedVersions } from './inspect.js';
+export { inspectVersion } from './inspect.js';

@@ -1,0 +1,37 @@
+import { expect, it } from 'vitest';
+
+import { runMts } from '../support/clients/mts.js';
+import { publicPolicy } from '../support/models/sites/documents.js';
+import { Member, shortenTimers } from '../support/models/sites/member.js';
+import { keyOf, setPolicy, WAIT } from '../support/sites/site.js';
+import { MINIO } from './servers.js';
+
+it('brings no revoked access and no delete marker to MinIO in a second migration', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using next = await Member.start('new');
+  const mts = (line: string) => runMts(line.split(' '), { ...old.alias, ...next.alias });
+  await old.s3.createBucket('docs');
+  for (const name of ['anna', 'bert']) await old.putUser(keyOf(name)).then(() => setPolicy(old.s3, name, 'readwrite'));
+  await old.join([next]);
+  const ids = [await next.put('docs', 'deleted'), await next.put('docs', 'a'), await next.put('docs', 'a/b')];
+  await expect.poll(() => next.isDrained('docs'), WAIT).toBe(true);
+  await expect.poll(() => next.accepts(keyOf('bert')), WAIT).toBe(true);
+  await old.sites.removeSites(['new'], false);
+  await old.iam.users.remove('bert');
+  await old.s3.delete('docs', 'deleted', { versionId: ids[0]! });
+  await next.mark('docs', 'a/b');
+  await next.putDocument('docs', '', { policy: '' }, publicPolicy('docs'));
+  await next.put('docs', 'recent');
+
+  expect((await mts('admin replicate add new old --force --yes')).stderr).toContain(
+    'new is listed first, but was removed',
+  );
+  expect(await mts('admin replicate add old new --force --yes')).toMatchObject({ code: 0 });
+  await expect.poll(() => old.keys('docs'), WAIT).toContain('recent');
+  expect(await next.quarantined()).toEqual([`docs/deleted ${ids[0]}`]);
+  for (const site of [old, next]) {
+    expect([await site.accepts(keyOf('anna')), await site.accepts(keyOf('bert'))]).toEqual([true, false]);
+    expect([(await site.s3.head('docs', 'a/b')).versionId, await site.setting('docs', 'policy')]).toEqual([ids[2], '']);
+  }
+});
