@@ -35,3 +35,12 @@ it('brings no revoked access and no delete marker to MinIO in a second migration
     expect([(await site.s3.head('docs', 'a/b')).versionId, await site.setting('docs', 'policy')]).toEqual([ids[2], '']);
   }
 });
+
+it('does not end the replication on MinIO when a copy of the mts site leaves it', async () => {
+  await using old = await Member.start('old', { program: MINIO });
+  await using next = await Member.start('new');
+  await old.join([next]);
+  await using copy = await next.startCopy();
+  expect((await copy.sites.removeSites([], true)).errorDetail).toContain('second copy');
+  expect([(await old.sites.sites()).enabled, (await copy.sites.sites()).enabled]).toEqual([true, false]);
+});

@@ -28,7 +28,7 @@ export default class AdminReplicateAdd extends ReplicationCommand<typeof AdminRe
     'dry-run': Flags.boolean({ description: 'only show what each side gains and loses' }),
     yes: Flags.boolean({
       char: 'y',
-      description: 'confirm a join that moves versions to the quarantine or revokes access',
+      description: 'confirm a join that removes, replaces or locks something',
     }),
   };
   static override examples = [
@@ -83,11 +83,11 @@ export default class AdminReplicateAdd extends ReplicationCommand<typeof AdminRe
   async #confirm(examples: readonly string[]): Promise<void> {
     if (!this.canPrompt)
       throw new Error(
-        `Nothing was changed, because the join would remove data or access (${examples.join(', ')}). Review the plan, then confirm it with --yes`,
+        `Nothing was changed, because the join would remove, replace or lock something (${examples.join(', ')}). Review the plan, then confirm it with --yes`,
       );
     this.flushOutput();
     const { confirm } = await import('@inquirer/prompts');
-    if (!(await confirm({ message: 'Remove what the plan lists, and join the sites?', default: false })))
+    if (!(await confirm({ message: 'Make these changes, and join the sites?', default: false })))
       throw new Error('Nothing was changed');
   }
 }

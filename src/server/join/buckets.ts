@@ -61,9 +61,18 @@ async function alignSharedBucket(alignment: Alignment, bucket: string, originMs:
   for (const setting of SETTINGS) {
     const { type, document, isMtsOnly } = setting;
     documents.set(document, settings.documents.get(document) ?? new Uint8Array());
-    if (type === 'lc-config' ? !alignment.replicatesExpiry : isMtsOnly && member.history === undefined) continue;
+    if (isMtsOnly && member.history === undefined) continue;
     const [own, theirs] = await Promise.all([joiner, member].map(({ s3 }) => readSetting(s3, bucket, type)));
     if (canonicalSetting(setting, own) === canonicalSetting(setting, theirs)) continue;
+    if (type === 'lc-config' && !alignment.replicatesExpiry) {
+      if (canonicalSetting(setting, own) === '') continue;
+      // A rule from after the site lost its replication rules may have served to empty it.
+      const { updatedMs } = settings;
+      if (!joiner.isReturning || (updatedMs.get(document) ?? 0) <= (updatedMs.get('ReplicationConfigXML') ?? 0)) {
+        plan.note(joiner.name, 'expiryKept', bucket);
+        continue;
+      }
+    }
     if (type === 'object-lock-config' && theirs === undefined)
       throw new SiteError(
         `Its bucket ${bucket} has object lock, which the members' bucket has not and which cannot be turned off. ` +

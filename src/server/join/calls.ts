@@ -34,7 +34,7 @@ export function prepareJoin(context: SiteContext, body: string, options: AddOpti
     const [removal] = (await join.plan({ isComplete: false })).removals;
     if (removal !== undefined && !options.allowsRemovals)
       throw new SiteError(
-        `The join would remove data or access (${removal.examples.join(', ')}). Review it with ` +
+        `The join would remove, replace or lock something (${removal.examples.join(', ')}). Review it with ` +
           '"mts admin replicate add --dry-run", then confirm it with --yes',
       );
     await join.align();

@@ -1,21 +1,7 @@
 /** Leaves a joining site with only such versions as can be added to the members' without deleting or hiding one. */
-import { isDeepStrictEqual } from 'node:util';
 import type { VersionInfo } from '../../engine/store/index.js';
 import { compareKeys, mapInOrder } from '../../shared/base/index.js';
-import {
-  isBelowAny,
-  isLocked,
-  isReplica,
-  lockOf,
-  lockText,
-  REPLICATED_PROPERTIES,
-  replicationStatus,
-  tagsOf,
-  targetStatuses,
-  wasChanged,
-  withChangeTime,
-  withUnsentChanges,
-} from '../../shared/bucket/index.js';
+import { isBelowAny, isLocked, isReplica, lockOf, lockText, targetStatuses } from '../../shared/bucket/index.js';
 import {
   INSPECTION_HEADERS,
   isS3Error,
@@ -27,17 +13,11 @@ import {
   type ListedVersion,
   type S3,
 } from '../../shared/client/index.js';
-import {
-  decodeVersion,
-  isPurged,
-  nsToMs,
-  NULL_VERSION_ID,
-  type ObjectVersion,
-  type Version,
-} from '../../shared/format/index.js';
+import { decodeVersion, isPurged, nsToMs, NULL_VERSION_ID, type Version } from '../../shared/format/index.js';
 import { keyPages } from '../replication/index.js';
 import { SiteError } from '../sites/index.js';
 import type { Alignment } from './alignment.js';
+import { alignProperties } from './properties.js';
 
 const CONCURRENCY = 16;
 
@@ -226,28 +206,4 @@ async function alignKey(alignment: Alignment, compared: ComparedKey): Promise<bo
     plan.noteForMembers('objectsOverwritten', name);
   else if (current?.isDeleteMarker === true && latest?.kind === 'object') plan.note(joiner.name, 'objectsHidden', name);
   return added !== undefined || common.size > 0;
-}
-
-/** The members' tags replace those here. A lock that is dated like its version can no longer weaken theirs. */
-async function alignProperties(
-  alignment: Alignment,
-  { bucket, key }: ComparedKey,
-  version: ObjectVersion,
-): Promise<void> {
-  const { context, joiner, members, isDryRun, plan } = alignment;
-  const isDated = REPLICATED_PROPERTIES.some((property) => wasChanged(version, property));
-  // Only a version with a replication status records its changes.
-  if (!isDated && replicationStatus(version) !== undefined) return;
-  const tags = await members[0].s3.tagsOf(bucket, key, version.versionId);
-  const differs = !isDeepStrictEqual({ ...tags }, Object.fromEntries(new URLSearchParams(tagsOf(version))));
-  if (differs) plan.note(joiner.name, 'propertiesReplaced', `${bucket}/${key}`);
-  if (isDryRun || !(differs || isDated)) return;
-  await context.store.records.update(bucket, key, version.versionId, (current) => {
-    if (current?.kind !== 'object') return undefined;
-    const metaUser = new Map([...current.metaUser].filter(([name]) => name.toLowerCase() !== 'x-amz-tagging'));
-    if (Object.keys(tags).length > 0) metaUser.set('X-Amz-Tagging', new URLSearchParams(tags).toString());
-    let metaSys = withUnsentChanges(current.metaSys, []);
-    for (const property of REPLICATED_PROPERTIES) metaSys = withChangeTime(metaSys, property, current.modTimeNs);
-    return { ...current, metaUser, metaSys };
-  });
 }

@@ -152,7 +152,7 @@ async function openServices(
   const { environment = {}, oldConfig, standardClass, reducedClass, allowRootDrive } = config;
   const { self, s3, served, isReadOnly, layout, fsDrive, drives, opened, locker, peers, workers } = node;
   const { kms, clock, random, log, tracer, traffic } = node;
-  const outgoing = { authorities: s3.authorities, isIsolated: s3.isIsolated };
+  const outgoing = { authorities: s3.authorities, isIsolated: s3.isIsolated, instanceId: s3.instanceId };
   const deploymentId = opened.deployment.id;
   const expired = new Hook<Expired>();
   const tierEvent = new Hook<TierEvent>();
@@ -208,7 +208,6 @@ async function openServices(
   const replication = openReplication({
     store,
     deploymentId,
-    instanceId: s3.instanceId,
     node: self,
     peers,
     locker,

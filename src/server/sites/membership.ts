@@ -12,6 +12,7 @@ import type { ExchangeStep } from './epochs.js';
 import { SiteError } from './errors.js';
 import type { editSchema, joinSchema, NewSite, removeSchema } from './messages.js';
 import type { Peer } from './peer.js';
+import type { SenderChecks } from './senders.js';
 import { encodeState, sortedSites, stateOf, timeMs, wireSites, wireTime } from './state.js';
 import type { Site, SiteState } from './state.js';
 
@@ -276,6 +277,7 @@ export async function removeSites(
   context: SiteContext,
   state: SiteState,
   removal: SchemaOutput<typeof removeSchema>,
+  senders: SenderChecks,
 ): Promise<{ readonly site: Site; readonly isRemoved: boolean; readonly reason: string }[]> {
   const { clients, outbox, clock, deploymentId } = context;
   const removed = removedSites(state, removal);
@@ -283,6 +285,7 @@ export async function removeSites(
   const failures = await Promise.all(
     state.peers.map(async (site) => {
       try {
+        await senders.requireOriginal();
         const { client, isMts } = await clients.connect(site);
         // MinIO would remain a group of one site.
         await client.put('peer/remove', {

@@ -5,6 +5,7 @@
 import { errorMessage } from '../../shared/base/index.js';
 import type { SenderRefusal } from '../s3/index.js';
 import type { SiteContext } from './context.js';
+import { SiteError } from './errors.js';
 import type { SiteInfo } from './messages.js';
 import { PROBE_TIMEOUT_MS } from './peer.js';
 import type { Site, SiteState } from './state.js';
@@ -27,6 +28,12 @@ export class SenderChecks {
 
   reset(): void {
     this.#verdicts.clear();
+  }
+
+  /** Throws on a second copy of this site, whose changes MinIO would accept. */
+  async requireOriginal(): Promise<void> {
+    const refusal = await this.refusalOf(this.context.replication.sender);
+    if (refusal !== undefined) throw new SiteError(refusal.reason);
   }
 
   refusalOf(sender: string): Promise<SenderRefusal | undefined> {

@@ -123,10 +123,8 @@ export class SiteService {
     this.#exchange.touch();
   }
 
-  /** A site also checks itself as a sender, because MinIO does not. */
   async requireCurrent(deploymentId: string, isNew = false): Promise<void> {
-    const refusal = await this.senders.refusalOf(this.context.replication.sender);
-    if (refusal !== undefined) throw new SiteError(refusal.reason);
+    await this.senders.requireOriginal();
     if (!isNew) await this.#exchange.requireCurrent(deploymentId);
   }
 
@@ -164,6 +162,7 @@ export class SiteService {
 
   /** @param prepare checks the sites and aligns them, under the membership lock */
   async add(who: Requester, prepare: () => Promise<PreparedJoin>): Promise<object> {
+    await this.senders.requireOriginal();
     const added = await this.#changing(async () => addSites(this.context, who, await prepare()));
     let problems = ['It takes longer than this request waits, and continues in the background'];
     const synced = this.#synchronize(added).then(
@@ -189,7 +188,9 @@ export class SiteService {
 
   async remove(body: Body): Promise<object> {
     const removal = readMessage(removeSchema, body);
-    const failures = await this.#changing(async () => removeSites(this.context, await this.#state(), removal));
+    const failures = await this.#changing(async () =>
+      removeSites(this.context, await this.#state(), removal, this.senders),
+    );
     await this.deliver();
     const details = failures.map(({ site, reason }) => `Site ${site.name} was not notified: ${reason}`);
     return {

@@ -4,7 +4,7 @@ import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 
 import { forEachParallel } from '../../../src/shared/base/index.js';
 import { runMts } from '../../support/clients/mts.js';
-import { publicPolicy } from '../../support/models/sites/documents.js';
+import { EXPIRE_NONCURRENT, publicPolicy } from '../../support/models/sites/documents.js';
 import { Member, shortenTimers, skipArgon2 } from '../../support/models/sites/member.js';
 import { planReturn } from '../../support/models/sites/operators.js';
 import { pendingWork, reportedLosses } from '../../support/models/sites/progress.js';
@@ -95,6 +95,34 @@ it('takes over the revocations of a returning site, but not the removal of a Den
       false,
       true,
     ]);
+});
+
+it('shows the locks that a returning site adds, and drops the rule that emptied it', async () => {
+  await using a = await Member.start('a');
+  await using b = await Member.start('b');
+  await a.makeBucket('vault', true);
+  const query = { 'legal-hold': '', versionId: await a.put('vault', 'deed') };
+  await a.join([b]);
+  await settled(a, b);
+  await a.sites.removeSites(['b'], false);
+  await b.putDocument('vault', 'deed', query, '<LegalHold><Status>ON</Status></LegalHold>');
+  await b.putDocument('vault', '', { lifecycle: '' }, EXPIRE_NONCURRENT);
+  const { code, stdout } = await commandOf(a, b)('admin replicate add a b --force');
+  expect([code, stdout]).toEqual([1, expect.stringMatching(/legal holds.*vault\/deed[^]*lifecycle of vault/)]);
+  await a.join([b], true);
+  await settled(a, b);
+  expect(await a.call({ method: 'GET', bucket: 'vault', key: 'deed', query })).toContain('>ON<');
+  expect(await b.setting('vault', 'lifecycle')).toBe('');
+});
+
+it("gives a member's user nothing of a new site's namesake, and replaces that only after a confirmation", async () => {
+  await using a = await Member.start('a');
+  await using b = await Member.start('b');
+  await a.putUser(keyOf('anna'));
+  await b.putUser({ accessKey: 'anna', secretKey: 'another-secret' });
+  await expect(a.join([b])).rejects.toThrow('--yes');
+  await setPolicy(b.s3, 'anna', 'consoleAdmin');
+  await expect(a.join([b], true)).rejects.toThrow('The members have another user anna');
 });
 
 it('refuses the changes of a copy and of a sender without a name', async () => {

@@ -7,6 +7,8 @@ const LABELS: Readonly<Record<JoinEffect, string>> = {
   versionsAdded: '+ Object versions',
   objectsOverwritten: '~ Existing keys that get a new current version',
   identitiesAdded: '+ Identities',
+  locksAdded: '+ Retentions and legal holds on existing versions, unless changed later here',
+  expiryKept: "! Own expiration rules, which will apply to its copies of the members' objects",
   accessRevoked: '- Access that the returning site has revoked',
   versionsQuarantined: '- Object versions, moved to the quarantine',
   objectsHidden: "- Objects hidden by the members' delete markers",

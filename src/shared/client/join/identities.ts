@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Identities } from '../identities/index.js';
 import { identitiesOf, type Identity } from '../verify/site-identities.js';
-import type { JoinPlan } from './plan.js';
+import { JoinRefusal, type JoinPlan } from './plan.js';
 import type { InspectedSite, Joiner } from './sides.js';
 
 export interface IdentityPlan {
@@ -41,7 +41,10 @@ export async function planIdentities(member: InspectedSite, joiner: Joiner, plan
     // Releases differ in their built-in policies.
     const isBuiltIn = BUILT_IN.test(id) && changedMs[id] === undefined;
     if (isBuiltIn || isDeepStrictEqual(identity.fields, own.get(id)?.fields)) {
-      kept.add(id);
+      // Creating a user or group again removes what belonged to the previous one.
+      if (dependenciesOf(identity).some((one) => !one.startsWith('policy ') && theirs.has(one) && !kept.has(one)))
+        copied.push(identity);
+      else kept.add(id);
       continue;
     }
     // MinIO shows no times, so its state is never taken for the earlier one.
@@ -55,11 +58,16 @@ export async function planIdentities(member: InspectedSite, joiner: Joiner, plan
     if (revoked.length === 0) plan.note(joiner.name, own.has(id) ? 'identitiesReplaced' : 'identitiesAdded', id);
   }
   const common = new Set(kept);
-  for (const id of own.keys()) {
+  for (const [id, identity] of own) {
     if (theirs.has(id) || BUILT_IN.test(id)) continue;
     if (joiner.isReturning || member.history?.removedMs[id] !== undefined)
       plan.note(joiner.name, 'identitiesRemoved', id);
     else {
+      const namesake = dependenciesOf(identity).find((one) => theirs.has(one) && !common.has(one));
+      if (namesake !== undefined)
+        throw new JoinRefusal(
+          `The members have another ${namesake}, to which its ${id} would apply. Rename or remove one of them first`,
+        );
       plan.noteForMembers('identitiesAdded', id);
       kept.add(id);
     }
@@ -75,6 +83,15 @@ export async function planIdentities(member: InspectedSite, joiner: Joiner, plan
           run(iam),
     ),
   };
+}
+
+function dependenciesOf(identity: Identity): string[] {
+  const { kind, name, fields } = identity;
+  return [
+    ...(kind.startsWith('policies of ') ? [`${kind.slice('policies of '.length)} ${name}`] : []),
+    ...[...namesIn(identity, 'members'), fields['user'] ?? []].flat().map((user) => `user ${user}`),
+    ...namesIn(identity, 'policies').map((policy) => `policy ${policy}`),
+  ];
 }
 
 /** The parts of a later change that grant nothing. Taking away a policy with a Deny statement would grant access. */

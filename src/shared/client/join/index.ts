@@ -10,7 +10,15 @@ import type { Marker } from '../s3-types.js';
 import type { S3 } from '../s3.js';
 import { planIdentities } from './identities.js';
 import { JoinPlan, JoinRefusal, MEMBERS, type JoinChange } from './plan.js';
-import { chooseSides, inspectSite, refuseSharedBucket, type InspectedSite, type Joiner, type Sides } from './sides.js';
+import {
+  chooseSides,
+  inspectSite,
+  refuseSharedBucket,
+  wasRemoved,
+  type InspectedSite,
+  type Joiner,
+  type Sides,
+} from './sides.js';
 
 export * from './identities.js';
 export * from './plan.js';
@@ -65,7 +73,7 @@ export class Join {
   /** Changes nothing. @param isComplete also counts the gains that decide nothing */
   async plan({ isComplete }: { readonly isComplete: boolean }): Promise<JoinPlan> {
     const [member] = this.sides.members;
-    const plan = new JoinPlan();
+    const plan = new JoinPlan(this.sides.joiners.filter((one) => !wasRemoved(this.sides, one)).map(({ name }) => name));
     for (const joiner of this.sides.joiners) {
       if (isComplete || !isBlank(joiner)) await naming(joiner.s3, planIdentities(member, joiner, plan));
       if (joiner.history === undefined) requireAligned(member, joiner, plan);

@@ -8,6 +8,7 @@ export const JOIN_EFFECTS = [
   'versionsAdded',
   'objectsOverwritten',
   'identitiesAdded',
+  'locksAdded',
   'accessRevoked',
   'versionsQuarantined',
   'objectsHidden',
@@ -17,6 +18,7 @@ export const JOIN_EFFECTS = [
   'propertiesReplaced',
   'identitiesRemoved',
   'identitiesReplaced',
+  'expiryKept',
 ] as const;
 export type JoinEffect = (typeof JOIN_EFFECTS)[number];
 
@@ -32,8 +34,14 @@ export interface JoinChange {
 
 export const MEMBERS = '';
 
+const GAINS: readonly JoinEffect[] = ['bucketsAdded', 'versionsAdded', 'identitiesAdded', 'expiryKept'];
+const ALWAYS_CONFIRMED: readonly JoinEffect[] = ['versionsQuarantined', 'accessRevoked', 'locksAdded'];
+
 export class JoinPlan {
   readonly #changes = new Map<string, JoinChange>();
+
+  /** @param doubtful the joining sites that would be the members if the operator had mixed up the aliases */
+  constructor(private readonly doubtful: readonly string[] = []) {}
 
   get changes(): JoinChange[] {
     return [...this.#changes.values()].sort((a, b) => JOIN_EFFECTS.indexOf(a.effect) - JOIN_EFFECTS.indexOf(b.effect));
@@ -41,7 +49,9 @@ export class JoinPlan {
 
   /** The changes that need a confirmation. */
   get removals(): JoinChange[] {
-    return this.changes.filter(({ effect }) => effect === 'versionsQuarantined' || effect === 'accessRevoked');
+    return this.changes.filter(({ site, effect }) =>
+      this.doubtful.includes(site) ? !GAINS.includes(effect) : ALWAYS_CONFIRMED.includes(effect),
+    );
   }
 
   note(site: string, effect: JoinEffect, example: string): void {

@@ -137,6 +137,15 @@ function requireClear(first: InspectedSite, joiner: InspectedSite): void {
   );
 }
 
+/** True if the sites' own records show that the joining site was removed, and none of them shows the opposite. */
+export function wasRemoved({ members }: Sides, { history, deploymentID }: InspectedSite): boolean {
+  const ofMembers = members.map((member) => member.history?.peers[deploymentID]);
+  const own = members.map((member) => history?.peers[member.deploymentID]);
+  return (
+    (ofMembers.includes('stayed') || own.includes('left')) && !ofMembers.includes('left') && !own.includes('stayed')
+  );
+}
+
 export function refuseSharedBucket(one: InspectedSite, other: InspectedSite, remedy: string): void {
   const names = new Set(other.buckets.map(({ name }) => name));
   const shared = one.buckets.find(({ name }) => names.has(name));
