@@ -36,11 +36,19 @@ it('brings no revoked access and no delete marker to MinIO in a second migration
   }
 });
 
-it('does not end the replication on MinIO when a copy of the mts site leaves it', async () => {
+it('sends nothing from a copy of the mts site to MinIO, also while the original is stopped', async () => {
   await using old = await Member.start('old', { program: MINIO });
   await using next = await Member.start('new');
+  await old.s3.createBucket('docs');
   await old.join([next]);
   await using copy = await next.startCopy();
-  expect((await copy.sites.removeSites([], true)).errorDetail).toContain('second copy');
+  await copy.put('docs', 'test');
+  const lastError = async () => (await copy.targets('docs'))[0]?.lastError?.message;
+  await expect.poll(lastError, WAIT).toContain('second copy');
+  await next.stop();
+  await copy.stop().then(() => copy.start());
+  await expect.poll(lastError, WAIT).toContain('not confirmed');
+  await copy.sites.removeSites([], true);
+  expect(await old.keys('docs')).toEqual([]);
   expect([(await old.sites.sites()).enabled, (await copy.sites.sites()).enabled]).toEqual([true, false]);
 });

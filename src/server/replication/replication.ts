@@ -44,7 +44,7 @@ export interface PendingFilter {
 /** What site replication adds to the replication of a bucket. */
 export interface SiteHooks {
   recorded(change: RecordedChange): void;
-  /** Throws on a second copy of a site, and unless the change is new, while this site may hold what that one deleted. */
+  /** Throws while this site may not send to that one. A new change need not wait for that site's deletions. */
   requireCurrent(deploymentId: string, isNew: boolean): Promise<void>;
 }
 

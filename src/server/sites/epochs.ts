@@ -17,6 +17,10 @@ export interface Epoch {
   readonly steps: readonly ExchangeStep[];
   /** Where the first step continues. */
   readonly cursor: string;
+  /** The time of the last join of the two sites. */
+  readonly joinedMs?: number | undefined;
+  /** The time of the last join in which the peer returned to this site's group. */
+  readonly returnedMs?: number | undefined;
   /** Of a former peer: whether this site stayed or left when only one of the two was removed. */
   readonly parting?: 'stayed' | 'left' | undefined;
 }
@@ -36,6 +40,8 @@ const stored = storedDocument<Epoch>({
       confirmed: v.number(),
       steps: v.array(v.oneOf(EXCHANGE_STEPS)),
       cursor: v.string(),
+      joinedMs: v.optional(v.number()),
+      returnedMs: v.optional(v.number()),
       parting: v.optional(v.oneOf(['stayed', 'left'])),
     }),
 });

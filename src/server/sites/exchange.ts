@@ -5,7 +5,7 @@ import type { SiteContext } from './context.js';
 import { EXCHANGE_STEPS, type Epoch } from './epochs.js';
 import { STEPS } from './exchange-steps.js';
 import { adoptSites, eachBucket } from './membership.js';
-import { checkpointReplySchema, readMessage, type Checkpoint, type SiteInfo } from './messages.js';
+import { checkpointReplySchema, readMessage, type Checkpoint } from './messages.js';
 import type { Peer } from './peer.js';
 import type { Site, SiteState } from './state.js';
 
@@ -81,9 +81,9 @@ export class Exchange {
   }
 
   /** A peer's first deletions can arrive before its checkpoint, and must go to the quarantine too. */
-  async noticeRestore(site: Site, { mtsEpochs }: SiteInfo): Promise<void> {
-    const { epochs, deploymentId } = this.context;
-    if ((await epochs.of(site)).held < (mtsEpochs.get(deploymentId)?.confirmed ?? 0)) await this.#noteRestore(site);
+  async noticeRestore(site: Site): Promise<void> {
+    const { epoch } = await this.context.clients.connect(site);
+    if ((await this.context.epochs.of(site)).held < (epoch?.confirmed ?? 0)) await this.#noteRestore(site);
   }
 
   async #noteRestore(site: Site): Promise<void> {

@@ -135,7 +135,7 @@ export function adoptSites(context: SiteContext, { state: { peers, updatedAt } }
   return context.outbox.exclusively('membership', async () => {
     const before = await context.recorder.state();
     if (before !== undefined && timeMs(updatedAt) > before.updatedMs)
-      await saveSites(context, before, withOwnSettings(peers, before), timeMs(updatedAt));
+      await saveSites(context, before, withOwnSettings(peers, before), timeMs(updatedAt), { isAdopted: true });
   });
 }
 
@@ -153,7 +153,7 @@ export async function saveSites(
   before: SiteState | undefined,
   sites: readonly Site[],
   updatedMs: number,
-  { wasMember = false } = {},
+  { wasMember = false, isAdopted = false } = {},
 ): Promise<void> {
   const { documents, outbox, known, epochs, deploymentId } = context;
   const after = stateOf(sortedSites(sites), deploymentId, Math.max(updatedMs, (before?.updatedMs ?? 0) + 1));
@@ -163,7 +163,7 @@ export async function saveSites(
   for (const site of added) {
     await outbox.clear(site);
     await known.clear(site);
-    await beginEpoch(context, site, wasMember);
+    await beginEpoch(context, site, { wasMember, joinedMs: updatedMs, isAdmitted: before !== undefined && !isAdopted });
   }
   // A removed site may have sent a version to only some of the others.
   if (removed.length > 0) for (const site of after?.peers ?? []) await epochs.begin(site, ['versions']);
@@ -186,13 +186,22 @@ export async function saveSites(
 }
 
 /** A join replays no deletion of data. A site that has had peers compares all versions, whatever their status says. */
-async function beginEpoch({ epochs, outbox }: SiteContext, site: Site, wasMember: boolean): Promise<void> {
+async function beginEpoch(
+  { epochs, outbox }: SiteContext,
+  site: Site,
+  { wasMember, joinedMs, isAdmitted }: { wasMember: boolean; joinedMs: number; isAdmitted: boolean },
+): Promise<void> {
   const { number, held } = await epochs.of(site);
   const tombstones = outbox.tombstones('identities');
   const steps: ExchangeStep[] = (await tombstones.next()).done === true ? [] : ['revocations'];
   await tombstones.return();
   if (wasMember || number + held > 0) steps.push('versions');
-  await epochs.begin(site, steps, { confirmed: 0, parting: undefined });
+  await epochs.begin(site, steps, {
+    confirmed: 0,
+    parting: undefined,
+    joinedMs,
+    ...(isAdmitted && number > 0 && { returnedMs: joinedMs }),
+  });
 }
 
 /** The bucket of a new site is merged with this one, however old it is. */
@@ -285,8 +294,8 @@ export async function removeSites(
   const failures = await Promise.all(
     state.peers.map(async (site) => {
       try {
-        await senders.requireOriginal();
         const { client, isMts } = await clients.connect(site);
+        await senders.requireAcceptable(site.deploymentID);
         // MinIO would remain a group of one site.
         await client.put('peer/remove', {
           ...removal,

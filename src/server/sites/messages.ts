@@ -258,7 +258,13 @@ export const siteInfoSchema = defineSchema((v) => {
     mtsHasSender: v.optional(v.boolean()),
     mtsQuarantine: v.optional(v.string()),
     mtsEpochs: each(
-      wireObject(v, { held: milliseconds(v), confirmed: milliseconds(v), steps: v.array(v.oneOf(EXCHANGE_STEPS)) }),
+      wireObject(v, {
+        held: milliseconds(v),
+        confirmed: milliseconds(v),
+        steps: v.array(v.oneOf(EXCHANGE_STEPS)),
+        joinedMs: v.optional(milliseconds(v)),
+        returnedMs: v.optional(milliseconds(v)),
+      }),
     ),
     mtsAccounts: each(
       wireObject(v, { kind: v.oneOf(['user', 'accessKey']), atMs: milliseconds(v), content: v.string() }),

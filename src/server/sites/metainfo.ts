@@ -42,10 +42,10 @@ export async function metainfo(context: SiteContext, state: SiteState | undefine
   };
 }
 
-async function epochInfo({ epochs }: SiteContext, { peers }: SiteState): Promise<object> {
+async function epochInfo({ epochs }: SiteContext, { peers, updatedMs }: SiteState): Promise<object> {
   const entries = peers.map(async (site) => {
-    const { held, confirmed, steps } = await epochs.of(site);
-    return [site.deploymentID, { held, confirmed, steps }] as const;
+    const { held, confirmed, steps, joinedMs = updatedMs, returnedMs } = await epochs.of(site);
+    return [site.deploymentID, { held, confirmed, steps, joinedMs, returnedMs }] as const;
   });
   return Object.fromEntries(await Promise.all(entries));
 }

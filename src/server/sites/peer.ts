@@ -5,9 +5,10 @@ import { S3 } from '../../shared/client/index.js';
 import { SITE_ACCESS_KEY } from '../iam/index.js';
 import { sealPayload } from '../../shared/encoding/index.js';
 import { isBehind, type Epoch, type Epochs } from './epochs.js';
-import { SiteError } from './errors.js';
+import { OutdatedSite, SiteError, THIS_SITE } from './errors.js';
 import { readMessage, siteInfoSchema, siteListSchema, type SiteInfo } from './messages.js';
 import { PeerClock } from './peer-clock.js';
+import type { SiteRecorder } from './recorder.js';
 import type { Site } from './state.js';
 
 const CALL_TIMEOUT_MS = 30_000;
@@ -151,7 +152,7 @@ export class PeerClients {
 
   constructor(
     private readonly deploymentId: string,
-    private readonly secretKey: () => Promise<string>,
+    private readonly recorder: Pick<SiteRecorder, 'secretKey' | 'state'>,
     private readonly epochs: Epochs,
     private readonly network: Network,
     private readonly signal: AbortSignal,
@@ -177,7 +178,7 @@ export class PeerClients {
   }
 
   async of(site: Site): Promise<PeerClient> {
-    const secretKey = await this.secretKey();
+    const secretKey = await this.recorder.secretKey();
     const known = this.#clients.get(site.deploymentID);
     if (known?.s3.alias.url === new URL(site.endpoint).origin && known.s3.alias.secretKey === secretKey) return known;
     known?.s3.transport.close();
@@ -206,6 +207,12 @@ export class PeerClients {
     if (!state.peers.some(({ deploymentID }) => deploymentID === this.deploymentId))
       throw new SiteError('It has removed this site; run "mts admin replicate remove --all --force" here');
     const epoch = mtsEpochs.get(this.deploymentId);
+    if ((own.returnedMs ?? 0) > (epoch?.joinedMs ?? Infinity)) throw new OutdatedSite(`Site ${site.name}`);
+    if (
+      epoch?.returnedMs !== undefined &&
+      epoch.returnedMs > (own.joinedMs ?? (await this.recorder.state())?.updatedMs ?? 0)
+    )
+      throw new OutdatedSite(THIS_SITE);
     const isAhead =
       epoch !== undefined && isBehind(own.held, epoch) && isBehind((await this.epochs.of(site)).held, epoch);
     const isSettled = !isAhead && !isBehind(epoch?.held ?? Infinity, own);

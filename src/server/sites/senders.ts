@@ -5,10 +5,9 @@
 import { errorMessage } from '../../shared/base/index.js';
 import type { SenderRefusal } from '../s3/index.js';
 import type { SiteContext } from './context.js';
-import { SiteError } from './errors.js';
-import type { SiteInfo } from './messages.js';
+import { OutdatedSite, SiteError, THIS_SITE } from './errors.js';
 import { PROBE_TIMEOUT_MS } from './peer.js';
-import type { Site, SiteState } from './state.js';
+import { OWN_PREFIX, type Site, type SiteState } from './state.js';
 
 /** How soon a node notices that another node has removed a site. */
 const VERDICT_MS = 2000;
@@ -16,33 +15,60 @@ const VERDICT_MS = 2000;
 const CONFIRMATION_MS = 30_000;
 const SENDERS_MAX = 4096;
 
+/** It has this site's endpoint if the site has ever reached itself there, which some networks prevent. */
+const REACHED_PATH = `${OWN_PREFIX}reached-endpoint`;
+
+type Recent<T> = Map<string, { readonly atMs: number; readonly value: T }>;
+
+function recent<T>(memory: Recent<T>, key: string, atMs: number, compute: () => T): T {
+  const known = memory.get(key);
+  if (known !== undefined && atMs - known.atMs < VERDICT_MS) return known.value;
+  if (memory.size >= SENDERS_MAX) memory.clear();
+  const value = compute();
+  memory.set(key, { atMs, value });
+  return value;
+}
+
 export class SenderChecks {
-  readonly #verdicts = new Map<string, { atMs: number; value: Promise<SenderRefusal | undefined> }>();
+  readonly #verdicts: Recent<Promise<SenderRefusal | undefined>> = new Map();
+  readonly #ownChecks: Recent<Promise<void>> = new Map();
+  /** No peer that responded has found this site's drives outdated. */
+  #isWitnessed = false;
   readonly #confirmedMs = new Map<string, number>();
 
   /** @param onContact runs before the first change of a node is accepted */
   constructor(
     private readonly context: SiteContext,
-    private readonly onContact: (site: Site, info: SiteInfo) => Promise<void>,
+    private readonly onContact: (site: Site) => Promise<void>,
   ) {}
 
   reset(): void {
     this.#verdicts.clear();
+    this.#ownChecks.clear();
   }
 
-  /** Throws on a second copy of this site, whose changes MinIO would accept. */
-  async requireOriginal(): Promise<void> {
-    const refusal = await this.refusalOf(this.context.replication.sender);
-    if (refusal !== undefined) throw new SiteError(refusal.reason);
+  /** MinIO checks no sender, so this site does that in its place. Throws if it is a copy, removed or outdated. */
+  async requireAcceptable(deploymentId: string): Promise<void> {
+    const { clients, recorder, replication, clock } = this.context;
+    const check = async (): Promise<void> => {
+      const { peers = [] } = (await recorder.state()) ?? {};
+      const site = peers.find(({ deploymentID }) => deploymentID === deploymentId);
+      if (site === undefined || clients.last(site)?.namesSender || (await clients.connect(site)).namesSender) return;
+      const refusal = await this.refusalOf(replication.sender);
+      if (refusal !== undefined) throw new SiteError(refusal.reason);
+      for (const other of this.#isWitnessed ? [] : peers)
+        await clients.connect(other).catch((error: unknown) => {
+          if (error instanceof OutdatedSite && error.which === THIS_SITE) throw error;
+        });
+      this.#isWitnessed = true;
+    };
+    return recent(this.#ownChecks, deploymentId, clock.monotonicMs(), check);
   }
 
   refusalOf(sender: string): Promise<SenderRefusal | undefined> {
-    const [atMs, known] = [this.context.clock.monotonicMs(), this.#verdicts.get(sender)];
-    if (known !== undefined && atMs - known.atMs < VERDICT_MS) return known.value;
-    for (const memory of [this.#verdicts, this.#confirmedMs]) if (memory.size >= SENDERS_MAX) memory.clear();
-    const value = this.#decide(sender, atMs);
-    this.#verdicts.set(sender, { atMs, value });
-    return value;
+    const nowMs = this.context.clock.monotonicMs();
+    if (this.#confirmedMs.size >= SENDERS_MAX) this.#confirmedMs.clear();
+    return recent(this.#verdicts, sender, nowMs, () => this.#decide(sender, nowMs));
   }
 
   async #decide(sender: string, nowMs: number): Promise<SenderRefusal | undefined> {
@@ -64,22 +90,24 @@ export class SenderChecks {
 
   /** Never rejects. */
   async #confirm(site: Site, sender: string, nowMs: number): Promise<SenderRefusal | undefined> {
-    const { clients, replication } = this.context;
+    const { clients, replication, documents } = this.context;
+    const isOwn = sender === replication.sender;
+    let mustRespond = true;
     const where = `site ${site.name} at ${site.endpoint}`;
     const remedy = 'If the site has moved, run "mts admin replicate update" on a peer; start a copy with --isolated';
     try {
-      const info = await (
-        await clients.of(site)
-      ).info(site, { 'peer-state': 'true', 'mts-sender': sender }, PROBE_TIMEOUT_MS);
+      if (isOwn) mustRespond = Buffer.from((await documents.read(REACHED_PATH)) ?? []).toString() === site.endpoint;
+      const info = await (await clients.of(site)).info(site, { 'mts-sender': sender }, PROBE_TIMEOUT_MS);
+      if (!mustRespond) await documents.writePlain(REACHED_PATH, Buffer.from(site.endpoint));
       if (info.mtsHasSender === undefined) throw new Error('not all of its nodes respond');
       if (!info.mtsHasSender) {
         this.#confirmedMs.delete(sender);
         return { isCertain: true, reason: `The sender is a second copy of ${where}. ${remedy}` };
       }
-      await this.onContact(site, info);
+      if (!isOwn) await this.onContact(site);
     } catch (error) {
-      // Some sites cannot reach their own endpoint.
-      if (sender !== replication.sender)
+      if (error instanceof OutdatedSite) return { isCertain: true, reason: error.message };
+      if (mustRespond)
         return {
           isCertain: false,
           reason: `The sender was not confirmed by ${where} (${errorMessage(error)}). ${remedy}`,

@@ -88,13 +88,13 @@ export class SiteService {
       outbox,
       epochs,
       signal,
-      clients: new PeerClients(deploymentId, () => recorder.secretKey(), epochs, options, signal, clock),
+      clients: new PeerClients(deploymentId, recorder, epochs, options, signal, clock),
       known: new KnownIdentities(documents, outbox, signal, log),
       deletions: new DeletionLog(options),
       problems: new Problems(clock),
     };
     this.#exchange = new Exchange(this.context, () => this.#healing.wake());
-    this.senders = new SenderChecks(this.context, (site, info) => this.#exchange.noticeRestore(site, info));
+    this.senders = new SenderChecks(this.context, (site) => this.#exchange.noticeRestore(site));
     this.#delivery = new Delivery(this.context, (id) => this.requireCurrent(id));
     const failed = (error: unknown): void =>
       log.warn('site replication healing failed; retrying', { reason: errorMessage(error) });
@@ -124,7 +124,7 @@ export class SiteService {
   }
 
   async requireCurrent(deploymentId: string, isNew = false): Promise<void> {
-    await this.senders.requireOriginal();
+    await this.senders.requireAcceptable(deploymentId);
     if (!isNew) await this.#exchange.requireCurrent(deploymentId);
   }
 
@@ -162,7 +162,8 @@ export class SiteService {
 
   /** @param prepare checks the sites and aligns them, under the membership lock */
   async add(who: Requester, prepare: () => Promise<PreparedJoin>): Promise<object> {
-    await this.senders.requireOriginal();
+    const refusal = await this.senders.refusalOf(this.context.replication.sender);
+    if (refusal?.isCertain === true) throw new SiteError(refusal.reason);
     const added = await this.#changing(async () => addSites(this.context, who, await prepare()));
     let problems = ['It takes longer than this request waits, and continues in the background'];
     const synced = this.#synchronize(added).then(

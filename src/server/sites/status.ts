@@ -1,6 +1,7 @@
 /** `site-replication/status`: where the sites differ, in the form that mc reads. */
 import { errorMessage } from '../../shared/base/index.js';
 import { siteRuleId } from '../../shared/bucket/index.js';
+import { isS3Error } from '../../shared/client/index.js';
 import { namesIn } from '../iam/index.js';
 import type { Level, Load, ReplicationStatus, TargetStatus } from '../replication/index.js';
 import { remoteDocument } from './buckets/compare.js';
@@ -260,7 +261,10 @@ async function peerStatus(context: SiteContext, delivery: Delivery, site: Site, 
     const { client } = await context.clients.connect(site);
     return { site, info: await client.info(site, query), online: true, ...backlog, errors: delivery.errorsOf(site) };
   } catch (error) {
-    return { site, info: undefined, online: false, ...backlog, errors: [errorMessage(error)] };
+    const hints = isS3Error(error, 'SignatureDoesNotMatch', 'InvalidAccessKeyId')
+      ? ['If one of the two sites was removed, or restored from before a join, remove it on both and add it again']
+      : [];
+    return { site, info: undefined, online: false, ...backlog, errors: [errorMessage(error), ...hints] };
   }
 }
 

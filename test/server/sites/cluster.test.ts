@@ -84,6 +84,8 @@ it('exchanges deletions after a restore of either site, and after a rejoin', asy
   await admin.removeSites(['single'], false);
   await remove(second, 'dora');
   await create('gina');
+  // A returning site brings its object, but not its user.
+  await new Identities(first.s3).users.add('gina', keyOf('gina').secretKey);
   await admin.addSites(sites, { replicateILMExpiry: false, force: true, allowRemovals: true });
   await settled();
 });

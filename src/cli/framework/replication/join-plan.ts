@@ -9,6 +9,7 @@ const LABELS: Readonly<Record<JoinEffect, string>> = {
   identitiesAdded: '+ Identities',
   locksAdded: '+ Retentions and legal holds on existing versions, unless changed later here',
   expiryKept: "! Own expiration rules, which will apply to its copies of the members' objects",
+  expiryMerged: '~ Buckets whose expiration rules differ among them, where the latest will apply to all',
   accessRevoked: '- Access that the returning site has revoked',
   versionsQuarantined: '- Object versions, moved to the quarantine',
   objectsHidden: "- Objects hidden by the members' delete markers",

@@ -8,6 +8,7 @@ import { requireJoinable } from '../abilities.js';
 import { IdentityCalls } from '../identities/calls.js';
 import type { Marker } from '../s3-types.js';
 import type { S3 } from '../s3.js';
+import { BUCKET_SETTINGS } from '../verify/site-settings.js';
 import { planIdentities } from './identities.js';
 import { JoinPlan, JoinRefusal, MEMBERS, type JoinChange } from './plan.js';
 import {
@@ -82,6 +83,8 @@ export class Join {
       await naming(member.s3, countGains(member, joiner, joiner.name, plan));
       if (joiner.history === undefined) await naming(joiner.s3, countGains(joiner, member, MEMBERS, plan));
     }
+    if (this.replicatesExpiry && member.group.some((site) => !site['replicate-ilm-expiry']))
+      await naming(member.s3, compareExpiry(this.sides.members, plan));
     return plan;
   }
 
@@ -172,5 +175,17 @@ async function countGains(from: InspectedSite, to: InspectedSite, site: string, 
       listed += page.entries.length;
       marker = page.next;
     } while (marker !== undefined);
+  }
+}
+
+/** The members start to replicate the rules that each has had for itself. */
+async function compareExpiry(members: Sides['members'], plan: JoinPlan): Promise<void> {
+  const { signal } = new AbortController();
+  const settings = BUCKET_SETTINGS.filter(({ name }) => name === 'lifecycle expiration');
+  for (const { name: bucket } of members[0].buckets) {
+    const rules = await Promise.all(
+      members.map(({ s3 }) => Promise.all(settings.map(({ read }) => read({ s3, bucket, signal })))),
+    );
+    if (new Set(rules.map((one) => one.flat().sort().join())).size > 1) plan.noteForMembers('expiryMerged', bucket);
   }
 }

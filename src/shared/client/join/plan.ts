@@ -9,6 +9,7 @@ export const JOIN_EFFECTS = [
   'objectsOverwritten',
   'identitiesAdded',
   'locksAdded',
+  'expiryMerged',
   'accessRevoked',
   'versionsQuarantined',
   'objectsHidden',
@@ -35,7 +36,7 @@ export interface JoinChange {
 export const MEMBERS = '';
 
 const GAINS: readonly JoinEffect[] = ['bucketsAdded', 'versionsAdded', 'identitiesAdded', 'expiryKept'];
-const ALWAYS_CONFIRMED: readonly JoinEffect[] = ['versionsQuarantined', 'accessRevoked', 'locksAdded'];
+const ALWAYS_CONFIRMED: readonly JoinEffect[] = ['versionsQuarantined', 'accessRevoked', 'locksAdded', 'expiryMerged'];
 
 export class JoinPlan {
   readonly #changes = new Map<string, JoinChange>();

@@ -233,6 +233,7 @@ class History {
     await site.start();
     this.members.splice(this.members.indexOf(site), 1);
     this.#archived.delete(site);
+    this.#backups.delete(site);
     // The sites get a new key.
     if (this.members.length === 1) this.#backups.clear();
     const [inside, outside] = this.#users as [ModelUser, ModelUser];
