@@ -22,12 +22,16 @@ export async function lookForSigner(refusal: unknown, authority: Authority): Pro
   if (typeof accessKey !== 'string' || !(await authority.look(accessKey))) throw refusal;
 }
 
-/** Runs a signature check, and runs it once more if `lookForSigner` finds the signer. */
-export async function withSignerLookup<T>(authority: Authority, check: () => T | Promise<T>): Promise<T> {
+/** Runs a signature check, and repeats it if `lookForSigner` allows. A starting server must first wait, and then look. */
+export async function withSignerLookup<T>(
+  authority: Authority,
+  check: () => T | Promise<T>,
+  hasWaited = false,
+): Promise<T> {
   try {
     return await check();
   } catch (error) {
     await lookForSigner(error, authority);
-    return check();
+    return isStorageError(error, 'not-initialized') && !hasWaited ? withSignerLookup(authority, check, true) : check();
   }
 }
