@@ -45,6 +45,7 @@ it('sends nothing from a copy of the mts site to MinIO, also while the original 
   await copy.put('docs', 'test');
   const lastError = async () => (await copy.targets('docs'))[0]?.lastError?.message;
   await expect.poll(lastError, WAIT).toContain('second copy');
+  await expect(copy.sites.editSite({}, true)).rejects.toThrow('second copy');
   await next.stop();
   await copy.stop().then(() => copy.start());
   await expect.poll(lastError, WAIT).toContain('not confirmed');
@@ -52,3 +53,32 @@ it('sends nothing from a copy of the mts site to MinIO, also while the original 
   expect(await old.keys('docs')).toEqual([]);
   expect([(await old.sites.sites()).enabled, (await copy.sites.sites()).enabled]).toEqual([true, false]);
 });
+
+it(
+  'sends nothing to MinIO from drives that predate a rejoin, while the mts peer is offline',
+  { tags: ['soak'] },
+  async () => {
+    await using a = await Member.start('a');
+    await using b = await Member.start('b');
+    await using minio = await Member.start('minio', { program: MINIO });
+    await a.makeBucket('docs');
+    await a.join([b, minio]);
+    await b.backUp();
+    expect((await a.sites.removeSites(['b'], false)).errorDetail).toBeUndefined();
+    await a.join([minio, b], true);
+    await a.stop();
+    await b.stop().then(() => b.start());
+    await b.put('docs', 'current');
+    await expect.poll(() => minio.keys('docs'), WAIT).toEqual(['current']);
+    await b.restore();
+    await b.put('docs', 'outdated');
+    await expect.poll(async () => JSON.stringify(await b.targets('docs')), WAIT).toContain('No mts peer has confirmed');
+    expect(await minio.keys('docs')).toEqual(['current']);
+    const reading = b.call({
+      method: 'GET',
+      plainPath: '/minio/admin/v3/site-replication/metainfo',
+      headers: { 'user-agent': 'MinIO' },
+    });
+    await expect(reading).rejects.toThrow('No mts peer has confirmed');
+  },
+);

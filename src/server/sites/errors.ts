@@ -18,13 +18,11 @@ export class SiteError extends Error {
   }
 }
 
-export const THIS_SITE = 'This site';
-
 /** The drives of a site hold what its last join has discarded. */
 export class OutdatedSite extends SiteError {
-  constructor(readonly which: string) {
+  constructor(site: string) {
     super(
-      `${which} was restored from a backup that is older than its last join; remove it on all sites, then add it again`,
+      `Site ${site} was restored from a backup that is older than its last join; remove it on all sites, then add it again`,
     );
   }
 }

@@ -5,7 +5,7 @@ import { S3 } from '../../shared/client/index.js';
 import { SITE_ACCESS_KEY } from '../iam/index.js';
 import { sealPayload } from '../../shared/encoding/index.js';
 import { isBehind, type Epoch, type Epochs } from './epochs.js';
-import { OutdatedSite, SiteError, THIS_SITE } from './errors.js';
+import { OutdatedSite, SiteError } from './errors.js';
 import { readMessage, siteInfoSchema, siteListSchema, type SiteInfo } from './messages.js';
 import { PeerClock } from './peer-clock.js';
 import type { SiteRecorder } from './recorder.js';
@@ -41,6 +41,10 @@ interface Network {
 export class PeerClient {
   readonly s3: S3;
   readonly peerClock = new PeerClock();
+  /** MinIO can deadlock if its list of sites changes during a `metainfo`, so these calls take turns. */
+  #change: Promise<unknown> = Promise.resolve();
+  readonly #reads = new Set<Promise<unknown>>();
+  #isMinio = false;
 
   constructor(
     { name, endpoint, accessKey, secretKey }: Access,
@@ -89,7 +93,10 @@ export class PeerClient {
 
   /** @param path below `site-replication/` */
   async put(path: string, message: unknown): Promise<void> {
-    await this.ask(path, message);
+    if (!this.#isMinio || !['peer/edit', 'peer/remove'].includes(path)) return void (await this.ask(path, message));
+    const change = Promise.allSettled([this.#change, ...this.#reads]).then(() => this.ask(path, message));
+    this.#change = change.catch(() => undefined);
+    await change;
   }
 
   /** The same for a call with a response. */
@@ -113,7 +120,10 @@ export class PeerClient {
 
   /** Throws unless the server is this site: an empty listing of a server that left must not pass for removals. */
   async info(site: Site, query: Query, timeoutMs = CALL_TIMEOUT_MS): Promise<SiteInfo> {
-    const info = readMessage(siteInfoSchema, await this.call('GET', 'site-replication/metainfo', { query, timeoutMs }));
+    const read = this.#change.then(() => this.call('GET', 'site-replication/metainfo', { query, timeoutMs }));
+    this.#reads.add(read);
+    const info = readMessage(siteInfoSchema, await read.finally(() => this.#reads.delete(read)));
+    this.#isMinio = !info.mts;
     if (info.DeploymentID === site.deploymentID) return info;
     throw new SiteError(
       info.DeploymentID === ''
@@ -204,15 +214,24 @@ export class PeerClients {
       isMts || State.peers.length > 0
         ? State
         : { ...State, peers: readMessage(siteListSchema, await client.call('GET', 'site-replication/info')).sites };
-    if (!state.peers.some(({ deploymentID }) => deploymentID === this.deploymentId))
+    const self = state.peers.find(({ deploymentID }) => deploymentID === this.deploymentId);
+    if (self === undefined)
       throw new SiteError('It has removed this site; run "mts admin replicate remove --all --force" here');
     const epoch = mtsEpochs.get(this.deploymentId);
-    if ((own.returnedMs ?? 0) > (epoch?.joinedMs ?? Infinity)) throw new OutdatedSite(`Site ${site.name}`);
+    if ((own.returnedMs ?? 0) > (epoch?.joinedMs ?? Infinity)) throw new OutdatedSite(site.name);
     if (
       epoch?.returnedMs !== undefined &&
       epoch.returnedMs > (own.joinedMs ?? (await this.recorder.state())?.updatedMs ?? 0)
     )
-      throw new OutdatedSite(THIS_SITE);
+      throw new OutdatedSite(self.name);
+    // This site may not have been a member when another one returned.
+    for (const [deploymentID, { returnedMs = 0 }] of mtsEpochs)
+      if (
+        returnedMs > 0 &&
+        deploymentID !== this.deploymentId &&
+        returnedMs > ((await this.epochs.of({ deploymentID })).returnedMs ?? 0)
+      )
+        await this.epochs.update({ deploymentID }, () => ({ returnedMs }));
     const isAhead =
       epoch !== undefined && isBehind(own.held, epoch) && isBehind((await this.epochs.of(site)).held, epoch);
     const isSettled = !isAhead && !isBehind(epoch?.held ?? Infinity, own);

@@ -5,9 +5,9 @@
 import { errorMessage } from '../../shared/base/index.js';
 import type { SenderRefusal } from '../s3/index.js';
 import type { SiteContext } from './context.js';
-import { OutdatedSite, SiteError, THIS_SITE } from './errors.js';
+import { OutdatedSite, SiteError } from './errors.js';
 import { PROBE_TIMEOUT_MS } from './peer.js';
-import { OWN_PREFIX, type Site, type SiteState } from './state.js';
+import { OWN_PREFIX, timeMs, type Site, type SiteState } from './state.js';
 
 /** How soon a node notices that another node has removed a site. */
 const VERDICT_MS = 2000;
@@ -32,7 +32,7 @@ function recent<T>(memory: Recent<T>, key: string, atMs: number, compute: () => 
 export class SenderChecks {
   readonly #verdicts: Recent<Promise<SenderRefusal | undefined>> = new Map();
   readonly #ownChecks: Recent<Promise<void>> = new Map();
-  /** No peer that responded has found this site's drives outdated. */
+  /** A peer has confirmed that this site's drives know of its last join. */
   #isWitnessed = false;
   readonly #confirmedMs = new Map<string, number>();
 
@@ -45,22 +45,26 @@ export class SenderChecks {
   reset(): void {
     this.#verdicts.clear();
     this.#ownChecks.clear();
+    this.#confirmedMs.delete(this.context.replication.sender);
+  }
+
+  /** Throws if another server with these drives responds at this site's endpoint. */
+  async refuseCopy(): Promise<void> {
+    const refusal = await this.refusalOf(this.context.replication.sender);
+    if (refusal?.isCertain === true) throw new SiteError(refusal.reason);
   }
 
   /** MinIO checks no sender, so this site does that in its place. Throws if it is a copy, removed or outdated. */
   async requireAcceptable(deploymentId: string): Promise<void> {
     const { clients, recorder, replication, clock } = this.context;
     const check = async (): Promise<void> => {
-      const { peers = [] } = (await recorder.state()) ?? {};
-      const site = peers.find(({ deploymentID }) => deploymentID === deploymentId);
-      if (site === undefined || clients.last(site)?.namesSender || (await clients.connect(site)).namesSender) return;
+      const state = await recorder.state();
+      const site = state?.peers.find(({ deploymentID }) => deploymentID === deploymentId);
+      if (site === undefined || clients.last(site)?.namesSender === true) return;
+      if ((await clients.connect(site)).namesSender) return;
       const refusal = await this.refusalOf(replication.sender);
       if (refusal !== undefined) throw new SiteError(refusal.reason);
-      for (const other of this.#isWitnessed ? [] : peers)
-        await clients.connect(other).catch((error: unknown) => {
-          if (error instanceof OutdatedSite && error.which === THIS_SITE) throw error;
-        });
-      this.#isWitnessed = true;
+      await this.requireCurrentDrives();
     };
     return recent(this.#ownChecks, deploymentId, clock.monotonicMs(), check);
   }
@@ -69,6 +73,26 @@ export class SenderChecks {
     const nowMs = this.context.clock.monotonicMs();
     if (this.#confirmedMs.size >= SENDERS_MAX) this.#confirmedMs.clear();
     return recent(this.#verdicts, sender, nowMs, () => this.#decide(sender, nowMs));
+  }
+
+  /** Throws while these drives may predate the site's last join. MinIO can only show that they have missed no join. */
+  async requireCurrentDrives(): Promise<void> {
+    if (this.#isWitnessed) return;
+    const { clients, epochs, recorder } = this.context;
+    const { peers = [], updatedMs = 0 } = (await recorder.state()) ?? {};
+    const own = await Promise.all(peers.map((site) => epochs.of(site)));
+    if (own.every(({ held }) => held === 0)) return;
+    const confirm = async (site: Site): Promise<void> => {
+      const { epoch, state } = await clients.connect(site);
+      // MinIO before 2024 does not show when its sites last changed.
+      if (epoch === undefined && (timeMs(state.updatedAt) || Infinity) > updatedMs)
+        throw new Error(`site ${site.name} cannot tell`);
+    };
+    await Promise.any(peers.map(confirm)).catch((error: unknown) => {
+      const reasons = (error as AggregateError).errors.map((one) => errorMessage(one)).join('; ');
+      throw new SiteError(`No mts peer has confirmed that this site's drives are current (${reasons})`);
+    });
+    this.#isWitnessed = true;
   }
 
   async #decide(sender: string, nowMs: number): Promise<SenderRefusal | undefined> {

@@ -162,8 +162,7 @@ export class SiteService {
 
   /** @param prepare checks the sites and aligns them, under the membership lock */
   async add(who: Requester, prepare: () => Promise<PreparedJoin>): Promise<object> {
-    const refusal = await this.senders.refusalOf(this.context.replication.sender);
-    if (refusal?.isCertain === true) throw new SiteError(refusal.reason);
+    await this.senders.refuseCopy();
     const added = await this.#changing(async () => addSites(this.context, who, await prepare()));
     let problems = ['It takes longer than this request waits, and continues in the background'];
     const synced = this.#synchronize(added).then(
@@ -181,6 +180,7 @@ export class SiteService {
   /** @param expiry whether expiration rules replicate from now on; undefined leaves that as it is */
   async edit(body: Body, expiry: boolean | undefined): Promise<object> {
     const edit = readMessage(editSchema, body);
+    await this.senders.refuseCopy();
     const changes = await this.#changing(async () => editSite(this.context, await this.#state(), edit, expiry));
     await this.deliver();
     this.#healing.wake();
@@ -392,6 +392,8 @@ export class SiteService {
     const state = await this.context.recorder.state();
     this.#exchange.run(state);
     if (state === undefined) return this.#delivery.reset();
+    // This records that the site reaches its endpoint, before its drives can be copied.
+    this.senders.refuseCopy().catch(() => undefined);
     if (this.#delivery.hasFailures) await this.#delivery.run(state);
   }
 

@@ -125,28 +125,31 @@ it("gives a member's user nothing of a new site's namesake, and replaces that on
   await expect(a.join([b], true)).rejects.toThrow('The members have another user anna');
 });
 
-it('refuses a site that is restored from before its last join', async () => {
+it('refuses a site that is restored from before its last join, also on a site that was away then', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   await using c = await Member.start('c');
+  await using d = await Member.start('d');
   await a.makeBucket('docs');
   const versionId = await a.put('docs', 'deed');
-  await a.join([b, c]);
-  await settled(a, b, c);
+  await a.join([b, c, d]);
+  await settled(a, b, c, d);
   await b.stop();
-  await a.sites.removeSites(['b'], false);
+  await a.sites.removeSites(['b', 'd'], false);
   await b.start();
   await b.s3.delete('docs', 'deed', { versionId });
   await b.backUp();
   await b.sites.removeSites([], true);
   await a.join([c, b], true);
+  await a.join([c, b, d], true);
+  await settled(a, b, c, d);
   await b.restore();
   await b.put('docs', 'new');
   await expect
     .poll(async () => (await b.targets('docs')).map(({ lastError }) => lastError?.message).join(), WAIT)
-    .toMatch(/(older than its last join.*){2}/);
+    .toMatch(/(older than its last join.*){3}/);
   expect((await commandOf(a, b)('admin replicate status a')).stdout).toContain('Site b was restored from a backup');
-  for (const site of [a, c]) expect(await site.keys('docs')).toEqual(['deed']);
+  for (const site of [a, c, d]) expect(await site.keys('docs')).toEqual(['deed']);
 });
 
 it('refuses the changes of a copy and of a sender without a name', async () => {
