@@ -166,7 +166,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
 
   it(
     'by turning read-only: reads and writes continue, it is reported, and missed writes are healed when it is writable',
-    { tags: ['long'] },
+    { tags: ['soak', 'long'] },
     async () => {
       const load = new Load(s3);
       await load.waitForProgress(scaled(6, 20));

@@ -134,7 +134,7 @@ async function expectEverything(s3: S3Client, { manifest }: Fixture): Promise<nu
 }
 
 describe('objects that a real MinIO encrypted or compressed', () => {
-  it('are read completely, in ranges, by parts, and as copy sources', async () => {
+  it('are read completely, in ranges, by parts, and as copy sources', { tags: ['soak'] }, async () => {
     using folder = temporaryFolder('content');
     const fixture = unpackFixture('2025-content', folder.toString());
     await using served = await serve(fixture);

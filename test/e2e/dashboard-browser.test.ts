@@ -56,20 +56,24 @@ it('names clients and new buckets, and browses through resizing until Ctrl-C', a
   expect(terminal.isCursorShown).toBe(true);
 });
 
-it('opens the browser alone without the admin API, and shows a denied folder as unknown', async () => {
-  const server = await start();
-  const ada = await server.addUser('ada', {
-    Effect: 'Allow',
-    Action: 's3:ListBucket',
-    Resource: 'arn:aws:s3:::home',
-    Condition: { StringLike: { 's3:prefix': ['', 'ada/*'] } },
-  });
-  using terminal = open(server, ada, 'prod/home/ada');
-  await terminal.shows([/No cluster status/, /Total: 720B in 3 objects/]);
-  terminal.keys('o', 'Left');
-  await terminal.shows([/Total: at least 720B/, /\? +eve\//, /Unable to list home\/eve\/: Access Denied/]);
-  terminal.keys('q');
-  await terminal.shows(/ended 0/);
-  using denied = open(server, ada, 'prod/home/eve');
-  await denied.shows(/Unable to list `prod\/home\/eve`[^]*ended 1/);
-});
+it(
+  'opens the browser alone without the admin API, and shows a denied folder as unknown',
+  { tags: ['soak'] },
+  async () => {
+    const server = await start();
+    const ada = await server.addUser('ada', {
+      Effect: 'Allow',
+      Action: 's3:ListBucket',
+      Resource: 'arn:aws:s3:::home',
+      Condition: { StringLike: { 's3:prefix': ['', 'ada/*'] } },
+    });
+    using terminal = open(server, ada, 'prod/home/ada');
+    await terminal.shows([/No cluster status/, /Total: 720B in 3 objects/]);
+    terminal.keys('o', 'Left');
+    await terminal.shows([/Total: at least 720B/, /\? +eve\//, /Unable to list home\/eve\/: Access Denied/]);
+    terminal.keys('q');
+    await terminal.shows(/ended 0/);
+    using denied = open(server, ada, 'prod/home/eve');
+    await denied.shows(/Unable to list `prod\/home\/eve`[^]*ended 1/);
+  },
+);

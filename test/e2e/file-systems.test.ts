@@ -129,7 +129,7 @@ it('heals a corrupted part that is on another disk of the pool than its replacem
   expect(await mtsOn(server, ['verify', 'srv/files'])).toMatchObject({ code: 0 });
 });
 
-it('stores objects on exFAT, and refuses the keys that it cannot store', async () => {
+it('stores objects on exFAT, and refuses the keys that it cannot store', { tags: ['soak'] }, async () => {
   mount('usb', 'mount.exfat-fuse', formattedDevice('mkfs.exfat'));
   await using server = await serve('usb/drive');
   await followModel(server);

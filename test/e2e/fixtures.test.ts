@@ -50,6 +50,10 @@ const SERVED_IN_SOAK = [
   '2018-xl4',
   'life-xl4',
   '2025-sets',
+  '2017-spoilt-by-2025',
+  '2022-copied',
+  'life-xl6',
+  '2025-xl4',
 ];
 const HEALED_IN_CI = ['2017-xl4', '2025-xl4'];
 

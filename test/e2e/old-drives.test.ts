@@ -76,22 +76,26 @@ for (const name of ['2017-xl4', '2018-xl4', '2020-xl4'])
   describe(`drives of ${name}`, ofFixture(name), () => {
     const Bucket = PHOTOS[name]!;
 
-    it('served read only keep every byte and every time, and each change is refused with the reason', async () => {
-      using folder = temporaryFolder(name);
-      const fixture = unpackFixture(name, folder.toString());
-      const before = fixture.drives.map(snapshotOf);
-      {
-        await using served = await serve(fixture, true);
-        const { s3 } = served;
-        expect((await bytesOf(s3, Bucket, 'docs.txt')).length).toBe(
-          fixture.manifest.buckets[Bucket]!.objects['docs.txt']!.at(-1)!.size,
-        );
-        expect((await s3.send(new ListObjectsV2Command({ Bucket }))).KeyCount).toBeGreaterThan(10);
-        await expect(s3.send(new PutObjectCommand({ Bucket, Key: 'new', Body: 'x' }))).rejects.toThrow(/--read-only/);
-        await expect(s3.send(new DeleteObjectCommand({ Bucket, Key: 'docs.txt' }))).rejects.toThrow(/--read-only/);
-      }
-      fixture.drives.forEach((drive, i) => expect(snapshotOf(drive)).toEqual(before[i]));
-    });
+    it(
+      'served read only keep every byte and every time, and each change is refused with the reason',
+      { tags: ['soak'] },
+      async () => {
+        using folder = temporaryFolder(name);
+        const fixture = unpackFixture(name, folder.toString());
+        const before = fixture.drives.map(snapshotOf);
+        {
+          await using served = await serve(fixture, true);
+          const { s3 } = served;
+          expect((await bytesOf(s3, Bucket, 'docs.txt')).length).toBe(
+            fixture.manifest.buckets[Bucket]!.objects['docs.txt']!.at(-1)!.size,
+          );
+          expect((await s3.send(new ListObjectsV2Command({ Bucket }))).KeyCount).toBeGreaterThan(10);
+          await expect(s3.send(new PutObjectCommand({ Bucket, Key: 'new', Body: 'x' }))).rejects.toThrow(/--read-only/);
+          await expect(s3.send(new DeleteObjectCommand({ Bucket, Key: 'docs.txt' }))).rejects.toThrow(/--read-only/);
+        }
+        fixture.drives.forEach((drive, i) => expect(snapshotOf(drive)).toEqual(before[i]));
+      },
+    );
 
     it('accept new versions beside an old object, which becomes the null version and survives a delete marker', async () => {
       using folder = temporaryFolder(name);

@@ -256,39 +256,44 @@ it('audits the requests that workers hold during startup', async () => {
   );
 });
 
-it('recovers from a shortage of file descriptors, and starts no worker from the files of another release', async () => {
-  using folder = temporaryFolder('upgraded');
-  const at = (path: string): string => join(folder.toString(), path);
-  const root = join(import.meta.dirname, '../..');
-  for (const path of ['bin', 'dist', 'package.json', 'oclif.manifest.json'])
-    cpSync(join(root, path), at(path), { recursive: true });
-  symlinkSync(join(root, 'node_modules'), at('node_modules'));
-  writeFileSync(at('mts'), `#!/bin/sh\nulimit -n 256\nexec '${process.execPath}' '${at('bin/run.js')}' "$@"\n`, {
-    mode: 0o755,
-  });
-  await using server = await ServerProcess.start([at('d1')], { MTS_REQUEST_WORKERS: '2' }, { program: at('mts') });
-  const s3 = clientOf(server);
-  await s3.send(new CreateBucketCommand({ Bucket: BUCKET }));
-  await s3.send(new PutObjectCommand({ Bucket: BUCKET, Key: 'a', Body: 'content' }));
-  const isServing = async (): Promise<void> => {
-    for (let request = 0; request < 4; request++) expect(await contentOf(s3, 'a')).toHaveLength(7);
-  };
+it(
+  'recovers from a shortage of file descriptors, and starts no worker from the files of another release',
+  { tags: ['soak'] },
+  async () => {
+    using folder = temporaryFolder('upgraded');
+    const at = (path: string): string => join(folder.toString(), path);
+    const root = join(import.meta.dirname, '../..');
+    for (const path of ['bin', 'dist', 'package.json', 'oclif.manifest.json'])
+      cpSync(join(root, path), at(path), { recursive: true });
+    symlinkSync(join(root, 'node_modules'), at('node_modules'));
+    writeFileSync(at('mts'), `#!/bin/sh\nulimit -n 256\nexec '${process.execPath}' '${at('bin/run.js')}' "$@"\n`, {
+      mode: 0o755,
+    });
+    await using server = await ServerProcess.start([at('d1')], { MTS_REQUEST_WORKERS: '2' }, { program: at('mts') });
+    const s3 = clientOf(server);
+    await s3.send(new CreateBucketCommand({ Bucket: BUCKET }));
+    await s3.send(new PutObjectCommand({ Bucket: BUCKET, Key: 'a', Body: 'content' }));
+    const isServing = async (): Promise<void> => {
+      for (let request = 0; request < 4; request++) expect(await contentOf(s3, 'a')).toHaveLength(7);
+    };
 
-  const held: Socket[] = [];
-  const isExhausted = (pid: number): boolean => readdirSync(`/proc/${pid}/fd`).length >= 256;
-  while (!workersOf(server).every(isExhausted)) {
-    for (let count = 0; count < 10; count++) held.push(connect(server.port, '127.0.0.1').on('error', () => undefined));
-    await sleep(20);
-  }
-  for (const socket of held) socket.destroy();
-  await vi.waitFor(isServing, WAIT);
+    const held: Socket[] = [];
+    const isExhausted = (pid: number): boolean => readdirSync(`/proc/${pid}/fd`).length >= 256;
+    while (!workersOf(server).every(isExhausted)) {
+      for (let count = 0; count < 10; count++)
+        held.push(connect(server.port, '127.0.0.1').on('error', () => undefined));
+      await sleep(20);
+    }
+    for (const socket of held) socket.destroy();
+    await vi.waitFor(isServing, WAIT);
 
-  appendFileSync(at('dist/src/server/main/workers/worker-process.js'), '// Another release.\n');
-  for (const pid of workersOf(server)) process.kill(pid, 'SIGKILL');
-  await vi.waitFor(() => expect(server.output).toContain('the installed files of mts have changed'), WAIT);
-  await vi.waitFor(() => expect(workersOf(server)).toEqual([]), WAIT);
-  await isServing();
-});
+    appendFileSync(at('dist/src/server/main/workers/worker-process.js'), '// Another release.\n');
+    for (const pid of workersOf(server)) process.kill(pid, 'SIGKILL');
+    await vi.waitFor(() => expect(server.output).toContain('the installed files of mts have changed'), WAIT);
+    await vi.waitFor(() => expect(workersOf(server)).toEqual([]), WAIT);
+    await isServing();
+  },
+);
 
 describe('a request worker that is killed', { tags: ['long'] }, () => {
   it('loses no acknowledged write, and leaves no staged data or lock', { tags: ['soak'] }, async () => {

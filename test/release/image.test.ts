@@ -78,26 +78,29 @@ it('serves the volumes that MinIO wrote as root, with Docker secrets and the usu
   expect(await container.stop()).toBe(0);
 });
 
-it('runs the container command and the provisioning job of a Helm release as an ordinary user', async () => {
-  const policy = {
-    Version: '2012-10-17',
-    Statement: [{ Effect: 'Allow', Action: ['s3:*'], Resource: ['arn:aws:s3:::*'] }],
-  };
-  const server = 'minio server /export -S /etc/minio/certs/ --address :9000 --console-address :9001';
-  await using container = new Container(image, {
-    entrypoint: ['/bin/sh', '-ce', `/usr/bin/docker-entrypoint.sh ${server}`],
-    user: 1000,
-    env: CREDENTIALS,
-    volumes: {
-      '/export': volume({}, 1000),
-      '/etc/minio/mc': volume({}, 1000),
-      '/config': volume({ 'all.json': JSON.stringify(policy) }, 1000),
-    },
-  });
-  await untilPrinted(container, '1 drive online');
-  const output = await succeeds(
-    container,
-    `client() { /usr/bin/mc --insecure --config-dir /etc/minio/mc/ "$@"; }
+it(
+  'runs the container command and the provisioning job of a Helm release as an ordinary user',
+  { tags: ['soak'] },
+  async () => {
+    const policy = {
+      Version: '2012-10-17',
+      Statement: [{ Effect: 'Allow', Action: ['s3:*'], Resource: ['arn:aws:s3:::*'] }],
+    };
+    const server = 'minio server /export -S /etc/minio/certs/ --address :9000 --console-address :9001';
+    await using container = new Container(image, {
+      entrypoint: ['/bin/sh', '-ce', `/usr/bin/docker-entrypoint.sh ${server}`],
+      user: 1000,
+      env: CREDENTIALS,
+      volumes: {
+        '/export': volume({}, 1000),
+        '/etc/minio/mc': volume({}, 1000),
+        '/config': volume({ 'all.json': JSON.stringify(policy) }, 1000),
+      },
+    });
+    await untilPrinted(container, '1 drive online');
+    const output = await succeeds(
+      container,
+      `client() { /usr/bin/mc --insecure --config-dir /etc/minio/mc/ "$@"; }
     absent() { if client "$@" >/dev/null 2>&1; then echo "unexpectedly found: $*" >&2; fi; }
     [[ -f /config/all.json ]]
     client alias set store http://localhost:9000 operator operator-secret
@@ -119,10 +122,11 @@ it('runs the container command and the provisioning job of a Helm release as an 
     client admin user svcacct add --access-key app-key --secret-key app-key-secret --policy /config/all.json store app
     curl -fsS http://localhost:9000/assets
     curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 -u app-key:app-key-secret -H x-amz-content-sha256:UNSIGNED-PAYLOAD http://localhost:9000/records`,
-  );
-  expect(output).toMatch(/<Name>assets<\/Name>[^]*<Name>records<\/Name>/);
-  expect(await container.stop()).toBe(0);
-});
+    );
+    expect(output).toMatch(/<Name>assets<\/Name>[^]*<Name>records<\/Name>/);
+    expect(await container.stop()).toBe(0);
+  },
+);
 
 it('forms a cluster when the names of its nodes resolve only later', { tags: ['soak'] }, async () => {
   const drives = ['http://store-0.svc:9000/export-0', 'http://store-1.svc:9001/export-1'];
@@ -148,15 +152,19 @@ it('without arguments serves /data, with the certificate in /root/.minio/certs',
   await succeeds(container, HEALTH_CHECK);
 });
 
-it('still serves /data1 and the certificate in /config, as the user that MINIO_UID selects', async () => {
-  const [data, config] = [volume({}, 1234), volume({}, 1234)];
-  mkdirSync(join(config, '.minio/certs'), { recursive: true });
-  writeFileSync(join(config, '.minio/certs/public.crt'), one.cert);
-  writeFileSync(join(config, '.minio/certs/private.key'), one.key);
-  await using container = new Container(image, {
-    env: { MINIO_USERNAME: 'store', MINIO_GROUPNAME: 'store', MINIO_UID: '1234', MINIO_GID: '1234' },
-    volumes: { '/data1': data, '/config': config },
-  });
-  await untilPrinted(container, 'API: https://');
-  expect(statSync(join(data, '.minio.sys')).uid).toBe(1234);
-});
+it(
+  'still serves /data1 and the certificate in /config, as the user that MINIO_UID selects',
+  { tags: ['soak'] },
+  async () => {
+    const [data, config] = [volume({}, 1234), volume({}, 1234)];
+    mkdirSync(join(config, '.minio/certs'), { recursive: true });
+    writeFileSync(join(config, '.minio/certs/public.crt'), one.cert);
+    writeFileSync(join(config, '.minio/certs/private.key'), one.key);
+    await using container = new Container(image, {
+      env: { MINIO_USERNAME: 'store', MINIO_GROUPNAME: 'store', MINIO_UID: '1234', MINIO_GID: '1234' },
+      volumes: { '/data1': data, '/config': config },
+    });
+    await untilPrinted(container, 'API: https://');
+    expect(statSync(join(data, '.minio.sys')).uid).toBe(1234);
+  },
+);

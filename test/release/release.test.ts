@@ -142,7 +142,7 @@ describe('the executable', () => {
     expect(await server.end()).toBe(0);
   });
 
-  it('works without its add-ons if /tmp is mounted with noexec, and says so', async () => {
+  it('works without its add-ons if /tmp is mounted with noexec, and says so', { tags: ['soak'] }, async () => {
     const { data, program } = inBareRoot(at('noexec'), EXECUTABLE, 'noexec');
     const env = { MINIO_COMPRESSION_ENABLE: 'on' };
     await using server = await ServerProcess.start(['/data/drive'], env, { program: program('mts') });
@@ -152,7 +152,7 @@ describe('the executable', () => {
     expect(server.output).not.toMatch(/npm|--omit/);
   });
 
-  it('does not behave like Node.js in any of its processes and threads', async () => {
+  it('does not behave like Node.js in any of its processes and threads', { tags: ['soak'] }, async () => {
     const [minio, mc, preload] = [at('minio'), at('mc'), at('preload.cjs')];
     for (const link of [minio, mc]) symlinkSync(EXECUTABLE, link);
     writeFileSync(preload, `require('node:fs').writeFileSync(${JSON.stringify(at('preloaded'))}, '');`);
@@ -224,7 +224,7 @@ describe('the npm package', () => {
     expect(await run(process.execPath, ['--input-type=module', '--eval', test], prefix)).toBe('200\n');
   }
 
-  it('installs globally from the tarball', () => expectInstallation(tarball(), true));
+  it('installs globally from the tarball', { tags: ['soak'] }, () => expectInstallation(tarball(), true));
   it('installs globally from a git URL', { timeout: 900_000, tags: ['soak'] }, () =>
     expectInstallation(gitUrl(), true),
   );

@@ -149,7 +149,7 @@ describe('a server on four file systems', () => {
     await expect.poll(() => findingsOf(server), WAIT).toContainEqual(driveFinding(drive(3), 'read-only'));
   });
 
-  it('reports a drive of another deployment', async () => {
+  it('reports a drive of another deployment', { tags: ['soak'] }, async () => {
     const path = join(drive(1), '.minio.sys/format.json');
     const own = readFileSync(path, 'utf8');
     const replaceWith = async (text: string): Promise<void> => {
@@ -242,7 +242,7 @@ it('reports an offline target, rejected events and an offline KMS', async () => 
     );
 });
 
-it('reports an offline replication target, and a resync job that fails', async () => {
+it('reports an offline replication target, and a resync job that fails', { tags: ['soak'] }, async () => {
   const keys = { accessKey: 'operator', secretKey: 'operator-secret' };
   await using source = await startServer(keys);
   await using target = await startServer(keys);

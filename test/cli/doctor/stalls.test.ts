@@ -1,6 +1,7 @@
 /**
  * The findings for things that hang. The servers and the checks run in this process, so that they share its clock.
  * @module-tag long
+ * @module-tag soak
  */
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import type { S3 } from '../../../src/shared/client/index.js';

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { startServer, type RunningServer } from '../../../src/server/main/index.js';
 import { COLLEAGUE, Programs, sdkOf, TEAM, USER } from '../../support/backups/programs.js';
+import { sampled } from '../../support/soak.js';
 
 const TREE = `
   mkdir -p home/ada/.ssh home/ada/empty home/ada/sealed home/team/a/b
@@ -31,7 +32,7 @@ afterAll(() => server.close());
 const differences = (programs: Programs, copy: string): Promise<string> =>
   programs.shell(`rsync -naci --delete home/ ${copy}/`);
 
-it.each(['root', 'user'])('mirror restores a tree and its later changes as %s', async (who) => {
+it.each(sampled(['root'], ['user']))('mirror restores a tree and its later changes as %s', async (who) => {
   using programs = new Programs({ s3: server }, { isUnprivileged: who === 'user' });
   const mirror = (from: string, to: string) =>
     programs.ok(`mts mirror -a --links --overwrite --remove --json ${from} ${to}`);
@@ -49,7 +50,7 @@ it.each(['root', 'user'])('mirror restores a tree and its later changes as %s', 
   await programs.ok(`mts diff --links --download home s3/bkt/${who}`);
 });
 
-it('cp and mv keep a tree on its way through two servers', async () => {
+it('cp and mv keep a tree on its way through two servers', { tags: ['soak'] }, async () => {
   using programs = new Programs({ s3: server, far: server });
   await programs.shell([TREE, OWNERS, MODES, 'mkdir -m 700 out'].join('\n'));
   await programs.ok('mts cp -r -a --links home s3/bkt/cp/');

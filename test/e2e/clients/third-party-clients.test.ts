@@ -105,9 +105,13 @@ describe('third-party clients', () => {
     await restic('forget', '--keep-last', '1', '--prune');
   });
 
-  it('boto3 puts, reads ranges, lists, versions, and completes a multipart upload with checksums', async () => {
-    const script = join(import.meta.dirname, 'boto3-session.py');
-    const { stdout } = await run(PYTHON, [script, server.url, ACCESS_KEY, SECRET_KEY]);
-    expect(stdout.trim()).toBe('everything held');
-  });
+  it(
+    'boto3 puts, reads ranges, lists, versions, and completes a multipart upload with checksums',
+    { tags: ['soak'] },
+    async () => {
+      const script = join(import.meta.dirname, 'boto3-session.py');
+      const { stdout } = await run(PYTHON, [script, server.url, ACCESS_KEY, SECRET_KEY]);
+      expect(stdout.trim()).toBe('everything held');
+    },
+  );
 });

@@ -77,7 +77,7 @@ describe('an incompatible node', () => {
 });
 
 describe('a cluster started with other drives than its format has', () => {
-  it('is refused with both numbers', async () => {
+  it('is refused with both numbers', { tags: ['soak'] }, async () => {
     for (const one of cluster.nodes) await one.stop();
     const more = [1, 2].map((machine) => `http://${node(machine).host}:${cluster.port}${cluster.root}/m${machine}/e3`);
     for (const one of cluster.nodes) one.launch({ args: [...cluster.args, ...more] });
@@ -87,7 +87,7 @@ describe('a cluster started with other drives than its format has', () => {
 });
 
 describe('a node without its peers', () => {
-  it('waits for the others, logs their names, and stops on a signal', async () => {
+  it('waits for the others, logs their names, and stops on a signal', { tags: ['soak'] }, async () => {
     const before = node(1).output.length;
     node(1).launch();
     // One after the other where the first is found missing before the second was asked.

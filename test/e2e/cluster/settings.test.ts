@@ -1,3 +1,4 @@
+// @module-tag soak
 /** What an administrator sets on one node counts on all, in each of their processes, from the moment that it is answered. */
 import { Agent, get } from 'node:http';
 import { expect, it } from 'vitest';

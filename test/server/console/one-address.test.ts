@@ -50,7 +50,7 @@ it('curl gets S3', async () => {
   expect(await run('curl', '-s', ...keys, `${server.url}/`)).toContain('<Name>papers</Name>');
 });
 
-it('the AWS CLI gets S3', async () => {
+it('the AWS CLI gets S3', { tags: ['soak'] }, async () => {
   expect(await run(PYTHON, '-m', 'awscli', 's3', 'ls', '--endpoint-url', server.url)).toMatch(/ papers$/m);
 });
 

@@ -1,4 +1,5 @@
 // @module-tag system
+// @module-tag soak
 /**
  * Replication rules and lag in the console.
  * @module-tag long

@@ -172,21 +172,25 @@ class Scene {
   }
 }
 
-it('offers each control under typical policies if and only if its requests succeed', { timeout: 900_000 }, async () => {
-  const server = await AccessServer.start();
-  await server.addUser('ada', ...TYPICAL_POLICIES['one bucket']!);
-  const scene = await Scene.open(server);
-  const seen: Offers[] = [];
-  for (const [name, statements] of Object.entries(TYPICAL_POLICIES)) {
-    expect((await server.admin('PUT', 'add-canned-policy?name=ada', policyOf(...statements))).status).toBe(200);
-    const named = JSON.stringify(statements).includes('shared') ? 'shared' : 'ada';
-    seen.push(...(await scene.check(name, IS_SOAK ? FOLDERS : [named])));
-  }
-  const outcomes = (control: string): number => new Set(seen.flatMap((offers) => offers[control] ?? [])).size;
-  const controls = new Set(seen.flatMap((offers) => Object.keys(offers)));
-  expect([...controls].filter((control) => outcomes(control) < 2)).toEqual(['home bucket']);
-  await scene.page.context().close();
-});
+it(
+  'offers each control under typical policies if and only if its requests succeed',
+  { tags: ['soak'], timeout: 900_000 },
+  async () => {
+    const server = await AccessServer.start();
+    await server.addUser('ada', ...TYPICAL_POLICIES['one bucket']!);
+    const scene = await Scene.open(server);
+    const seen: Offers[] = [];
+    for (const [name, statements] of Object.entries(TYPICAL_POLICIES)) {
+      expect((await server.admin('PUT', 'add-canned-policy?name=ada', policyOf(...statements))).status).toBe(200);
+      const named = JSON.stringify(statements).includes('shared') ? 'shared' : 'ada';
+      seen.push(...(await scene.check(name, IS_SOAK ? FOLDERS : [named])));
+    }
+    const outcomes = (control: string): number => new Set(seen.flatMap((offers) => offers[control] ?? [])).size;
+    const controls = new Set(seen.flatMap((offers) => Object.keys(offers)));
+    expect([...controls].filter((control) => outcomes(control) < 2)).toEqual(['home bucket']);
+    await scene.page.context().close();
+  },
+);
 
 it(
   'leads the member of an LDAP group to the home folder, and observes a Deny of the bucket',

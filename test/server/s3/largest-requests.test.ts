@@ -62,23 +62,27 @@ it('parses the largest XML documents, with indentation', { tags: ['long'] }, asy
   expect((await send('PUT', '/data?acl', acl)).body).not.toMatch(/limit|longer than/);
 });
 
-it('deletes 1,000 keys under the largest bucket policy and a policy for 600 folders', { tags: ['long'] }, async () => {
-  const [server, send] = await start();
-  const folder = (index: number): string => `warehouse/customer-exports/region-europe/tenant-${1000 + index}`;
-  const statement = (Effect: string, count: number, offset: number): object => ({
-    Effect,
-    Action: 's3:DeleteObject',
-    Resource: many(count, (index) => `arn:aws:s3:::data/${folder(offset + index)}/*`),
-  });
-  const ada = await server.addUser('ada', statement('Allow', 600, 0));
-  const ofBucket = (count: number): object => policyOf({ ...statement('Deny', count, 600), Principal: '*' });
-  expect(JSON.stringify(ofBucket(270)).length).toBeGreaterThan(20_000);
-  expect((await send('PUT', '/data?policy', JSON.stringify(ofBucket(280)))).body).toContain('limit of 20480 bytes');
-  expect((await send('PUT', '/data?policy', JSON.stringify(ofBucket(270), undefined, 4))).status).toBe(204);
-  const objects = many(1000, (index) => `<Object><Key>${folder(599)}/part-${index}</Key></Object>`);
-  const { body } = await send('POST', '/data?delete', indented('Delete', objects), ada);
-  expect(body.split('<Deleted>')).toHaveLength(1001);
-});
+it(
+  'deletes 1,000 keys under the largest bucket policy and a policy for 600 folders',
+  { tags: ['soak', 'long'] },
+  async () => {
+    const [server, send] = await start();
+    const folder = (index: number): string => `warehouse/customer-exports/region-europe/tenant-${1000 + index}`;
+    const statement = (Effect: string, count: number, offset: number): object => ({
+      Effect,
+      Action: 's3:DeleteObject',
+      Resource: many(count, (index) => `arn:aws:s3:::data/${folder(offset + index)}/*`),
+    });
+    const ada = await server.addUser('ada', statement('Allow', 600, 0));
+    const ofBucket = (count: number): object => policyOf({ ...statement('Deny', count, 600), Principal: '*' });
+    expect(JSON.stringify(ofBucket(270)).length).toBeGreaterThan(20_000);
+    expect((await send('PUT', '/data?policy', JSON.stringify(ofBucket(280)))).body).toContain('limit of 20480 bytes');
+    expect((await send('PUT', '/data?policy', JSON.stringify(ofBucket(270), undefined, 4))).status).toBe(204);
+    const objects = many(1000, (index) => `<Object><Key>${folder(599)}/part-${index}</Key></Object>`);
+    const { body } = await send('POST', '/data?delete', indented('Delete', objects), ada);
+    expect(body.split('<Deleted>')).toHaveLength(1001);
+  },
+);
 
 it('names the limit that a policy evaluation exceeds', async () => {
   const [server, send] = await start();

@@ -1,3 +1,4 @@
+// @module-tag soak
 /**
  * Three mts sites under seeded outages, partitions, clock skew, restores and changes of membership. test/beside-minio runs
  * it with MinIO. MTS_TEST_MINUTES runs fresh seeds for that long, and MTS_TEST_WARNINGS=1 adds the logs to a failure.
@@ -5,7 +6,7 @@
 import { randomInt } from 'node:crypto';
 import { it } from 'vitest';
 
-import { IS_SOAK, scaled } from '../../support/soak.js';
+import { scaled } from '../../support/soak.js';
 import { runHistory } from '../../support/models/sites/run.js';
 
 const MINUTES = Number(process.env['MTS_TEST_MINUTES'] ?? 0);
@@ -19,9 +20,6 @@ const END_MS = MINUTES > 0 ? performance.now() + MINUTES * 60_000 : Infinity;
 it.for(SEEDS)(
   'converges, loses nothing acknowledged, weakens no protection, joins as planned, and restores nothing deleted ' +
     'except in a bucket that is force-deleted during a join or resync (seed %i)',
-  { tags: ['long'], timeout: 600_000 },
-  (seed, { skip }) =>
-    performance.now() > END_MS
-      ? skip()
-      : runHistory({ seed, ...(!IS_SOAK && FIRST_SEED === 1 && { events: ['add', 'restore', 'rejoin', 'drill'] }) }),
+  { timeout: 600_000 },
+  (seed, { skip }) => (performance.now() > END_MS ? skip() : runHistory({ seed })),
 );

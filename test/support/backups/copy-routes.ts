@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { temporaryFolder } from '../folders.js';
 import { Site, type Address } from '../servers/replication-site.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../servers/server-process.js';
+import { IS_SOAK } from '../soak.js';
 import { Random } from '../transfers/random.js';
 import { until } from '../wait.js';
 import { Programs, sdkOf } from './programs.js';
@@ -137,6 +138,9 @@ const ROUTES: Readonly<Record<string, Route>> = {
   },
 };
 
+/** These routes share their copy code with another one. */
+const IN_SOAK = ['cp --preserve', 'mirror --backup-dir', 'replicate verify --repair', 'a batch push', 'rescue cp'];
+
 /** @param minio the program of the second server, which is otherwise mts too */
 export function testCopyRoutes(minio?: string): void {
   const servers = {} as Record<'a' | 'b', { process: ServerProcess; address: Address; s3: S3; site: Site }>;
@@ -189,7 +193,9 @@ export function testCopyRoutes(minio?: string): void {
     }
   }
 
-  const routes = Object.entries(ROUTES).filter(([, { isOnlyForMts }]) => !(minio && isOnlyForMts));
+  const routes = Object.entries(ROUTES).filter(([name, { isOnlyForMts }]) =>
+    minio ? !isOnlyForMts : IS_SOAK || !IN_SOAK.includes(name),
+  );
   it.each(routes)(
     '%s keeps the properties of an object',
     async (name, { lines, server = 'b', drops = '', warnings = [] }) => {

@@ -94,7 +94,9 @@ load_definitions = ${folder}/definitions.json
         RABBITMQ_MNESIA_BASE: join(folder, 'data'),
         RABBITMQ_LOG_BASE: join(folder, 'log'),
         RABBITMQ_DIST_PORT: String(this.nodePort),
-        RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: '-kernel inet_dist_use_interface {127,0,0,1}',
+        // Idle schedulers would otherwise spin.
+        RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS:
+          '+S 1 +sbwt none +sbwtdcpu none +sbwtdio none -kernel inet_dist_use_interface {127,0,0,1}',
         ...this.#namesAt,
       },
     };
