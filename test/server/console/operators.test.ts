@@ -120,7 +120,7 @@ describe.each(WAYS)('an operator $name', ({ input, screen, tags }) => {
     await button('papers-reader').waitFor({ state: 'detached' });
   });
 
-  it('sees a drive as offline, until its empty replacement is healed', { tags: ['soak'], tags }, async () => {
+  it('sees a drive as offline, until its empty replacement is healed', { tags }, async () => {
     await open('Cluster');
     await page.getByText('Healthy', { exact: false }).first().waitFor();
     const drive = server.drives[1]!;
