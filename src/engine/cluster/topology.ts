@@ -7,6 +7,8 @@ import type { StorageClasses } from './parity.js';
 import type { SetChooser } from './placement.js';
 
 export interface ErasureSet {
+  /** The UUID of its first slot. Unlike the indexes, it stays the same when a pool is removed or renamed. */
+  readonly id: string;
   readonly poolIndex: number;
   readonly setIndex: number;
   /** Number of slots: the drives that erasure-code together, whether online or not. */
@@ -50,8 +52,9 @@ export function setFor(pool: Pool, key: string): ErasureSet {
 
 /** A snapshot of the set's current drives, for multi-step work during which a slot may be reassigned. */
 export function withCurrentDrives(set: ErasureSet): ErasureSet {
-  const { poolIndex, setIndex, size, defaultParity, reducedParity } = set;
+  const { id, poolIndex, setIndex, size, defaultParity, reducedParity } = set;
   return {
+    id,
     poolIndex,
     setIndex,
     size,
@@ -74,6 +77,7 @@ export class SlottedSet implements ErasureSet {
   readonly #healing = new Set<Drive>();
 
   constructor(
+    readonly id: string,
     readonly poolIndex: number,
     readonly setIndex: number,
     readonly size: number,

@@ -395,6 +395,7 @@ function startBackgroundWork(
 ): void {
   const { authority, onPolicy, sites } = identities;
   store.healing.start();
+  served.follow(() => void store.healing.recordParity());
   const staleUploadMs = (): number => served.latest.milliseconds('api.stale_uploads_expiry');
   services.defer(startHousekeeping(store, { staleUploadMs, lifecycleDayMs: dayMs, random, log }));
   if (!s3.isIsolated) startReplication(replication, services);

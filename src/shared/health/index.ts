@@ -6,3 +6,4 @@
 export * from './facts.js';
 export * from './maintenance.js';
 export * from './tolerance.js';
+export * from './stored-parity.js';

@@ -142,6 +142,7 @@ export function scriptedSet(...held: readonly Held[]): { drives: ScriptedDrive[]
   const drives = held.map((versions, slot) => new ScriptedDrive(versions, `d${slot}`));
   const healing = new Set<Drive>();
   const set: ErasureSet = {
+    id: 'set',
     poolIndex: 0,
     setIndex: 0,
     size: drives.length,

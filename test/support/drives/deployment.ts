@@ -24,6 +24,7 @@ export function poolOf(
     sets: sets.map((drives, setIndex): ErasureSet => {
       const healing = new Set<Drive>();
       return {
+        id: `${poolIndex}-${setIndex}`,
         poolIndex,
         setIndex,
         size: drives.length,

@@ -57,7 +57,7 @@ export class PoolDrives {
     if (this.#plan?.kind !== 'start') return undefined;
     const { format, drives } = this.#plan;
     const sets = format.sets.map(
-      (set, setIndex) => new SlottedSet(this.index, setIndex, set.length, { standard: 0, reduced: 0 }),
+      (set, setIndex) => new SlottedSet(set[0] ?? '', this.index, setIndex, set.length, { standard: 0, reduced: 0 }),
     );
     drives.forEach(({ condition, slotPosition }, position) => {
       if (condition === 'ok' && slotPosition !== undefined)

@@ -44,7 +44,9 @@ export class PoolSlots {
 
   /** Creates the sets of a starting pool; all slots are free. */
   makeSets(format: PoolFormat, classes: StorageClasses): readonly SlottedSet[] {
-    return (this.#sets = format.sets.map((set, setIndex) => new SlottedSet(this.index, setIndex, set.length, classes)));
+    return (this.#sets = format.sets.map(
+      (set, setIndex) => new SlottedSet(set[0] ?? '', this.index, setIndex, set.length, classes),
+    ));
   }
 
   setClasses(classes: StorageClasses): void {

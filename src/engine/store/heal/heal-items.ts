@@ -1,6 +1,6 @@
 /** The report of an object heal: an item for each version, with a drive for each slot. */
-import { errorMessage, StorageError, type StorageErrorCode } from '../../../shared/base/index.js';
-import { SYSTEM_VOLUME, decodeObjectPath } from '../../../shared/format/index.js';
+import { errorMessage, StorageError, unlessStorageError, type StorageErrorCode } from '../../../shared/base/index.js';
+import { decodeObjectPath, decodeVersion, SYSTEM_VOLUME, type XlVersionEntry } from '../../../shared/format/index.js';
 import { driveState, type MetaResponse } from './object-state.js';
 import type { HealSubject, Survey, SurveyedVersion } from './survey.js';
 import type { HealDrive, HealItem, HealOutcome } from './types.js';
@@ -43,21 +43,31 @@ export function healItems(
         ...(failure !== undefined && failureReason(failure)),
       };
     });
-    const found = state.kind === 'agreed' ? state.agreed.version : undefined;
-    const header = state.kind === 'agreed' ? state.agreed.entry.header : state.entry.header;
+    const entry = state.kind === 'agreed' ? state.agreed.entry : state.entry;
+    const { header } = entry;
     return {
       ...named(subject),
       versionId: state.versionId,
       isDeleteMarker: header.type === 'delete-marker',
       ...(header.isFreeVersion && { isFreeVersion: true }),
-      size: found?.kind === 'object' ? found.size : 0,
-      dataShards: header.dataShards,
-      parityShards: header.parityShards,
+      ...(storedAs(entry) ?? { size: 0, dataShards: 0, parityShards: 0 }),
       drives,
       outcome: result.outcome,
       reason: result.reason,
     };
   });
+}
+
+/** Undefined for a delete marker and for an unreadable record. */
+export function storedAs(
+  entry: XlVersionEntry,
+): Pick<HealItem, 'size' | 'dataShards' | 'parityShards' | 'isReduced'> | undefined {
+  if (entry.header.type === 'delete-marker') return undefined;
+  const version = unlessStorageError(() => decodeVersion(entry), 'metadata-corrupt');
+  if (version?.kind !== 'object') return undefined;
+  const { dataShards, parityShards } = version.erasure;
+  const isReduced = version.metaUser.get('x-amz-storage-class') === 'REDUCED_REDUNDANCY';
+  return { size: version.size, dataShards, parityShards, ...(isReduced && { isReduced }) };
 }
 
 /** The item fields for a bucket, or for an object whose versions are unknown. */

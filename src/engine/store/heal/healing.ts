@@ -1,8 +1,11 @@
 /** The store's healing: requested heals and background healing. */
 import { errorStack, StorageError, type Schedule } from '../../../shared/base/index.js';
-import { allSets, type Deployment } from '../../cluster/index.js';
+import type { StoredParity } from '../../../shared/health/index.js';
+import { allSets, type Deployment, type ErasureSet } from '../../cluster/index.js';
 import type { Activity } from '../activity.js';
 import type { StoreContext } from '../context.js';
+import { Inventory, type SetInventory } from '../scan/inventory.js';
+import { ParityHistory } from '../scan/parity-history.js';
 import { Scanner, totalOf, type ScannerOptions } from '../scan/scanner.js';
 import { DEFAULT_SPEEDS, type Speeds } from '../speeds.js';
 import type { SystemObjects } from '../system-objects.js';
@@ -82,6 +85,7 @@ export class StoreHealing implements Healing {
   readonly #healer: Healer;
   readonly #requested: RequestedHeals;
   readonly #generations: Generations;
+  readonly #inventory: Inventory;
   readonly #scanner: Scanner;
   readonly #driveHeals: DriveHeals;
   readonly #journal: Journal;
@@ -120,7 +124,9 @@ export class StoreHealing implements Healing {
       log,
       clock,
     }));
+    this.#inventory = new Inventory(objects, new ParityHistory(context, objects));
     const scanner = (this.#scanner = new Scanner({
+      inventory: this.#inventory,
       deployment,
       inUse: context.inUse,
       locker,
@@ -229,6 +235,18 @@ export class StoreHealing implements Healing {
     return this.#scanner.usage();
   }
 
+  inventory(set: ErasureSet): SetInventory | undefined {
+    return this.#inventory.of(set);
+  }
+
+  storedParity(set: ErasureSet): StoredParity {
+    return this.#inventory.parityOf(set);
+  }
+
+  recordParity(): Promise<void> {
+    return this.#inventory.history.record();
+  }
+
   journal(): Promise<JournalStatus[]> {
     return this.#journal.status();
   }
@@ -240,7 +258,7 @@ export class StoreHealing implements Healing {
   }
 
   start(): void {
-    this.#boot ??= this.#healBuckets();
+    this.#boot ??= this.recordParity().then(() => this.#healBuckets());
     for (const rounds of this.#rounds) rounds.start();
     this.#scanner.start();
   }

@@ -5,7 +5,10 @@
 
 import type { StorageErrorCode } from '../../../shared/base/index.js';
 import type { BucketUsage, HealingTracker } from '../../../shared/format/index.js';
+import type { StoredParity } from '../../../shared/health/index.js';
+import type { ErasureSet } from '../../cluster/index.js';
 import type { JobStatus } from '../../jobs/index.js';
+import type { SetInventory } from '../scan/inventory.js';
 import type { ScanTotals } from '../scan/totals.js';
 
 /**
@@ -81,6 +84,10 @@ export interface HealItem {
   /** 0 for a bucket, or if unknown. */
   readonly dataShards: number;
   readonly parityShards: number;
+  /** Its owner chose the storage class REDUCED_REDUNDANCY. */
+  readonly isReduced?: boolean;
+  /** No heal can bring it back, and it is or was on the list of lost versions. */
+  readonly isLost?: boolean;
   /** By slot; for a bucket, the drives of all sets. */
   readonly drives: readonly HealDrive[];
   readonly outcome: HealOutcome;
@@ -258,6 +265,11 @@ export interface Healing {
   /** Another node has started or finished a scan cycle, or its part of one. */
   wakeScanner(): void;
   usage(): DataUsage;
+  /** What the scanner last counted in a set; undefined until then. */
+  inventory(set: ErasureSet): SetInventory | undefined;
+  storedParity(set: ErasureSet): StoredParity;
+  /** Records the parity of new objects after its setting has changed. Never rejects. */
+  recordParity(): Promise<void>;
   /** Missed writes, as recorded on this server's drives. */
   journal(): Promise<JournalStatus[]>;
   readonly quarantine: Quarantine;

@@ -1,5 +1,4 @@
 /** Counts what a bucket holds, key by key. A count is plain JSON, because it is part of a scan's checkpoint. */
-import { unlessStorageError } from '../../../shared/base/index.js';
 import {
   decodeVersion,
   sizeRange,
@@ -11,6 +10,8 @@ import {
   type XlVersionEntry,
 } from '../../../shared/format/index.js';
 import type { StoredSchema } from '../../../shared/encoding/index.js';
+import { addParity, type ParityUsage } from '../../../shared/health/index.js';
+import { storedAs } from '../heal/heal-items.js';
 import type { HealItem } from '../heal/types.js';
 import type { SetKey } from '../list/set-keys.js';
 
@@ -24,6 +25,8 @@ export interface BucketCount {
   readonly versionCounts: Record<string, number>;
   /** The share of each tier. */
   tiers?: Record<string, TierUsage> | undefined;
+  /** Nodes of release 0.4 do not count them, so they can add up to fewer than `versions`. */
+  parities?: ParityUsage[] | undefined;
 }
 
 export const bucketCountsSchema: StoredSchema<BucketCount[]> = (v) => {
@@ -36,6 +39,9 @@ export const bucketCountsSchema: StoredSchema<BucketCount[]> = (v) => {
       sizes: v.recordOf(v.number()),
       versionCounts: v.recordOf(v.number()),
       tiers: v.optional(v.recordOf(v.openFields(totals))),
+      parities: v.optional(
+        v.array(v.openFields({ parity: v.number(), isReduced: v.boolean(), versions: v.number(), bytes: v.number() })),
+      ),
     }),
   );
 };
@@ -54,23 +60,26 @@ export function countKey(
   items: readonly HealItem[] | undefined,
 ): { readonly objects: number; readonly bytes: number } {
   // Undefined for delete markers and unreadable records.
-  const sizes =
+  const held =
     items === undefined || isSame
-      ? versions.filter(({ header }) => !header.isFreeVersion).map(sizeOf)
+      ? versions.filter(({ header }) => !header.isFreeVersion).map(storedAs)
       : items
-          .filter(({ isFreeVersion }) => isFreeVersion !== true)
+          .filter(({ isFreeVersion, isLost }) => isFreeVersion !== true && isLost !== true)
           .filter(({ outcome }) => outcome === 'ok' || outcome === 'healed' || outcome === 'failed')
-          .map(({ isDeleteMarker, size }) => (isDeleteMarker ? undefined : size));
-  const objects = sizes.filter((size) => size !== undefined);
-  const bytes = objects.reduce((sum, size) => sum + size, 0);
+          .map((item) => (item.isDeleteMarker || item.dataShards === 0 ? undefined : item));
+  const objects = held.filter((version) => version !== undefined);
+  const bytes = objects.reduce((sum, { size }) => sum + size, 0);
   if (objects.length > 0) count.objects++;
   count.versions += objects.length;
-  count.deleteMarkers += sizes.length - objects.length;
+  count.deleteMarkers += held.length - objects.length;
   count.size += bytes;
-  for (const size of objects) increment(count.sizes, sizeRange(size), 1);
-  if (sizes.length > 0) increment(count.versionCounts, versionRange(sizes.length), 1);
+  for (const { size, parityShards, isReduced = false } of objects) {
+    increment(count.sizes, sizeRange(size), 1);
+    addParity((count.parities ??= []), { parity: parityShards, isReduced, versions: 1, bytes: size });
+  }
+  if (held.length > 0) increment(count.versionCounts, versionRange(held.length), 1);
   countTiered(count, versions);
-  return { objects: sizes.length, bytes };
+  return { objects: held.length, bytes };
 }
 
 function countTiered(count: BucketCount, versions: readonly XlVersionEntry[]): void {
@@ -113,12 +122,6 @@ export function usageOf(buckets: readonly string[], counts: readonly BucketCount
       },
     ]),
   );
-}
-
-function sizeOf(entry: XlVersionEntry): number | undefined {
-  if (entry.header.type === 'delete-marker') return undefined;
-  const version = unlessStorageError(() => decodeVersion(entry), 'metadata-corrupt');
-  return version?.kind === 'object' ? version.size : undefined;
 }
 
 function increment(counts: Record<string, number>, name: string, by: number): void {

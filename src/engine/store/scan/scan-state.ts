@@ -15,6 +15,8 @@ export interface RunningCycle {
   readonly doubtMs?: number | undefined;
   /** The pools' drive arguments. Checkpoints do not apply to other pools. */
   readonly layout: string;
+  /** `SetInventory.parityFrom`. Absent if a node of release 0.4 began the cycle. */
+  readonly parityFrom?: number | undefined;
 }
 
 export interface ScanState {
@@ -57,6 +59,7 @@ const stateDocument = storedDocument<ScanState>({
           deepMs: v.number(),
           doubtMs: v.optional(v.number()),
           layout: v.string(),
+          parityFrom: v.optional(v.number()),
         }),
       ),
       last: v.optional(jobStatusSchema(v)),

@@ -21,6 +21,7 @@ import { outcomeOf } from '../outcomes.js';
 import { bucketCountsSchema, usageOf, type BucketCount } from './bucket-count.js';
 import { changeMark, isSingleNode } from './change-mark.js';
 import { DEEP_STEPS } from './drive-check.js';
+import type { Inventory } from './inventory.js';
 import { USAGE_PATH } from './last-count.js';
 import {
   DAY_MS,
@@ -46,6 +47,7 @@ export interface ScanTiming {
 
 export interface ScannerOptions extends JobContext, SetScanOptions {
   readonly random: Random;
+  readonly inventory: Inventory;
   readonly throttle: Throttle;
   readonly timing: () => ScanTiming;
   /** The number of changes that this node has made since it started. */
@@ -82,6 +84,7 @@ export class Scanner {
   readonly #totals = noScanTotals();
   #startedMs: number | undefined;
   #seenChanges = '';
+  #seenParities = 0;
   #tookMs = 0;
   /** Why the stored state cannot be used, as last logged. */
   #unreadable = '';
@@ -154,6 +157,7 @@ export class Scanner {
       if (!this.#isLeader) await this.#follow(signal);
       const lock = await this.#lead(signal);
       if (lock === undefined) return;
+      await this.options.inventory.history.record();
       await this.#load();
       if (this.#resumable !== undefined || (await this.#isDue()))
         await this.#runCycle(AbortSignal.any([signal, lock.signal]));
@@ -219,6 +223,7 @@ export class Scanner {
     const idleMs = clock.now() - finishedMs;
     return (
       timing().cycleMs !== undefined ||
+      this.#seenParities !== this.options.inventory.history.length ||
       idleMs >= IDLE_CYCLE_MS ||
       // The clock was set back.
       idleMs < 0 ||
@@ -229,10 +234,11 @@ export class Scanner {
   }
 
   async #runCycle(signal: AbortSignal): Promise<void> {
-    const { clock, deployment, changes, announce } = this.options;
+    const { clock, deployment, changes, announce, inventory } = this.options;
     const beganMs = clock.monotonicMs();
     const resumed = this.#resumable;
-    const cycle = resumed ?? this.#newCycle();
+    this.#seenParities = inventory.history.length;
+    const cycle = resumed ?? { ...this.#newCycle(), parityFrom: await inventory.nextParityFrom() };
     const mark = await changeMark(deployment, changes);
     // On full drives the leader scans alone: lifecycle expiration may be what frees space.
     const isShared = !this.#isOnlyNode && (await outcomeOf(this.#store(cycle))).ok;
@@ -329,7 +335,7 @@ export class Scanner {
 
   /** Stores the usage count and the end of the cycle. A task that failed leaves the previous count in place. */
   async #publish(cycle: RunningCycle, records: ScanRecords): Promise<JobStatus> {
-    const { clock, log, listBuckets } = this.options;
+    const { clock, log, listBuckets, deployment, inventory } = this.options;
     const nowMs = clock.now();
     const before = this.#state;
     const last = this.#statusOf(cycle, records, nowMs);
@@ -338,8 +344,16 @@ export class Scanner {
       await this.#writeState({ ...before, running: undefined, last });
       return last;
     }
-    const counts = records.flatMap(({ record }) => record.state ?? []);
-    await this.#writeUsage(usageOf(await listBuckets(), counts));
+    const buckets = new Set(await listBuckets());
+    const sets = records.map(({ poolIndex, setIndex, record }) => ({
+      id: deployment.pools[poolIndex]?.sets[setIndex]?.id ?? '',
+      countedMs: cycle.startedMs,
+      parityFrom: cycle.parityFrom ?? 0,
+      buckets: (record.state ?? []).filter(({ bucket }) => buckets.has(bucket)),
+    }));
+    await inventory.save(sets);
+    const counts = sets.flatMap((set) => set.buckets);
+    await this.#writeUsage(usageOf([...buckets], counts));
     await this.#writeState({
       cycle: before.cycle + 1,
       finishedMs: nowMs,
@@ -388,6 +402,7 @@ export class Scanner {
     if (!state.ok) throw state.error;
     this.#state = state.value;
     this.#unreadable = '';
+    await this.options.inventory.load(state.value.finishedMs);
   }
 
   async #writeState(state: ScanState): Promise<void> {

@@ -23,6 +23,7 @@ export function fsDeployment({ path, format }: FsDrive, drive: Drive): OpenedDep
     poolIndex: 0,
     setIndex: 0,
     size: 1,
+    id: '',
     defaultParity: 0,
     reducedParity: 0,
     drives: [drive],

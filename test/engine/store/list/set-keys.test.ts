@@ -17,6 +17,7 @@ it('lists the keys of sixteen remote drives without a Node.js warning about leak
   };
   const drives = Array.from({ length: 16 }, () => drive as unknown as Drive);
   const set = {
+    id: 'set',
     poolIndex: 0,
     setIndex: 0,
     size: 16,

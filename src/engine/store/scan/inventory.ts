@@ -1,0 +1,78 @@
+/** What the scanner last counted in each erasure set. Every node keeps a copy in memory, so that a status reads no drive. */
+import { orUndefined, sum } from '../../../shared/base/index.js';
+import { storedDocument } from '../../../shared/encoding/index.js';
+import { sumParities, type StoredParity } from '../../../shared/health/index.js';
+import type { ErasureSet } from '../../cluster/index.js';
+import { readStored } from '../../jobs/index.js';
+import type { SystemObjects } from '../system-objects.js';
+import { bucketCountsSchema, type BucketCount } from './bucket-count.js';
+import type { ParityHistory } from './parity-history.js';
+
+export interface SetInventory {
+  /** `ErasureSet.id`. */
+  readonly id: string;
+  /** When the count began. Later changes may be missing from it. */
+  readonly countedMs: number;
+  /** The first entry of the parity history whose versions the count may lack. */
+  readonly parityFrom: number;
+  readonly buckets: readonly BucketCount[];
+}
+
+const PATH = 'mts/inventory.json';
+
+const inventoryDocument = storedDocument<{ readonly sets: readonly SetInventory[] }>({
+  name: 'inventory',
+  version: 1,
+  schema: (v) =>
+    v.openFields({
+      sets: v.array(
+        v.openFields({ id: v.string(), countedMs: v.number(), parityFrom: v.number(), buckets: bucketCountsSchema(v) }),
+      ),
+    }),
+});
+
+export class Inventory {
+  #sets: readonly SetInventory[] = [];
+  #loadedFor: number | undefined;
+
+  constructor(
+    private readonly objects: SystemObjects,
+    readonly history: ParityHistory,
+  ) {}
+
+  of(set: ErasureSet): SetInventory | undefined {
+    return this.#sets.find(({ id }) => id === set.id);
+  }
+
+  parityOf(set: ErasureSet): StoredParity {
+    const inventory = this.of(set);
+    const parities = sumParities(inventory?.buckets.flatMap((count) => count.parities ?? []) ?? []);
+    const total = (counts: readonly { versions: number }[]): number => sum(counts.map(({ versions }) => versions));
+    const isCounted = inventory !== undefined && total(parities) === total(inventory.buckets);
+    const lowest = Math.min(
+      set.defaultParity,
+      this.history.lowestFrom(isCounted ? inventory.parityFrom : 0),
+      ...parities.flatMap(({ parity, isReduced }) => (isReduced ? [] : parity)),
+    );
+    return { lowest, ...(isCounted && { counted: { atMs: inventory.countedMs, parities } }) };
+  }
+
+  /** The `parityFrom` of a count that begins now. Throws read-quorum. */
+  nextParityFrom(): Promise<number> {
+    return this.history.firstInUse(this.#sets[0]?.parityFrom ?? 0);
+  }
+
+  /** Reads the counts, unless it has done so since the cycle that finished at this time. Throws read-quorum. */
+  async load(finishedMs: number): Promise<void> {
+    await this.history.load();
+    if (finishedMs === this.#loadedFor) return;
+    this.#sets = (await orUndefined(readStored(this.objects, PATH, inventoryDocument), 'state-unreadable'))?.sets ?? [];
+    this.#loadedFor = finishedMs;
+  }
+
+  /** The counts are complete, so they also replace an unreadable document. On full drives only this node has them. */
+  async save(sets: readonly SetInventory[]): Promise<void> {
+    this.#sets = sets;
+    await orUndefined(this.objects.write(PATH, inventoryDocument.encode({ sets })), 'storage-full');
+  }
+}
