@@ -60,6 +60,8 @@ async function checkIsolation(workers: number, isThorough: boolean): Promise<voi
   toPeer.isDown = true;
   await site.put('data', 'pending');
   await original.end();
+  // The last requests of the original may still be in the sockets, and must not count as those of the isolated server.
+  for (const link of [toPeer, hooks]) await fetch(link.address.url).then((response) => response.text(), String);
 
   const received: string[] = [];
   toPeer.disposition = ({ url = '' }) => (received.push(url), 'pass');
