@@ -22,7 +22,7 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
   static override summary = 'Heal objects, or show the status of background healing.';
   static override description =
     'With only an alias, shows which drives are healing and their progress, and fails if a drive is offline or ' +
-    'cannot be healed. With a bucket, a prefix or -r, ' +
+    'cannot be healed, or if a version is lost. With a bucket, a prefix or -r, ' +
     'checks every object under that path and rebuilds missing or corrupted data. If a heal of the same path is ' +
     'already running, the command attaches to it. Offline drives are skipped. Press Ctrl-C to stop the heal.\n' +
     `${EXIT_HELP}`;
@@ -98,8 +98,11 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
       bytesHealed: total((entry) => entry.bytes_healed),
     };
     const state = clusterState({ info, background, nowMs: Date.now() });
-    this.say({ status: 'success', HealInfo: background }, view.backgroundHealText(state, passing, this.paint));
-    if (view.unhealableDrives(state).length > 0) process.exitCode = EXIT.failed;
+    this.say(
+      { status: 'success', HealInfo: background, ...(state.unreadable && { losses: state.losses }) },
+      view.backgroundHealText(state, passing, this.paint),
+    );
+    if (view.unhealableDrives(state).length > 0 || state.unreadable !== undefined) process.exitCode = EXIT.failed;
   }
 
   async #heal({ admin, path }: AdminTarget): Promise<void> {

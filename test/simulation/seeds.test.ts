@@ -3,6 +3,8 @@ import { readdirSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { beforeAll, expect, it } from 'vitest';
 
+import { lossDrill } from '../support/simulation/losses.js';
+import { World } from '../support/simulation/world.js';
 import { IS_SOAK, sampled, scaled } from '../support/soak.js';
 import { drill, DRILL_SEEDS } from '../support/simulation/drill.js';
 import { LAYOUT_COUNT } from '../support/simulation/layouts.js';
@@ -38,4 +40,10 @@ it.each([...Array.from({ length: scaled(2, 10 * DRILL_SEEDS) }, (_, index) => FI
   'the probe allows only safe stops, and healing ends with complete drives (seed %i)',
   { timeout: 900_000 },
   async (seed) => expect(await drill(seed)).toEqual([]),
+);
+
+it.each(Array.from({ length: scaled(2, 200) }, (_, index) => FIRST_SEED + index))(
+  'the promised drive failures lose nothing, and every version lost to further ones is listed (seed %i)',
+  { timeout: 900_000 },
+  async (seed) => expect(await lossDrill(new World(seed))).toEqual([]),
 );

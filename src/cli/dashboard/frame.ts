@@ -1,5 +1,6 @@
 /** Renders the state as the lines that the components display. */
 import {
+  causeSentence,
   drivesSentence,
   formatRoughDuration,
   HEALTH_LABELS,
@@ -130,7 +131,13 @@ function headerLines(state: State): Line[] {
       columns,
     ),
     failure === ''
-      ? [span(`${toleranceSentence(cluster)} `, cluster.health === 'healthy' ? 'plain' : tone), span(usage, 'dim')]
+      ? [
+          span(
+            `${causeSentence(cluster)} ${toleranceSentence(cluster)} `.trimStart(),
+            cluster.health === 'healthy' ? 'plain' : tone,
+          ),
+          span(usage, 'dim'),
+        ]
       : line(`${shortFailure(failure)}. Retrying; data is from ${clock(atMs)}.`, 'bad'),
   ];
 }

@@ -10,6 +10,7 @@
  *     replication/  the replication state of versions, written with each change
  *     pools/      the pool list, decommission and rebalance
  *     heal/       healing of missing and corrupted shards
+ *     losses/     the list of versions that no heal can bring back
  *     scan/       the scanner and its visitors
  *     tier/       transitions, restores and the deletion of remote data
  *     fs/         read-only access to drives without erasure coding

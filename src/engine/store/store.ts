@@ -13,7 +13,7 @@ import { RecentlyChecked } from './buckets/recently-checked.js';
 import { inUse, objectRef, poolsToList, withLock, type HealNotices, type StoreContext } from './context.js';
 import { DamageNotices } from './heal/damage-notices.js';
 import { StoreHealing, type HealingOptions } from './heal/healing.js';
-import { reportingUnreadable } from './heal/unreadable-objects.js';
+import { reportingUnreadable } from './losses/failed-reads.js';
 import type { Healing } from './heal/types.js';
 import { listObjects, listObjectVersions } from './list/list.js';
 import { listParts } from './multipart/list-parts.js';
@@ -153,6 +153,7 @@ export function createStore(options: StoreOptions): Store {
     context,
     notices,
     listBuckets: () => buckets.list(),
+    bucketCreatedMs: async (bucket) => (await settings.read(bucket)).createdMs,
     schedule,
     objects,
     activity,

@@ -49,7 +49,6 @@ export async function localReport(conditionValues: LocalNodeInfo): Promise<NodeR
     conditionValues.health(),
     processReport(),
     conditionValues.workers(),
-    withDriveTimeout(healing.unreadable.refresh()),
   ]);
   const processes = sumProcesses([process, ...workers.flatMap((worker) => worker.process ?? [])]);
   const deviceIds = health.drives.flatMap(({ space }) => space?.deviceId ?? []);
@@ -76,7 +75,7 @@ export async function localReport(conditionValues: LocalNodeInfo): Promise<NodeR
     resources,
     background: healing.background(),
     scanner: healing.scanner(),
-    unreadable: healing.unreadable.list(),
+    unreadable: healing.losses.unsaved(),
     peerTraffic: processes.internode,
   };
 }

@@ -176,6 +176,7 @@ export class NodeHealth {
       pool: set.poolIndex,
       set: set.setIndex,
       parity: set.defaultParity,
+      stored: store.healing.storedParity(set),
       drives: Array.from({ length: set.size }, (_, slot) => driveAt(set, slot)),
       isRetired: !inUse.has(set.poolIndex),
     }));

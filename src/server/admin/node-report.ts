@@ -4,6 +4,7 @@
 import type { DriveCondition } from '../../engine/cluster/index.js';
 import type { KmsCounts } from '../../engine/content/index.js';
 import type { DriveCalls, DriveInfo } from '../../engine/drive/index.js';
+import type { LostVersion } from '../../shared/health/index.js';
 import type { DeliveryState } from '../events/index.js';
 import { NO_INTERNODE_TRAFFIC, type InternodeTraffic } from '../../shared/net/index.js';
 import type { TrafficReport } from '../s3/index.js';
@@ -15,7 +16,6 @@ import type {
   JournalStatus,
   ScannerStatus,
   TierActivity,
-  UnreadableObject,
 } from '../../engine/store/index.js';
 import type { TierReadCounts } from '../tiers/index.js';
 import type { MachineInfo } from './proc.js';
@@ -164,8 +164,8 @@ export interface NodeReport extends HealthReport {
   readonly process: ProcessReport | undefined;
   readonly background: BackgroundHealStatus | undefined;
   readonly scanner: ScannerStatus | undefined;
-  /** Absent if the node did not respond. */
-  readonly unreadable?: readonly UnreadableObject[];
+  /** The losses that are not on the stored list. Nodes of release 0.4 keep no list, and report only keys. */
+  readonly unreadable?: readonly (LostVersion | Pick<LostVersion, 'bucket' | 'key' | 'reason'>)[];
   readonly peerTraffic: InternodeTraffic;
 }
 

@@ -1,4 +1,5 @@
 /** Every admin call: method, path below `/minio/admin/v3/`, MinIO's handler name, and the handler. */
+import { LOSS_CALLS } from './calls/losses.js';
 import type { AdminCall } from './context.js';
 import {
   accessKeyInfo,
@@ -366,6 +367,7 @@ export const ADMIN_CALLS: readonly Row[] = [
     call: verifyReplication,
   },
   ...POOL_CALLS,
+  ...LOSS_CALLS,
   {
     method: 'GET',
     path: 'mts/narrowed-policies',

@@ -1,4 +1,5 @@
 /** The input of the health model: what the nodes report about their drives and about each other. */
+import type { StoredParity } from '../client/admin/data-types.js';
 
 /** Why an online drive takes no writes. */
 export type WriteRefusal = 'read-only' | 'denied' | 'full';
@@ -24,6 +25,8 @@ export interface SetFacts {
   readonly set: number;
   /** Of the STANDARD storage class. */
   readonly parity: number;
+  /** Absent if the server does not report it. */
+  readonly stored?: StoredParity | undefined;
   /** One for each slot. */
   readonly drives: readonly DriveFacts[];
   /** Its pool is decommissioned, so no request needs its drives. */

@@ -9,7 +9,7 @@ import {
   type NodeFacts,
   type SetFacts,
 } from './facts.js';
-import { quorumsOf, setTolerance } from './tolerance.js';
+import { lowestParity, quorumsOf, setTolerance } from './tolerance.js';
 
 /**
  * `layout`: even a healthy cluster needs the node. `unknown`: a node has not reported enough to decide. `rebuild` and
@@ -63,11 +63,16 @@ function quorumObstacles(
 ): Obstacle[] {
   const remaining = set.drives.filter((drive) => drive.node !== node);
   if (remaining.length === set.drives.length) return [];
-  const quorum = quorumsOf(set)[need === 'read' ? 'readQuorum' : 'writeQuorum'];
+  const kind = need === 'read' ? 'readQuorum' : 'writeQuorum';
+  const parity = lowestParity(set);
+  const quorum = quorumsOf({ ...set, parity })[kind];
   if (remaining.length < quorum) {
     const reason =
       `pool ${set.pool + 1}, set ${set.set + 1} needs ${quorum} of its ${set.drives.length} drives for ${need}s, ` +
-      `and only ${remaining.length} are on other nodes`;
+      `and only ${remaining.length} are on other nodes` +
+      (remaining.length < quorumsOf(set)[kind]
+        ? ''
+        : `; its versions with EC:${parity} need "mts admin heal --upgrade-parity"`);
     return [{ kind: 'layout', reason }];
   }
   // A set that is already full has no uploads to lose.

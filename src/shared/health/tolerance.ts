@@ -37,7 +37,11 @@ export interface ClusterHealth {
   readonly sets: readonly SetTolerance[];
 }
 
-type Drives = Pick<SetFacts, 'parity' | 'drives'>;
+type Drives = Pick<SetFacts, 'parity' | 'drives' | 'stored'>;
+
+/** The parity of the set's least protected STANDARD versions, as far as it is known. */
+export const lowestParity = ({ parity, stored }: Omit<Drives, 'drives'>): number =>
+  Math.min(parity, stored?.lowest ?? parity);
 
 export function quorumsOf({ drives, parity }: Drives): Pick<SetTolerance, 'readQuorum' | 'writeQuorum'> {
   const data = drives.length - parity;
@@ -45,8 +49,8 @@ export function quorumsOf({ drives, parity }: Drives): Pick<SetTolerance, 'readQ
 }
 
 /**
- * Missed writes and broken links use up the tolerance, but never make it negative: the affected objects and nodes are
- * only some of all, and the others are still served.
+ * Missed writes, broken links and versions with less parity use up the tolerance, but never make it negative: the
+ * affected objects and nodes are only some of all, and the others are still served.
  */
 export function setTolerance(set: Drives, nodes: readonly NodeFacts[] = []): SetTolerance {
   const { drives } = set;
@@ -56,7 +60,8 @@ export function setTolerance(set: Drives, nodes: readonly NodeFacts[] = []): Set
     Math.min(...[drives, ...views].map((view) => view.filter(counts).length));
   const left = (now: number, atWorst: number, quorum: number): number =>
     now < quorum ? now - quorum : Math.max(0, atWorst - quorum);
-  const readFailuresLeft = left(drives.filter(isReadable).length, inWorstView(isCurrent), readQuorum);
+  const shortfall = set.parity - lowestParity(set);
+  const readFailuresLeft = left(drives.filter(isReadable).length, inWorstView(isCurrent) - shortfall, readQuorum);
   const writeFailuresLeft = left(drives.filter(isWritable).length, inWorstView(isWritable), writeQuorum);
   const isWhole = inWorstView((drive) => isCurrent(drive) && isWritable(drive)) === drives.length;
   return {

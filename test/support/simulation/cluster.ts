@@ -30,6 +30,8 @@ export class Cluster {
   readonly forbiddenLogs: string[] = [];
   /** Told when a process ends, for whatever waits for its answers. */
   onEnd: (process: NodeProcess) => void = () => {};
+  /** The setting of the STANDARD storage class for nodes that start, such as `EC:2`. */
+  standardClass: string | undefined;
   /** Why a node last failed to start. */
   startFailure = '';
   #incarnationCount = 0;

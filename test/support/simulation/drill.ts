@@ -43,20 +43,25 @@ const COMPARED =
   /^\/(?:plain|versioned|made-\d+)\/|^\/\.minio\.sys\/(?:multipart\/|.*drill|buckets\/.*\.metadata\.bin)/;
 
 /** What went wrong. */
-export async function drill(seed: number): Promise<string[]> {
-  const world = new World(seed);
+export function drill(seed: number): Promise<string[]> {
   const layout = LAYOUTS[seed % LAYOUTS.length]!;
-  const cluster = new Cluster(world, layout);
+  const cluster = new Cluster(new World(seed), layout);
+  return runDrill(cluster, 2 * ROUNDS * RECOVERY_LIMIT_MS, () => new Drill(cluster, layout.writeQuorum).run());
+}
+
+/** Starts the nodes, and returns the error of `steps`, if any. */
+export async function runDrill(cluster: Cluster, limitMs: number, steps: () => Promise<void>): Promise<string[]> {
+  const { world } = cluster;
   const leave = installGlobals(world, cluster.files);
   try {
     for (const name of cluster.names) cluster.start(name);
     await world.run(() => cluster.serving.length === cluster.names.length, 120_000);
     let findings: string[] | undefined;
-    new Drill(cluster, layout.writeQuorum).run().then(
+    steps().then(
       () => (findings = []),
       (error: unknown) => (findings = [String(error)]),
     );
-    await world.run(() => findings !== undefined, world.nowMs + 2 * ROUNDS * RECOVERY_LIMIT_MS);
+    await world.run(() => findings !== undefined, world.nowMs + limitMs);
     return findings ?? ['the drill does not end'];
   } finally {
     leave();
@@ -216,6 +221,8 @@ class Drill {
     if (damaged === undefined) cluster.kill(victim, { losesPower: chance.is(0.5) });
     await this.#clients.sleep(3000);
     flip();
+    // A lost version blocks no maintenance. It is healed once a status finds it readable again.
+    await this.#ask(cluster.serving[0]!.name, (store) => store.healing.losses.list(''));
     cluster.start(victim);
   }
 

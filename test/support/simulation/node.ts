@@ -16,7 +16,7 @@ import {
   type OpenedDeployment,
 } from '../../../src/engine/cluster/index.js';
 import { LocalDrive, RemoteDrive, serveDrives, type Drive } from '../../../src/engine/drive/index.js';
-import { clusterHealth, decideStop } from '../../../src/shared/health/index.js';
+import { clusterHealth, decideStop, type ClusterHealth } from '../../../src/shared/health/index.js';
 import { startHousekeeping } from '../../../src/server/main/upkeep/housekeeping.js';
 import { createStore, type Store } from '../../../src/engine/store/index.js';
 import type { Cluster } from './cluster.js';
@@ -168,7 +168,13 @@ export class NodeProcess {
 
   /** The verdict of `mts cluster status`. Runs in this process. */
   async isHealthy(): Promise<boolean> {
-    return clusterHealth(await this.#health!.gather()).health === 'healthy';
+    const losses = await this.store?.healing.losses.summary();
+    return losses?.count === 0 && (await this.status()).health === 'healthy';
+  }
+
+  /** Runs in this process. */
+  async status(): Promise<ClusterHealth> {
+    return clusterHealth(await this.#health!.gather());
   }
 
   /** The time after SIGTERM in which a node finishes its requests, and still serves its drives to the others. */
@@ -234,6 +240,7 @@ export class NodeProcess {
   #openDeployment(layout: ClusterLayout, clock: Clock, random: Random, log: Log): Promise<OpenedDeployment> {
     return openDeployment({
       layouts: layout.pools,
+      standardClass: this.cluster.standardClass,
       openDrive: ({ path, name, node }, { isGuest }): Drive => {
         if (node?.isThisNode === false)
           return new RemoteDrive({ peer: this.#peers.get(node.name)!, endpoint: name, path });

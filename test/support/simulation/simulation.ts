@@ -242,6 +242,8 @@ async function conclude(cluster: Cluster, { clients, metadata, faults }: Actors)
           `${item.bucket}/${item.object} ${item.versionId} is not healed: ${item.outcome} ${item.reason} ${JSON.stringify(item.drives.map(({ before, after }) => `${before} ${after}`))}`,
         );
     }
+    for (const lost of (await store.healing.losses.list('')).versions)
+      failed.push(`${lost.bucket}/${lost.key} ${lost.versionId} is listed as lost: ${lost.reason}`);
     return failed;
   });
   if (healed === 'lost' || 'error' in healed)

@@ -1,5 +1,6 @@
 /** Pools, sets and drives: a line or a cell of the map for each drive. */
 import { plural } from '../../../shared/base/index.js';
+import { lowestParity } from '../../../shared/health/index.js';
 import {
   distinctNames,
   endOf,
@@ -81,6 +82,7 @@ function setRow({ set }: DriveGroup, width: number): Line {
     span(`Pool ${pool + 1} set ${set.set + 1} `, 'strong'),
     span(HEALTH_LABELS[health], HEALTH_TONES[health]),
     span(` ${online}/${size} EC:${parity}`),
+    ...(lowestParity(set) < parity ? [span(` (stored EC:${lowestParity(set)})`, 'warn')] : []),
     ...(width < WIDE_COLUMNS
       ? []
       : [

@@ -28,6 +28,7 @@ export function healingPanel(state: State, { width, height }: PanelBox): PanelCo
   const lines = [
     ...drives.map((drive) => driveRow(drive, state, width)),
     ...[...state.heals].reverse().map((job) => jobRow(job, state.nowMs)),
+    ...(state.value.cluster?.unreadable ?? []).map(({ bucket, key }) => line(`Lost: ${bucket}/${key}`, 'bad')),
     line(passing, itemsFailed > 0 ? 'warn' : 'plain'),
     line(scannerText(state)),
   ];

@@ -17,7 +17,7 @@ export function checkUnreadable({ unreadable = [], sets }: ClusterState): Findin
     severity: 'critical',
     subject: `${bucket}/${key}`,
     problem: `the object cannot be read: ${reason}`,
-    advice: 'Save what is left of it, then overwrite it with a good copy.',
+    advice: 'Save what is left of it. `mts cluster losses` shows how to restore it from a backup.',
     command: `mts rescue cp ${drives} ${shell`${`${bucket}/${key}`}`} ./rescued`,
   }));
 }

@@ -2,22 +2,31 @@
 import stringWidth from 'string-width';
 import { ISOLATED_NOTICE, plural, sanitize } from '../../../shared/base/index.js';
 import type { ClusterState, DriveState, DriveView, NodeView, SetHealth, SetView } from '../../operations/index.js';
-import { drivesSentence, formatPercent, HEALTH_LABELS, toleranceSentence, usageSentence } from './cluster-summary.js';
+import {
+  drivesSentence,
+  formatPercent,
+  HEALTH_LABELS,
+  lossSentence,
+  toleranceSentence,
+  usageSentence,
+} from './cluster-summary.js';
 import { distinctNames, endOf } from './drive-names.js';
 import { maintenanceSentences } from './maintenance.js';
 import { formatCallTime, formatRemaining, formatRoughDuration } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 import type { Paint, Palette } from '../output/terminal.js';
+import { paritySentences } from './stored-parity.js';
 
 /** Clock skew of this size is reported. */
 const CLOCK_WARNING_MS = 1000;
 /** From this width on, remarks go on the drive's own line. */
 const WIDE_COLUMNS = 120;
+const LOST_KEYS_SHOWN = 10;
 
 type NameOf = (endpoint: string) => string;
 
 /** Lines of at most `width` columns. */
-export function clusterText(state: ClusterState, width: number, paint: Palette): string {
+export function clusterText(state: ClusterState, width: number, paint: Palette, nowMs = Date.now()): string {
   const nameOf = distinctNames(
     [...state.sets.flatMap(({ drives }) => drives), ...state.strays].map(({ endpoint }) => endpoint),
     (endpoint) => endOf(endpoint, width >= WIDE_COLUMNS ? 60 : 34),
@@ -29,9 +38,15 @@ export function clusterText(state: ClusterState, width: number, paint: Palette):
         .map((line) => paint.bad(line))
         .join('\n'),
     ),
-    ...(state.unreadable === undefined ? [] : [unreadableLines(state.unreadable, paint).join('\n')]),
+    ...(lossSentence(state) === '' ? [] : [lossLines(state, paint).join('\n')]),
     ...(state.nodes.length === 0 ? [] : [nodeLines(state.nodes, width, paint).join('\n')]),
-    ...(state.maintenance === undefined ? [] : [maintenanceLines(state.maintenance, width).join('\n')]),
+    ...(state.maintenance === undefined
+      ? []
+      : [section('Maintenance', maintenanceSentences(state.maintenance), width)]),
+    ...(state.moves === undefined ? [] : [section('Running jobs', state.moves.map(moveSentence), width)]),
+    ...(state.parity > 0 && state.health !== 'no-reads'
+      ? [section('Stored parity', paritySentences(state, nowMs), width)]
+      : []),
     ...(state.replication === undefined ? [] : [replicationLines(state.replication, width, paint).join('\n')]),
     ...state.sets.map((set) => setLines(set, nameOf, width, paint).join('\n')),
     ...(state.strays.length === 0
@@ -49,10 +64,12 @@ function headLines(state: ClusterState, paint: Palette): string[] {
   ];
 }
 
-function unreadableLines(objects: NonNullable<ClusterState['unreadable']>, paint: Palette): string[] {
+function lossLines(state: ClusterState, paint: Palette): string[] {
+  const names = (state.unreadable ?? []).map(({ bucket, key }) => `  ${sanitize(`${bucket}/${key}`)}`).sort();
   return [
-    paint.bad(`${plural(objects.length, 'object')} cannot be read; \`mts doctor\` shows what to do:`),
-    ...objects.map(({ bucket, key }) => `  ${sanitize(`${bucket}/${key}`)}`),
+    paint.bad(lossSentence(state)),
+    ...names.slice(0, LOST_KEYS_SHOWN),
+    ...(names.length > LOST_KEYS_SHOWN ? ['  …'] : []),
   ];
 }
 
@@ -76,7 +93,6 @@ function replicationLines(lags: NonNullable<ClusterState['replication']>, width:
 }
 
 function nodeLines(nodes: readonly NodeView[], width: number, paint: Palette): string[] {
-  const isWide = width >= WIDE_COLUMNS;
   const rows = nodes.map((node) => [
     dot(node.state === 'online' ? 'online' : node.state === 'initializing' ? 'healing' : 'offline', paint),
     node.endpoint,
@@ -87,16 +103,26 @@ function nodeLines(nodes: readonly NodeView[], width: number, paint: Palette): s
     `${node.drivesOnline}/${node.drivesTotal} drives`,
     node.version,
     clockText(node, paint),
-    ...(isWide ? [node.reason] : []),
   ]);
-  return ['Nodes', ...withNotes(columns(rows, width), isWide ? [] : nodes.map(({ reason }) => reason), width)];
+  return [
+    'Nodes',
+    ...notedRows(
+      rows,
+      nodes.map(({ reason }) => reason),
+      width,
+    ),
+  ];
 }
 
-function maintenanceLines(decisions: NonNullable<ClusterState['maintenance']>, width: number): string[] {
-  const lines = maintenanceSentences(decisions).flatMap((sentence) =>
+function moveSentence({ id, kind, percent }: NonNullable<ClusterState['moves']>[number]): string {
+  return sanitize(`${kind}${percent === undefined ? '' : `, ${Math.floor(percent)}% done`} (job ${id})`);
+}
+
+function section(title: string, sentences: readonly string[], width: number): string {
+  const lines = sentences.flatMap((sentence) =>
     wrap(sentence.split(' '), width - 4, ' ').map((line, index) => cut(`${index === 0 ? '  ' : '    '}${line}`, width)),
   );
-  return ['Maintenance', ...lines];
+  return [title, ...lines].join('\n');
 }
 
 function clockText({ clockOffsetMs }: NodeView, paint: Palette): string {
@@ -121,7 +147,6 @@ function setLines(set: SetView, nameOf: NameOf, width: number, paint: Palette): 
 }
 
 function driveLines(drives: readonly DriveView[], nameOf: NameOf, width: number, paint: Palette): string[] {
-  const isWide = width >= WIDE_COLUMNS;
   const rows = drives.map((drive) => [
     dot(drive.state, paint),
     drive.slot < 0 ? '-' : String(drive.slot + 1),
@@ -131,9 +156,20 @@ function driveLines(drives: readonly DriveView[], nameOf: NameOf, width: number,
       ? ''
       : `${formatPercent(drive.usedBytes ?? 0, drive.totalBytes)} of ${formatSize(drive.totalBytes)}`,
     drive.latencyMs === undefined ? '' : formatCallTime(drive.latencyMs),
-    ...(isWide ? [noteOf(drive)] : []),
   ]);
-  return withNotes(columns(rows, width), isWide ? [] : drives.map(noteOf), width);
+  return notedRows(rows, drives.map(noteOf), width);
+}
+
+/** On a wide terminal, a note goes on its row if all of it fits there. */
+function notedRows(rows: readonly (readonly string[])[], notes: readonly string[], width: number): string[] {
+  const joined = columns(
+    rows.map((row, index) => [...row, notes[index] ?? '']),
+    Infinity,
+  );
+  return columns(rows, width).flatMap((row, index) => {
+    const whole = joined[index] ?? row;
+    return width >= WIDE_COLUMNS && stringWidth(whole) <= width ? whole : withNotes([row], [notes[index] ?? ''], width);
+  });
 }
 
 /** Each line followed by its note, if any. */

@@ -1,5 +1,6 @@
 /** The summary lines at the top of every cluster view. */
 import { plural } from '../../../shared/base/index.js';
+import { storedData } from '../../../shared/health/index.js';
 import type { ClusterState, SetHealth } from '../../operations/index.js';
 import { formatRoughDuration } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
@@ -31,6 +32,30 @@ export function toleranceSentence(state: ClusterState): string {
       `${isRefusing ? 'writable again' : 'back online'}. Reads tolerate ${plural(reads, 'more drive failure')}.`
     );
   return `Writes tolerate ${plural(writes, 'more drive failure')}, reads ${reads}.`;
+}
+
+/** Empty if no version is known to be lost. */
+export function lossSentence(state: ClusterState): string {
+  const { lost } = storedData(state);
+  const isPartial = state.losses !== undefined && state.losses.countedMs === undefined;
+  if (lost === 0) return isPartial ? 'The list of lost versions could not be read in time.' : '';
+  const command = state.losses === undefined ? 'mts doctor' : 'mts cluster losses';
+  return `${isPartial ? 'At least ' : ''}${plural(lost, 'version')} ${lost === 1 ? 'is' : 'are'} lost: see \`${command}\`.`;
+}
+
+/** The most serious reason for a degraded cluster, unless that is the offline drives, which `drivesSentence` counts. */
+export function causeSentence(state: ClusterState): string {
+  if (storedData(state).lost > 0) return lossSentence(state);
+  if (state.health !== 'degraded' || state.drivesOffline > 0) return '';
+  const drives = state.sets.flatMap((set) => set.drives);
+  const unusual = [...drives.filter((drive) => drive.state !== 'online'), ...state.strays];
+  const alike = unusual.filter((drive) => drive.state === unusual[0]?.state);
+  if (alike[0] !== undefined) return `${plural(alike.length, 'drive')} ${alike[0].state}.`;
+  const behind = drives.filter(({ missedChanges, isHindered }) => missedChanges > 0 || isHindered);
+  if (behind.length > 0) return `${plural(behind.length, 'drive')} not up to date.`;
+  const node = state.nodes.find((one) => one.reason !== '' || one.state !== 'online');
+  if (node !== undefined) return `${node.endpoint}: ${node.reason.split(': ')[0] || node.state}.`;
+  return lossSentence(state) || 'A node does not use all drives.';
 }
 
 /** `19 MiB in 7 objects, 3 buckets; drives 25% full`; empty if the usage is unknown. */

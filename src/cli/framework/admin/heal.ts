@@ -6,6 +6,7 @@ import { printable } from '../output/printable.js';
 import { formatRemaining } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 import type { Paint, Palette } from '../output/terminal.js';
+import { lossSentence } from './cluster-summary.js';
 
 export type HealColour = 'green' | 'yellow' | 'red' | 'grey';
 
@@ -53,7 +54,12 @@ export function wasHealthy(item: HealResultItem): boolean {
 export function healItemLine(item: HealResultItem, paint: Palette): string {
   const [from, to] = [healColour(item, before(item)), healColour(item, after(item))];
   const outcome = item.mts?.outcome;
-  const note = outcome === 'quarantined' || outcome === 'dangling' || outcome === 'skipped' ? `${outcome}: ` : '';
+  const note =
+    item.mts?.isLost === true
+      ? 'lost: '
+      : outcome === 'quarantined' || outcome === 'dangling' || outcome === 'skipped'
+        ? `${outcome}: `
+        : '';
   const reason = item.detail === undefined || item.detail === '' ? lackText(after(item)) : `${note}${item.detail}`;
   const detail = reason === '' ? '' : `: ${reason}`;
   return `[${painted(from, paint)} -> ${painted(to, paint)}] ${healItemName(item)}${detail}`;
@@ -102,6 +108,7 @@ export function healItemObject(item: HealResultItem): object {
     after: side(after(item)),
     size: item.objectSize ?? 0,
     ...(item.mts?.outcome !== undefined && { outcome: item.mts.outcome }),
+    ...(item.mts?.isLost === true && { lost: true }),
   };
 }
 
@@ -115,7 +122,9 @@ export class HealTally {
   objects = 0;
   objectsHealed = 0;
   objectsWhole = 0;
+  objectsFailed = 0;
   failed = 0;
+  lost = 0;
   quarantined = 0;
   bytes = 0;
   bytesHealed = 0;
@@ -138,7 +147,9 @@ export class HealTally {
       this.bytesHealed += item.objectSize ?? 0;
     }
     if (isObject && wasHealthy(item)) this.objectsWhole++;
+    else if (isObject && hasFailed(item)) this.objectsFailed++;
     if (hasFailed(item)) this.failed++;
+    if (item.mts?.isLost === true) this.lost++;
     if (item.mts?.outcome === 'quarantined') {
       // A quarantined item is no longer an object, so it is not missing from any drive.
       this.quarantined++;
@@ -215,7 +226,7 @@ interface SummaryOptions {
 
 /** The heal's totals and, if anything was missing, its findings by drive. */
 export function healSummary(tally: HealTally, { durationMs, isDryRun, detail, paint }: SummaryOptions): string {
-  const healable = tally.objects - tally.objectsWhole;
+  const healable = tally.objects - tally.objectsWhole - tally.objectsFailed;
   const drives = [...tally.drives]
     .filter(([, { bad }]) => bad > 0)
     .map(
@@ -235,6 +246,7 @@ export function healSummary(tally: HealTally, { durationMs, isDryRun, detail, pa
     ...(detail === '' ? [] : [paint.bad(`The heal stopped: ${detail}`)]),
     head,
     ...(tally.failed > 0 ? [paint.bad(`Failed:\t${plural(tally.failed, 'item')}`)] : []),
+    ...(tally.lost > 0 ? [paint.bad(`Lost:\t${plural(tally.lost, 'version')}; see \`mts cluster losses\``)] : []),
     ...(tally.quarantined > 0
       ? [`In quarantine:\t${plural(tally.quarantined, 'version')}; see \`mts admin quarantine list\``]
       : []),
@@ -253,6 +265,7 @@ export function healSummaryObject(tally: HealTally, durationMs: number, detail: 
     items_scanned: tally.items,
     items_healed: tally.itemsHealed,
     items_failed: tally.failed,
+    ...(tally.lost > 0 && { items_lost: tally.lost }),
     items_incomplete: tally.incomplete,
     items_quarantined: tally.quarantined,
     size: tally.bytes,
@@ -276,7 +289,12 @@ export function backgroundHealText(
   const behind = all
     .filter((drive) => drive.missedChanges > 0 && drive.state !== 'healing' && !isUnhealable(drive))
     .map(({ endpoint, missedChanges }) => `Healing ${plural(missedChanges, 'missed write')} on ${endpoint}`);
-  const pending = [...behind, ...(faults.length > 0 ? ['Healing waits until these are fixed:'] : []), ...faults];
+  const pending = [
+    ...(lossSentence(state) === '' ? [] : [paint.bad(lossSentence(state))]),
+    ...behind,
+    ...(faults.length > 0 ? ['Healing waits until these are fixed:'] : []),
+    ...faults,
+  ];
   const done =
     background.itemsHealed === 0
       ? []

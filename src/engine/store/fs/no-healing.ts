@@ -36,7 +36,12 @@ export const NO_HEALING: Healing = {
     restore: reject,
     empty: () => Promise.resolve(0),
   },
-  unreadable: { list: () => [], refresh: () => Promise.resolve() },
+  losses: {
+    list: () => Promise.resolve({ versions: [] }),
+    summary: () => Promise.resolve({ count: 0, first: [], countedMs: Date.now() }),
+    unsaved: () => [],
+    acknowledge: reject,
+  },
   start: () => undefined,
   close: () => Promise.resolve(),
 };

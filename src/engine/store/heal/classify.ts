@@ -44,7 +44,7 @@ function danglingReason(holders: number, size: number): string {
 }
 
 /** Why a version's data cannot be rebuilt; undefined where it can, or where there is none to rebuild. */
-function unrecoverableReason(
+export function unrecoverableReason(
   { intactCount }: SurveyedVersion,
   { agreed: { version } }: AgreedState,
 ): string | undefined {

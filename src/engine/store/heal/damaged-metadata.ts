@@ -7,7 +7,7 @@ import { serializeXlMeta, type XlMeta, type XlVersionEntry } from '../../../shar
 import { outcomeOf } from '../outcomes.js';
 import { changeFor, inlineStreams } from './heal-version.js';
 import type { VersionResult } from './heal-items.js';
-import type { LockedHealOptions } from './heal-options.js';
+import type { LockedHealOptions, Loss } from './heal-options.js';
 import type { HealSubject, Survey, SurveyedVersion } from './survey.js';
 import { removeUnreadable } from './unreadable.js';
 
@@ -17,7 +17,7 @@ import { removeUnreadable } from './unreadable.js';
  */
 export async function rewriteDamaged(subject: HealSubject, look: Survey, lock: LockHandle): Promise<boolean> {
   const { set, volume, path } = subject;
-  const damaged = look.responses.flatMap((response, slot) => (response.kind === 'corrupt' ? [slot] : []));
+  const damaged = damagedSlots(look);
   const agreed = look.versions.filter(({ state }) => state.kind === 'agreed');
   if (damaged.length === 0 || agreed.length < 2 || look.versions.some(({ state }) => state.kind === 'undecided'))
     return false;
@@ -51,6 +51,9 @@ function completeMeta(agreed: readonly SurveyedVersion[], slot: number): XlMeta 
   return { versions, inline };
 }
 
+const damagedSlots = ({ responses }: Pick<Survey, 'responses'>): number[] =>
+  responses.flatMap(({ kind }, slot) => (kind === 'corrupt' ? slot : []));
+
 export const REMNANT: VersionResult = {
   outcome: 'dangling',
   reason: 'its metadata is unreadable, and all other drives confirm that it was deleted',
@@ -58,7 +61,7 @@ export const REMNANT: VersionResult = {
 
 /** Slots with an unreadable xl.meta, if they are a minority and all other drives prove the object deleted. */
 export function remnantsOf({ responses }: Survey): number[] {
-  const damaged = responses.flatMap((response, slot) => (response.kind === 'corrupt' ? [slot] : []));
+  const damaged = damagedSlots({ responses });
   const isGone = responses.every(
     (response) => response.kind === 'corrupt' || (response.kind === 'absent' && response.isProof),
   );
@@ -73,7 +76,17 @@ export async function healRemnants(
   subject: HealSubject,
   { missedBy, lock, onRemnant }: LockedHealOptions,
   look: Survey,
+  loss: Loss | undefined,
 ): Promise<VersionResult | undefined> {
+  if (loss !== undefined) {
+    const isGivenUp = loss.state === 'closed' || loss.state === 'derived';
+    const holders = isGivenUp ? damagedSlots(look) : remnantsOf(look);
+    if (holders.length === 0) return undefined;
+    const result = { outcome: 'dangling', reason: loss.reason } as const;
+    return loss.state === 'unsaved' || onRemnant === undefined
+      ? result
+      : onRemnant({ subject, lock, holders, result, loss });
+  }
   const slots = remnantsOf(look);
   if (slots.length === 0) return undefined;
   await lock.check();

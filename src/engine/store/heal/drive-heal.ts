@@ -304,18 +304,20 @@ export class DriveHeal {
     if (drive.state !== 'online') throw new StorageError('drive-not-found', `the drive is ${drive.state}`);
     // No later object would fit either. The rebuild is retried when there is free space.
     if (!('reason' in items)) this.#stopIfBlocked(items);
-    if (shortage !== undefined && ('reason' in items || items.some(({ outcome }) => outcome === 'failed')))
-      throw shortage;
+    // Without its users and bucket settings, the set must not count as complete.
+    const stops = ({ outcome, isLost, type }: HealItem): boolean =>
+      outcome === 'failed' && (isLost !== true || type === 'metadata');
+    if (shortage !== undefined && ('reason' in items || items.some(stops))) throw shortage;
     const result = tally(items, slot);
     // The journal retries a failed object, so a few failures never restart the rebuild.
     if (result.failures.length > 0) await onEachDrive(set, (each) => each.noteMissed([slot], name));
     return result;
   }
 
-  #count(task: Task, { counts, failures }: Tally): void {
+  #count(task: Task, { counts, failures, lost = [] }: Tally): void {
     this.#tracker = counts.reduce(counted, this.#known);
     for (const { BytesDone, BytesSkipped } of counts) task.done({ objects: 1, bytes: BytesDone ?? BytesSkipped ?? 0 });
-    this.failures.push(...failures);
+    this.failures.push(...failures, ...lost);
     this.failures.splice(0, this.failures.length - FAILURES_MAX);
   }
 

@@ -15,6 +15,7 @@ export interface VersionResult {
   readonly failures?: ReadonlyMap<number, unknown>;
   /** True if bitrot was detected during the heal. */
   readonly isDamaged?: boolean;
+  readonly isUndecided?: boolean;
 }
 
 /**
@@ -54,6 +55,7 @@ export function healItems(
       drives,
       outcome: result.outcome,
       reason: result.reason,
+      ...(result.isUndecided === true && { isUndecided: true }),
     };
   });
 }

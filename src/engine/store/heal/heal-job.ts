@@ -32,7 +32,10 @@ export function healJob(heal: DriveHealStatus, { node, task, problem }: LiveHeal
     startedMs: heal.startedMs,
     endedMs: isFinished ? heal.lastUpdateMs : undefined,
     total: { objects: heal.objectsTotal, bytes: heal.bytesTotal },
-    error: isFinished && heal.itemsFailed > 0 ? 'The heal journal retries the objects that failed' : '',
+    error:
+      isFinished && heal.itemsFailed > 0
+        ? 'The heal journal retries the objects that failed, unless "mts cluster losses" lists them'
+        : '',
   };
   return jobStatus(header, [{ poolIndex, setIndex, record }], nowMs);
 }

@@ -2,9 +2,11 @@
  * Heals one object of a set, version by version: writes what the quorum agrees on to every online drive where it is
  * missing, outdated or corrupted. Nothing readable is ever deleted here: dangling versions are passed to `onDangling`.
  */
+import { orUndefined } from '../../../shared/base/index.js';
 import { withCurrentDrives, type LockHandle } from '../../cluster/index.js';
-import type { XlVersionEntry } from '../../../shared/format/index.js';
+import { isHidden, type XlVersionEntry } from '../../../shared/format/index.js';
 import { withLock } from '../context.js';
+import { hasUnreadable } from '../losses/verdict.js';
 import { healVersionOnDrives } from './heal-version.js';
 import { REMNANT, healRemnants, remnantsOf, rewriteDamaged } from './damaged-metadata.js';
 import { healItems, type VersionResult } from './heal-items.js';
@@ -12,7 +14,7 @@ import type { MetaResponse } from './object-state.js';
 import { survey, type HealSubject, type Survey, type SurveyedVersion } from './survey.js';
 import type { HealItem } from './types.js';
 import { isCertain, isHealthy, classifyVersion } from './classify.js';
-import type { LockedHealOptions, ObjectHealOptions } from './heal-options.js';
+import type { Assessment, LockedHealOptions, ObjectHealOptions } from './heal-options.js';
 
 /**
  * Returns an item for each version on any drive, or none if no drive has the object. Never rejects for drive errors;
@@ -20,22 +22,19 @@ import type { LockedHealOptions, ObjectHealOptions } from './heal-options.js';
  */
 export async function healObject({ set, ...location }: HealSubject, options: ObjectHealOptions): Promise<HealItem[]> {
   const { confirm } = options;
+  const name = `${location.volume}/${location.path}`;
   if (confirm === undefined && options.isLikely !== true) {
     const subject = { ...location, set: withCurrentDrives(set) };
     const initial = await survey(subject, options.scan);
     // Most objects are healthy, and checking needs no lock.
-    const isRemnant = remnantsOf(initial).length > 0;
-    if (
-      options.isDryRun ||
-      (initial.versions.every((version) => isHealthy(version, initial)) &&
-        !(isRemnant && options.onRemnant !== undefined))
-    ) {
-      return healItems(
-        subject,
-        initial,
-        isRemnant ? [REMNANT] : initial.versions.map((version) => classifyVersion(version, initial, subject.set.size)),
-        initial,
-      );
+    const needsLock = options.isDryRun
+      ? options.assess !== undefined && hasUnreadable(initial)
+      : hasUnreadable(initial) || !initial.versions.every((version) => isHealthy(version, initial));
+    if (!needsLock) return classified(subject, initial);
+    if (options.isDryRun) {
+      // Without a lock quorum, a dry run still reports what it has seen.
+      const assessed = withLock(location.context, name, () => assessOnly(subject, options), options.signal);
+      return (await orUndefined(assessed, 'write-quorum', 'timed-out')) ?? classified(subject, initial);
     }
   }
   const work = async (lock: LockHandle): Promise<HealItem[]> => {
@@ -46,7 +45,35 @@ export async function healObject({ set, ...location }: HealSubject, options: Obj
     await confirm?.(items, unresponsive);
     return items;
   };
-  return withLock(location.context, `${location.volume}/${location.path}`, work, options.signal);
+  return withLock(location.context, name, work, options.signal);
+}
+
+function classified(subject: HealSubject, look: Survey): HealItem[] {
+  const results = look.versions.map((version) => classifyVersion(version, look, subject.set.size));
+  return healItems(subject, look, remnantsOf(look).length > 0 ? [REMNANT] : results, look);
+}
+
+async function assessOnly(subject: HealSubject, options: ObjectHealOptions): Promise<HealItem[]> {
+  const look = await survey(subject, options.scan);
+  return withLosses(
+    classified(subject, look),
+    hasUnreadable(look) ? await options.assess?.(subject, look, options) : undefined,
+  );
+}
+
+function withLosses(items: readonly HealItem[], assessment: Assessment | undefined): HealItem[] {
+  return items.map((item) => {
+    const loss = assessment?.lost.get(item.versionId);
+    if (loss === undefined || loss.state === 'derived') return item;
+    if (item.outcome === 'quarantined') return { ...item, isLost: true };
+    const reason = item.outcome === 'failed' ? loss.reason : item.reason;
+    const remedy = item.outcome === 'failed' ? 'delete this version' : 'heal with --remove';
+    return {
+      ...item,
+      isLost: true,
+      reason: loss.state === 'closed' ? `${reason}; it was restored or acknowledged: ${remedy}` : reason,
+    };
+  });
 }
 
 interface Healed {
@@ -56,22 +83,29 @@ interface Healed {
 
 async function healLocked(subject: HealSubject, options: LockedHealOptions): Promise<Healed> {
   const before = await survey(subject, options.scan);
-  const remnant = await healRemnants(subject, options, before);
+  const assessment = hasUnreadable(before) ? await options.assess?.(subject, before, options) : undefined;
+  const remnant = await healRemnants(subject, options, before, assessment?.lost.get(''));
   const isChanged = remnant !== undefined || (await rewriteDamaged(subject, before, options.lock));
   const now = isChanged ? await survey(subject, options.scan) : before;
   const results: VersionResult[] = remnant === undefined ? [] : [remnant];
   let isDamaged = false;
   for (const version of now.versions) {
-    const result = await healVersion(subject, options, now, version);
+    const result = await healVersion(subject, options, now, version, assessment);
     isDamaged ||= result.isDamaged === true;
     results.push(result);
   }
-  const items = healItems(subject, before, results, now);
+  const items = withLosses(healItems(subject, before, results, now), assessment);
+  await assessment?.keep(new Set(items.flatMap(({ outcome, versionId }) => (outcome === 'healed' ? [] : versionId))));
   const isBare =
     remnant === undefined && results.length > 0 && results.every(({ outcome }) => outcome === 'quarantined');
   if (isBare && now.responses.some(({ kind }) => kind === 'corrupt')) {
-    // Once the dangling versions are quarantined, corrupted metadata is recognized as a deletion's remnant.
-    const rest = await healLocked(subject, options);
+    // Once the dangling versions are quarantined, corrupted metadata is their remnant, and no further loss.
+    const [loss] = assessment?.lost.values() ?? [];
+    const inherited = assessment && {
+      ...assessment,
+      lost: new Map(loss && [['', { ...loss, state: 'closed' as const }]]),
+    };
+    const rest = await healLocked(subject, { ...options, assess: inherited && (() => Promise.resolve(inherited)) });
     return { items: [...items, ...rest.items], unresponsive: rest.unresponsive };
   }
   if (!isDamaged || options.scan !== 'normal') return { items, unresponsive: unresponsiveSlots(now) };
@@ -101,15 +135,30 @@ async function healVersion(
   options: LockedHealOptions,
   initial: Survey,
   version: SurveyedVersion,
+  assessment: Assessment | undefined,
 ): Promise<VersionResult> {
   const { state } = version;
   const result = classifyVersion(version, initial, subject.set.size);
   if (result.outcome === 'healable' && state.kind === 'agreed')
     return healVersionOnDrives(subject, options, version, state);
   const entry = state.kind === 'agreed' ? state.agreed.entry : state.entry;
-  if ((result.outcome !== 'dangling' && state.kind !== 'dangling') || options.onDangling === undefined) return result;
+  const loss = assessment?.lost.get(state.versionId);
+  const isSplit = loss !== undefined && state.kind === 'undecided';
+  if ((result.outcome !== 'dangling' && state.kind !== 'dangling' && !isSplit) || options.onDangling === undefined)
+    return result;
+  // The remains are the only evidence of a loss until the list has it.
+  const isUndecided = loss === undefined && assessment?.harmless.has(state.versionId) === false && !isHidden(entry);
+  if (isUndecided || loss?.state === 'unsaved') return { ...result, isUndecided };
   const holders = initial.responses.flatMap((response, slot) => (holds(response, entry) ? [slot] : []));
-  return options.onDangling({ subject, lock: options.lock, entry, holders, isCertain: isCertain(version), result });
+  return options.onDangling({
+    subject,
+    lock: options.lock,
+    entry,
+    holders,
+    isCertain: isCertain(version) || (isSplit && loss.state !== 'open'),
+    result,
+    loss,
+  });
 }
 
 function holds(response: MetaResponse, { header }: XlVersionEntry): boolean {

@@ -2,7 +2,7 @@
 import type { LockHandle } from '../../cluster/index.js';
 import type { XlVersionEntry } from '../../../shared/format/index.js';
 import type { VersionResult } from './heal-items.js';
-import type { HealSubject } from './survey.js';
+import type { HealSubject, Survey } from './survey.js';
 import type { HealItem, HealScan } from './types.js';
 
 export interface ObjectHealOptions {
@@ -15,12 +15,31 @@ export interface ObjectHealOptions {
   readonly confirm?: ((items: readonly HealItem[], silent: ReadonlySet<number>) => Promise<void>) | undefined;
   /** Slots that are known to have missed a change of the object. */
   readonly missedBy?: ReadonlySet<number> | undefined;
+  /** Called under the object's lock if a version is unreadable, before anything is changed. */
+  readonly assess?:
+    | ((subject: HealSubject, look: Survey, options: ObjectHealOptions) => Promise<Assessment>)
+    | undefined;
   /** Handles a dangling version, which can never be read again. The caller holds the object's lock. */
   readonly onDangling?:
     | ((dangling: DanglingVersion) => Promise<Pick<VersionResult, 'outcome' | 'reason' | 'failures'>>)
     | undefined;
   /** Handles a deletion's remnant. The caller holds the object's lock. */
   readonly onRemnant?: ((remnant: Remnant) => Promise<Pick<VersionResult, 'outcome' | 'reason'>>) | undefined;
+}
+
+export interface Loss {
+  readonly reason: string;
+  /** `open`: it is on the list. `closed`: it was restored or acknowledged. `derived`: the server writes it anew. */
+  readonly state: 'open' | 'closed' | 'unsaved' | 'derived';
+}
+
+/** By version ID, which is empty for unreadable metadata. An unreadable version that it omits is undecided. */
+export interface Assessment {
+  readonly lost: ReadonlyMap<string, Loss>;
+  /** The remains of deletions and of failed writes. */
+  readonly harmless: ReadonlySet<string>;
+  /** Records which harmless remains the heal has left on the drives. */
+  readonly keep: (versionIds: ReadonlySet<string>) => Promise<void>;
 }
 
 /** A version that too few drives have, whole or in parts. */
@@ -33,12 +52,13 @@ export interface DanglingVersion {
   readonly holders: readonly number[];
   /** False while some drive is unreachable or inconclusive: it may still have what is missing. */
   readonly isCertain: boolean;
+  readonly loss?: Loss | undefined;
   /** The result to report if no action is taken. */
   readonly result: Pick<VersionResult, 'outcome' | 'reason'>;
 }
 
 /** Unreadable metadata of an object that all other drives confirm as deleted. */
-export interface Remnant extends Pick<DanglingVersion, 'subject' | 'lock' | 'result'> {
+export interface Remnant extends Pick<DanglingVersion, 'subject' | 'lock' | 'result' | 'loss'> {
   /** Slots of the drives that have it. */
   readonly holders: readonly number[];
 }

@@ -6,6 +6,7 @@ import { allSets, halfOf, type ErasureSet } from '../../cluster/index.js';
 import type { ChangedName } from '../../drive/index.js';
 import { encodeObjectPath } from '../../../shared/format/index.js';
 import type { StoreContext } from '../context.js';
+import type { LossList } from '../losses/loss-list.js';
 import { uploadsOfSet, type FoundUpload } from '../multipart/list-uploads.js';
 import { onEachDrive } from '../outcomes.js';
 import type { DriveProblems } from './drive-problems.js';
@@ -21,13 +22,12 @@ import type { HealSubject } from './survey.js';
 import { isListingCache } from './system-prefixes.js';
 import { healWholeDrive } from './tracker-file.js';
 import type { HealItem, HealOptions } from './types.js';
-import type { UnreadableObjects } from './unreadable-objects.js';
 
 export interface HealerOptions {
   readonly context: StoreContext;
   readonly quarantine: DriveQuarantine;
   readonly problems: DriveProblems;
-  readonly unreadable: UnreadableObjects;
+  readonly losses: Pick<LossList, 'assess'>;
 }
 
 export class Healer {
@@ -49,7 +49,8 @@ export class Healer {
         scan,
         signal,
         onDangling: async (dangling) => {
-          if (dangling.isCertain && (await missedRemoval(set, name, dangling.holders))) return removeStale(dangling);
+          if (dangling.loss === undefined && dangling.isCertain && (await missedRemoval(set, name, dangling.holders)))
+            return removeStale(dangling);
           return remove ? quarantine.put(dangling) : dangling.result;
         },
         ...(remove && { onRemnant: (remnant) => quarantine.putRemnant(remnant) }),
@@ -78,6 +79,7 @@ export class Healer {
     const { set, volume, path, slots } = missed;
     const onDangling: ObjectHealOptions['onDangling'] = async (dangling) => {
       const isStale =
+        dangling.loss === undefined &&
         dangling.holders.every((slot) => slots.has(slot)) &&
         (dangling.isCertain || !(await mayBeLost(set, { volume, path }, dangling.holders)));
       return isStale ? removeStale(dangling) : this.options.quarantine.handleDangling(dangling);
@@ -125,10 +127,27 @@ export class Healer {
     this.losses(set, slot, `the directory of the bucket ${bucket}`);
 
   async #object(location: Omit<HealSubject, 'context'>, options: ObjectHealOptions): Promise<HealItem[]> {
-    const { context, problems } = this.options;
-    const items = await healObject({ ...location, context, onLostBucket: this.#onLostBucket }, options);
+    const { context, problems, losses, quarantine } = this.options;
+    const { onDangling, onRemnant } = options;
+    const items = await healObject(
+      { ...location, context, onLostBucket: this.#onLostBucket },
+      {
+        ...options,
+        assess: (...key) => losses.assess(...key),
+        onDangling: async (dangling) => {
+          const { loss, result } = dangling;
+          if (loss?.state === 'derived') return removeStale(dangling);
+          // Remains without a quorum of either kind make the listing of their prefix fail.
+          if (loss?.state === 'closed' && result.outcome === 'failed') return quarantine.put(dangling);
+          return onDangling?.(dangling) ?? result;
+        },
+        onRemnant: async (remnant) =>
+          (remnant.loss?.state ?? 'open') === 'open'
+            ? (onRemnant?.(remnant) ?? remnant.result)
+            : quarantine.putRemnant(remnant),
+      },
+    );
     if (!options.isDryRun) problems.recordItems(location.set, `${location.volume}/${location.path}`, items);
-    this.options.unreadable.record(location, options.scan, items);
     return items;
   }
 }
@@ -154,6 +173,6 @@ async function mayBeLost(set: ErasureSet, name: ChangedName, holders: readonly n
 /** What a heal would do about a version whose removal some drives missed. */
 async function withRemoval(set: ErasureSet, name: ChangedName, item: HealItem): Promise<HealItem> {
   const holders = item.drives.filter(({ before }) => before === 'ok').map(({ slot }) => slot);
-  if (item.outcome !== 'dangling' || !(await missedRemoval(set, name, holders))) return item;
+  if (item.outcome !== 'dangling' || item.isLost === true || !(await missedRemoval(set, name, holders))) return item;
   return { ...item, outcome: 'healable', reason: 'the drives that still have it missed its deletion' };
 }

@@ -1,9 +1,14 @@
 /** The store's healing: requested heals and background healing. */
 import { errorStack, StorageError, type Schedule } from '../../../shared/base/index.js';
+import { encodeObjectPath } from '../../../shared/format/index.js';
 import type { StoredParity } from '../../../shared/health/index.js';
 import { allSets, type Deployment, type ErasureSet } from '../../cluster/index.js';
 import type { Activity } from '../activity.js';
 import type { StoreContext } from '../context.js';
+import { keysOfSet } from '../list/set-keys.js';
+import { isComplete } from '../losses/failed-reads.js';
+import { LossList } from '../losses/loss-list.js';
+import { outcomeOf } from '../outcomes.js';
 import { Inventory, type SetInventory } from '../scan/inventory.js';
 import { ParityHistory } from '../scan/parity-history.js';
 import { Scanner, totalOf, type ScannerOptions } from '../scan/scanner.js';
@@ -34,7 +39,6 @@ import type {
   JournalStatus,
   ScannerStatus,
 } from './types.js';
-import { UnreadableObjects } from './unreadable-objects.js';
 
 /** This node among the others. */
 export interface JobCluster {
@@ -58,6 +62,8 @@ export interface HealingOptions extends Pick<ScannerOptions, 'visitorsOf'> {
   readonly notices: DamageNotices;
   /** Throws read-quorum. */
   readonly listBuckets: () => Promise<readonly { readonly name: string; readonly createdMs: number }[]>;
+  /** Negative or 0 if the bucket has no settings. */
+  readonly bucketCreatedMs: (bucket: string) => Promise<number>;
   readonly schedule: Schedule;
   /** Small objects below `.minio.sys`. */
   readonly objects: SystemObjects;
@@ -69,6 +75,7 @@ export interface HealingOptions extends Pick<ScannerOptions, 'visitorsOf'> {
 /** Concurrent heals per set. Small objects wait for their drive's journal, which handles many at once. */
 const SET_CONCURRENCY = 16;
 const DRIVES_PAUSE_MS = 10_000;
+const PRUNE_PAUSE_MS = 3_600_000;
 /** An old copy of a drive is recognized when it is older than this. */
 const GENERATION_INTERVAL_MS = 60_000;
 /** The scanner pauses at most once for this many keys. */
@@ -76,7 +83,7 @@ const SCAN_SLICE_KEYS = 200;
 
 export class StoreHealing implements Healing {
   readonly quarantine: DriveQuarantine;
-  readonly unreadable: UnreadableObjects;
+  readonly losses: LossList;
   /** Heals the damage that operations detect. */
   readonly noticed: BackgroundHeals;
   readonly #deployment: Deployment;
@@ -90,6 +97,8 @@ export class StoreHealing implements Healing {
   readonly #driveHeals: DriveHeals;
   readonly #journal: Journal;
   readonly #rounds: readonly PeriodicTask[];
+  /** The lost buckets of each set whose objects this process has listed. */
+  readonly #vanished = new Set<string>();
   #boot: Promise<void> | undefined;
 
   /** Each component is given the ones created before it. */
@@ -109,8 +118,8 @@ export class StoreHealing implements Healing {
     this.#deployment = deployment;
     this.quarantine = new DriveQuarantine(context);
     const problems = (this.#problems = new DriveProblems(log));
-    const unreadable = (this.unreadable = new UnreadableObjects(context));
-    const healer = (this.#healer = new Healer({ context, quarantine: this.quarantine, problems, unreadable }));
+    const losses = (this.losses = new LossList(context, objects, options.bucketCreatedMs));
+    const healer = (this.#healer = new Healer({ context, quarantine: this.quarantine, problems, losses }));
     this.#requested = new RequestedHeals(healer, deployment, listBuckets);
     const noticed = (this.noticed = new BackgroundHeals({
       notices,
@@ -195,7 +204,12 @@ export class StoreHealing implements Healing {
           await journal.round(signal);
         },
       ),
-      rounds(DRIVES_PAUSE_MS, () => this.#findLostBuckets()),
+      rounds(DRIVES_PAUSE_MS, (signal) => this.#findLostBuckets(signal)),
+      rounds(DRIVES_PAUSE_MS, async () => void (await outcomeOf(losses.saveRemaining()))),
+      rounds(
+        PRUNE_PAUSE_MS,
+        async (signal) => void (scanner.status().isLeader && (await outcomeOf(losses.prune(signal)))),
+      ),
       rounds(GENERATION_INTERVAL_MS, () => generations.increment()),
       ...allSets(deployment).map((set) => rounds(DRIVES_PAUSE_MS, (signal) => driveHeals.round(set, signal))),
     ];
@@ -267,7 +281,7 @@ export class StoreHealing implements Healing {
     // Tasks are aborted first, so that they take the closed queue for an interruption.
     const loops = [this.#scanner, ...this.#rounds].map((loop) => loop.close());
     this.#queue.close();
-    await Promise.all([this.#boot, ...loops, this.noticed.close()]);
+    await Promise.all([this.#boot, ...loops, this.noticed.close(), this.losses.close()]);
   }
 
   async #newestFirst(): Promise<string[]> {
@@ -286,8 +300,20 @@ export class StoreHealing implements Healing {
   }
 
   /** Detects buckets that were manually deleted from a drive, without checking each object. */
-  async #findLostBuckets(): Promise<void> {
-    for (const set of allSets(this.#deployment))
-      for (const bucket of await missingDirectories(set)) await this.#healer.bucket(bucket);
+  async #findLostBuckets(signal: AbortSignal): Promise<void> {
+    for (const set of allSets(this.#deployment)) {
+      const { incomplete, belowQuorum } = await missingDirectories(set);
+      for (const bucket of incomplete) await this.#healer.bucket(bucket);
+      for (const bucket of belowQuorum) await outcomeOf(this.#checkVanished(set, bucket, signal));
+    }
+  }
+
+  /** The scanner does not see a bucket that most drives lack. If its settings still exist, it was not deleted. */
+  async #checkVanished(set: ErasureSet, volume: string, signal: AbortSignal): Promise<void> {
+    const name = `${set.id}/${volume}`;
+    if (this.#vanished.has(name) || !isComplete(set) || (await this.options.bucketCreatedMs(volume)) <= 0) return;
+    for await (const { key } of keysOfSet(set, volume, { prefix: '', from: '', signal }))
+      await this.#healer.inBackground({ set, volume, path: encodeObjectPath(key) }, { scan: 'normal', signal });
+    this.#vanished.add(name);
   }
 }

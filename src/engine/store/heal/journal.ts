@@ -242,8 +242,9 @@ export class Journal {
   }
 }
 
-/** True if a version needs no more work on a drive. Dangling versions are left to the scanner. */
-function isHealed({ outcome, drives }: HealItem, slot: number): boolean {
+/** True if a version needs no more work on a drive. Lost and dangling versions are left to the scanner. */
+function isHealed({ outcome, drives, isLost, isUndecided }: HealItem, slot: number): boolean {
+  if (isLost === true || isUndecided === true) return isLost === true;
   if (outcome === 'failed') return drives[slot]?.before !== 'ok' && drives[slot]?.after === 'ok';
   return outcome !== 'skipped' && outcome !== 'healable';
 }
@@ -261,7 +262,17 @@ async function healBucketChange(
   const absent = others.filter(
     ({ error, drive }) => isStorageError(error, 'volume-not-found') && drive !== undefined && !set.isHealing(drive),
   ).length;
-  if (!exists && absent < halfOf(set.size)) return [];
+  if (!exists && absent < halfOf(set.size)) {
+    // The drives that had the bucket were lost. Its objects are listed as lost, and no drive can add anything.
+    const hasAll = looks.every(
+      ({ drive, error }) =>
+        drive !== undefined &&
+        !set.isHealing(drive) &&
+        (error === undefined || isStorageError(error, 'volume-not-found')),
+    );
+    const isLost = hasAll && looks.filter(({ error }) => error === undefined).length < halfOf(set.size);
+    return isLost ? [...slots].filter((slot) => looks[slot]?.error !== undefined) : [];
+  }
   const done: number[] = [];
   for (const slot of slots) {
     const drive = set.drives[slot];

@@ -1,5 +1,6 @@
 /** Buckets whose whole directory is gone from a drive. The drive is healed, and its missing objects prove nothing. */
 import { halfOf, type ErasureSet } from '../../cluster/index.js';
+import { isBucketName } from '../buckets/bucket-name.js';
 import { onEachDrive } from '../outcomes.js';
 
 /**
@@ -23,15 +24,18 @@ export async function createMissingDirectory(
   await set.drives[slot]?.makeVolume(bucket);
 }
 
-/** Buckets that half of the drives have and some drive of this server lacks. */
-export async function missingDirectories(set: ErasureSet): Promise<string[]> {
-  if (!set.drives.some((drive) => drive?.isLocal === true)) return [];
+/** Buckets that some drive of this server lacks: `incomplete` if half of the drives have them. */
+export async function missingDirectories(set: ErasureSet): Promise<Record<'incomplete' | 'belowQuorum', string[]>> {
+  if (!set.drives.some((drive) => drive?.isLocal === true)) return { incomplete: [], belowQuorum: [] };
   const lists = await onEachDrive(set, (drive) => drive.listVolumes());
   const known = lists.map(({ value }) => value && new Set(value.map(({ name }) => name)));
   const names = new Set(known.flatMap((list) => [...(list ?? [])]));
-  return [...names].filter(
-    (name) =>
-      known.filter((list) => list?.has(name)).length >= halfOf(set.size) &&
-      known.some((list, slot) => set.drives[slot]?.isLocal === true && list?.has(name) === false),
+  const missing = [...names].filter((name) =>
+    known.some((list, slot) => set.drives[slot]?.isLocal === true && list?.has(name) === false),
   );
+  const hasQuorum = (name: string): boolean => known.filter((list) => list?.has(name)).length >= halfOf(set.size);
+  return {
+    incomplete: missing.filter(hasQuorum),
+    belowQuorum: missing.filter((name) => !hasQuorum(name) && isBucketName(name)),
+  };
 }

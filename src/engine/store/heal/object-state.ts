@@ -12,8 +12,8 @@ import type { HealDriveState } from './types.js';
 export type MetaResponse =
   | { readonly kind: 'meta'; readonly meta: XlMeta }
   /** `isProof`: false for a drive that is being healed, where absence proves nothing. */
-  | { readonly kind: 'absent'; readonly isProof: boolean }
-  | { readonly kind: 'corrupt' | 'offline' | 'unknown'; readonly reason: string };
+  | { readonly kind: 'absent'; readonly isProof: boolean; readonly lacksBucket?: boolean }
+  | { readonly kind: 'corrupt' | 'offline' | 'unknown'; readonly reason: string; readonly isDenied?: boolean };
 
 export type DataState = 'ok' | 'missing' | 'corrupt' | 'offline' | 'unknown';
 
@@ -24,7 +24,7 @@ export type VersionState = {
   readonly metas: readonly HealDriveState[];
 } & (
   | { readonly kind: 'agreed'; readonly agreed: AgreedVersion }
-  /** Too few hold it, and all others are known to lack it. `entry` is one of theirs. */
+  /** Too few hold it, and all others are known to lack it. `entry` is the newest of theirs. */
   | { readonly kind: 'dangling'; readonly entry: XlVersionEntry }
   /** Undecided until more drives respond. */
   | { readonly kind: 'undecided'; readonly entry: XlVersionEntry; readonly reason: string }
@@ -37,7 +37,9 @@ export function versionStates(responses: readonly MetaResponse[]): VersionState[
   const reports = responses.map(versionsOfResponse);
   return versionIdsOf(responses).flatMap((versionId): VersionState | [] => {
     const holders = responses.map((response) => entryOf(response, versionId));
-    const [entry] = holders.flatMap((held) => (held === undefined ? [] : [held]));
+    const [entry] = holders
+      .flatMap((held) => (held === undefined ? [] : [held]))
+      .sort((a, b) => Number(b.header.modTimeNs - a.header.modTimeNs));
     if (entry === undefined) throw new Error('assertion failed: a version id comes from some drive');
     const agreedState = (agreed: AgreedVersion): VersionState => ({
       kind: 'agreed',
@@ -87,7 +89,7 @@ function versionIdsOf(responses: readonly MetaResponse[]): string[] {
   return [...newest].sort(([, a], [, b]) => (a === b ? 0 : a > b ? -1 : 1)).map(([versionId]) => versionId);
 }
 
-function entryOf(response: MetaResponse, versionId: string): XlVersionEntry | undefined {
+export function entryOf(response: MetaResponse, versionId: string): XlVersionEntry | undefined {
   return response.kind === 'meta'
     ? response.meta.versions.find(({ header }) => header.versionId === versionId)
     : undefined;

@@ -69,11 +69,13 @@ export interface Survey {
 const BUSY_WAIT_MS = 2000;
 
 /** Queries every drive. Rejects only on bugs. */
-export async function survey(subject: HealSubject, scan: HealScan): Promise<Survey> {
+export async function survey(subject: HealSubject, scan: HealScan, onlyVersionId?: string): Promise<Survey> {
   const { set } = subject;
   const responses = await Promise.all(set.drives.map((drive) => queryMeta(subject, drive)));
   const versions: SurveyedVersion[] = [];
-  for (const state of versionStates(responses)) versions.push(await surveyVersion(subject, responses, state, scan));
+  for (const state of versionStates(responses))
+    if ((onlyVersionId ?? state.versionId) === state.versionId)
+      versions.push(await surveyVersion(subject, responses, state, scan));
   return { responses, versions };
 }
 
@@ -89,7 +91,7 @@ async function queryMeta({ context, set, volume, path }: HealSubject, drive: Dri
   if (outcome.ok) return { kind: 'meta', meta: outcome.value };
   const { error } = outcome;
   if (isStorageError(error, 'file-not-found', 'volume-not-found'))
-    return { kind: 'absent', isProof: !set.isHealing(drive) };
+    return { kind: 'absent', isProof: !set.isHealing(drive), lacksBucket: error.code === 'volume-not-found' };
   if (!(error instanceof StorageError)) throw error;
   // A file with denied access is replaced like a corrupted one; if the directory denies that too, the heal reports it.
   const kind = isStorageError(error, 'metadata-corrupt', 'file-access-denied')
@@ -97,7 +99,7 @@ async function queryMeta({ context, set, volume, path }: HealSubject, drive: Dri
     : isStorageError(error, 'drive-not-found', 'drive-unformatted', 'drive-foreign')
       ? 'offline'
       : 'unknown';
-  return { kind, reason: error.message };
+  return { kind, reason: error.message, isDenied: error.code === 'file-access-denied' };
 }
 
 async function surveyVersion(

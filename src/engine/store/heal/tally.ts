@@ -10,6 +10,8 @@ export interface Tally {
   /** Those of `counts` that failed or changed the drive. */
   readonly changes: readonly Count[];
   readonly failures: readonly HealFailure[];
+  /** They count as failed, but are not retried. */
+  readonly lost?: readonly HealFailure[];
 }
 
 export const NOTHING: Tally = { counts: [], changes: [], failures: [] };
@@ -19,9 +21,14 @@ export function tally(result: readonly HealItem[] | HealFailure, slot: number): 
   if ('reason' in result) return { counts: [{ ItemsFailed: 1 }], changes: [{ ItemsFailed: 1 }], failures: [result] };
   const [unchanged, changes]: [Count[], Count[]] = [[], []];
   const failures: HealFailure[] = [];
-  for (const { drives, outcome, size, bucket, object, versionId, reason } of result) {
+  const lost: HealFailure[] = [];
+  for (const { isLost, isUndecided, drives, outcome, size, bucket, object, versionId, reason } of result) {
     const drive = drives[slot];
-    if (outcome === 'skipped' || outcome === 'dangling') unchanged.push({ ItemsSkipped: 1, BytesSkipped: size });
+    if (isLost === true) {
+      unchanged.push({ ItemsFailed: 1, BytesFailed: size });
+      lost.push({ bucket, object, versionId, reason: `it is lost: ${reason}` });
+    } else if (outcome === 'skipped' || (outcome === 'dangling' && isUndecided !== true))
+      unchanged.push({ ItemsSkipped: 1, BytesSkipped: size });
     else if (drive?.after === 'ok' && (outcome !== 'failed' || drive.before !== 'ok'))
       (drive.before === 'ok' ? unchanged : changes).push({ ItemsHealed: 1, BytesDone: size });
     else {
@@ -29,10 +36,10 @@ export function tally(result: readonly HealItem[] | HealFailure, slot: number): 
       failures.push({ bucket, object, versionId, reason: drive?.reason ?? reason });
     }
   }
-  return { counts: [...unchanged, ...changes], changes, failures };
+  return { counts: [...unchanged, ...changes], changes, failures, lost };
 }
 
 /** For a key that may have been counted before. */
 export function withoutUnchanged(result: Tally): Tally {
-  return { ...result, counts: result.changes };
+  return { ...result, counts: result.changes, lost: [] };
 }

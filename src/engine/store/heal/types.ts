@@ -5,7 +5,7 @@
 
 import type { StorageErrorCode } from '../../../shared/base/index.js';
 import type { BucketUsage, HealingTracker } from '../../../shared/format/index.js';
-import type { StoredParity } from '../../../shared/health/index.js';
+import type { LossPage, LossSummary, LostVersion, StoredParity } from '../../../shared/health/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 import type { JobStatus } from '../../jobs/index.js';
 import type { SetInventory } from '../scan/inventory.js';
@@ -88,6 +88,8 @@ export interface HealItem {
   readonly isReduced?: boolean;
   /** No heal can bring it back, and it is or was on the list of lost versions. */
   readonly isLost?: boolean;
+  /** It is unreadable, and whether it is lost depends on offline drives or on an interrupted write. */
+  readonly isUndecided?: boolean;
   /** By slot; for a bucket, the drives of all sets. */
   readonly drives: readonly HealDrive[];
   readonly outcome: HealOutcome;
@@ -103,11 +105,15 @@ export interface HealFailure {
   readonly reason: string;
 }
 
-/** An object that clients cannot read although all drives are online. */
-export interface UnreadableObject {
-  readonly bucket: string;
-  readonly key: string;
-  readonly reason: string;
+export interface Losses {
+  /** One page, without the versions that have been restored. Throws read-quorum. */
+  list(after: string): Promise<LossPage>;
+  /** Waits at most a second for a current count. Never rejects. */
+  summary(): Promise<LossSummary>;
+  /** What this node has found but could not add to the stored list yet. */
+  unsaved(): LostVersion[];
+  /** Takes versions off the list, and returns how many of them were on it. */
+  acknowledge(ids: readonly string[]): Promise<number>;
 }
 
 /** A drive's rebuild according to its tracker. Finished ones are reported until the drive is removed. */
@@ -273,8 +279,7 @@ export interface Healing {
   /** Missed writes, as recorded on this server's drives. */
   journal(): Promise<JournalStatus[]>;
   readonly quarantine: Quarantine;
-  /** Objects damaged beyond parity that requests or the scanner have come across. `refresh` checks them again. */
-  readonly unreadable: { list(): UnreadableObject[]; refresh(): Promise<void> };
+  readonly losses: Losses;
   /** Starts background healing. Call it after `recover`. */
   start(): void;
   /** Stops background healing and waits for the work in progress. */

@@ -205,6 +205,8 @@ class VersionLookup {
     const verified = hasNewer
       ? decideVersion(await withoutUnhealed(reports, this.#drives, { volume, path }), versionId)
       : decided;
+    // A heal finds out whether that version is lost.
+    if (hasNewer) this.query.onDamage?.(reports.flatMap((report, slot) => (typeof report === 'string' ? [] : slot)));
     const decision = verified.kind === 'unknown' ? verified : decided;
     const isOpen = decision.kind === 'unknown' || (hasNewer && skipsListedVersion(reports, versionId, decision));
     // A change holds the key's lock, so no commit is in progress. One may have been interrupted.

@@ -108,10 +108,11 @@ async function recoverOne(
   const decision = await decideOutcome(set, leftovers);
   if (decision === 'open') return undefined;
   const isDone = decision === 'done';
-  // Drives without leftovers either settled the transaction or missed it; healing checks which.
-  const missed = isDone
-    ? set.drives.flatMap((drive, slot) => (leftovers.some((leftover) => leftover.drive === drive) ? [] : [slot]))
-    : [];
+  // Drives without leftovers either settled the transaction or missed it; healing checks which. An offline drive may
+  // have committed a dropped one, whose version would look lost without a journal entry.
+  const missed = set.drives.flatMap((drive, slot) =>
+    leftovers.some((leftover) => leftover.drive === drive) || (!isDone && drive?.state === 'online') ? [] : [slot],
+  );
   const overtaken: Leftover[] = [];
   await Promise.all(
     leftovers.map(async (leftover) => {

@@ -151,7 +151,7 @@ function wireItem({ id, item }: NumberedItem): object {
     before: side('before'),
     after: side('after'),
     objectSize: item.size,
-    mts: { outcome: item.outcome, isDeleteMarker: item.isDeleteMarker },
+    mts: { outcome: item.outcome, isDeleteMarker: item.isDeleteMarker, ...(item.isLost === true && { isLost: true }) },
   };
 }
 

@@ -1,22 +1,27 @@
 /** `info`, `storageinfo`, `datausageinfo`: the cluster's status, drives and usage. */
+import { percentOf } from '../../../engine/jobs/index.js';
 import { sum } from '../../../shared/base/index.js';
 import { arnOf } from '../../../shared/bucket/index.js';
 import { allSets, type ErasureSet } from '../../../engine/cluster/index.js';
 import type { BucketUsage, DataUsage } from '../../../engine/store/index.js';
+import { LOSS_PAGE_SIZE, type LostVersion } from '../../../shared/health/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
+import { withDriveTimeout } from '../local-report.js';
 import type { DriveReport, NodeReport } from '../node-report.js';
 import { replicationLags } from '../replication-lag.js';
 import { wireDrive, wireTime } from '../drive-json.js';
 import { kmsServers } from './kms.js';
 
 export async function serverInfo(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const [reports, buckets, kmsStatus, warnings, replication] = await Promise.all([
+  const [reports, buckets, kmsStatus, warnings, replication, { first, ...losses }, moves] = await Promise.all([
     context.nodes.reports(),
     context.store.listBuckets().catch(() => undefined),
     kmsServers(context),
     // Without a quorum the state of the drives must still be reported.
     context.sites.warnings().catch(() => []),
     context.replication.status().then(({ targets }) => replicationLags(targets)),
+    context.healing.losses.summary(),
+    runningMoves(context),
   ]);
   const counted = context.healing.usage();
   const usage = totalUsage(counted);
@@ -30,8 +35,14 @@ export async function serverInfo(context: AdminContext, request: AdminRequest): 
   const retiredPools = context.deployment.pools.flatMap(({ index }) =>
     inUse.pools.some((pool) => pool.index === index) ? [] : index,
   );
-  const lists = Object.entries({ warnings, replication, retiredPools }).filter(([, list]) => list.length > 0);
-  const extensions = { ...Object.fromEntries(lists), ...(context.isIsolated && { isolated: true }) };
+  const lists = Object.entries({ warnings, replication, retiredPools, moves }).filter(([, list]) => list.length > 0);
+  const storedParity = context.deployment.pools.map(({ sets }) => sets.map((set) => context.healing.storedParity(set)));
+  const extensions = {
+    storedParity,
+    losses,
+    ...Object.fromEntries(lists),
+    ...(context.isIsolated && { isolated: true }),
+  };
   return {
     json: {
       mode: 'online',
@@ -62,11 +73,21 @@ export async function serverInfo(context: AdminContext, request: AdminRequest): 
         totalSets: context.deployment.pools.map((pool) => pool.sets.length),
         totalDrivesPerSet: context.deployment.pools.map((pool) => pool.sets[0]?.size ?? 0),
       },
-      servers: reports.map((report) => server(context, request, report)),
+      servers: reports.map((report, index) => server(context, request, report, index === 0 ? first : [])),
       pools: pools(context, drives, usage),
-      ...(Object.keys(extensions).length > 0 && { mts: extensions }),
+      mts: extensions,
     },
   };
+}
+
+const MOVING_JOBS = ['decommission', 'rebalance', 'upgrade-parity'];
+
+async function runningMoves({ jobs }: AdminContext): Promise<object[]> {
+  const all = await withDriveTimeout(jobs.list({ activeAfterMs: Infinity }));
+  const running = Array.isArray(all)
+    ? all.filter(({ state, kind }) => state === 'running' && MOVING_JOBS.includes(kind))
+    : [];
+  return running.map((job) => ({ id: job.id, kind: job.kind, percent: percentOf(job) }));
 }
 
 interface TargetStatus {
@@ -117,7 +138,15 @@ function records(reports: readonly NodeReport[]): object {
   return { ...(logger.length > 0 && { logger }), ...(audit.length > 0 && { audit }) };
 }
 
-function server(context: AdminContext, request: AdminRequest, report: NodeReport): object {
+function server(
+  context: AdminContext,
+  request: AdminRequest,
+  report: NodeReport,
+  listed: readonly LostVersion[],
+): object {
+  const unreadable = [...listed, ...(report.unreadable ?? [])]
+    .slice(0, LOSS_PAGE_SIZE)
+    .map(({ bucket, key, reason }) => ({ bucket, key, reason }));
   const withMetrics = request.query.get('metrics') === 'true';
   const poolNumbers = [...new Set(report.drives.map(({ poolIndex }) => poolIndex + 1))].sort((a, b) => a - b);
   const { process, drives, heals } = report;
@@ -157,7 +186,7 @@ function server(context: AdminContext, request: AdminRequest, report: NodeReport
       scanner: report.scanner,
       background: report.background,
       journal: report.journal,
-      ...((report.unreadable ?? []).length > 0 && { unreadable: report.unreadable }),
+      ...(unreadable.length > 0 && { unreadable }),
     },
   };
 }

@@ -8,6 +8,7 @@ import type { S3 } from '../s3.js';
 import { metricsPath, type MetricsEndpoint } from '../metrics-path.js';
 import type { S3ClientResponse } from '../s3-request.js';
 import { encodeStrict } from '../sign.js';
+import type { LossPage } from './data-types.js';
 import { rejectWebPage, responseBytes } from './response.js';
 import { namesMts } from '../versions/description.js';
 import { jsonObjects } from './json-stream.js';
@@ -296,6 +297,14 @@ export class Admin {
   /** @param keyName undefined for the server's default key */
   async kmsKeyStatus(keyName: string | undefined): Promise<KmsKeyStatus> {
     return JSON.parse(await this.#kms('GET', 'status', { 'key-id': keyName ?? '' })) as KmsKeyStatus;
+  }
+
+  listLosses(after: string): Promise<LossPage> {
+    return this.#json('GET', 'mts/losses', { query: { after } });
+  }
+
+  acknowledgeLosses(ids: readonly string[]): Promise<{ readonly acknowledged: number }> {
+    return this.#json('POST', 'mts/losses/acknowledge', { query: { ids: ids.join() } });
   }
 
   /** Only mts has a quarantine. */

@@ -2,6 +2,7 @@
  * Admin API responses from mts and MinIO. Either server may omit optional members; only mts sends `mts` members.
  * Durations are in nanoseconds, sizes in bytes, times in RFC 3339.
  */
+import type { LossSummary, StoredParity } from './data-types.js';
 
 export interface WireCallCounts {
   readonly count?: number;
@@ -217,6 +218,10 @@ export interface ServerInfo {
     readonly isolated?: boolean;
     readonly warnings?: readonly string[];
     readonly replication?: readonly ReplicationLag[];
+    /** By pool and set. */
+    readonly storedParity?: readonly (readonly StoredParity[])[];
+    readonly losses?: Omit<LossSummary, 'first'>;
+    readonly moves?: readonly { readonly id: string; readonly kind: string; readonly percent?: number }[];
     /** Indexes of the pools whose decommission is complete. */
     readonly retiredPools?: readonly number[];
     /** Only from a node that has not started: the nodes that it cannot reach. */
@@ -358,7 +363,7 @@ export interface HealResultItem {
   readonly before: { readonly drives?: readonly HealResultDrive[] | null };
   readonly after: { readonly drives?: readonly HealResultDrive[] | null };
   readonly objectSize?: number;
-  readonly mts?: { readonly outcome?: string; readonly isDeleteMarker?: boolean };
+  readonly mts?: { readonly outcome?: string; readonly isDeleteMarker?: boolean; readonly isLost?: boolean };
 }
 
 export interface HealStatus {

@@ -41,6 +41,7 @@ export function clusterState({ info, storage, background, nowMs }: ClusterInfo):
           set,
           size: sizes[pool] ?? 0,
           parity,
+          stored: info.mts?.storedParity?.[pool]?.[set],
           drives: drives.filter((drive) => drive.pool === pool && drive.set === set),
           ...(info.mts?.retiredPools?.includes(pool) === true && { isRetired: true }),
         },
@@ -66,6 +67,8 @@ export function clusterState({ info, storage, background, nowMs }: ClusterInfo):
       ...(info.mts?.isolated === true && { isIsolated: true }),
       ...(info.mts?.warnings !== undefined && { warnings: info.mts.warnings }),
       ...(info.mts?.replication !== undefined && { replication: info.mts.replication }),
+      ...(info.mts?.losses !== undefined && { losses: info.mts.losses }),
+      ...(info.mts?.moves !== undefined && { moves: info.mts.moves }),
       ...(unreadable.size > 0 && { unreadable: [...unreadable.values()] }),
     },
     nodes,
@@ -94,7 +97,8 @@ export function summarize(
     parts.nodes.some(({ reason }) => reason !== '') ||
     parts.sets.some((set) => set.health !== 'healthy') ||
     parts.strays.length > 0 ||
-    parts.unreadable !== undefined;
+    parts.unreadable !== undefined ||
+    (parts.losses !== undefined && parts.losses.countedMs === undefined);
   const isCluster = nodes.length > 1 && parts.sets.length > 0 && parts.waitingFor === undefined;
   return {
     ...parts,
@@ -110,7 +114,7 @@ export function summarize(
   };
 }
 
-type SetParts = Pick<SetView, 'pool' | 'set' | 'size' | 'parity' | 'drives' | 'isRetired'>;
+type SetParts = Pick<SetView, 'pool' | 'set' | 'size' | 'parity' | 'drives' | 'isRetired' | 'stored'>;
 
 /** Computes an erasure set's quorums and health. Empty slots are filled with offline drives. */
 export function setView({ drives: given, ...parts }: SetParts, nodes: readonly NodeFacts[] = []): SetView {

@@ -1,4 +1,5 @@
 /** The state of a cluster, and of its nodes, erasure sets and drives, as the commands and the console show it. */
+import type { LossSummary, StoredParity } from '../../client/admin/data-types.js';
 import type { ServerInfo, UnreadableObject } from '../../client/admin/types.js';
 import type { Health, SetTolerance, StopDecision, WriteRefusal } from '../../health/index.js';
 
@@ -71,6 +72,8 @@ export interface SetView extends SetTolerance {
   readonly set: number;
   readonly size: number;
   readonly parity: number;
+  /** Absent unless the server reports it. The tolerance then assumes that all versions have `parity`. */
+  readonly stored?: StoredParity | undefined;
   /** Its pool is decommissioned, so no request needs its drives. */
   readonly isRetired?: true;
   /** By slot. */
@@ -124,6 +127,10 @@ export interface ClusterState {
   readonly warnings?: readonly string[];
   /** It does not affect `health` either. Absent where no bucket is replicated. */
   readonly replication?: NonNullable<ServerInfo['mts']>['replication'];
-  /** Those that the server has come across, at most 100 per node. Absent where there are none. */
+  /** Absent if the server keeps no list of lost versions. */
+  readonly losses?: Omit<LossSummary, 'first'>;
+  /** The running jobs that move or rewrite data. Absent where there are none. */
+  readonly moves?: NonNullable<ServerInfo['mts']>['moves'];
+  /** The keys of the first 100 lost versions. Absent where there are none. */
   readonly unreadable?: readonly UnreadableObject[];
 }

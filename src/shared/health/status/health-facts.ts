@@ -21,7 +21,7 @@ function driveFacts(drive: DriveView): DriveFacts {
   };
 }
 
-export function setFacts(view: Pick<SetView, 'pool' | 'set' | 'parity' | 'drives' | 'isRetired'>): SetFacts {
-  const { pool, set, parity, drives, isRetired } = view;
-  return { pool, set, parity, isRetired, drives: drives.map(driveFacts) };
+export function setFacts(view: Pick<SetView, 'pool' | 'set' | 'parity' | 'drives' | 'isRetired' | 'stored'>): SetFacts {
+  const { pool, set, parity, drives, isRetired, stored } = view;
+  return { pool, set, parity, stored, isRetired, drives: drives.map(driveFacts) };
 }

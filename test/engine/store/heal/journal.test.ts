@@ -3,6 +3,8 @@ import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
+import { LossList } from '../../../../src/engine/store/losses/loss-list.js';
+import { systemObjects } from '../../../../src/engine/store/system-objects.js';
 import { silentLog } from '../../../../src/shared/base/index.js';
 import { createStore, type Store } from '../../../../src/engine/store/index.js';
 import { deleteObject } from '../../../../src/engine/store/write/delete.js';
@@ -14,7 +16,6 @@ import { Journal } from '../../../../src/engine/store/heal/journal.js';
 import { DriveQuarantine } from '../../../../src/engine/store/heal/quarantine.js';
 import { removeStale } from '../../../../src/engine/store/heal/remove-stale.js';
 import type { HealItem } from '../../../../src/engine/store/heal/types.js';
-import { UnreadableObjects } from '../../../../src/engine/store/heal/unreadable-objects.js';
 import { listObjects } from '../../../../src/engine/store/list/list.js';
 import { recover } from '../../../../src/engine/store/write/recovery.js';
 import { updateMetadata } from '../../../../src/engine/store/write/update-metadata.js';
@@ -186,7 +187,7 @@ describe('a missed write', () => {
       context,
       quarantine: new DriveQuarantine(context),
       problems: new DriveProblems(silentLog),
-      unreadable: new UnreadableObjects(context),
+      losses: new LossList(context, systemObjects(context), () => Promise.resolve(0)),
     });
     const missed = { set: context.deployment.pools[0]!.sets[0]!, ...name, slots: new Set([1, 2, 3]) };
 

@@ -63,6 +63,43 @@ const tolerances = metricGroup(setsOf)({
     gauge('read_tolerance', READ_TOLERANCE, (s) => s.readFailuresLeft),
     gauge('write_tolerance', WRITE_TOLERANCE, (s) => s.writeFailuresLeft),
     gauge('degraded', '1 if a drive of the set is not fully usable by every node', (s) => s.health !== 'healthy'),
+    gauge(
+      'lowest_parity',
+      'Lowest parity of the STANDARD versions in the set',
+      (s) => s.stored?.counted && s.stored.lowest,
+    ),
+    gauge(
+      'counted_timestamp_seconds',
+      'When the last count of the set began',
+      ({ stored }) => stored?.counted && Math.floor(stored.counted.atMs / 1000),
+    ),
+  ],
+});
+
+const parities = metricGroup(async (scrape) =>
+  (await setsOf(scrape)).flatMap((set) => (set.stored?.counted?.parities ?? []).map((usage) => ({ ...set, usage }))),
+)({
+  v2: {
+    endpoints: ['cluster'],
+    prefix: 'mts_erasure_set_',
+    labels: {
+      ...SET_LABELS,
+      parity: (s) => s.usage.parity,
+      storage_class: (s) => (s.usage.isReduced ? 'REDUCED_REDUNDANCY' : 'STANDARD'),
+    },
+  },
+  metrics: [
+    gauge('versions', 'Object versions that are stored with this parity', (s) => s.usage.versions),
+    gauge('version_bytes', 'Size of the versions that are stored with this parity', (s) => s.usage.bytes),
+  ],
+});
+
+const losses = metricGroup(async ({ context }) => [await context.healing.losses.summary()])({
+  v2: { endpoints: ['cluster'], prefix: 'mts_cluster_', labels: CLUSTER_LABEL },
+  metrics: [
+    gauge('lost_versions', 'Lost versions that are neither restored nor acknowledged', ({ count, countedMs }) =>
+      count === 0 && countedMs === undefined ? undefined : count,
+    ),
   ],
 });
 
@@ -107,4 +144,4 @@ const nodes = metricGroup(async (scrape) => {
   ],
 });
 
-export const HEALTH_METRICS = [erasureSets, quorum, tolerances, drives, nodes];
+export const HEALTH_METRICS = [erasureSets, quorum, tolerances, parities, losses, drives, nodes];

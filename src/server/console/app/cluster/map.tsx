@@ -11,6 +11,7 @@ import { Table } from '../ui/table.js';
 import { ReplicationLags } from './replication.js';
 import { Maintenance } from './maintenance.js';
 import { healthLabel, toleranceSentence, driveLabels, type ClusterSnapshot } from './state.js';
+import { StoredParity } from './stored-parity.js';
 
 export function ClusterMap({ now }: { readonly now: Loaded<ClusterSnapshot> }): JSX.Element {
   const { value, error } = now;
@@ -22,6 +23,7 @@ export function ClusterMap({ now }: { readonly now: Loaded<ClusterSnapshot> }): 
       {problem !== undefined && <Problem error={problem} />}
       <HealthSummary state={state} />
       <Troubles state={state} />
+      {state.parity > 0 && <StoredParity state={state} />}
       {state.sets.map((set) => (
         <SetMap key={`${set.pool}-${set.set}`} set={set} />
       ))}
@@ -113,7 +115,7 @@ function Troubles({ state }: { readonly state: ClusterState }): JSX.Element | nu
             <Icon name="warning" />
             <div>
               <b>{`${bucket}/${key}`}</b>
-              <p>{t('The object cannot be read. Save what is left with mts rescue cp, then upload a good copy.')}</p>
+              <p>{t('The object cannot be read. mts cluster losses shows how to restore it.')}</p>
               <p class="hint">{reason}</p>
             </div>
           </li>

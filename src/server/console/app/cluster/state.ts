@@ -2,6 +2,7 @@
 import { clusterState } from '../../../../shared/health/status/cluster-state.js';
 import type { ClusterState, DriveState, SetHealth } from '../../../../shared/health/status/cluster-views.js';
 import type { BackgroundHeal, ServerInfo, StorageInfo } from '../../../../shared/client/admin/types.js';
+import { storedData } from '../../../../shared/health/status/stored-data.js';
 import { adminGet, adminRequest } from '../base/admin.js';
 import { CallError } from '../base/http.js';
 import { may } from '../base/session.js';
@@ -170,7 +171,7 @@ export function noticeOf(
   const sentences = [
     drivesOffline > 0 && t('{count|drive is|drives are} offline.', { count: drivesOffline }),
     sets.some((set) => set.health !== 'healthy') && toleranceSentence(state),
-    unreadable.length > 0 && t('{count|object|objects} cannot be read.', { count: unreadable.length }),
+    unreadable.length > 0 && t('{count|object|objects} cannot be read.', { count: storedData(state).lost }),
     nodes.some(({ isClockSkewed }) => isClockSkewed === true) && t('The clocks of the servers differ.'),
   ];
   return {

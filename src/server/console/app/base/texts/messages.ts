@@ -172,8 +172,15 @@ export const MESSAGES = {
   'The key can then do only what both this policy and its user allow.':
     '该密钥只能执行此策略及其所属用户都允许的操作。',
   'The key then has all permissions of its user.': '此后该密钥将拥有其所属用户的全部权限。',
-  'The object cannot be read. Save what is left with mts rescue cp, then upload a good copy.':
-    '该对象无法读取。请用 mts rescue cp 抢救剩余数据，然后上传完好的副本。',
+  'The object cannot be read. mts cluster losses shows how to restore it.':
+    '无法读取该对象。mts cluster losses 会显示恢复方法。',
+  'Stored parity': '已存储数据的校验级别',
+  'EC:{parity}: {versions|version|versions}, {size}': 'EC:{parity}：{versions} 个版本，{size}',
+  'Reduced redundancy is outside the tolerance.': '低冗余存储不计入容错能力。',
+  'Not counted yet: older versions may tolerate fewer failures.': '尚未统计：较早版本可容忍的故障数可能更少。',
+  '{counted} of {sets|erasure set|erasure sets} counted {age} ago.': '{age}前已统计 {sets} 个纠删集中的 {counted} 个。',
+  'The tolerance is that of EC:{parity}. Raise it with mts admin heal --upgrade-parity.':
+    '容错能力取决于 EC:{parity}。可使用 mts admin heal --upgrade-parity 提高。',
   'The other statements of the bucket policy still apply.': '存储桶策略中的其他语句仍然有效。',
   'The retention ended on {time}.': '保留期已于 {time} 结束。',
   'The site has {count|routing rule|routing rules}. Edit rules with mts website set.':

@@ -1,0 +1,151 @@
+import { Flags } from '@oclif/core';
+import { plural, shell, UsageError } from '../../src/shared/base/index.js';
+import { isS3Error, type Admin } from '../../src/shared/client/index.js';
+import { LOSS_PAGE_SIZE, type LostVersion } from '../../src/shared/health/index.js';
+import { argument, AdminCommand, EXIT, Failure, formatSize, printable } from '../../src/cli/framework/index.js';
+
+const NO_LIST =
+  'MinIO, and mts before 0.5, keep no list of lost versions. MinIO also deletes their remains when it heals, so what it ' +
+  'has lost cannot be known. `mts rescue scan DRIVE...` finds what is incomplete on the drives now; compare with a ' +
+  'backup for the rest.';
+
+const nameOf = ({ bucket, key }: LostVersion): string => `${bucket}/${key}`;
+const isDocument = ({ bucket }: LostVersion): boolean => bucket === '.minio.sys';
+
+export default class ClusterLosses extends AdminCommand<typeof ClusterLosses> {
+  static override summary = 'List the object versions that are lost, to restore them or acknowledge their loss.';
+  static override description =
+    'A version is lost if too few drives have it for a read or a heal. It stays on the list, and the cluster is not ' +
+    'healthy, until you restore it or acknowledge its loss.\n\n' +
+    '--keys prints only the keys whose current version is lost, so that a restore replaces nothing newer. They are ' +
+    'relative to the bucket if you name one.\n\n' +
+    'Exits with 1 if the command fails or, without --keys and --acknowledge, if a version is lost.';
+  static override args = { target: argument('ALIAS[/BUCKET[/KEY or FOLDER]]') };
+  static override flags = {
+    keys: Flags.boolean({
+      exclusive: ['keys0', 'acknowledge'],
+      description: 'print the keys to restore, as input for --files-from',
+    }),
+    keys0: Flags.boolean({ exclusive: ['acknowledge'], description: 'like --keys, as input for --files-from0' }),
+    acknowledge: Flags.boolean({ description: 'accept the loss of the listed versions, and take them off the list' }),
+    yes: Flags.boolean({ char: 'y', dependsOn: ['acknowledge'], description: 'skip the confirmation prompt' }),
+  };
+  static override examples = [
+    { description: 'List the lost versions.', command: '<%= config.bin %> cluster losses local' },
+    {
+      description: 'Restore the lost keys of a bucket from a backup.',
+      command:
+        '<%= config.bin %> cluster losses --keys local/photos | <%= config.bin %> cp -r --preserve --files-from - backup/photos/ local/photos/',
+    },
+    {
+      description: 'Accept the losses in a bucket.',
+      command: '<%= config.bin %> cluster losses --acknowledge local/cache',
+    },
+  ];
+
+  async run(): Promise<void> {
+    const [text = ''] = await this.given();
+    const { admin, alias, path } = await this.target(text);
+    const { keys, keys0, acknowledge, json } = this.flags;
+    if (json && (keys || keys0)) throw new UsageError('--keys cannot be combined with --json.');
+    const all = await readLosses(admin);
+    const folder = path.replace(/([^/])$/, '$1/');
+    const lost = all.filter((version) => nameOf(version) === path || nameOf(version).startsWith(folder));
+    if (keys || keys0) return this.#printKeys(lost, path === '' ? nameOf : ({ key }) => key);
+    for (const version of lost) {
+      this.say({ status: 'success', ...version }, lineOf(version));
+      await this.outputReady();
+    }
+    if (lost.length === 0) {
+      const elsewhere = all.length === 0 ? '' : ` in \`${text}\`; ${all.length} elsewhere`;
+      if (!json) this.print(`No lost versions are known${elsewhere}.`);
+    } else if (acknowledge) await this.#acknowledge(admin, lost);
+    else {
+      if (!json) this.print(adviceOn(lost, alias, text));
+      process.exitCode = EXIT.failed;
+    }
+  }
+
+  #printKeys(lost: readonly LostVersion[], relativeName: (version: LostVersion) => string): void {
+    const names = new Set<string>();
+    for (const version of lost) {
+      if (isDocument(version) || version.isDeleteMarker || version.isCurrent === false) continue;
+      const omit = (reason: string): void => this.itemFailed(`Omitted \`${nameOf(version)}\`.`, new Error(reason));
+      if (version.isCurrent === undefined)
+        omit('It may have a newer version. Retry when the drives are online and have free space.');
+      else if (this.flags.keys && /[\r\n]|\s$/.test(version.key))
+        omit('Its name cannot be written as a line. Use --keys0 and --files-from0.');
+      else names.add(relativeName(version));
+    }
+    for (const name of names) {
+      // --files-from trims lines and skips comments, but accepts a leading `./`.
+      const line = (this.terminal.isTty ? printable(name) : name).replace(/^(?=[\s#;])/, './');
+      process.stdout.write(this.flags.keys0 ? `${name}\0` : `${line}\n`);
+    }
+  }
+
+  /** Sends the IDs that were shown, so that a loss found meanwhile stays on the list. */
+  async #acknowledge(admin: Admin, lost: readonly LostVersion[]): Promise<void> {
+    if (!this.flags.yes) {
+      if (!this.canPrompt) throw new UsageError('Nothing was acknowledged.', 'Use --yes to confirm without a prompt.');
+      this.flushOutput();
+      const { confirm } = await import('@inquirer/prompts');
+      const message = `Accept the loss of ${plural(lost.length, 'version')}? Remains without a quorum go to the quarantine.`;
+      if (!(await confirm({ message, default: false }))) throw new Failure('Nothing was acknowledged.');
+    }
+    let acknowledged = 0;
+    for (let start = 0; start < lost.length; start += LOSS_PAGE_SIZE) {
+      const ids = lost.slice(start, start + LOSS_PAGE_SIZE).map(({ id }) => id);
+      const result = await admin.acknowledgeLosses(ids).catch((error: unknown) => {
+        throw new Failure('Unable to acknowledge all losses.', error);
+      });
+      acknowledged += result.acknowledged;
+    }
+    this.say({ status: 'success', acknowledged }, `Acknowledged the loss of ${plural(acknowledged, 'version')}.`);
+  }
+}
+
+/** Sorted by name. */
+async function readLosses(admin: Admin): Promise<LostVersion[]> {
+  const byId = new Map<string, LostVersion>();
+  try {
+    for (let page = await admin.listLosses(''); ; page = await admin.listLosses(page.next)) {
+      for (const version of page.versions) byId.set(version.id, { ...byId.get(version.id), ...version });
+      if (page.next === undefined) break;
+    }
+  } catch (error) {
+    const isUnsupported = isS3Error(error) && (error.status === 426 || error.status === 501);
+    throw new Failure('Unable to list the lost versions.', isUnsupported ? new Error(NO_LIST) : error);
+  }
+  return [...byId.values()].sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
+}
+
+function lineOf(version: LostVersion): string {
+  const { versionId, isDeleteMarker, isCurrent, size, reason } = version;
+  const details = [
+    ...(versionId === '' || versionId === 'null' ? [] : [versionId]),
+    ...(isCurrent === false ? ['noncurrent'] : []),
+    versionId === '' ? 'all versions' : isDeleteMarker ? 'delete marker' : formatSize(size),
+  ];
+  return printable(`${nameOf(version)} (${details.join(', ')}): ${reason}`);
+}
+
+function adviceOn(lost: readonly LostVersion[], alias: string, target: string): string {
+  const restorable = lost.filter(
+    (version) => !isDocument(version) && !version.isDeleteMarker && version.isCurrent !== false,
+  );
+  const restores = [...new Set(restorable.map(({ bucket }) => bucket))].map((bucket) => {
+    const path = `${alias}/${bucket}/`;
+    return shell`  mts cluster losses --keys ${path} | mts cp -r --preserve --files-from - ${`BACKUP/${bucket}/`} ${path}`;
+  });
+  return [
+    `\n${plural(lost.length, 'version')} lost. Pause backups that mirror deletions, or they remove their copies too.`,
+    ...(restores.length === 0 ? [] : ['Restore the current versions from a backup:', ...restores]),
+    ...(lost.some(({ isDeleteMarker }) => isDeleteMarker)
+      ? ['Delete the objects again whose delete markers are lost.']
+      : []),
+    ...(lost.some(isDocument) ? ['Repeat the changes to the users and settings that are named below .minio.sys.'] : []),
+    'Accept the loss of what cannot be restored:',
+    shell`  mts cluster losses --acknowledge ${target}`,
+  ].join('\n');
+}

@@ -1,0 +1,26 @@
+/** Reports the reads that fail although every drive is online. */
+import { isStorageError } from '../../../shared/base/index.js';
+import { setFor, type ErasureSet } from '../../cluster/index.js';
+import { encodeObjectPath } from '../../../shared/format/index.js';
+import type { StoreContext } from '../context.js';
+
+/** Wraps a read so that a quorum failure with all drives online queues a heal of the key, which reports it. */
+export function reportingUnreadable<Args extends readonly unknown[], Result>(
+  { deployment, notices }: StoreContext,
+  read: (...args: Args) => Promise<Result>,
+): (...args: Args) => Promise<Result> {
+  const report = (error: unknown): never => {
+    if (isStorageError(error, 'read-quorum') && error.bucket !== undefined && error.key !== undefined) {
+      const path = encodeObjectPath(error.key);
+      for (const set of deployment.pools.map((pool) => setFor(pool, path)))
+        if (isComplete(set)) notices.damaged(set, error.bucket, path, 'normal');
+    }
+    throw error;
+  };
+  return (...args) => read(...args).catch(report);
+}
+
+/** Without all drives, a failed read is a consequence of the outage, which is reported by itself. */
+export function isComplete(set: ErasureSet): boolean {
+  return set.drives.every((drive) => drive?.state === 'online');
+}

@@ -1,0 +1,234 @@
+/** The list of lost versions. Every heal reports to it, and a version leaves it when it is restored or acknowledged. */
+import { mapInOrder, orUndefined, withLimit } from '../../../shared/base/index.js';
+import { decodeObjectPath, encodeObjectPath, SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import { LOSS_PAGE_SIZE, type LossPage, type LossSummary, type LostVersion } from '../../../shared/health/index.js';
+import { setFor } from '../../cluster/index.js';
+import { inUse, type StoreContext } from '../context.js';
+import type { Assessment, Loss, ObjectHealOptions } from '../heal/heal-options.js';
+import { hashOf } from '../heal/quarantine-entry.js';
+import type { HealSubject, Survey } from '../heal/survey.js';
+import type { Losses } from '../heal/types.js';
+import { outcomeOf } from '../outcomes.js';
+import type { Outcome } from '../quorum.js';
+import type { SystemObjects } from '../system-objects.js';
+import { LossRecords, type LossRecord, type RecordState } from './records.js';
+import { contentOf, standingOf } from './standing.js';
+import { judge } from './verdict.js';
+
+const CONCURRENCY = 8;
+/** Further losses are dropped until a heal finds them again. */
+const UNSAVED_MAX = 1000;
+const SUMMARY_WAIT_MS = 1000;
+/** A list that takes longer than that wait is read again only after this multiple of its duration. */
+const REST_FACTOR = 5;
+
+/** The scanner writes these documents anew, and MinIO its caches, so their loss costs nothing. */
+const DERIVED =
+  /^(?:mts\/(?:(?:scanner|inventory|parity)\.json$|jobs\/scanner\/|losses\/closed\/)|buckets\/(?:.*\/)?\.(?:usage|bloomcycle|background-heal))/;
+
+export class LossList implements Losses {
+  readonly #records: LossRecords;
+  /** They were found by a dry run, or while nothing could be written. */
+  readonly #unsaved = new Map<string, LossRecord>();
+  #summary: LossSummary = { count: 0, first: [] };
+  #counting: Promise<unknown> | undefined;
+  #restsUntilMs = 0;
+  #isClosed = false;
+
+  constructor(
+    private readonly context: StoreContext,
+    objects: SystemObjects,
+    private readonly bucketCreatedMs: (bucket: string) => Promise<number>,
+  ) {
+    this.#records = new LossRecords(context, objects);
+  }
+
+  /** Lists the lost versions of a key before its heal removes any trace of them. The caller holds the key's lock. */
+  async assess(
+    subject: HealSubject,
+    look: Survey,
+    { scan, isDryRun }: Pick<ObjectHealOptions, 'scan' | 'isDryRun'>,
+  ): Promise<Assessment> {
+    const { volume, path } = subject;
+    const created = volume === SYSTEM_VOLUME ? undefined : await outcomeOf(this.bucketCreatedMs(volume));
+    const isDerived = volume === SYSTEM_VOLUME && DERIVED.test(path);
+    const lost = new Map<string, Loss>();
+    // Each has its record if that is not stored yet.
+    const harmless = new Map<string, LossRecord | undefined>();
+    for (const { entry, isLost, reason } of await judge(subject, look, created?.ok === true ? created.value : 0)) {
+      const { versionId = '', modTimeNs = 0n } = entry?.header ?? {};
+      const record: LossRecord = {
+        id: hashOf(`${volume}/${path}\0${versionId}\0${modTimeNs}`),
+        bucket: volume,
+        key: decodeObjectPath(path),
+        versionId,
+        ...contentOf(entry),
+        reason,
+        foundMs: this.context.clock.now(),
+        modTimeNs: String(modTimeNs),
+        isBitrot:
+          scan !== 'normal' &&
+          look.versions.some(({ state, data }) => state.versionId === versionId && data.includes('corrupt')),
+      };
+      const known = isDerived ? undefined : await this.#stateOf(record.id);
+      if (known === 'harmless') harmless.set(versionId, undefined);
+      else if (known === undefined && !isLost) harmless.set(versionId, record);
+      else lost.set(versionId, { reason, state: known ?? (isDerived ? 'derived' : await this.#add(record, isDryRun)) });
+    }
+    // The journal entry or the rebuild that explains the remains ends before they are quarantined.
+    const keep = async (versionIds: ReadonlySet<string>): Promise<void> => {
+      for (const record of volume === SYSTEM_VOLUME ? [] : harmless.values())
+        if (record !== undefined && versionIds.has(record.versionId))
+          await this.#records.write('closed', { ...record, isHarmless: true });
+    };
+    return { lost, harmless: new Set(harmless.keys()), keep };
+  }
+
+  unsaved(): LostVersion[] {
+    return [...this.#unsaved.values()].map((record) => shown(record));
+  }
+
+  async list(after: string): Promise<LossPage> {
+    if (after === '') await this.saveRemaining();
+    const ids: string[] = [];
+    for await (const id of this.#records.ids('open', after)) if (ids.push(id) === LOSS_PAGE_SIZE) break;
+    const versions: LostVersion[] = [];
+    for await (const version of mapInOrder(ids, CONCURRENCY, (id) => this.#review(id)))
+      if (version) versions.push(version);
+    const next = ids[LOSS_PAGE_SIZE - 1];
+    return { versions, ...(next !== undefined && { next }) };
+  }
+
+  async summary(): Promise<LossSummary> {
+    if (this.context.clock.monotonicMs() >= this.#restsUntilMs)
+      await withLimit((this.#counting ??= this.#count().finally(() => (this.#counting = undefined))), SUMMARY_WAIT_MS);
+    return this.#summary;
+  }
+
+  async acknowledge(ids: readonly string[]): Promise<number> {
+    const closeOne = async (id: string): Promise<number> => {
+      const record = this.#unsaved.get(id) ?? (await this.#records.read('open', id));
+      if (record === undefined) return 0;
+      await this.#close(record);
+      this.context.log.warn('the loss of a version was acknowledged', { ...shown(record) });
+      return 1;
+    };
+    let count = 0;
+    for await (const closed of mapInOrder(new Set(ids), CONCURRENCY, closeOne)) count += closed;
+    this.#restsUntilMs = 0;
+    return count;
+  }
+
+  /** Tries again to store the records that only this process has. */
+  async saveRemaining(): Promise<void> {
+    for (const record of this.#unsaved.values()) {
+      const isKnown = (await this.#stateOf(record.id)) !== undefined;
+      if (!isKnown && !(await outcomeOf(this.#records.write('open', record))).ok) return;
+      this.#unsaved.delete(record.id);
+    }
+  }
+
+  /** Removes the closed records that no remains need any more. Throws read-quorum. */
+  async prune(signal: AbortSignal): Promise<void> {
+    for await (const id of this.#records.ids('closed')) {
+      if (signal.aborted) return;
+      const record = await this.#records.read('closed', id);
+      if (record !== undefined) await this.#pruneOne(record);
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#counting;
+  }
+
+  async #pruneOne(record: LossRecord): Promise<void> {
+    const { standing, hasRemains } = await standingOf(this.context, record);
+    if (!hasRemains || standing === 'repaired') await this.#records.remove('closed', record.id);
+  }
+
+  /** A record is closed before its open form is removed, so this order misses neither. */
+  async #stateOf(id: string): Promise<RecordState | 'harmless' | undefined> {
+    for (const state of ['open', 'closed'] as const) {
+      const record = await orUndefined(this.#records.read(state, id), 'read-quorum');
+      if (record !== undefined) return record.isHarmless === true ? 'harmless' : state;
+    }
+    return undefined;
+  }
+
+  async #add(record: LossRecord, isDryRun: boolean): Promise<'open' | 'unsaved'> {
+    if (!this.#unsaved.has(record.id))
+      this.context.log.error('a version is lost; "mts cluster losses" shows how to restore it', { ...shown(record) });
+    if (!isDryRun && (await outcomeOf(this.#records.write('open', record))).ok) {
+      this.#unsaved.delete(record.id);
+      return 'open';
+    }
+    if (this.#unsaved.size < UNSAVED_MAX) this.#unsaved.set(record.id, record);
+    return 'unsaved';
+  }
+
+  /** Undefined if the version is no longer lost. Its record then goes, now or in a later review. */
+  async #review(id: string): Promise<LostVersion | undefined> {
+    const record = await this.#records.read('open', id);
+    if (record === undefined) return undefined;
+    const { standing, hasRemains } = await standingOf(this.context, record);
+    if (standing !== 'repaired' && standing !== 'replaced')
+      return shown(record, standing === 'unknown' ? undefined : standing === 'current');
+    if (standing === 'repaired') await this.#heal(record);
+    await outcomeOf(standing === 'replaced' && hasRemains ? this.#close(record) : this.#records.remove('open', id));
+    return undefined;
+  }
+
+  async #close(record: LossRecord): Promise<void> {
+    await this.#records.write('closed', record);
+    await this.#records.remove('open', record.id);
+    this.#unsaved.delete(record.id);
+    await this.#heal(record);
+    await this.#pruneOne(record);
+  }
+
+  async #heal({ bucket, key }: LossRecord): Promise<void> {
+    const path = encodeObjectPath(key);
+    for (const pool of inUse(this.context).pools) await this.context.notices.healNow(setFor(pool, path), bucket, path);
+  }
+
+  /** Never rejects. Until it ends, the summary is the previous one, or what it has counted if that is more. */
+  async #count(): Promise<void> {
+    const { clock } = this.context;
+    const startedMs = clock.monotonicMs();
+    let counted: LossSummary = { count: 0, first: [] };
+    if (this.#summary.count === 0) this.#summary = counted;
+    for (let after: string | undefined = ''; after !== undefined;) {
+      const page: Outcome<LossPage> = await outcomeOf(this.list(after));
+      if (!page.ok || this.#isClosed) return;
+      const { versions } = page.value;
+      counted = {
+        count: counted.count + versions.length,
+        first: [...counted.first, ...versions].slice(0, LOSS_PAGE_SIZE),
+      };
+      if (counted.count > this.#summary.count) this.#summary = counted;
+      after = page.value.next;
+    }
+    this.#summary = { ...counted, countedMs: clock.now() };
+    const tookMs = clock.monotonicMs() - startedMs;
+    if (counted.count > LOSS_PAGE_SIZE && tookMs > SUMMARY_WAIT_MS)
+      this.#restsUntilMs = startedMs + tookMs * REST_FACTOR;
+  }
+}
+
+function shown(
+  { id, bucket, key, versionId, isDeleteMarker, size, reason, foundMs }: LossRecord,
+  isCurrent?: boolean,
+): LostVersion {
+  return {
+    id,
+    bucket,
+    key,
+    versionId,
+    isDeleteMarker,
+    size,
+    reason,
+    foundMs,
+    ...(isCurrent !== undefined && { isCurrent }),
+  };
+}

@@ -1,0 +1,88 @@
+/**
+ * The stored list of lost versions: one system object for each, so that it is healed and moved like any other. A closed
+ * record keeps remains that were acknowledged, restored or never lost from being listed again.
+ */
+import { keyAfter, orUndefined } from '../../../shared/base/index.js';
+import { storedDocument } from '../../../shared/encoding/index.js';
+import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import type { LostVersion } from '../../../shared/health/index.js';
+import { allSets, halfOf } from '../../cluster/index.js';
+import { readStored } from '../../jobs/index.js';
+import { inUse, type StoreContext } from '../context.js';
+import { keysOfSet } from '../list/set-keys.js';
+import type { SystemObjects } from '../system-objects.js';
+import { isComplete } from './failed-reads.js';
+
+export interface LossRecord extends Omit<LostVersion, 'isCurrent'> {
+  /** In decimal; 0 if it is unknown. */
+  readonly modTimeNs: string;
+  readonly etag: string;
+  /** Only a check of the bitrot hashes shows the damage. */
+  readonly isBitrot: boolean;
+  /** The remains are those of a deletion or of a failed write. */
+  readonly isHarmless?: boolean | undefined;
+}
+
+export type RecordState = 'open' | 'closed';
+
+const recordDocument = storedDocument<LossRecord>({
+  name: 'record of a lost version',
+  version: 1,
+  schema: (v) =>
+    v.openFields({
+      id: v.string(),
+      bucket: v.string(),
+      key: v.string(),
+      versionId: v.string(),
+      isDeleteMarker: v.boolean(),
+      size: v.number(),
+      reason: v.string(),
+      foundMs: v.number(),
+      modTimeNs: v.pipe(v.string(), v.regex(/^-?\d+$/)),
+      etag: v.string(),
+      isBitrot: v.boolean(),
+      isHarmless: v.optional(v.boolean()),
+    }),
+});
+
+const pathOf = (state: RecordState, id: string): string => `mts/losses/${state}/${id}`;
+
+export class LossRecords {
+  constructor(
+    private readonly context: StoreContext,
+    private readonly objects: SystemObjects,
+  ) {}
+
+  /** Throws read-quorum, state-unreadable. */
+  read(state: RecordState, id: string): Promise<LossRecord | undefined> {
+    const reading = readStored(this.objects, pathOf(state, id), recordDocument);
+    // A record that was lost itself is listed under its own path, and must not hide the others.
+    return allSets(inUse(this.context)).every(isComplete) ? orUndefined(reading, 'read-quorum') : reading;
+  }
+
+  write(state: RecordState, record: LossRecord): Promise<void> {
+    return this.objects.write(pathOf(state, record.id), recordDocument.encode(record));
+  }
+
+  remove(state: RecordState, id: string): Promise<void> {
+    return this.objects.remove(pathOf(state, id));
+  }
+
+  /** Yields the IDs that any drive has, in order. Throws read-quorum. */
+  async *ids(state: RecordState, after = ''): AsyncGenerator<string, void> {
+    const prefix = pathOf(state, '');
+    const walks = allSets(inUse(this.context)).map((set) =>
+      keysOfSet(set, SYSTEM_VOLUME, { prefix, from: keyAfter(prefix + after), drivesMin: halfOf(set.size) }),
+    );
+    try {
+      const heads = await Promise.all(walks.map(async (walk) => (await walk.next()).value?.key));
+      for (let [key] = heads.toSorted(); key !== undefined; [key] = heads.toSorted()) {
+        yield key.slice(prefix.length);
+        for (const [index, walk] of walks.entries())
+          if (heads[index] === key) heads[index] = (await walk.next()).value?.key;
+      }
+    } finally {
+      await Promise.allSettled(walks.map((walk) => walk.return()));
+    }
+  }
+}

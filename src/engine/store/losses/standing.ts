@@ -1,0 +1,73 @@
+/** Compares the record of a lost version with what its key holds now. */
+import { sum, unlessStorageError } from '../../../shared/base/index.js';
+import {
+  decodeVersion,
+  encodeObjectPath,
+  isHidden,
+  nsToMs,
+  type XlVersionEntry,
+} from '../../../shared/format/index.js';
+import { halfOf } from '../../cluster/index.js';
+import { setsOf, type StoreContext } from '../context.js';
+import { survey, type HealSubject, type SurveyedVersion } from '../heal/survey.js';
+import type { LossRecord } from './records.js';
+import { isSilent } from './verdict.js';
+
+/**
+ * `repaired`: the version is readable again. `replaced`: it was overwritten, or its content was written again.
+ * Otherwise it is still lost, and is the `current` version of its key, a `noncurrent` one, or `unknown` while drives
+ * are offline.
+ */
+export type Standing = 'repaired' | 'replaced' | 'current' | 'noncurrent' | 'unknown';
+
+/** A status must not read large objects, so their bitrot stays listed until they are replaced or acknowledged. */
+const VERIFIED_BYTES_MAX = 16 * 1024 ** 2;
+
+/** The size and ETag that a client's copy of the version has. The ETag is empty unless it is the MD5 of the content. */
+export function contentOf(entry: XlVersionEntry | undefined): Pick<LossRecord, 'size' | 'etag' | 'isDeleteMarker'> {
+  const version = entry && unlessStorageError(() => decodeVersion(entry), 'metadata-corrupt');
+  if (version?.kind !== 'object') return { size: 0, etag: '', isDeleteMarker: version !== undefined };
+  const size = sum(version.parts.map((part) => (part.actualSize > 0 ? part.actualSize : part.size)));
+  return { size, etag: /^[0-9a-f]{32}$/.exec(version.metaUser.get('etag') ?? '')?.[0] ?? '', isDeleteMarker: false };
+}
+
+export async function standingOf(
+  context: StoreContext,
+  record: LossRecord,
+): Promise<{ readonly standing: Standing; readonly hasRemains: boolean }> {
+  const { bucket: volume, key, versionId, isBitrot, size } = record;
+  const path = encodeObjectPath(key);
+  const lostNs = BigInt(record.modTimeNs);
+  const subjects = setsOf(context, { bucket: volume, key, path }).map((set) => ({ context, set, volume, path }));
+  const looks = await Promise.all(subjects.map((subject) => survey(subject, 'normal')));
+  const isUnknown = looks.some(({ responses }) => responses.filter(isSilent).length >= halfOf(responses.length));
+  const versions = looks.flatMap((look) => look.versions).filter((one) => !isHidden(entryIn(one)));
+  const later = versions.filter((one) => entryIn(one).header.modTimeNs > lostNs);
+  const same = versions.filter((one) => one.state.versionId === versionId && !later.includes(one));
+  const hasRemains =
+    same.length > 0 ||
+    looks.some(({ responses }) => responses.some(({ kind }) => kind !== 'meta' && kind !== 'absent'));
+
+  if (later.some((one) => isIntact(one) && replaces(entryIn(one), record))) return { standing: 'replaced', hasRemains };
+  if (same.some((one) => isIntact(one) && entryIn(one).header.modTimeNs === lostNs)) {
+    const verify = async (subject: HealSubject): Promise<boolean> =>
+      (await survey(subject, 'deep', versionId)).versions.some(isIntact);
+    if (!isBitrot || (size <= VERIFIED_BYTES_MAX && (await Promise.all(subjects.map(verify))).includes(true)))
+      return { standing: 'repaired', hasRemains };
+  }
+  return { standing: later.length > 0 ? 'noncurrent' : isUnknown ? 'unknown' : 'current', hasRemains };
+}
+
+const entryIn = ({ state }: SurveyedVersion): XlVersionEntry =>
+  state.kind === 'agreed' ? state.agreed.entry : state.entry;
+
+const isIntact = ({ state, intactCount }: SurveyedVersion): boolean =>
+  state.kind === 'agreed' && intactCount === undefined;
+
+/** A new version with other content leaves the lost one on the list, because the bucket would have kept both. */
+function replaces(entry: XlVersionEntry, lost: LossRecord): boolean {
+  if (lost.versionId === '' || entry.header.versionId === lost.versionId) return true;
+  const { size, etag, isDeleteMarker } = contentOf(entry);
+  if (isDeleteMarker !== lost.isDeleteMarker || size !== lost.size) return false;
+  return nsToMs(entry.header.modTimeNs) >= lost.foundMs && (etag === lost.etag || etag === '' || lost.etag === '');
+}

@@ -1,0 +1,126 @@
+/** Decides which unreadable versions of a key are lost, and which are the remains of a deletion or a failed write. */
+import { isHidden, nsToMs, SYSTEM_VOLUME, type XlVersionEntry } from '../../../shared/format/index.js';
+import { deleteQuorum, halfOf, majorityOf, writeQuorum } from '../../cluster/index.js';
+import { withLock } from '../context.js';
+import { unrecoverableReason } from '../heal/classify.js';
+import { storedAs } from '../heal/heal-items.js';
+import { entryOf, type MetaResponse } from '../heal/object-state.js';
+import type { HealSubject, Survey } from '../heal/survey.js';
+import { onEachDrive } from '../outcomes.js';
+import { identityOf } from '../same-version.js';
+
+export interface Verdict {
+  /** Undefined if no drive has readable metadata. */
+  readonly entry: XlVersionEntry | undefined;
+  readonly isLost: boolean;
+  readonly reason: string;
+}
+
+/** What the drives have recorded about a key, by slot. */
+interface Evidence {
+  /** They missed a change of the key or of its bucket. */
+  readonly behind: ReadonlySet<number>;
+  /** Their rebuild has not covered the key, so what they lack proves nothing. */
+  readonly blank: ReadonlySet<number>;
+  /** 0 if it is unknown. */
+  readonly bucketCreatedMs: number;
+}
+
+export const isSilent = (response: MetaResponse): boolean =>
+  response.kind === 'offline' ||
+  response.kind === 'unknown' ||
+  (response.kind === 'corrupt' && response.isDenied === true);
+
+export function hasUnreadable({ versions, responses }: Survey): boolean {
+  if (versions.length === 0) return responses.some(({ kind }) => kind === 'corrupt');
+  return versions.some(({ state, intactCount }) => state.kind !== 'agreed' || intactCount !== undefined);
+}
+
+/** Omits the versions whose fate depends on offline drives or on an interrupted write. The caller holds the key's lock. */
+export async function judge(subject: HealSubject, look: Survey, bucketCreatedMs: number): Promise<Verdict[]> {
+  const evidence = await evidenceOf(subject, look);
+  if (evidence === undefined) return [];
+  const withoutQuorum = (entry: XlVersionEntry | undefined): Verdict | [] =>
+    judgeRemains(subject, look.responses, entry, { ...evidence, bucketCreatedMs }) ?? [];
+  if (look.versions.length === 0) return [undefined].flatMap(withoutQuorum);
+  return look.versions.flatMap((surveyed) => {
+    const { state, data, intactCount } = surveyed;
+    if (state.kind !== 'agreed') return isHidden(state.entry) ? [] : withoutQuorum(state.entry);
+    const { entry, version } = state.agreed;
+    if (intactCount === undefined || version.kind !== 'object') return [];
+    const silent = look.responses.filter(
+      (one, slot) => isSilent(one) || data[slot] === 'offline' || data[slot] === 'unknown',
+    );
+    if (intactCount + silent.length >= version.erasure.dataShards) return [];
+    return { entry, isLost: true, reason: unrecoverableReason(surveyed, state) ?? '' };
+  });
+}
+
+function judgeRemains(
+  { set, volume }: HealSubject,
+  responses: readonly MetaResponse[],
+  entry: XlVersionEntry | undefined,
+  { behind, blank, bucketCreatedMs }: Evidence,
+): Verdict | undefined {
+  const slotsWhere = (test: (response: MetaResponse, slot: number) => boolean): number[] =>
+    responses.flatMap((response, slot) => (test(response, slot) ? slot : []));
+  const held = responses.map((response) => entry && entryOf(response, entry.header.versionId));
+  const holders = slotsWhere(({ kind }, slot) => (entry === undefined ? kind === 'corrupt' : held[slot] !== undefined));
+  const lacking = slotsWhere(
+    ({ kind }, slot) => (kind === 'meta' || kind === 'absent') && !holders.includes(slot) && !blank.has(slot),
+  );
+  // A drive that has taken every change lacks the version only after its deletion, or after damage from outside.
+  const witnesses = lacking.filter((slot) => !behind.has(slot)).length;
+  const shape = entry && storedAs(entry);
+  const quorum = shape === undefined ? deleteQuorum(set.size) : writeQuorum(shape.dataShards, shape.parityShards);
+  const silent = responses.filter(isSilent).length;
+  if (silent > 0 && lacking.length < halfOf(set.size)) return undefined;
+
+  const isOfEarlierBucket = entry !== undefined && nsToMs(entry.header.modTimeNs) < bucketCreatedMs;
+  const isStale = holders.every((slot) => behind.has(slot) || blank.has(slot));
+  // MinIO leaves remains of its own documents, such as expired credentials, and records no missed deletions.
+  const isExplained = isStale || isOfEarlierBucket || volume === SYSTEM_VOLUME;
+  if (witnesses > 0 && holders.length < halfOf(set.size) && isExplained && !hasCorruptMajority(responses))
+    return { entry, isLost: false, reason: 'the drives that still have it missed its deletion' };
+  if (set.size - (lacking.length - witnesses) < quorum && lacking.length >= halfOf(set.size))
+    return { entry, isLost: false, reason: 'its write did not reach a quorum' };
+
+  const needed = shape === undefined || shape.size === 0 ? halfOf(set.size) : shape.dataShards;
+  if (silent > 0 && holders.length + silent >= needed) return undefined;
+  if (entry === undefined) return { entry, isLost: true, reason: 'no drive has readable metadata for it' };
+  const count = held.filter((own) => own !== undefined && identityOf(own) === identityOf(entry)).length;
+  const doubt = witnesses >= majorityOf(set.size) ? '; unless the others lost it, MinIO deleted it without these' : '';
+  return {
+    entry,
+    isLost: true,
+    reason: `it is on only ${count} of ${set.size} drives, ${needed} are required${doubt}`,
+  };
+}
+
+const hasCorruptMajority = (responses: readonly MetaResponse[]): boolean =>
+  responses.filter(({ kind }) => kind === 'corrupt').length >= halfOf(responses.length);
+
+/** Undefined if a change is unfinished, or a drive that took part in the survey no longer responds. */
+async function evidenceOf(
+  { context, set, volume, path }: HealSubject,
+  { responses }: Survey,
+): Promise<Omit<Evidence, 'bucketCreatedMs'> | undefined> {
+  // A forced deletion of a bucket takes no object locks, so its end is awaited.
+  if (volume !== SYSTEM_VOLUME && responses.some((one) => one.kind === 'absent' && one.lacksBucket === true))
+    await withLock(context, `${SYSTEM_VOLUME}/buckets/${volume}`, () => Promise.resolve());
+  const outcomes = await onEachDrive(set, async (drive) => {
+    if (responses[set.drives.indexOf(drive)]?.kind === 'meta') await drive.readXlMeta(volume, path, { inline: false });
+    // A transaction is settled only after its journal entries exist, so this order sees one of the two.
+    if ((await drive.listStaged()).some((staged) => staged.volume === volume && staged.path === path)) return undefined;
+    return { ofKey: await drive.missedBy({ volume, path }), ofBucket: await drive.missedBy({ volume, path: '' }) };
+  });
+  if (responses.some((response, slot) => !isSilent(response) && outcomes[slot]?.value === undefined)) return undefined;
+  return {
+    behind: new Set(outcomes.flatMap(({ value }) => (value === undefined ? [] : [...value.ofKey, ...value.ofBucket]))),
+    blank: new Set(
+      outcomes.flatMap(({ drive, value }, slot) =>
+        (drive && set.isHealing(drive)) || value?.ofKey.includes(slot) ? slot : [],
+      ),
+    ),
+  };
+}

@@ -1,0 +1,39 @@
+/** The versions by parity, as the scanner last counted them. */
+import type { JSX } from 'preact';
+import type { ClusterState } from '../../../../shared/health/status/cluster-views.js';
+import { storedData } from '../../../../shared/health/status/stored-data.js';
+import { duration, size } from '../base/format.js';
+import { t } from '../base/text.js';
+
+export function StoredParity({ state }: { readonly state: ClusterState }): JSX.Element {
+  const { parities, sets, countedSets, countedMs, lowestParity } = storedData(state);
+  return (
+    <section>
+      <h2>{t('Stored parity')}</h2>
+      <ul>
+        {parities.map(({ parity, isReduced, versions, bytes }) => (
+          <li key={`${parity}-${isReduced}`}>
+            {t('EC:{parity}: {versions|version|versions}, {size}', { parity, versions, size: size(bytes) })}{' '}
+            {isReduced && t('Reduced redundancy is outside the tolerance.')}
+          </li>
+        ))}
+      </ul>
+      <p class="hint">
+        {countedMs === undefined
+          ? t('Not counted yet: older versions may tolerate fewer failures.')
+          : t('{counted} of {sets|erasure set|erasure sets} counted {age} ago.', {
+              counted: countedSets,
+              sets,
+              age: duration(Math.max(0, Date.now() - countedMs)),
+            })}
+      </p>
+      {lowestParity < state.parity && (
+        <p>
+          {t('The tolerance is that of EC:{parity}. Raise it with mts admin heal --upgrade-parity.', {
+            parity: lowestParity,
+          })}
+        </p>
+      )}
+    </section>
+  );
+}
