@@ -97,10 +97,13 @@ export function searched(context: Pick<StoreContext, 'deployment' | 'inUse'>): D
   const { deployment } = context;
   const used = inUse(context);
   if (used === deployment) return deployment;
-  const isOnline = ({ sets }: Pool): boolean =>
-    sets.every(({ drives }) => drives.every((drive) => drive?.state === 'online'));
-  return { ...deployment, pools: deployment.pools.filter((pool) => used.pools.includes(pool) || isOnline(pool)) };
+  return {
+    ...deployment,
+    pools: deployment.pools.filter((pool) => used.pools.includes(pool) || pool.sets.every(isComplete)),
+  };
 }
+
+export const isComplete = (set: ErasureSet): boolean => set.drives.every((drive) => drive?.state === 'online');
 
 /** How long a listing waits for the drives of a decommissioned pool. */
 const EMPTIED_POOL_WAIT_MS = 500;
@@ -313,7 +316,9 @@ async function chooseSet(context: StoreContext, ref: ObjectRef, size: number | u
   const [only] = pools;
   if (only !== undefined && pools.length === 1) return setFor(only, ref.path);
   const { bucket, key, path } = ref;
-  const found = await locate(context, { bucket, key, path }, { inline: false });
+  const found = await locate(context, { bucket, key, path }, { inline: false }).catch((error: unknown) =>
+    locateRemains(context, { bucket, key, path }, error),
+  );
   const leaving = await context.leavingPools();
   const holder = found !== undefined && !isClosedPool(leaving, found.set.poolIndex) ? found.set : undefined;
   // Servers look for their own objects in the first pool first.
@@ -326,6 +331,21 @@ async function chooseSet(context: StoreContext, ref: ObjectRef, size: number | u
     if (!isStorageError(error, 'storage-full', 'write-quorum')) throw error;
     return usual;
   });
+}
+
+/** The set in which a key has no quorum although all drives are online, so that a restore can overwrite it there. */
+async function locateRemains(
+  context: StoreContext,
+  ref: ObjectRef,
+  error: unknown,
+): Promise<{ readonly set: ErasureSet }> {
+  const sets = setsOf(context, ref);
+  if (isStorageError(error, 'read-quorum') && sets.every(isComplete))
+    for (const set of sets) {
+      const lookup = findVersion({ ...ref, set, volume: ref.bucket, inline: false }, context.metaLatency);
+      if (!(await outcomeOf(lookup)).ok) return { set };
+    }
+  throw error;
 }
 
 /**

@@ -153,7 +153,6 @@ export function createStore(options: StoreOptions): Store {
     context,
     notices,
     listBuckets: () => buckets.list(),
-    bucketCreatedMs: async (bucket) => (await settings.read(bucket)).createdMs,
     schedule,
     objects,
     activity,

@@ -1,5 +1,6 @@
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
+import { causeSentence } from '../../../src/cli/framework/admin/cluster-summary.js';
 import { clusterState } from '../../../src/shared/health/status/cluster-state.js';
 import { clusterText } from '../../../src/cli/framework/admin/cluster-status.js';
 import { loadPalette } from '../../../src/cli/framework/output/terminal.js';
@@ -42,6 +43,37 @@ describe('the state of a cluster on a terminal', () => {
       nowMs: NOW_MS,
     });
     expect(clusterText(state, 80, plain).split('\n')[2]).toBe(sentence);
+  });
+
+  it('takes the tolerance and the maintenance decision from the stored parity, and names running moves', () => {
+    const { info, ...answers } = cluster();
+    const parities = [1, 3].map((parity) => ({ parity, isReduced: false, versions: 2, bytes: 10 }));
+    const counted = {
+      atMs: NOW_MS - 60_000,
+      parities: [...parities, { parity: 0, isReduced: true, versions: 1, bytes: 5 }],
+    };
+    const mts = { storedParity: [[{ lowest: 1, counted }]], moves: [{ id: 'j', kind: 'rebalance', percent: 40 }] };
+    const text = clusterText(clusterState({ ...answers, info: { ...info, mts }, nowMs: NOW_MS }), 400, plain, NOW_MS);
+    expect(text).toMatch(/reads 1\.[^]*its versions with EC:1 need[^]*rebalance, 40% done/);
+    expect(text).toMatch(
+      /EC:1: 2 versions.*\n.*EC:3.*\n.*EC:0: .* reduced redundancy.*\n {2}1 of 1 set counted 1 minute ago/,
+    );
+    expect(textOf(200).join('\n')).toContain('Unknown: the tolerance assumes EC:3');
+  });
+
+  it.each([80, 120, 200, 400])('shows the whole advice for a drive in %i columns', (width) => {
+    const remark = `${'word '.repeat(40)}end`;
+    expect(
+      textOf(width, { 0: { state: 'offline', mts: { remark } } })
+        .join(' ')
+        .replace(/ +/g, ' '),
+    ).toContain(remark);
+  });
+
+  it('gives the dashboard a reason for a degraded cluster whose drives are all online', () => {
+    const causeOf = (...args: Parameters<typeof cluster>): string =>
+      causeSentence(clusterState({ ...cluster(...args), nowMs: NOW_MS }));
+    expect([causeOf(), causeOf({ 1: healing })]).toEqual(['', '1 drive healing.']);
   });
 
   it('reports what must return to regain a quorum', () => {

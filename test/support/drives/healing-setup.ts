@@ -34,7 +34,6 @@ export function healingOf(testSet: TestSet): StoreHealing {
     context: testSet.context,
     notices,
     listBuckets,
-    bucketCreatedMs: () => Promise.resolve(0),
     schedule: fastPause,
     objects,
     activity: new Activity(testSet.context.clock),

@@ -18,6 +18,7 @@ const LAYOUTS: readonly ClusterShape[] = [
   { nodes: 4, drivesPerNode: 1 },
   { nodes: 4, drivesPerNode: 2 },
   { nodes: 1, drivesPerNode: 5 },
+  { nodes: 1, drivesPerNode: 4, pools: 2 },
 ];
 const BUCKETS = ['plain', 'versioned'];
 const KEYS = ['a', 'a/b', 'c', 'd', 'e', 'f'];
@@ -51,7 +52,7 @@ class LossDrill {
 
   constructor(private readonly cluster: Cluster) {
     this.#clients = new Clients(cluster, new History(), []);
-    this.#parity = this.#half = Math.floor(cluster.disks.length / 2);
+    this.#parity = this.#half = Math.floor(cluster.poolPaths[0]!.length / 2);
   }
 
   async run(): Promise<void> {
@@ -118,6 +119,11 @@ class LossDrill {
     if (cluster.names.length > 1) cluster.kill(cluster.world.chance.pick(cluster.names));
     else cluster.world.chance.pick(cluster.disks).fault = 'gone';
     await this.#clients.sleep(5000);
+    if (cluster.world.chance.is(0.2)) {
+      await this.#ask((store) => store.deleteBucket('plain', { force: true }));
+      await this.#ask((store) => store.makeBucket('plain', {}));
+      for (const [name, { bucket }] of this.#versions) if (bucket === 'plain') this.#versions.delete(name);
+    }
     await this.#change();
   }
 
@@ -145,7 +151,7 @@ class LossDrill {
       for (const [path, file] of disk.files())
         if (path.startsWith(`/${bucket}/${key}/`) && path.endsWith(kind) && file.size > 60) file.data[60]! ^= 1;
     };
-    const count = chance.integer(this.#parity + 1, this.cluster.disks.length);
+    const count = chance.integer(this.#parity + 1, this.cluster.poolPaths[0]!.length);
     await this.#damage(() => this.#someDisks(count).forEach(damage), { needsDeepHeal: true });
   }
 
@@ -227,7 +233,9 @@ class LossDrill {
   }
 
   #someDisks(count: number): Disk[] {
-    const { disks, world } = this.cluster;
+    const { poolPaths, world } = this.cluster;
+    const paths = world.chance.pick(poolPaths);
+    const disks = this.cluster.disks.filter(({ path }) => paths.includes(path));
     const chosen = new Set<Disk>();
     while (chosen.size < count) chosen.add(world.chance.pick(disks));
     world.note(`damage to ${[...chosen].map(({ path }) => path).join(' ')}`);

@@ -1,12 +1,11 @@
 /** The store's healing: requested heals and background healing. */
-import { errorStack, StorageError, type Schedule } from '../../../shared/base/index.js';
+import { errorStack, orUndefined, StorageError, type Schedule } from '../../../shared/base/index.js';
 import { encodeObjectPath } from '../../../shared/format/index.js';
 import type { StoredParity } from '../../../shared/health/index.js';
 import { allSets, type Deployment, type ErasureSet } from '../../cluster/index.js';
 import type { Activity } from '../activity.js';
-import type { StoreContext } from '../context.js';
+import { isComplete, type StoreContext } from '../context.js';
 import { keysOfSet } from '../list/set-keys.js';
-import { isComplete } from '../losses/failed-reads.js';
 import { LossList } from '../losses/loss-list.js';
 import { outcomeOf } from '../outcomes.js';
 import { Inventory, type SetInventory } from '../scan/inventory.js';
@@ -62,8 +61,6 @@ export interface HealingOptions extends Pick<ScannerOptions, 'visitorsOf'> {
   readonly notices: DamageNotices;
   /** Throws read-quorum. */
   readonly listBuckets: () => Promise<readonly { readonly name: string; readonly createdMs: number }[]>;
-  /** Negative or 0 if the bucket has no settings. */
-  readonly bucketCreatedMs: (bucket: string) => Promise<number>;
   readonly schedule: Schedule;
   /** Small objects below `.minio.sys`. */
   readonly objects: SystemObjects;
@@ -98,7 +95,7 @@ export class StoreHealing implements Healing {
   readonly #journal: Journal;
   readonly #rounds: readonly PeriodicTask[];
   /** The lost buckets of each set whose objects this process has listed. */
-  readonly #vanished = new Set<string>();
+  readonly #vanished = new Map<ErasureSet, readonly string[]>();
   #boot: Promise<void> | undefined;
 
   /** Each component is given the ones created before it. */
@@ -118,7 +115,7 @@ export class StoreHealing implements Healing {
     this.#deployment = deployment;
     this.quarantine = new DriveQuarantine(context);
     const problems = (this.#problems = new DriveProblems(log));
-    const losses = (this.losses = new LossList(context, objects, options.bucketCreatedMs));
+    const losses = (this.losses = new LossList(context, objects));
     const healer = (this.#healer = new Healer({ context, quarantine: this.quarantine, problems, losses }));
     this.#requested = new RequestedHeals(healer, deployment, listBuckets);
     const noticed = (this.noticed = new BackgroundHeals({
@@ -192,6 +189,7 @@ export class StoreHealing implements Healing {
       log,
       problems,
       heal: async (missed, confirm) => noticed.count(await healer.missed(missed, confirm)),
+      healDiffering: (set, bucket, signal) => this.#healDiffering(set, bucket, signal),
       healWholeDrive: (set, slot) => healWholeDrive(set, slot, clock),
     }));
     const rounds = (pauseMs: number | (() => number), round: (signal: AbortSignal) => Promise<void>): PeriodicTask =>
@@ -304,16 +302,29 @@ export class StoreHealing implements Healing {
     for (const set of allSets(this.#deployment)) {
       const { incomplete, belowQuorum } = await missingDirectories(set);
       for (const bucket of incomplete) await this.#healer.bucket(bucket);
-      for (const bucket of belowQuorum) await outcomeOf(this.#checkVanished(set, bucket, signal));
+      if (isComplete(set)) await outcomeOf(this.#checkVanished(set, belowQuorum, signal));
     }
   }
 
-  /** The scanner does not see a bucket that most drives lack. If its settings still exist, it was not deleted. */
-  async #checkVanished(set: ErasureSet, volume: string, signal: AbortSignal): Promise<void> {
-    const name = `${set.id}/${volume}`;
-    if (this.#vanished.has(name) || !isComplete(set) || (await this.options.bucketCreatedMs(volume)) <= 0) return;
-    for await (const { key } of keysOfSet(set, volume, { prefix: '', from: '', signal }))
-      await this.#healer.inBackground({ set, volume, path: encodeObjectPath(key) }, { scan: 'normal', signal });
-    this.#vanished.add(name);
+  /** The scanner does not see the buckets that most drives lack. */
+  async #checkVanished(set: ErasureSet, buckets: readonly string[], signal: AbortSignal): Promise<void> {
+    const checked: string[] = [];
+    for (const bucket of buckets)
+      if (this.#vanished.get(set)?.includes(bucket) || (await this.#healDiffering(set, bucket, signal)))
+        checked.push(bucket);
+    this.#vanished.set(set, checked);
+  }
+
+  /** Heals the keys on which the drives disagree. False if the bucket has no settings, as after its deletion. */
+  async #healDiffering(set: ErasureSet, volume: string, signal: AbortSignal): Promise<boolean> {
+    const settings = await orUndefined(
+      this.options.objects.readDated(`buckets/${volume}/.metadata.bin`),
+      'read-quorum',
+    );
+    if (settings === undefined) return false;
+    for await (const { key, isSame } of keysOfSet(set, volume, { prefix: '', from: '', signal }))
+      if (!isSame)
+        await this.#healer.inBackground({ set, volume, path: encodeObjectPath(key) }, { scan: 'normal', signal });
+    return true;
   }
 }

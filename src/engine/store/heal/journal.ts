@@ -34,6 +34,7 @@ export interface JournalOptions {
   readonly problems: DriveProblems;
   /** Heals an object whose change the drives in `slots` missed. `confirm` gets the outcome under the object's lock. */
   readonly heal: (missed: MissedObject, confirm: NonNullable<ObjectHealOptions['confirm']>) => Promise<void>;
+  readonly healDiffering?: (set: ErasureSet, bucket: string, signal: AbortSignal) => Promise<unknown>;
   /** Schedules a rebuild of a drive that missed more than the journal recorded. Resolves once it is guaranteed. */
   readonly healWholeDrive: (set: ErasureSet, slot: number) => Promise<void>;
 }
@@ -182,7 +183,7 @@ export class Journal {
       .filter(([key]) => retries.isDue(key))
       .sort(([, a], [, b]) => Number(a.name.path === '') - Number(b.name.path === ''));
     const work = mapInOrder(untilAborted(ordered, signal), CONCURRENCY, async ([key, { name, slots: missed }]) => {
-      const count = await this.#healEntry({ set, ...name, slots: missed });
+      const count = await this.#healEntry({ set, ...name, slots: missed }, signal);
       if (count < missed.size) retries.failed(key);
       else retries.succeeded(key);
       return count;
@@ -196,7 +197,7 @@ export class Journal {
   }
 
   /** Returns the number of completed entries. Never rejects for drive errors. */
-  async #healEntry(missed: MissedObject): Promise<number> {
+  async #healEntry(missed: MissedObject, signal: AbortSignal): Promise<number> {
     const { set, volume, path, slots } = missed;
     let completed = 0;
     const forget = async (done: readonly number[]): Promise<void> => {
@@ -204,6 +205,8 @@ export class Journal {
       completed += done.length;
     };
     try {
+      // If the bucket was deleted and created again, only this entry shows that its earlier objects are not lost.
+      if (path === '') await this.options.healDiffering?.(set, volume, signal);
       await this.options.queue.run(set, volume === SYSTEM_VOLUME ? 'system' : 'journal', async () => {
         const { locker } = this.options;
         if (path === '')

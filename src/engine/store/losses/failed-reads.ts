@@ -1,8 +1,8 @@
 /** Reports the reads that fail although every drive is online. */
 import { isStorageError } from '../../../shared/base/index.js';
-import { setFor, type ErasureSet } from '../../cluster/index.js';
+import { setFor } from '../../cluster/index.js';
 import { encodeObjectPath } from '../../../shared/format/index.js';
-import type { StoreContext } from '../context.js';
+import { isComplete, type StoreContext } from '../context.js';
 
 /** Wraps a read so that a quorum failure with all drives online queues a heal of the key, which reports it. */
 export function reportingUnreadable<Args extends readonly unknown[], Result>(
@@ -18,9 +18,4 @@ export function reportingUnreadable<Args extends readonly unknown[], Result>(
     throw error;
   };
   return (...args) => read(...args).catch(report);
-}
-
-/** Without all drives, a failed read is a consequence of the outage, which is reported by itself. */
-export function isComplete(set: ErasureSet): boolean {
-  return set.drives.every((drive) => drive?.state === 'online');
 }

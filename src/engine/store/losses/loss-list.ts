@@ -38,7 +38,6 @@ export class LossList implements Losses {
   constructor(
     private readonly context: StoreContext,
     objects: SystemObjects,
-    private readonly bucketCreatedMs: (bucket: string) => Promise<number>,
   ) {
     this.#records = new LossRecords(context, objects);
   }
@@ -50,12 +49,11 @@ export class LossList implements Losses {
     { scan, isDryRun }: Pick<ObjectHealOptions, 'scan' | 'isDryRun'>,
   ): Promise<Assessment> {
     const { volume, path } = subject;
-    const created = volume === SYSTEM_VOLUME ? undefined : await outcomeOf(this.bucketCreatedMs(volume));
     const isDerived = volume === SYSTEM_VOLUME && DERIVED.test(path);
     const lost = new Map<string, Loss>();
     // Each has its record if that is not stored yet.
     const harmless = new Map<string, LossRecord | undefined>();
-    for (const { entry, isLost, reason } of await judge(subject, look, created?.ok === true ? created.value : 0)) {
+    for (const { entry, isLost, reason } of await judge(subject, look)) {
       const { versionId = '', modTimeNs = 0n } = entry?.header ?? {};
       const record: LossRecord = {
         id: hashOf(`${volume}/${path}\0${versionId}\0${modTimeNs}`),

@@ -8,10 +8,9 @@ import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { LostVersion } from '../../../shared/health/index.js';
 import { allSets, halfOf } from '../../cluster/index.js';
 import { readStored } from '../../jobs/index.js';
-import { inUse, type StoreContext } from '../context.js';
+import { inUse, isComplete, type StoreContext } from '../context.js';
 import { keysOfSet } from '../list/set-keys.js';
 import type { SystemObjects } from '../system-objects.js';
-import { isComplete } from './failed-reads.js';
 
 export interface LossRecord extends Omit<LostVersion, 'isCurrent'> {
   /** In decimal; 0 if it is unknown. */

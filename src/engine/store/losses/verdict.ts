@@ -1,5 +1,5 @@
 /** Decides which unreadable versions of a key are lost, and which are the remains of a deletion or a failed write. */
-import { isHidden, nsToMs, SYSTEM_VOLUME, type XlVersionEntry } from '../../../shared/format/index.js';
+import { isHidden, SYSTEM_VOLUME, type XlVersionEntry } from '../../../shared/format/index.js';
 import { deleteQuorum, halfOf, majorityOf, writeQuorum } from '../../cluster/index.js';
 import { withLock } from '../context.js';
 import { unrecoverableReason } from '../heal/classify.js';
@@ -22,8 +22,6 @@ interface Evidence {
   readonly behind: ReadonlySet<number>;
   /** Their rebuild has not covered the key, so what they lack proves nothing. */
   readonly blank: ReadonlySet<number>;
-  /** 0 if it is unknown. */
-  readonly bucketCreatedMs: number;
 }
 
 export const isSilent = (response: MetaResponse): boolean =>
@@ -37,11 +35,11 @@ export function hasUnreadable({ versions, responses }: Survey): boolean {
 }
 
 /** Omits the versions whose fate depends on offline drives or on an interrupted write. The caller holds the key's lock. */
-export async function judge(subject: HealSubject, look: Survey, bucketCreatedMs: number): Promise<Verdict[]> {
+export async function judge(subject: HealSubject, look: Survey): Promise<Verdict[]> {
   const evidence = await evidenceOf(subject, look);
   if (evidence === undefined) return [];
   const withoutQuorum = (entry: XlVersionEntry | undefined): Verdict | [] =>
-    judgeRemains(subject, look.responses, entry, { ...evidence, bucketCreatedMs }) ?? [];
+    judgeRemains(subject, look.responses, entry, evidence) ?? [];
   if (look.versions.length === 0) return [undefined].flatMap(withoutQuorum);
   return look.versions.flatMap((surveyed) => {
     const { state, data, intactCount } = surveyed;
@@ -60,7 +58,7 @@ function judgeRemains(
   { set, volume }: HealSubject,
   responses: readonly MetaResponse[],
   entry: XlVersionEntry | undefined,
-  { behind, blank, bucketCreatedMs }: Evidence,
+  { behind, blank }: Evidence,
 ): Verdict | undefined {
   const slotsWhere = (test: (response: MetaResponse, slot: number) => boolean): number[] =>
     responses.flatMap((response, slot) => (test(response, slot) ? slot : []));
@@ -76,10 +74,9 @@ function judgeRemains(
   const silent = responses.filter(isSilent).length;
   if (silent > 0 && lacking.length < halfOf(set.size)) return undefined;
 
-  const isOfEarlierBucket = entry !== undefined && nsToMs(entry.header.modTimeNs) < bucketCreatedMs;
   const isStale = holders.every((slot) => behind.has(slot) || blank.has(slot));
   // MinIO leaves remains of its own documents, such as expired credentials, and records no missed deletions.
-  const isExplained = isStale || isOfEarlierBucket || volume === SYSTEM_VOLUME;
+  const isExplained = isStale || volume === SYSTEM_VOLUME;
   if (witnesses > 0 && holders.length < halfOf(set.size) && isExplained && !hasCorruptMajority(responses))
     return { entry, isLost: false, reason: 'the drives that still have it missed its deletion' };
   if (set.size - (lacking.length - witnesses) < quorum && lacking.length >= halfOf(set.size))
@@ -89,6 +86,9 @@ function judgeRemains(
   if (silent > 0 && holders.length + silent >= needed) return undefined;
   if (entry === undefined) return { entry, isLost: true, reason: 'no drive has readable metadata for it' };
   const count = held.filter((own) => own !== undefined && identityOf(own) === identityOf(entry)).length;
+  // An interrupted parity upgrade leaves two layouts of one version, and its job restores it from a safety copy.
+  const inAnyLayout = held.filter((own) => own?.header.modTimeNs === entry.header.modTimeNs).length;
+  if (inAnyLayout > count && inAnyLayout >= halfOf(set.size)) return undefined;
   const doubt = witnesses >= majorityOf(set.size) ? '; unless the others lost it, MinIO deleted it without these' : '';
   return {
     entry,
@@ -104,7 +104,7 @@ const hasCorruptMajority = (responses: readonly MetaResponse[]): boolean =>
 async function evidenceOf(
   { context, set, volume, path }: HealSubject,
   { responses }: Survey,
-): Promise<Omit<Evidence, 'bucketCreatedMs'> | undefined> {
+): Promise<Evidence | undefined> {
   // A forced deletion of a bucket takes no object locks, so its end is awaited.
   if (volume !== SYSTEM_VOLUME && responses.some((one) => one.kind === 'absent' && one.lacksBucket === true))
     await withLock(context, `${SYSTEM_VOLUME}/buckets/${volume}`, () => Promise.resolve());

@@ -187,7 +187,7 @@ describe('a missed write', () => {
       context,
       quarantine: new DriveQuarantine(context),
       problems: new DriveProblems(silentLog),
-      losses: new LossList(context, systemObjects(context), () => Promise.resolve(0)),
+      losses: new LossList(context, systemObjects(context)),
     });
     const missed = { set: context.deployment.pools[0]!.sets[0]!, ...name, slots: new Set([1, 2, 3]) };
 

@@ -1,0 +1,119 @@
+import { cpSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+
+import { createStore, type Store } from '../../../../src/engine/store/index.js';
+import { fastPause } from '../../../support/drives/healing-setup.js';
+import { body, content, TestSet } from '../../../support/drives/test-set.js';
+
+const NAME = { volume: 'data', path: 'key' };
+
+/** Four drives with one object. */
+async function begin() {
+  const testSet = await TestSet.begin(4);
+  const { deployment, locker, clock, random, log } = testSet.context;
+  const store = createStore({ deployment, locker, clock, random, log, schedule: fastPause });
+  await store.makeBucket('data', {});
+  await store.put('data', 'key', body(content(100)), { metaUser: new Map(), finalize: () => ({ etag: 'e' }) });
+  await store.idle();
+  return {
+    testSet,
+    store,
+    set: deployment.pools[0]!.sets[0]!,
+    /** Leaves it only on the first drive. */
+    remove: (path: string) => testSet.paths.slice(1).forEach((drive) => rmSync(join(drive, path), { recursive: true })),
+    async [Symbol.asyncDispose]() {
+      await store.healing.close();
+      await store.idle();
+      await testSet[Symbol.asyncDispose]();
+    },
+  };
+}
+
+const listed = async ({ healing }: Store): Promise<string[]> =>
+  (await healing.losses.list('')).versions.map(({ key }) => key);
+
+async function heal({ healing }: Store, remove = false): Promise<string | undefined> {
+  let outcome;
+  for await (const item of healing.heal(
+    { bucket: 'data' },
+    { recursive: true, isDryRun: false, scan: 'normal', remove },
+  ))
+    outcome = item.outcome;
+  return outcome;
+}
+
+it.each(['data/key', 'data'])(
+  'lists an object without any request after %s was removed from most drives',
+  async (path) => {
+    await using setup = await begin();
+    setup.remove(path);
+    setup.store.healing.start();
+    await expect.poll(() => listed(setup.store)).toEqual(['key']);
+  },
+);
+
+it('does not list what an old copy of a drive brings back, also after its rebuild', async () => {
+  await using setup = await begin();
+  const { set, store } = setup;
+  setup.remove('data/key');
+  for (const isHealing of [true, false]) {
+    set.setHealing(set.drives[0]!, isHealing);
+    expect([await heal(store), await listed(store)]).toEqual(['dangling', []]);
+  }
+});
+
+it('keeps a listed version and its remains when their drive later misses a change, and after their quarantine', async () => {
+  await using setup = await begin();
+  const { set, store } = setup;
+  setup.remove('data/key');
+  await heal(store);
+  await set.drives[1]!.noteMissed([0], NAME);
+  expect([await heal(store), await heal(store, true), await listed(store)]).toEqual([
+    'dangling',
+    'quarantined',
+    ['key'],
+  ]);
+});
+
+it('quarantines nothing until the loss is stored', async () => {
+  await using setup = await begin();
+  const { testSet, store } = setup;
+  setup.remove('data/key');
+  for (const drive of testSet.faulty) drive.misbehave('stage', { fail: 'drive-full' });
+  expect([await heal(store, true), store.healing.losses.unsaved()]).toMatchObject(['dangling', [{ key: 'key' }]]);
+  for (const drive of testSet.faulty) drive.behave();
+  expect([await listed(store), store.healing.losses.unsaved()]).toEqual([['key'], []]);
+});
+
+it('lists nothing that an unreachable drive could complete, and heals a listed version whose files return', async () => {
+  await using setup = await begin();
+  const { testSet, store } = setup;
+  const [path, saved] = [join(testSet.paths[1]!, 'data/key'), join(testSet.paths[1]!, '.saved')];
+  cpSync(path, saved, { recursive: true });
+  setup.remove('data/key');
+  testSet.faulty[1]!.misbehave('readXlMeta', { fail: 'drive-timeout' });
+  await heal(store);
+  testSet.faulty[1]!.behave();
+  expect([await listed(store), await heal(store), await listed(store)]).toEqual([[], 'dangling', ['key']]);
+  cpSync(saved, path, { recursive: true });
+  expect([await listed(store), await heal(store)]).toEqual([[], 'ok']);
+});
+
+it('counts the parity of an open upload from an earlier setting until the upload ends', async () => {
+  await using setup = await begin();
+  const { set, store } = setup;
+  const { healing } = store;
+  Object.assign(set, { defaultParity: 1 });
+  await healing.recordParity();
+  const { uploadId } = await store.createUpload('data', 'open', { metaUser: new Map() });
+  Object.assign(set, { defaultParity: 2 });
+  expect(healing.storedParity(set)).toEqual({ lowest: 1 });
+  healing.start();
+  await expect
+    .poll(() => healing.storedParity(set))
+    .toMatchObject({ lowest: 1, counted: { parities: [{ parity: 2, versions: 1, bytes: 100 }] } });
+  await store.abortUpload('data', 'open', uploadId);
+  await store.delete('data', 'key', {});
+  await expect.poll(() => healing.storedParity(set).lowest).toBe(2);
+});
