@@ -7,14 +7,15 @@
 import { isStorageError, mapInOrder, StorageError } from '../../../shared/base/index.js';
 import { allSets, type ErasureSet } from '../../cluster/index.js';
 import {
-  NO_DECOMMISSION,
-  SYSTEM_VOLUME,
-  ZERO_TIME_NS,
   decommissionRecord,
   encodeDecommission,
+  encodeObjectPath,
   isDecommissioning,
   msToNs,
+  NO_DECOMMISSION,
   rebalancingPools,
+  SYSTEM_VOLUME,
+  ZERO_TIME_NS,
   type DecommissionRecord,
   type PoolState,
 } from '../../../shared/format/index.js';
@@ -147,8 +148,11 @@ async function drainSet(context: MoveContext, task: Task<TaskState>): Promise<vo
       const { bucket } = range;
       await walkRange(task, range, {
         ...MOVE_CONCURRENCY,
-        work: async ({ key }) => {
-          if (isToBeMoved(bucket, key)) report(await drainKey(context, { set, bucket, key }, options));
+        work: async ({ key, isSame }) => {
+          if (!isToBeMoved(bucket, key)) return;
+          // Versions without a quorum are not moved, so a heal must list them as lost before the pool is removed.
+          if (!isSame) await context.notices.healNow(set, bucket, encodeObjectPath(key));
+          report(await drainKey(context, { set, bucket, key }, options));
         },
       });
     }

@@ -1,5 +1,5 @@
 // @module-tag long
-import { readdirSync, readFileSync, renameSync } from 'node:fs';
+import { readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { setFor } from '../../../../src/engine/cluster/index.js';
@@ -166,6 +166,17 @@ describe.each([0, 1])('with leftovers of an interrupted move, and pool %i as the
     const tiered = parseXlMeta(readFileSync(join(pools.paths(1 - source)[0]!, BUCKET, 'tiered/xl.meta')));
     expect(tiered.versions.map(({ header }) => header.isFreeVersion)).toEqual([false]);
   });
+});
+
+it('lists a version without a quorum as lost before its pool is emptied', async () => {
+  await using pools = new TwoPools([1, 1]);
+  await pools.store.makeBucket(BUCKET, {});
+  const old = pools.only(0);
+  await put(old, 'key', content(10));
+  await old.idle();
+  for (const path of pools.paths(0).slice(1)) rmSync(join(path, BUCKET, 'key'), { recursive: true });
+  expect(await pools.decommission(0)).toMatchObject({ state: 'completed' });
+  expect((await pools.store.healing.losses.list('')).versions).toMatchObject([{ key: 'key' }]);
 });
 
 it('a version that cannot be read stays, is named, and fails the job; the others move', async () => {
