@@ -9,6 +9,7 @@ import {
   EXIT_HELP,
   Failure,
   loadHealView,
+  loadParityUpgrade,
   type AdminTarget,
 } from '../../src/cli/framework/index.js';
 
@@ -44,6 +45,10 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
     pool: Flags.integer({ description: 'heal only this pool (numbered from 1)', min: 1 }),
     set: Flags.integer({ description: 'heal only this erasure set of the pool (numbered from 1)', min: 1 }),
     verbose: Flags.boolean({ char: 'v', description: 'also list healthy objects' }),
+    'upgrade-parity': Flags.boolean({
+      description:
+        'rewrite all versions under the path that have less than the STANDARD parity, except REDUCED_REDUNDANCY ones, in a background job, and wait for it; not supported by MinIO',
+    }),
     'all-drives': Flags.boolean({ char: 'a', hidden: true }),
     rewrite: Flags.boolean({ hidden: true }),
     'storage-class': Flags.string({ hidden: true }),
@@ -61,6 +66,10 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
     const [text = ''] = await this.given();
     const { flags } = this;
     const target = await this.target(text, flags.remove ? 'target' : 'look');
+    if (flags['upgrade-parity']) {
+      const output = { signal: this.signal, say: this.say.bind(this), note: this.note.bind(this) };
+      return (await loadParityUpgrade()).upgradeParity(target, flags, output);
+    }
     if (flags.set !== undefined && flags.pool === undefined)
       throw new UsageError('--set requires --pool.', 'Erasure sets are numbered within their pool.');
     if (flags['force-stop']) return this.#stop(target);

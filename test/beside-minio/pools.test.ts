@@ -1,7 +1,7 @@
 /** Decommission and rebalance, driven by mc, under writes and with a kill midway. Both servers then serve the result. */
 import { execFile } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -435,3 +435,26 @@ it('MinIO finishes a rebalance that mts began', { timeout: 400_000, tags: ['exha
   expect(site.names('new', PLAIN).length).toBeGreaterThan(100);
   expect(await describeAll(s3, [PLAIN])).toEqual(before);
 });
+
+it(
+  'MinIO reads its own versions from half of the drives after a parity upgrade',
+  { timeout: 200_000, tags: ['exhaustive'] },
+  async () => {
+    await using site = new Site(await reservePort());
+    await site.serve('MinIO', [site.old], { MINIO_STORAGE_CLASS_STANDARD: 'EC:1' });
+    await fill(site);
+    const before = await describeAll(site.s3, [LOCKED]);
+    await expect(site.mts('heal', '--upgrade-parity', 'srv')).rejects.toMatchObject({
+      stdout: expect.stringContaining('cannot change the parity') as string,
+    });
+    await site.serve('mts', [site.old]);
+    expect(await site.mts('heal', '--upgrade-parity', 'srv')).toMatchObject({ done: { objects: 9 } });
+    expect(await describeAll(site.s3, [LOCKED])).toEqual(before);
+    await site.kill();
+    for (const drive of ['old1', 'old2'].map((name) => join(site.root, name, LOCKED)))
+      for (const name of readdirSync(drive, { recursive: true, encoding: 'utf8' }))
+        if (/part\.\d+$/.test(name)) rmSync(join(drive, name));
+    await site.serve('MinIO', [site.old]);
+    expect(await describeAll(site.s3, [LOCKED])).toEqual(before);
+  },
+);

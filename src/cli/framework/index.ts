@@ -11,6 +11,7 @@ export { infoText } from './admin/admin-info.js';
 export const loadClusterView = () => import('./admin/cluster-status.js');
 export const loadDoctorView = () => import('./admin/doctor.js');
 export const loadHealView = () => import('./admin/heal.js');
+export const loadParityUpgrade = () => import('./admin/upgrade-parity.js');
 export const loadTraceView = () => import('./admin/trace.js');
 export * from './admin/cluster-summary.js';
 export * from './admin/drive-names.js';

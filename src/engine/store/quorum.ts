@@ -120,6 +120,7 @@ export function decideVersion(responses: readonly DriveVersions[], versionId: st
   const unknown = responses.filter((report) => report === 'unknown').length;
   let largest = 0;
   let deleted: Set<XlVersionEntry> | undefined;
+  let previous: { readonly entry: XlVersionEntry; readonly count: number } | undefined;
   for (const group of groupVersions(responses, versionId)) {
     const count = group.holders.length;
     const needs = quorumsOf(group.entry, size, count);
@@ -134,7 +135,10 @@ export function decideVersion(responses: readonly DriveVersions[], versionId: st
     }
     largest = Math.max(largest, count);
     if (needs === undefined) continue;
-    if (count + unknown >= needs.write) {
+    // A parity upgrade splits the drives of an acknowledged version between two layouts.
+    const others = previous !== undefined && compareNewestFirst(previous.entry, group.entry) === 0 ? previous.count : 0;
+    previous = { entry: group.entry, count: count + others };
+    if (count + others + unknown >= (others > 0 ? majorityOf(size) : needs.write)) {
       return {
         kind: 'unknown',
         reason: `found on ${count} of ${size} drives, ${needs.read} required, ${unknown} unavailable`,

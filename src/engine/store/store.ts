@@ -212,7 +212,7 @@ export function createStore(options: StoreOptions): Store {
     rememberPools: () => rememberPools(context),
     healing,
     jobs,
-    pools: openPools(poolStates, { ...options, ...context, jobs, schedule, listBuckets: () => buckets.list() }),
+    pools: openPools(poolStates, { ...options, ...context, jobs, schedule, healing, listBuckets: () => buckets.list() }),
     records: versionRecords(context),
     quotas,
     addScanHook: (hook) => void hooks.push(hook),

@@ -43,8 +43,8 @@ import type {
 export interface JobCluster {
   /** `host:port`. */
   readonly node: string;
-  /** Wakes the job runners or the scanners of the other nodes. Never rejects. */
-  readonly announce: (what: 'jobs' | 'scanner') => Promise<void>;
+  /** Wakes the job runners or the scanners of the other nodes; `usage` makes them rescan. Never rejects. */
+  readonly announce: (what: 'jobs' | 'scanner' | 'usage') => Promise<void>;
 }
 
 export interface HealingOptions extends Pick<ScannerOptions, 'visitorsOf'> {
@@ -239,8 +239,9 @@ export class StoreHealing implements Healing {
     return this.#scanner.job();
   }
 
-  wakeScanner(): void {
-    this.#scanner.wake();
+  wakeScanner({ rescans = false } = {}): void {
+    if (rescans) this.#scanner.rescan();
+    else this.#scanner.wake();
   }
 
   usage(): DataUsage {

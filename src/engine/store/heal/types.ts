@@ -269,7 +269,7 @@ export interface Healing {
   /** The scan cycle in progress on all nodes, else the last one; undefined before the first. Throws read-quorum. */
   scannerJob(): Promise<JobStatus | undefined>;
   /** Another node has started or finished a scan cycle, or its part of one. */
-  wakeScanner(): void;
+  wakeScanner(options?: { readonly rescans: boolean }): void;
   usage(): DataUsage;
   /** What the scanner last counted in a set; undefined until then. */
   inventory(set: ErasureSet): SetInventory | undefined;

@@ -1,4 +1,6 @@
-/** Registers the jobs that move objects between pools. Their code is loaded when it is first needed. */
+/** Registers the jobs that move objects or change their parity. Their code is loaded when it is first needed. */
+import type { HealingOptions } from '../heal/healing.js';
+import type { Healing } from '../heal/types.js';
 import type * as PoolJobs from './pool-jobs.js';
 import type { PoolStates } from './pool-states.js';
 import type { MoveContext } from './set-drain.js';
@@ -10,18 +12,25 @@ export const loadPoolJobs = (): Promise<typeof PoolJobs> => (loaded ??= import('
 
 export function openPools(
   states: PoolStates,
-  services: Omit<MoveContext, 'announce' | 'adopting'> & {
-    readonly announcePools?: (() => Promise<boolean>) | undefined;
-  },
+  services: Omit<MoveContext, 'announce' | 'adopting' | 'rescan'> &
+    Pick<HealingOptions, 'cluster'> & {
+      readonly healing: Healing;
+      readonly announcePools?: (() => Promise<boolean>) | undefined;
+    },
 ): Pools {
   const context: MoveContext = {
     ...services,
     adopting: new Set(),
+    async rescan() {
+      services.healing.wakeScanner({ rescans: true });
+      await services.cluster?.announce('usage');
+    },
     announce: async () => (await Promise.all([services.announcePools?.() ?? true, states.refresh()]))[0],
   };
   const { jobs } = context;
   jobs.register('decommission', async () => (await loadPoolJobs()).decommissionJob(context));
   jobs.register('rebalance', async () => (await loadPoolJobs()).rebalanceJob(context));
+  jobs.register('upgrade-parity', async () => (await loadPoolJobs()).upgradeParityJob(context));
   return {
     leaving: () => states.current(),
     inUse: () => states.inUse(),

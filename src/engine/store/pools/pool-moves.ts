@@ -23,6 +23,7 @@ import {
 } from './rebalance-job.js';
 import type { MoveContext } from './set-drain.js';
 import { PoolError, type MovePlan, type PoolMoves, type PoolStatus } from './types.js';
+import { startParityUpgrade } from './upgrade-parity-job.js';
 
 /** How long a dry run counts objects, and a start for which the drives' usage does not fit. */
 const COUNTING_MS = 20_000;
@@ -59,6 +60,7 @@ export function poolMoves(context: MoveContext): PoolMoves {
       const rebalance = await readRebalance(context);
       if (rebalance !== undefined) await recordRebalanceEnd(context, rebalance.id, 'canceled');
     },
+    upgradeParity: (scope, startedBy) => startParityUpgrade(context, scope, startedBy),
     adopt: ({ retriesFailed }) => adopt(context, retriesFailed).catch(ifConflict),
   };
 }

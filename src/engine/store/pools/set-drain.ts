@@ -17,6 +17,8 @@ export interface MoveContext extends StoreContext {
   readonly listBuckets: () => Promise<readonly BucketInfo[]>;
   /** Makes every process reload the state of the pools. False if one of them did not confirm it. */
   readonly announce: () => Promise<boolean>;
+  /** Makes the scanner count again soon. */
+  readonly rescan: () => Promise<void>;
   /** IDs of the jobs that this node is starting in order to continue a recorded decommission or rebalance. */
   readonly adopting: Set<string>;
 }

@@ -50,6 +50,12 @@ export interface MovePlan {
   readonly fits: boolean;
 }
 
+/** Without a bucket, all buckets. */
+export interface ParityScope {
+  readonly bucket?: string;
+  readonly prefix?: string;
+}
+
 /** All methods work on any node. They throw PoolError, JobError and quorum errors. */
 export interface PoolMoves {
   readonly status: () => Promise<PoolStatus[]>;
@@ -62,6 +68,8 @@ export interface PoolMoves {
   readonly startRebalance: (startedBy: string) => Promise<string>;
   readonly rebalanceStatus: () => Promise<RebalanceStatus>;
   readonly stopRebalance: () => Promise<void>;
+  /** Starts a parity upgrade, or returns the one that is running for the same scope. A single pool is enough. */
+  readonly upgradeParity: (scope: ParityScope, startedBy: string) => Promise<JobStatus>;
   /** Starts a job for a decommission or rebalance that is recorded as running but has none, because MinIO began it. */
   readonly adopt: (options: { readonly retriesFailed: boolean }) => Promise<void>;
 }

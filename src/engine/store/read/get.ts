@@ -5,6 +5,7 @@ import { LEGACY_DATA_DIR, tierOf, type ObjectVersion } from '../../../shared/for
 import { locate, objectRef, requireLocated, type ObjectRef, type StoreContext } from '../context.js';
 import { objectInfo } from '../object-info.js';
 import { notFoundError } from '../quorum.js';
+import { identityOf } from '../same-version.js';
 import type { ByteRange, ObjectInfo, OpenedObject, OpenOptions } from '../types.js';
 import { checkRange } from './block-plan.js';
 import type { StoredVersion } from './drive-shard.js';
@@ -51,8 +52,7 @@ export async function openObject(
     // Shards are missing or corrupted on the queried drives, or the version was just replaced: query all drives.
     const next = await locate(context, ref, { inline: true, queryAll: true });
     if (next === undefined) throw notFoundError(ref);
-    const isSame =
-      next.version.modTimeNs === found.version.modTimeNs && next.version.versionId === found.version.versionId;
+    const isSame = identityOf(next.entry) === identityOf(found.entry);
     if ((isSame && tries > 1) || tries === OPEN_TRIES_MAX) {
       // The restored copy is lost, but the tier still has the data.
       if (tierOf(info) !== undefined) return openOnTier(context, info, options.signal);

@@ -82,6 +82,7 @@ export class Scanner {
   #current: { readonly cycle: RunningCycle; readonly group: ScanGroup } | undefined;
   #activity: ScanActivity = { bucket: '', scanned: 0, checked: 0 };
   readonly #totals = noScanTotals();
+  #isRequested = false;
   #startedMs: number | undefined;
   #seenChanges = '';
   #seenParities = 0;
@@ -106,6 +107,12 @@ export class Scanner {
   wake(): void {
     this.#woken.abort();
     if (!this.#isLeader) this.#loop.wake();
+  }
+
+  /** If this node leads, it starts a cycle without resting first. */
+  rescan(): void {
+    this.#isRequested = this.#isLeader;
+    this.#loop.wake();
   }
 
   /** Saves the checkpoints, and lets another node lead. */
@@ -225,6 +232,7 @@ export class Scanner {
       timing().cycleMs !== undefined ||
       this.#seenParities !== this.options.inventory.history.length ||
       idleMs >= IDLE_CYCLE_MS ||
+      this.#isRequested ||
       // The clock was set back.
       idleMs < 0 ||
       // Objects expire at midnight UTC, and part of a cycle that spanned midnight ran before it.
@@ -257,6 +265,7 @@ export class Scanner {
   }
 
   #newCycle(): RunningCycle {
+    this.#isRequested = false;
     const { clock, random, log } = this.options;
     const before = this.#state;
     const nowMs = clock.now();

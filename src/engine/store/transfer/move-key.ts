@@ -152,13 +152,7 @@ class KeyMove {
 
   /** An error counts only if the version is still the same under the lock: an overwrite makes its data unreadable. */
   async #stageUnlocked(held: Held, elsewhere: Elsewhere): Promise<void> {
-    const { pace } = this.options;
-    async function* read(range: ByteRange): AsyncGenerator<Uint8Array, void> {
-      for await (const chunk of held.read(range)) {
-        yield chunk;
-        await pace?.();
-      }
-    }
+    const read = paced(held.read, this.options.pace);
     const copy = await this.#stage({ ...held, read }, elsewhere).catch((error: unknown) => {
       if (!isStorageError(error) || error.code === 'aborted') throw error;
       return error;
@@ -274,9 +268,7 @@ class KeyMove {
   }
 
   #find(set: ErasureSet, versionId: string | undefined, withData: boolean): Promise<FoundVersion | undefined> {
-    const { bucket, key, path } = this.ref;
-    const query = { set, bucket, key, versionId, volume: bucket, path, inline: withData, queryAll: true };
-    return findVersion(query, this.context.metaLatency);
+    return findInSet(this.context, { ref: this.ref, set }, versionId, withData);
   }
 
   #held(found: FoundVersion): Held {
@@ -286,15 +278,48 @@ class KeyMove {
       set,
       version,
       isOnly: tieredObject(found.entry) === undefined && metas.every((meta) => (meta?.versions.length ?? 0) <= 1),
-      async *read(range) {
-        if (version.kind !== 'object' || range.length === 0) return;
-        const stored = await storedVersionOf(found, version, ref.bucket, ref.path);
-        const inline = decodeInline(stored);
-        if (inline !== undefined) yield inline.subarray(range.start, range.start + range.length);
-        else yield* new StripeReader(stored, context.dataLatency).read(range, options.signal);
-      },
+      read: storedReader(context, ref, found, { signal: options.signal }),
     };
   }
+}
+
+/** Queries every drive of one set. Throws read-quorum, bucket-not-found. */
+export function findInSet(
+  context: StoreContext,
+  { ref: { bucket, key, path }, set }: { readonly ref: ObjectRef; readonly set: ErasureSet },
+  versionId: string | undefined,
+  withData: boolean,
+): Promise<FoundVersion | undefined> {
+  const query = { set, bucket, key, versionId, volume: bucket, path, inline: withData, queryAll: true };
+  return findVersion(query, context.metaLatency);
+}
+
+/** Reads the stored bytes of a version that was found with its data. */
+export function storedReader(
+  context: StoreContext,
+  ref: ObjectRef,
+  found: FoundVersion,
+  { signal, pace }: Pick<MoveOptions, 'signal' | 'pace'>,
+): VersionSource['read'] {
+  const { version } = found;
+  async function* read(range: ByteRange): AsyncGenerator<Uint8Array, void> {
+    if (version.kind !== 'object' || range.length === 0) return;
+    const stored = await storedVersionOf(found, version, ref.bucket, ref.path);
+    const inline = decodeInline(stored);
+    if (inline !== undefined) yield inline.subarray(range.start, range.start + range.length);
+    else yield* new StripeReader(stored, context.dataLatency).read(range, signal);
+  }
+  return paced(read, pace);
+}
+
+function paced(read: VersionSource['read'], pace: MoveOptions['pace']): VersionSource['read'] {
+  if (pace === undefined) return read;
+  return async function* (range) {
+    for await (const chunk of read(range)) {
+      yield chunk;
+      await pace();
+    }
+  };
 }
 
 /** The bytes that a version has on the drives, without parity. */
@@ -307,7 +332,7 @@ function isFree(version: Version): boolean {
 }
 
 /** False also after a transition or a restore, which keep the ID and the time. */
-function isSameData(a: Version, b: Version): boolean {
+export function isSameData(a: Version, b: Version): boolean {
   return isSameVersion(a, b) && storedBytes(a) === storedBytes(b);
 }
 

@@ -85,14 +85,16 @@ export class StagedCopy {
    * quorum. Throws what a transaction throws.
    *
    * @param current the source's record as it is now: tags and retention can change while the bytes are staged
+   * @param drivesMin raises the write quorum
    */
-  async commit(lock: LockHandle, current: Version = this.version): Promise<void> {
+  async commit(lock: LockHandle, current: Version = this.version, drivesMin = 0): Promise<void> {
     const { context, ref, set } = this;
     const data = this.#data;
     const record = current.kind === 'object' && data !== undefined ? recordOf(current, data) : current;
     const entry = encodeVersion(record, { shardIndex: 1 });
     const erasure = data?.shape.erasure;
-    const quorum = erasure ? writeQuorum(erasure.dataShards, erasure.parityShards) : deleteQuorum(set.size);
+    const usual = erasure ? writeQuorum(erasure.dataShards, erasure.parityShards) : deleteQuorum(set.size);
+    const quorum = Math.max(usual, drivesMin);
     const changes = set.drives.map((_, slot): DrivePut | StorageError => {
       const index = erasure?.distribution[slot];
       if (index === undefined) return { kind: 'put', entry };

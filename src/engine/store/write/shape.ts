@@ -6,7 +6,7 @@ import { shardFileSize } from '../../../shared/erasure/index.js';
 import { SYSTEM_VOLUME, type ErasureLayout } from '../../../shared/format/index.js';
 import type { ObjectRef } from '../context.js';
 
-const REDUCED_REDUNDANCY = 'REDUCED_REDUNDANCY';
+export const REDUCED_REDUNDANCY = 'REDUCED_REDUNDANCY';
 const STANDARD = 'STANDARD';
 
 /** Shards up to this size are inlined in xl.meta, as in MinIO; an eighth of it if versioning is enabled. */

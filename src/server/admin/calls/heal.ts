@@ -33,6 +33,8 @@ export async function heal(context: AdminContext, request: AdminRequest): Promis
       json: wireStart(await here(() => sequences.stop(target), context, { kind: 'stop', target, token: '' }), request),
     };
   const settings = parseSettings(await request.body(SETTINGS_SIZE_MAX));
+  if (settings.updateParity)
+    throw invalidArgument('A heal does not support updateParity. Use `mts admin heal --upgrade-parity` instead.');
   const { pool, set } = settings;
   const narrowed = {
     ...target,

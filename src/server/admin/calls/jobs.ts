@@ -16,6 +16,7 @@ const all = (action: string): Permissions => ({ view: [action], cancel: action, 
 /** By the start of the kind's name: the actions that the job's own commands require. */
 const PERMISSIONS: readonly (readonly [RegExp, Permissions])[] = [
   [/^(scanner|heal)$/, { ...all('Heal'), view: ['Heal', 'ServerInfo'] }],
+  [/^upgrade-parity$/, all('Heal')],
   [/^decommission/, all('Decommission')],
   [/^rebalance/, all('Rebalance')],
   [/^batch/, { view: ['DescribeBatchJob', 'ListBatchJobs'], cancel: 'CancelBatchJob', resume: 'StartBatchJob' }],

@@ -1,4 +1,4 @@
-/** Pool decommission and rebalance. `jobId` and the `mts/` dry runs are additions to MinIO's calls. */
+/** Pool decommission, rebalance and parity upgrade. `jobId` and the `mts/` calls are additions to MinIO's. */
 import { ZERO_TIME_NS, msToNs, nsToRfc3339, type PoolRebalance } from '../../../shared/format/index.js';
 import type { PoolStatus } from '../../../engine/store/index.js';
 import type { AdminCall, AdminContext, AdminRequest, AdminResponse } from '../context.js';
@@ -25,6 +25,7 @@ export const POOL_CALLS = [
   row('GET', 'rebalance/status', 'RebalanceStatus', ['Rebalance'], rebalanceStatus),
   row('POST', 'rebalance/stop', 'RebalanceStop', ['Rebalance'], stopRebalance),
   row('GET', 'mts/rebalance-plan', 'PlanRebalance', ['Rebalance'], planRebalance),
+  row('POST', 'mts/upgrade-parity', 'UpgradeParity', ['Heal'], upgradeParity),
 ];
 
 async function listPools(context: AdminContext): Promise<AdminResponse> {
@@ -61,6 +62,14 @@ async function startRebalance(context: AdminContext, request: AdminRequest): Pro
 
 async function planRebalance(context: AdminContext): Promise<AdminResponse> {
   return { json: await (await context.pools.moves()).planRebalance() };
+}
+
+async function upgradeParity(context: AdminContext, { query, who }: AdminRequest): Promise<AdminResponse> {
+  const [bucket, prefix] = [query.get('bucket') ?? '', query.get('prefix') ?? ''];
+  if (bucket !== '') await context.store.bucketSettings(bucket);
+  else if (prefix !== '') throw invalidArgument('A prefix requires a bucket.');
+  const { id } = await (await context.pools.moves()).upgradeParity({ bucket, prefix }, who.accessKey);
+  return { json: { id } };
 }
 
 async function stopRebalance(context: AdminContext): Promise<AdminResponse> {

@@ -184,7 +184,7 @@ export class Peers {
 
   /** Notifies all connected nodes; resolves when each has responded or timed out. */
   async broadcast(
-    what: `${'bucket' | 'drives' | 'identities' | 'jobs' | 'scanner' | 'settings'}.changed`,
+    what: `${'bucket' | 'drives' | 'identities' | 'jobs' | 'scanner' | 'settings' | 'usage'}.changed`,
     payload: unknown,
   ): Promise<void> {
     const connected = [...this.#peers.values()].filter((peer) => peer.state.kind === 'connected');

@@ -40,6 +40,7 @@ export async function openSharedStore({ opened, peers, workers, services, ...opt
   pools.follow(store.pools);
   peers?.server.handle('jobs.changed', () => store.jobs.wake());
   peers?.server.handle('scanner.changed', () => store.healing.wakeScanner());
+  peers?.server.handle('usage.changed', () => store.healing.wakeScanner({ rescans: true }));
   services.defer(async () => {
     await store.healing.close();
     // Cleanup after acknowledged changes may still be running on the drives.

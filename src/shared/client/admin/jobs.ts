@@ -51,6 +51,16 @@ export class JobsClient {
     return own;
   }
 
+  /** Returns the ID of the job, which may have been running already. */
+  async upgradeParity(bucket: string, prefix: string): Promise<string> {
+    const own = await this.#own<{ readonly id: string }>('POST', 'mts/upgrade-parity', { bucket, prefix });
+    if (own !== undefined) return own.id;
+    throw new Error(
+      'MinIO and mts up to 0.4 cannot change the parity of a stored version. Serve the drives with this release ' +
+        'of mts, or upload the objects again',
+    );
+  }
+
   async *scanner(
     { count, intervalSeconds, nodes }: ScannerQuery,
     signal: AbortSignal,
