@@ -2,6 +2,7 @@ import { Flags } from '@oclif/core';
 import {
   candidateText,
   applyRebuild,
+  layoutArguments,
   prepareRebuild,
   type DriveSlot,
   type RebuildPlan,
@@ -79,7 +80,7 @@ export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
       drives,
       from,
       slots: slot,
-      layout: layout.flatMap((text) => text.match(/\S+/g) ?? []),
+      layout: await layoutArguments(layout),
       host,
       access: this.access(this.flags),
       environment: process.env,
@@ -117,11 +118,11 @@ function nextSteps(
   const kept = backups.flatMap(({ backup }) =>
     backup === undefined ? [] : [`Backup of the replaced file: ${backup}`],
   );
-  const healing = plan.drives.some(({ hasTracker }) => hasTracker)
+  const healing = plan.drives.every(({ hasTracker, isDone }) => hasTracker || isDone)
     ? 'Restart the server. The drive is marked for healing; monitor progress with `mts cluster status --watch ' +
       'ALIAS`.'
-    : 'This format version cannot mark a drive for healing. Restart the server, then run `mts admin heal ' +
-      '--recursive ALIAS` (or `mc admin heal -r`). Until then, the drive is reported as healthy although its ' +
-      'data is missing.';
+    : 'Not every drive is marked for healing: the format is too old for that, or the set needs the data on these ' +
+      'drives. Restart the server, then run `mts admin heal --recursive ALIAS` (or `mc admin heal -r`). Until ' +
+      'then, such a drive is reported as healthy even if data is missing.';
   return [`Written: ${backups.map(({ path }) => path).join(', ')}.`, ...kept, healing].join('\n');
 }

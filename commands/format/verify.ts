@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { completeArguments, inspectLocations, verifyLayout } from '../../src/cli/offline/index.js';
+import { completeArguments, inspectLocations, layoutArguments, verifyLayout } from '../../src/cli/offline/index.js';
 import { argument, EXIT, FormatCommand, formatFlags, verifyText } from '../../src/cli/framework/index.js';
 
 export default class FormatVerify extends FormatCommand<typeof FormatVerify> {
@@ -9,7 +9,7 @@ export default class FormatVerify extends FormatCommand<typeof FormatVerify> {
     'would print. The command is read-only.\n' +
     'Drives on other nodes are not checked unless --from specifies a peer that can read them. If the arguments are ' +
     'the local directories of a cluster in MINIO_VOLUMES, that cluster is verified. ' +
-    'MINIO_ERASURE_SET_DRIVE_COUNT and MINIO_CI_CD apply as they do for the server.\n' +
+    'The variables of the server apply, also those in /etc/default/minio and MINIO_CONFIG_ENV_FILE.\n' +
     'Exit status: 0 the server would start, 1 it would not.';
   static override args = {
     drive: argument('drive arguments, as for `mts server`', 'list'),
@@ -44,13 +44,12 @@ export default class FormatVerify extends FormatCommand<typeof FormatVerify> {
 
   async run(): Promise<void> {
     const layout = this.flags.layout ?? [];
-    const given = layout.length > 0 ? layout.flatMap((text) => text.match(/\S+/g) ?? []) : await this.given();
+    const given = layout.length > 0 ? await layoutArguments(layout) : await this.given();
     const args = await completeArguments(given, process.env);
     const seen = await inspectLocations(this.flags.from ?? [], this.access(this.flags, args));
-    const address = this.flags.address ?? process.env['MINIO_ADDRESS'] ?? ':9000';
     const report = await verifyLayout({
       args,
-      address,
+      address: this.flags.address,
       seen: seen.flatMap(({ observations }) => observations),
       environment: process.env,
     });

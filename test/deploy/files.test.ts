@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { volumesIn } from '../../src/cli/offline/format/minio-volumes.js';
+import { setupInFiles } from '../../src/cli/offline/format/server-setup.js';
 import { splitWords } from '../../src/server/main/settings/index.js';
 
 const root = join(import.meta.dirname, '../..');
@@ -49,10 +49,10 @@ describe('the systemd unit', () => {
     expect(seconds).toBeGreaterThanOrEqual(30);
   });
 
-  it('has settings that the server and format rebuild read', () => {
+  it('has settings that the server and format rebuild read', async () => {
     const settings = readFileSync(deploy('mts.default'), 'utf8');
     const volumes = ['http://node{1...3}:9000/mnt/drive{1...2}'];
-    expect(volumesIn(settings)).toEqual(volumes);
+    expect((await setupInFiles(() => Promise.resolve(settings)))?.drives).toEqual(volumes);
     const value = (name: string): string | undefined => new RegExp(`^${name}=["'](.*)["']$`, 'm').exec(settings)?.[1];
     expect(splitWords(value('MINIO_VOLUMES'))).toEqual(volumes);
     expect(splitWords(value('MINIO_OPTS'))).toEqual(['--address', ':9000']);

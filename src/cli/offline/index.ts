@@ -21,3 +21,4 @@ export { completeArguments, verifyLayout, type VerifyReport } from './format/ver
 /** Loads the store, which only the `rescue` and `verify` commands need. */
 export const loadRescue = () => import('./rescue/index.js');
 export type * from './rescue/index.js';
+export { layoutArguments } from './format/server-setup.js';

@@ -10,7 +10,13 @@ export {
   type WaitingState,
 } from './pools/bootstrap.js';
 export type { WaitingDrive } from './pools/waiting-drives.js';
-export { parseDriveArguments, type ClusterLayout, type DriveEndpoint, type PoolLayout } from './layout/endpoints.js';
+export {
+  drivesByPool,
+  parseDriveArguments,
+  type ClusterLayout,
+  type DriveEndpoint,
+  type PoolLayout,
+} from './layout/endpoints.js';
 export { UnresolvedHostError, type NodeAddress } from './layout/node-addresses.js';
 export type * from './locks/locker.js';
 export { ListedLocker, type HeldLock } from './locks/listed-locker.js';
@@ -29,6 +35,7 @@ export { DrivesMissingError, planPool, type PoolPlan } from './identity/format-p
 export { sameFormat, type FormatResponse } from './identity/pool-format.js';
 export type { DriveCondition } from './identity/slot-plan.js';
 export { requestFormat, formatResponseOf, isEmptyDrive } from './identity/drive-format.js';
+export { vanishedMount, type PlanOptions } from './identity/root-device.js';
 export { slotEvidence, type SlotEvidence } from './identity/slot-evidence.js';
 export type { DriveStatus } from './pools/pool-slots.js';
 export { RemoteLocks, serveLocks } from './locks/remote-locks.js';

@@ -3,5 +3,7 @@
  * shutdown order, and nothing about objects.
  */
 export { runServer } from './process/run-server.js';
-export { givenVariables, withFiles, wordsOf } from './settings/index.js';
+export { parseConfigFile } from './settings/environment.js';
+export { driveArguments, givenVariables, withFiles, wordsOf } from './settings/index.js';
+export { driveOptions } from './settings/root-drive.js';
 export { startServer, type RunningServer, type StartServerOptions } from './start-server.js';

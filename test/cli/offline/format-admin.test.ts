@@ -82,6 +82,7 @@ describe('format rebuild from the admin API of a running server', () => {
         return { from: ['prod'], credentials: { accessKey: 'other', secretKey: 'other-secret' } };
       },
     ],
+    ['a URL, and a directory that the server also reports', () => ({ from: [`${machine.drives[0]}/.`, server.url] })],
     ['a URL, with the layout', () => ({ layout: machine.layout })],
     ['a URL, with --host', () => ({ host: '127.0.0.2' })],
   ])('%s restores the identity of an emptied drive, byte for byte', async (_, changes) => {
@@ -106,6 +107,7 @@ describe('format rebuild from the admin API of a running server', () => {
       () => ({ credentials: { accessKey: 'nobody', secretKey: 'nobody-secret' } }),
       /the server request failed: The Access Key Id .*credentials are read from the alias or from MINIO_ROOT_USER/,
     ],
+    ['a drive that the server has as a URL', () => ({ drives: [machine.drives[0]!] }), /in use by a running server/],
     [
       'a server that is down',
       async () => ({ from: [`http://127.0.0.1:${await reservePort()}`] }),

@@ -110,6 +110,24 @@ describe('format rebuild from the directories of real drives', () => {
     },
   );
 
+  it('does not mark the drives that the set has to heal from', async () => {
+    const { drives } = unpack('2025-xl4');
+    for (const drive of drives.slice(1)) rmSync(formatFile(drive));
+    emptyDrive(drives[3]!);
+    const plan = await prepare({ drives: drives.slice(1), from: drives.slice(0, 1) });
+    expect(plan.drives.map(({ hasTracker }) => hasTracker)).toEqual([false, false, true]);
+  });
+
+  it('refuses a directory that the server takes for a missing mount, with the same override', async () => {
+    const { drives } = unpack('2025-xl4');
+    emptyDrive(drives[0]!);
+    const MINIO_CONFIG_ENV_FILE = join(root, 'settings');
+    writeFileSync(MINIO_CONFIG_ENV_FILE, 'MINIO_ROOTDRIVE_THRESHOLD_SIZE=900TiB');
+    const request = { drives: drives.slice(0, 1), from: drives };
+    await expect(prepare({ ...request, environment: { MINIO_CONFIG_ENV_FILE } })).rejects.toThrow('not mounted');
+    await prepare({ ...request, environment: { MINIO_CONFIG_ENV_FILE, MINIO_CI_CD: 'on' } });
+  });
+
   it('a damaged format.json is replaced and kept, an intact one is left as it is', async () => {
     const { drives } = unpack('2025-xl4');
     const [drive] = drives;

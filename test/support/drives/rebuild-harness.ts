@@ -29,6 +29,7 @@ export interface RebuildRequest {
   readonly slots?: readonly string[];
   readonly layout?: readonly string[];
   readonly host?: string;
+  readonly environment?: NodeJS.ProcessEnv;
   readonly ssh?: Partial<SshOptions>;
   readonly credentials?: { readonly accessKey: string; readonly secretKey: string };
 }
@@ -47,7 +48,7 @@ export async function prepare({
       ...options,
       slots,
       layout,
-      environment: {},
+      environment: options.environment ?? {},
       access: { session, credentials, ssh: { timeoutMs: 5000, ...ssh } },
     });
   } finally {

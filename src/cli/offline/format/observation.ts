@@ -1,5 +1,5 @@
 /** What is known of one drive before it is compared with others: its format.json, or why there is none. */
-import { stat } from 'node:fs/promises';
+import { realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage, expandRanges, isErrno } from '../../../shared/base/index.js';
 import {
@@ -8,12 +8,15 @@ import {
   SYSTEM_VOLUME,
   type FormatJson,
 } from '../../../shared/format/index.js';
+import { systemHosts } from '../../../shared/net/index.js';
 import type { DriveCondition } from './findings.js';
 import { readIfThere } from '../read-file.js';
 
 export interface FormatObservation {
   /** The drive's location: a directory, `host:folder`, or the URL that its server reports. */
   readonly path: string;
+  /** The host of the server that reported it. */
+  readonly server?: string;
   readonly format?: FormatJson;
   /** The raw format.json, valid or not, if it could be read. */
   readonly bytes?: Uint8Array;
@@ -86,8 +89,8 @@ export function locationKey(location: string): string {
   return `${host.toLowerCase()}:${path.replace(/(.)\/+$/, '$1')}`;
 }
 
-/** Deduplicates drives that several servers report, preferring an observation that could read the format. */
-export function eachOnce(observations: readonly FormatObservation[]): FormatObservation[] {
+/** Deduplicates drives that were seen in several ways, preferring an observation that could read the format. */
+export async function eachOnce(observations: readonly FormatObservation[]): Promise<FormatObservation[]> {
   const byLocation = new Map<string, FormatObservation>();
   for (const observation of observations) {
     const key = locationKey(observation.path);
@@ -98,5 +101,31 @@ export function eachOnce(observations: readonly FormatObservation[]): FormatObse
     else if (observation.format !== undefined && !isSame)
       byLocation.set(`${key} ${observation.format.driveId}`, observation);
   }
-  return [...byLocation.values()];
+  const distinct: FormatObservation[] = [];
+  for (const one of byLocation.values()) {
+    const id = one.format?.driveId;
+    const twin = id ? distinct.find(({ format }) => format?.driveId === id) : undefined;
+    if (twin === undefined || !(await isSameDirectory(one, twin))) distinct.push(one);
+    // A server names the drive as the layout does.
+    else
+      distinct[distinct.indexOf(twin)] = { ...(one.server ? one : twin), isHealing: one.isHealing || twin.isHealing };
+  }
+  return distinct;
+}
+
+/** False for two paths that were seen in the same way: a server would take them for two drives. */
+async function isSameDirectory(one: FormatObservation, other: FormatObservation): Promise<boolean> {
+  const [a, b] = await Promise.all([resolved(one), resolved(other)]);
+  if (a.host === b.host && one.server === other.server) return false;
+  return a.path === b.path && a.addresses.some((address) => b.addresses.includes(address));
+}
+
+/** This machine has the empty address. */
+async function resolved(observation: FormatObservation): Promise<{ host: string; path: string; addresses: string[] }> {
+  const [, named = '', typed = ''] = /^(\[.*?\]|[^:]*):(.*)$/s.exec(locationKey(observation.path)) ?? [];
+  const host = (named || (observation.server ?? '')).replace(/^\[|\]$/g, '');
+  const addresses = host === '' ? [] : await systemHosts.addressesOf(host).catch((): string[] => []);
+  if (host !== '' && !addresses.some((address) => systemHosts.isOwnAddress(address)))
+    return { host, path: typed, addresses: [host, ...addresses] };
+  return { host, path: await realpath(typed).catch(() => typed), addresses: [''] };
 }

@@ -16,7 +16,9 @@ import type { DriveCondition, DriveFinding, FormatReport, MissingDrive } from '.
 export async function inspectFormats(paths: readonly string[], access?: SourceAccess): Promise<FormatReport> {
   if (access === undefined) return compareFormats(await Promise.all(expandLocations(paths).map(lookAt)));
   const { inspectLocations } = await import('./sources.js');
-  return compareFormats(eachOnce((await inspectLocations(paths, access)).flatMap(({ observations }) => observations)));
+  return compareFormats(
+    await eachOnce((await inspectLocations(paths, access)).flatMap(({ observations }) => observations)),
+  );
 }
 
 /** The comparison alone, a pure function. */

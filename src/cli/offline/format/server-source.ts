@@ -36,7 +36,10 @@ export async function seeServer(
     const files = await admin.inspect(SYSTEM_VOLUME, 'format.json', stop);
     const { servers, mode } = await admin.info(stop);
     const drives = (servers ?? []).flatMap((server) => server.drives ?? []);
-    const all = observationsOf(files, drives, mode === 'initializing');
+    const all = observationsOf(files, drives, mode === 'initializing').map((observation) => ({
+      ...observation,
+      server: new URL(alias.url).hostname,
+    }));
     const observations =
       drive === undefined ? all : all.filter(({ path }) => path === drive || path === location || path.endsWith(drive));
     return {

@@ -4,14 +4,12 @@
  * reason.
  */
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
-import { connect } from 'node:net';
+import { connect } from 'node:tls';
 import { errorMessage, getOrInsert, UsageError } from '../../../shared/base/index.js';
 import type { Alias } from '../../../shared/client/index.js';
 import { loadSsh, type Session, type SshFiles, type SshOptions } from '../../operations/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { systemHosts } from '../../../shared/net/index.js';
-import { VOLUME_FILES, volumesIn } from './minio-volumes.js';
 import {
   expandLocations,
   FORMAT_SIZE_MAX,
@@ -20,6 +18,7 @@ import {
   unseen,
   type FormatObservation,
 } from './observation.js';
+import { setupInFiles } from './server-setup.js';
 import { seeServer, type SeenByServer, type ServerAccess } from './server-source.js';
 
 export interface SourceAccess {
@@ -38,7 +37,7 @@ export interface InspectedLocation extends SeenByServer {
 }
 
 const PROBE_MS = 3000;
-const SERVER_PORT = 9000;
+const SERVER_PORT = '9000';
 
 /**
  * Inspects locations: a directory, ALIAS, `http://host:9000` (or one of its drives), `[user@]host[:port]:/folder`,
@@ -77,17 +76,6 @@ class Logins {
 
 interface Access extends SourceAccess {
   readonly logins: Logins;
-}
-
-/** Arguments of the server of this machine. */
-export async function ownVolumes(environment: NodeJS.ProcessEnv): Promise<readonly string[]> {
-  const typed = environment['MINIO_VOLUMES'];
-  if (typed !== undefined && typed.trim() !== '') return typed.trim().split(/\s+/);
-  for (const file of VOLUME_FILES) {
-    const volumes = volumesIn(await readFile(file, 'utf8').catch(() => ''));
-    if (volumes !== undefined) return volumes;
-  }
-  return [];
 }
 
 async function see(location: string, access: Access): Promise<InspectedLocation> {
@@ -131,9 +119,10 @@ async function seeSshUrl(location: string, access: Access): Promise<InspectedLoc
 async function seeHost(location: string, access: Access): Promise<InspectedLocation> {
   const match = /^(\[[^\]]+\]|[^@:]+)(?::(\d{1,5}))?$/.exec(location);
   if (match === null) return seeOverSsh(location, undefined, location, access);
-  const [, host = '', port = String(SERVER_PORT)] = match;
-  if (match[2] !== undefined || (await isListening(host.replace(/^\[|\]$/g, ''), Number(port)))) {
-    const seen = await seeServer(aliasOf(`http://${host}:${port}`, access), location, undefined, adminOf(access));
+  const [, host = '', port] = match;
+  const origin = await originOf(host, port, access);
+  if (origin !== undefined) {
+    const seen = await seeServer(aliasOf(origin, access), location, undefined, adminOf(access));
     if (match[2] !== undefined || seen.observations.some(({ format }) => format !== undefined)) return seen;
     const over = await seeOverSsh(host, undefined, location, access);
     return over.observations.some(({ format }) => format !== undefined)
@@ -148,10 +137,8 @@ function aliasOf(origin: string, { session, credentials }: SourceAccess): Alias 
   const known = session.aliases
     .list()
     .find(
-      ({ url, accessKey, credentialProvider }) =>
-        (accessKey !== '' || credentialProvider !== undefined) &&
-        URL.canParse(url) &&
-        new URL(url).origin === new URL(origin).origin,
+      (alias) =>
+        hasCredentials(alias) && URL.canParse(alias.url) && new URL(alias.url).origin === new URL(origin).origin,
     );
   return known ?? { name: origin, url: origin, ...credentials, api: 's3v4', path: 'on', source: 'env' };
 }
@@ -211,12 +198,9 @@ async function lookOver(files: SshFiles, host: string, folder: string): Promise<
 }
 
 async function volumesOver(files: SshFiles): Promise<readonly string[] | undefined> {
-  for (const file of VOLUME_FILES) {
-    const bytes = await files.read(file, 1024 * 1024).catch(() => undefined);
-    const volumes = bytes === undefined ? undefined : volumesIn(Buffer.from(bytes).toString('utf8'));
-    if (volumes !== undefined) return volumes;
-  }
-  return undefined;
+  const read = async (file: string): Promise<string> =>
+    Buffer.from((await files.read(file, 1024 * 1024).catch(() => undefined)) ?? []).toString();
+  return (await setupInFiles(read))?.drives;
 }
 
 /** Paths of a host's drives in a layout; all paths if the layout names no hosts. */
@@ -235,15 +219,38 @@ async function foldersOn(host: string, volumes: readonly string[]): Promise<stri
   return urls.filter((_, index) => same[index]).map(({ pathname }) => decodeURIComponent(pathname));
 }
 
-async function isListening(host: string, port: number): Promise<boolean> {
+/** How to reach a host's server: as an alias does, or else as a probe shows. Undefined if none listens. */
+async function originOf(host: string, port: string | undefined, access: SourceAccess): Promise<string | undefined> {
+  const portOf = (url: URL): string => url.port || (url.protocol === 'https:' ? '443' : '80');
+  const ofHost = access.session.aliases
+    .list()
+    .flatMap((alias) => (hasCredentials(alias) && URL.canParse(alias.url) ? [new URL(alias.url)] : []))
+    .filter(({ hostname }) => hostname === host.toLowerCase());
+  const wanted = port ?? SERVER_PORT;
+  const known = ofHost.find((url) => portOf(url) === wanted);
+  if (known !== undefined) return known.origin;
+  const scheme = await probe(host.replace(/^\[|\]$/g, ''), Number(wanted));
+  if (scheme !== undefined || port !== undefined) return `${scheme ?? 'http'}://${host}:${wanted}`;
+  // Several servers on one host can belong to different deployments.
+  return new Set(ofHost.map(({ origin }) => origin)).size === 1 ? ofHost[0]?.origin : undefined;
+}
+
+/** Sends only a TLS handshake. The request that follows verifies the certificate with the session's settings. */
+async function probe(host: string, port: number): Promise<'http' | 'https' | undefined> {
   return new Promise((resolve) => {
     const socket = connect({ host, port, timeout: PROBE_MS });
-    const end = (answer: boolean) => (): void => {
+    let isListening = false;
+    const end = (): void => {
+      resolve(socket.authorized || socket.authorizationError ? 'https' : isListening ? 'http' : undefined);
       socket.destroy();
-      resolve(answer);
     };
-    socket.once('connect', end(true)).once('error', end(false)).once('timeout', end(false));
+    socket.once('connect', () => (isListening = true));
+    socket.once('secureConnect', end).on('error', end).once('timeout', end);
   });
+}
+
+function hasCredentials({ accessKey, credentialProvider }: Alias): boolean {
+  return accessKey !== '' || credentialProvider !== undefined;
 }
 
 function sentenceOf(error: unknown): string {

@@ -10,6 +10,7 @@ import {
   planPool,
   sameFormat,
   type FormatResponse,
+  type PlanOptions,
   type PoolLayout,
   type PoolPlan,
 } from '../../../engine/cluster/index.js';
@@ -18,12 +19,12 @@ import { parseListenAddress, systemHosts } from '../../../shared/net/index.js';
 import { findFsDrive, type FsDrive } from '../../../engine/store/index.js';
 import { inspectFormats } from './report.js';
 import { expandLocations, locationKey, type FormatObservation } from './observation.js';
-import { ownVolumes } from './sources.js';
+import { ownSetup } from './server-setup.js';
 
 export interface VerifyOptions {
   readonly args: readonly string[];
   /** As for `mts server`. */
-  readonly address: string;
+  readonly address: string | undefined;
   /** Observations of the drives on other nodes. */
   readonly seen: readonly FormatObservation[];
   readonly environment: NodeJS.ProcessEnv;
@@ -53,16 +54,16 @@ export interface VerifyReport {
 export async function verifyLayout(options: VerifyOptions): Promise<VerifyReport> {
   const pools: VerifiedPool[] = [];
   try {
-    const { environment } = options;
+    const { setDriveCount, address, guards } = await ownSetup(options.environment);
     const layout = await parseDriveArguments(options.args, {
-      setDriveCount: environment['MINIO_ERASURE_SET_DRIVE_COUNT'],
-      listen: parseListenAddress(options.address),
+      setDriveCount,
+      listen: parseListenAddress(options.address ?? address),
       hosts: systemHosts,
     });
     const fsDrive = await findFsDrive(layout);
     if (fsDrive !== undefined)
       return { wouldStart: true, isPartial: false, pools: [fsPool(fsDrive)], reason: '', hint: '' };
-    for (const pool of layout.pools) pools.push(await verifyPool(pool, options));
+    for (const pool of layout.pools) pools.push(await verifyPool(pool, options, guards));
     refuseMixture(pools);
     return { wouldStart: true, isPartial: false, pools, reason: '', hint: '' };
   } catch (error) {
@@ -83,7 +84,7 @@ export async function completeArguments(
   environment: NodeJS.ProcessEnv,
 ): Promise<readonly string[]> {
   if (!(await isPartOfPool(args))) return args;
-  const volumes = await ownVolumes(environment);
+  const { drives: volumes } = await ownSetup(environment);
   const paths = expandLocations(volumes).flatMap((name) =>
     URL.canParse(name) ? [resolve(decodeURIComponent(new URL(name).pathname))] : [],
   );
@@ -109,7 +110,7 @@ function fsPool({ path, format: { deploymentId } }: FsDrive): VerifiedPool {
   };
 }
 
-async function verifyPool(pool: PoolLayout, { seen, environment }: VerifyOptions): Promise<VerifiedPool> {
+async function verifyPool(pool: PoolLayout, { seen }: VerifyOptions, guards: PlanOptions): Promise<VerifiedPool> {
   const unchecked = new Set<string>();
   const answers = await Promise.all(
     pool.drives.map(async ({ name, path, node }): Promise<FormatResponse> => {
@@ -121,14 +122,13 @@ async function verifyPool(pool: PoolLayout, { seen, environment }: VerifyOptions
     }),
   );
   const named = { ...pool, drives: pool.drives.map(({ name }) => name) };
-  const allowRootDrive = ['on', 'true', '1'].includes((environment['MINIO_CI_CD'] ?? '').toLowerCase());
   const shape = {
     commandLine: pool.commandLine,
     drivesPerSet: pool.setSize,
     setCount: pool.drives.length / pool.setSize,
   };
   try {
-    const plan = planPool(named, answers, { allowRootDrive });
+    const plan = planPool(named, answers, guards);
     const deploymentId = plan.kind === 'start' ? plan.format.deploymentId : '';
     return { ...shape, isNew: plan.kind === 'format-new', deploymentId, drives: drivesOf(plan, named.drives) };
   } catch (error) {
@@ -157,7 +157,7 @@ function drivesOf(plan: PoolPlan, names: readonly string[]): VerifiedPool['drive
 }
 
 /** Queries a local drive as the server does. */
-async function localAnswer(path: string): Promise<FormatResponse> {
+export async function localAnswer(path: string): Promise<FormatResponse> {
   const drive = new LocalDrive(path, { isReadOnly: true });
   try {
     const answer = await requestFormat(drive);

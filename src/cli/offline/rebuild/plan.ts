@@ -2,6 +2,7 @@
  * Derives a lost drive's identity from its peers: a pure function. If the result is not certain, it throws a UsageError
  * that names the drives and says what to do.
  */
+import { halfOf } from '../../../engine/cluster/index.js';
 import { encodeXl1, OFFLINE_DRIVE_ID, withDriveId, type FormatJson } from '../../../shared/format/index.js';
 import { tableKey, type FormatObservation } from '../format/observation.js';
 import { assign } from './assign.js';
@@ -31,7 +32,7 @@ export function planRebuild(request: RebuildRequest): RebuildPlan | OpenSlot {
   const chosen = assign(lost, options, names, silent);
   if ('candidates' in chosen) return chosen;
   const [reference] = tables;
-  const drives = lost.map(({ observation }, index): RebuiltDrive => {
+  const drives = lost.map(({ observation, hasData }, index): RebuiltDrive => {
     const { slot, because } = chosen[index] ?? fail();
     const table = tables[pools.indexOf(slot.pool)] ?? fail();
     const bytes = bytesFor(table, peers, slot.driveId);
@@ -39,7 +40,11 @@ export function planRebuild(request: RebuildRequest): RebuildPlan | OpenSlot {
       observation.format?.driveId === slot.driveId &&
       observation.bytes !== undefined &&
       Buffer.compare(observation.bytes, bytes) === 0;
-    const hasTracker = table.generation === 'xl 3' && table.deploymentId !== '';
+    // MinIO rebuilds a drive only while half of its set is not marked, so the drives with data must then be the sources.
+    const mates = table.sets[slot.set] ?? [];
+    const sources = peers.filter(({ format, isHealing }) => !isHealing && mates.includes(format?.driveId ?? ''));
+    const isSource = hasData === true && sources.length < halfOf(mates.length);
+    const hasTracker = table.generation === 'xl 3' && table.deploymentId !== '' && !isSource;
     return { path: observation.path, ...slot, bytes, replaces: observation.bytes, because, hasTracker, isDone };
   });
   // If the lost drives fill all free slots, none of those belongs to a drive that was not seen.

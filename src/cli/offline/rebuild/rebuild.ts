@@ -1,11 +1,28 @@
 /** Restores the identity of lost drives: inspects, plans and writes. */
-import { realpath } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { readdir, realpath } from 'node:fs/promises';
+import { join } from 'node:path';
 import { orUndefined, UsageError } from '../../../shared/base/index.js';
-import { slotEvidence, type SlotEvidence } from '../../../engine/cluster/index.js';
+import {
+  drivesByPool,
+  slotEvidence,
+  vanishedMount,
+  type PlanOptions,
+  type SlotEvidence,
+} from '../../../engine/cluster/index.js';
 import { LocalDrive } from '../../../engine/drive/index.js';
-import { encodeHealingTracker, msToNs, newHealingTracker, type FormatJson } from '../../../shared/format/index.js';
+import { isBucketName } from '../../../engine/store/index.js';
+import {
+  encodeHealingTracker,
+  msToNs,
+  newHealingTracker,
+  SYSTEM_VOLUME,
+  type FormatJson,
+} from '../../../shared/format/index.js';
 import { systemHosts } from '../../../shared/net/index.js';
-import { ownVolumes, inspectLocations, type SourceAccess } from '../format/sources.js';
+import { ownSetup } from '../format/server-setup.js';
+import { inspectLocations, type SourceAccess } from '../format/sources.js';
+import { localAnswer } from '../format/verify-layout.js';
 import { peerTables } from './peers.js';
 import { planRebuild } from './plan.js';
 import { openSlotError, parseSlot } from './slots.js';
@@ -51,9 +68,10 @@ export async function prepareRebuild(options: RebuildOptions): Promise<RebuildPl
       'specify each drive once. --from takes one value: repeat the flag, or use a range with three dots, as in {1...4}',
     );
   for (const path of own) await refuseRunningServer(path);
-  const typed = options.layout.length > 0 ? options.layout : await ownVolumes(options.environment);
+  const setup = await ownSetup(options.environment);
+  const typed = options.layout.length > 0 ? options.layout : setup.drives;
   const seen = await inspectLocations(from, { ...access, layout: options.layout });
-  const all = eachOnce(seen.flatMap(({ observations }) => observations));
+  const all = await eachOnce(seen.flatMap(({ observations }) => observations));
   // `--from /mnt/drive{1...4}` may include the lost drive itself, as does a server that reports it missing.
   const isOwn = await Promise.all(
     all.map(
@@ -66,7 +84,7 @@ export async function prepareRebuild(options: RebuildOptions): Promise<RebuildPl
   const reported = typed.length > 0 ? undefined : seen.find(({ layout }) => layout !== undefined)?.layout;
   const layout =
     reported ??
-    layoutPools(typed.length > 0 ? typed : (seen.find(({ volumes }) => volumes !== undefined)?.volumes ?? []));
+    drivesByPool(typed.length > 0 ? typed : (seen.find(({ volumes }) => volumes !== undefined)?.volumes ?? []));
   const tables = peerTables(peers);
   const drives = await Promise.all(
     lost.map(async (observation, index): Promise<LostDrive> => {
@@ -77,11 +95,17 @@ export async function prepareRebuild(options: RebuildOptions): Promise<RebuildPl
         observation,
         wanted,
         evidence,
+        hasData: await hasData(observation.path),
         layoutName: await nameInLayout(own[index] ?? '', observation.path, layout.flat(), options.host),
       };
     }),
   );
-  return planWith(options.choose, { lost: drives, peers, peerEvidence: await evidenceOf(peers), layout });
+  const neighbors = [...peers.map(({ path }) => path), ...layout.flat()]
+    .map(folderOf)
+    .filter((path) => existsSync(path));
+  const warnings = await checkMounts(paths, neighbors, setup.guards);
+  const plan = await planWith(options.choose, { lost: drives, peers, peerEvidence: await evidenceOf(peers), layout });
+  return { ...plan, warnings: [...plan.warnings, ...warnings] };
 }
 
 /** Prompts until every drive has a slot. */
@@ -128,6 +152,12 @@ async function evidenceOn(path: string, table: FormatJson): Promise<SlotEvidence
   }
 }
 
+/** True if the drive has a bucket, or the server's settings. */
+async function hasData(path: string): Promise<boolean> {
+  const names = await readdir(path).catch((): string[] => []);
+  return names.some((name) => isBucketName(name)) || existsSync(join(path, SYSTEM_VOLUME, 'config'));
+}
+
 async function evidenceOf(peers: readonly FormatObservation[]): Promise<Map<FormatObservation, SlotEvidence>> {
   const found = new Map<FormatObservation, SlotEvidence>();
   for (const peer of peers) {
@@ -138,11 +168,29 @@ async function evidenceOf(peers: readonly FormatObservation[]): Promise<Map<Form
   return found;
 }
 
-/** Parses arguments as the server does: with ranges each is a pool, otherwise they form one pool. */
-export function layoutPools(args: readonly string[]): string[][] {
-  const words = args.flatMap((argument) => argument.split(/\s+/)).filter((word) => word !== '');
-  if (words.length === 0) return [];
-  return words.some((word) => word.includes('...')) ? words.map((word) => expandLocations([word])) : [words];
+/**
+ * Applies the server's guard against formatting an empty mount point. Returns warnings where only the drives of other
+ * machines could show whether the root device is intended.
+ */
+async function checkMounts(
+  lost: readonly string[],
+  neighbors: readonly string[],
+  guards: PlanOptions,
+): Promise<string[]> {
+  const responses = await Promise.all(lost.map(localAnswer));
+  // Only a drive on the root device is compared with the others.
+  const isCompared = responses.some((response) => response.kind === 'unformatted' && response.isRootDevice);
+  const others = await Promise.all([...new Set(isCompared ? neighbors : [])].map(localAnswer));
+  return lost.flatMap((path, index) => {
+    const response = responses[index];
+    if (response?.kind !== 'unformatted') return [];
+    const mount = vanishedMount(path, response, [...others, ...responses], guards);
+    if (mount !== undefined)
+      throw new UsageError(`${mount.problem}; nothing was written`, `mount the drive, or ${mount.override}`);
+    const isUncertain =
+      response.isRootDevice && !guards.allowRootDrive && !others.some(({ kind }) => kind === 'formatted');
+    return isUncertain ? [`${path} is on the root file system. Check that its disk is mounted.`] : [];
+  });
 }
 
 /** True if a server reports no identity for a URL that refers to one of these local directories. */

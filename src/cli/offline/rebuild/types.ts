@@ -15,6 +15,8 @@ export interface LostDrive {
   readonly wanted?: DriveSlot | undefined;
   /** The slot derived from the drive's objects, per pool in the order of `peerTables`. */
   readonly evidence?: readonly (SlotEvidence | undefined)[];
+  /** It has lost only its identity, not its contents. */
+  readonly hasData?: boolean;
   /** The drive's URL or path in the layout. */
   readonly layoutName?: string | undefined;
 }
@@ -37,7 +39,7 @@ export interface RebuiltDrive extends DriveSlot {
   readonly replaces: Uint8Array | undefined;
   /** How the slot is known, as a clause. */
   readonly because: string;
-  /** Real MinIO and mts look for a healing tracker on drives of this format. */
+  /** It is marked for a rebuild, with the healing tracker that MinIO and mts look for. */
   readonly hasTracker: boolean;
   /** It has this identity already: nothing to do. */
   readonly isDone: boolean;

@@ -3,10 +3,13 @@ import { randomBytes } from 'node:crypto';
 import { chown, mkdir, open, readdir, readFile, readlink, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { silentLog, UsageError } from '../../../shared/base/index.js';
+import { drivesByPool, parseDriveArguments } from '../../../engine/cluster/index.js';
 import { DriveClaims, LocalDrive, requirePosix } from '../../../engine/drive/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import { parseListenAddress, systemHosts } from '../../../shared/net/index.js';
 import { syncPath } from '../../../shared/platform/index.js';
-import { expandLocations, lookAt } from '../format/observation.js';
+import { lookAt } from '../format/observation.js';
+import { serverSetup, withEnvironmentFile } from '../format/server-setup.js';
 import type { RebuiltDrive } from './types.js';
 
 export interface NewIdentity extends Pick<RebuiltDrive, 'path' | 'driveId' | 'bytes' | 'replaces' | 'isDone'> {
@@ -135,7 +138,7 @@ export async function refuseRunningServer(path: string): Promise<void> {
     const at = words.indexOf('server');
     if (at < 0 || !words.slice(0, at).some((word) => /(?:^|\/)(?:minio|mts|run\.js|minio\.js)$/.test(word))) continue;
     const cwd = await readlink(`/proc/${pid}/cwd`).catch(() => '/');
-    const drives = foldersIn(words.slice(at + 1));
+    const drives = await foldersOf(pid, words.slice(at + 1));
     const real = await Promise.all(
       drives.map(async (drive) => realpath(drive.startsWith('/') ? drive : join(cwd, drive)).catch(() => '')),
     );
@@ -148,10 +151,15 @@ export async function refuseRunningServer(path: string): Promise<void> {
   }
 }
 
-/** The drives in a server's arguments; empty if the arguments are invalid. */
-function foldersIn(words: readonly string[]): readonly string[] {
+/** The directories that a server process serves; empty if its arguments are invalid. */
+async function foldersOf(pid: string, words: readonly string[]): Promise<readonly string[]> {
+  const variables = await readFile(`/proc/${pid}/environ`, 'utf8').catch(() => '');
+  const pairs = variables.split('\0').map((entry) => entry.split(/=(.*)/s, 2) as [string, string]);
   try {
-    return expandLocations(words.filter((word) => !word.startsWith('-') && !word.includes('://')));
+    const { drives, address } = await serverSetup(words, await withEnvironmentFile(Object.fromEntries(pairs)));
+    if (!drives.some((drive) => drive.includes('://'))) return drivesByPool(drives).flat();
+    const { pools } = await parseDriveArguments(drives, { listen: parseListenAddress(address), hosts: systemHosts });
+    return pools.flatMap((pool) => pool.drives.flatMap(({ path, node }) => (node?.isThisNode === false ? [] : path)));
   } catch {
     return [];
   }

@@ -55,14 +55,23 @@ export async function parseDriveArguments(args: readonly string[], options: Endp
       'specify a directory to store objects in, for example: mts server ./data',
     );
   }
-  checkRanges(args);
-  const wanted = setDriveCount(options.setDriveCount);
-  const typed = args.some(hasRange) ? args.map((argument) => rangedPool(argument, wanted)) : [onePool(args, wanted)];
-  checkTwice(args);
+  const typed = typedPools(args, setDriveCount(options.setDriveCount));
   if (commonStyle(typed.flatMap((pool) => pool.drives)) === 'url') return urlLayout(typed, options);
   const pools = typed.map((pool) => ({ ...pool, drives: pool.drives.map((drive) => pathEndpoint(pathOf(drive))) }));
   checkOverlap(pools.flatMap((pool) => pool.drives));
   return { pools, nodes: [], scheme: undefined };
+}
+
+/** The drives of each pool as typed, without looking up any host. Throws a UsageError as `parseDriveArguments` does. */
+export function drivesByPool(args: readonly string[]): (readonly string[])[] {
+  return args.length === 0 ? [] : typedPools(args, undefined).map(({ drives }) => drives);
+}
+
+function typedPools(args: readonly string[], wanted: number | undefined): NamedLayout[] {
+  checkRanges(args);
+  const typed = args.some(hasRange) ? args.map((argument) => rangedPool(argument, wanted)) : [onePool(args, wanted)];
+  checkTwice(args);
+  return typed;
 }
 
 /** Builds the layout from URLs: their nodes, and whether this server is one of several. */

@@ -21,7 +21,6 @@ import { VERSION } from '../version.js';
 import {
   driveArguments,
   isHomeClosed,
-  isSwitchedOn,
   validateEnvironment,
   logEnvironmentReport,
   requestWorkers,
@@ -34,7 +33,7 @@ import {
   type Environment,
   type OldConfig,
 } from '../settings/index.js';
-import { rootThresholdBytes } from '../settings/root-drive.js';
+import { driveOptions } from '../settings/root-drive.js';
 
 interface RunOptions {
   /** Drive arguments; MINIO_VOLUMES is used if there are none. */
@@ -138,11 +137,9 @@ async function open(options: OpenOptions, address: string, log: Log, stopped: Pr
     secretKey: keys.secretKey,
     certificate: found?.certificate,
     authorities: await loadCaCertificates(certificatesFolder(options)),
-    setDriveCount: environment['MINIO_ERASURE_SET_DRIVE_COUNT'],
+    ...driveOptions(environment),
     standardClass: environment['MINIO_STORAGE_CLASS_STANDARD'],
     reducedClass: environment['MINIO_STORAGE_CLASS_RRS'],
-    allowRootDrive: isSwitchedOn(environment['MINIO_CI_CD']),
-    rootThresholdBytes: rootThresholdBytes(environment),
     isReadOnly: options.isReadOnly,
     isIsolated: options.isIsolated,
     withoutPools: options.withoutPools,

@@ -15,7 +15,7 @@ export { withFiles } from './environment.js';
 export { clientCaCertificates } from './identities.js';
 export * from './old-config.js';
 export * from './served.js';
-export { givenVariables, isSwitchedOn, validateEnvironment, logEnvironmentReport } from './validate.js';
+export { givenVariables, validateEnvironment, logEnvironmentReport } from './validate.js';
 export { splitWords, wordsOf } from './words.js';
 export type { Environment } from './environment.js';
 
