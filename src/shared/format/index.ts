@@ -32,6 +32,7 @@ export {
   encodeDecommission,
   encodePoolBin,
   isDecommissioning,
+  isEntryOf,
   NO_DECOMMISSION,
   type DecommissionRecord,
   type PoolState,

@@ -1,6 +1,7 @@
 /**
  * The system object `pool.bin`, on every pool: u16 LE 1, u16 LE 1, then a msgpack map: `v` int 1, `pls` array of maps
  * {`id` int, `cl` str (the pool's arguments), `lu` time, `dec` nil or a map about its decommissioning}.
+ * mts adds `mtsId` str, which MinIO skips when it reads and drops when it writes.
  */
 import { corrupt } from './corrupt.js';
 import { HEAD, readerAfterHead } from './msgpack/head.js';
@@ -20,6 +21,8 @@ interface Decommission {
 export interface PoolState {
   readonly index: number;
   readonly commandLine: string;
+  /** The UUID of the pool's first drive, which outlasts a change of its arguments. */
+  readonly id?: string | undefined;
   readonly lastUpdateNs: bigint;
   readonly decommission?: Decommission;
 }
@@ -30,6 +33,11 @@ export interface PoolState {
  */
 export function isDecommissioning(pool: PoolState): boolean {
   return pool.decommission !== undefined && !pool.decommission.isCanceled;
+}
+
+/** True if the entry describes this pool. Only an entry without an ID is recognized by its arguments. */
+export function isEntryOf(entry: PoolState, pool: Pick<PoolState, 'id' | 'commandLine'>): boolean {
+  return entry.id === undefined ? entry.commandLine === pool.commandLine : entry.id === pool.id;
 }
 
 /** The pools of a deployment. Throws metadata-corrupt. */
@@ -57,7 +65,8 @@ export function encodePoolBin(pools: readonly PoolState[]): Uint8Array {
   writer.member('v').int(1);
   writer.member('pls').arrayLength(pools.length);
   for (const pool of pools) {
-    writer.mapLength(4);
+    writer.mapLength(pool.id === undefined ? 4 : 5);
+    if (pool.id !== undefined) writer.member('mtsId').text(pool.id);
     writer.member('id').int(pool.index);
     writer.member('cl').text(pool.commandLine);
     writer.member('lu').time(pool.lastUpdateNs);
@@ -70,16 +79,18 @@ export function encodePoolBin(pools: readonly PoolState[]): Uint8Array {
 
 function decodePool(reader: MsgpackReader): PoolState {
   const pool = { index: -1, commandLine: '', lastUpdateNs: ZERO_TIME_NS };
+  let id: string | undefined;
   let decommission: Decommission | undefined;
   eachMember(reader, (name) => {
     if (name === 'id') pool.index = reader.int();
     else if (name === 'cl') pool.commandLine = reader.text();
+    else if (name === 'mtsId') id = reader.text();
     else if (name === 'lu') pool.lastUpdateNs = reader.time();
     else if (name === 'dec') decommission = reader.takeNil() ? undefined : decodeDecommission(reader.raw());
     else return false;
     return true;
   });
-  return { ...pool, ...(decommission && { decommission }) };
+  return { ...pool, ...(id !== undefined && { id }), ...(decommission && { decommission }) };
 }
 
 function decodeDecommission(encoded: Uint8Array): Decommission {

@@ -6,6 +6,7 @@ import { MsgpackWriter } from '../../../src/shared/format/msgpack/writer.js';
 import { systemObjects } from '../../../src/engine/store/system-objects.js';
 import { FreshDeployment, poolOf, storeOver } from '../../support/drives/deployment.js';
 import { body, contextOver, finalizeWithMd5 } from '../../support/drives/test-set.js';
+import { TwoPools } from './pools/two-pools.js';
 
 /** What MinIO keeps of a pool that it is emptying, with one more member that is true. */
 function decommission(member: string | undefined): Uint8Array {
@@ -88,4 +89,14 @@ it('an upload in a pool that MinIO has decommissioned is not found, because its 
   await store.put('bucket', 'left', body(Buffer.from('new')), { metaUser: new Map(), finalize: finalizeWithMd5 });
   const holders = [first, second].map(({ paths }) => existsSync(join(paths[0]!, 'bucket/left/xl.meta')));
   expect(holders).toEqual([false, true]);
+});
+
+it('a decommission stays with its drives when the pools swap their arguments', async () => {
+  await using site = new TwoPools();
+  await site.decommission(0);
+  const pools = site.deployment.pools.map((pool) => ({ ...pool, commandLine: `/pool${1 - pool.index}` }));
+  const store = storeOver({ deployment: { ...site.deployment, pools } });
+  await store.rememberPools();
+  expect([...(await store.pools.leaving())]).toEqual([[0, 'emptied']]);
+  await store.idle();
 });

@@ -3,7 +3,7 @@
  * server would report its objects as missing and accept uploads that are hidden later.
  */
 import { UsageError } from '../../../shared/base/index.js';
-import type { PoolState } from '../../../shared/format/index.js';
+import { isEntryOf, type PoolState } from '../../../shared/format/index.js';
 import type { PoolFormat } from './pool-format.js';
 
 export interface GivenPool {
@@ -34,11 +34,14 @@ export function checkPools(
     (best, list) => (best === undefined || list.writtenNs > best.writtenNs ? list : best),
     undefined,
   );
-  const isGiven = ({ commandLine }: PoolState): boolean => known.some((pool) => pool.commandLine === commandLine);
+  const isGiven = (entry: PoolState): boolean =>
+    known.some(({ commandLine, format }) => isEntryOf(entry, { commandLine, id: format?.sets[0]?.[0] }));
   const expected = (newest?.pools ?? []).filter(
     (pool) => isGiven(pool) || (pool.decommission?.isComplete !== true && !without.includes(pool.commandLine)),
   );
-  const missingCount = expected.length - known.length;
+  // Without an ID, a pool that is not recognized may only have moved.
+  const identified = expected.filter((pool) => pool.id !== undefined && !isGiven(pool));
+  const missingCount = Math.max(identified.length, expected.length - known.length);
   if (missingCount <= 0) return;
   const absent = expected.filter((pool) => !isGiven(pool)).map(({ commandLine }) => commandLine);
   const empty = given.filter((pool) => pool.format === undefined).map(({ commandLine }) => commandLine);

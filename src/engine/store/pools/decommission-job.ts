@@ -102,10 +102,10 @@ async function closePools(context: MoveContext, names: readonly string[], isAdop
   const nowNs = msToNs(clock.now());
   let before: readonly PoolState[] | undefined;
   const close = (pool: PoolState): PoolState => {
-    const { index, commandLine } = pool;
+    const { index, id, commandLine } = pool;
     // MinIO writes to no pool that has a record, even of a canceled decommission.
     if (!names.includes(commandLine))
-      return isDecommissioning(pool) ? pool : { index, commandLine, lastUpdateNs: nowNs };
+      return isDecommissioning(pool) ? pool : { index, id, commandLine, lastUpdateNs: nowNs };
     const { totalBytes = 0, freeBytes = 0 } = sizes[index] ?? {};
     const queuedBuckets = [`${SYSTEM_VOLUME}/config`, `${SYSTEM_VOLUME}/buckets`, ...buckets];
     const record = { startedNs: nowNs, totalBytes, freeBytes, startFreeBytes: freeBytes, queuedBuckets };

@@ -10,6 +10,7 @@ import {
   decodeRebalanceBin,
   encodePoolBin,
   encodeRebalanceBin,
+  isEntryOf,
   msToNs,
   type PoolState,
   type Rebalance,
@@ -46,11 +47,11 @@ export async function readPoolList(
 /** Records the current arguments in each pool. A single pool needs no list, unless it is the last of several. */
 export async function rememberPools(context: StoreContext): Promise<void> {
   const { pools } = context.deployment;
-  const names = JSON.stringify(pools.map(({ commandLine }) => commandLine));
+  const names = JSON.stringify(pools.map(({ sets, commandLine }) => [sets[0]?.id, commandLine]));
   const readAll = (): Promise<(PoolList | undefined)[]> =>
     Promise.all(pools.map((pool) => orUndefined(readCopy(withPool(context, pool)))));
   const isCurrent = (copy: PoolList | undefined): boolean =>
-    JSON.stringify(copy?.pools.map(({ commandLine }) => commandLine)) === names;
+    JSON.stringify(copy?.pools.map(({ id, commandLine }) => [id, commandLine])) === names;
   const warn = ({ commandLine, index }: Pool, error: unknown): void => {
     if (!isStorageError(error)) throw error;
     context.log.warn(
@@ -127,9 +128,9 @@ export function updateRebalance(
 }
 
 function statesOf({ deployment, clock }: StoreContext, known: readonly PoolState[]): PoolState[] {
-  return deployment.pools.map(({ commandLine }, index): PoolState => {
-    const before = known.find((pool) => pool.commandLine === commandLine);
-    return before === undefined ? { index, commandLine, lastUpdateNs: msToNs(clock.now()) } : { ...before, index };
+  return deployment.pools.map(({ commandLine, sets }, index): PoolState => {
+    const pool = { index, commandLine, id: sets[0]?.id };
+    return { lastUpdateNs: msToNs(clock.now()), ...known.find((entry) => isEntryOf(entry, pool)), ...pool };
   });
 }
 

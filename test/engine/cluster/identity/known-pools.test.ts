@@ -80,3 +80,9 @@ describe('startup continues', () => {
     expect(() => checkPools([pool('a')], [both], ['a'])).toThrow(/missing: "b"/);
   });
 });
+
+it('does not take a decommissioned pool at the path of a missing one for that pool', () => {
+  const pools = decommissioned(both, 'a').pools.map((one) => ({ ...one, id: `${one.commandLine}1` }));
+  expect(() => checkPools([pool('b', 'a')], [{ pools, writtenNs: 1n }])).toThrow('one is missing: "b"');
+  expect(() => checkPools([pool('a', 'b')], [{ pools, writtenNs: 1n }])).not.toThrow();
+});
