@@ -7,6 +7,7 @@ import {
   UsageError,
   type Clock,
 } from '../../../shared/base/index.js';
+import { PeerError } from '../../../shared/net/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
   decodeFormatJson,
@@ -43,7 +44,8 @@ export async function requestFormat(drive: Drive): Promise<FormatResponse> {
     const evidence = await slotEvidence(drive, answer.format);
     return evidence === undefined ? answer : { ...answer, evidence };
   } catch (error) {
-    if (isStorageError(error, 'drive-not-found')) return { kind: 'missing' };
+    // A broken connection has the same code, but says nothing about the directory.
+    if (isStorageError(error, 'drive-not-found') && !(error.cause instanceof PeerError)) return { kind: 'missing' };
     return { kind: 'offline', reason: errorMessage(error) };
   }
 }
