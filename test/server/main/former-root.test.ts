@@ -80,3 +80,21 @@ it('leaves the access keys of a user who has the previous root name, and warns a
   await expect.poll(() => server.logged.join('\n'), { timeout: 15_000 }).toContain('were not moved to the root user');
   expect(await server.status(keysOf('app'), 'PUT', '/bucket')).toBe(403);
 });
+
+it('keeps the access keys of a renamed root user valid for a node that has the previous name, and for no other', async () => {
+  const server = await AccessServer.start();
+  const former = keysOf('first-root');
+  await server.restart({}, former);
+  expect((await server.admin('PUT', 'add-service-account', keysOf('app'))).ok).toBe(true);
+  const old = { MINIO_ROOT_USER_OLD: former.accessKey, MINIO_ROOT_PASSWORD_OLD: former.secretKey };
+  await server.restart(old, keysOf('second-root'));
+  await expect.poll(() => server.status(keysOf('app'), 'GET', '/'), { timeout: 15_000 }).toBe(200);
+  expect((await server.admin('PUT', 'add-service-account', keysOf('later'))).ok).toBe(true);
+  for (const [root, status] of [
+    [former, 200],
+    [keysOf('third-root'), 403],
+  ] as const) {
+    await server.restart({}, root);
+    for (const name of ['app', 'later']) expect(await server.status(keysOf(name), 'GET', '/')).toBe(status);
+  }
+});

@@ -17,6 +17,7 @@ import {
 import { SiteRecorder } from '../../sites/index.js';
 import { isRootDisabled, regionIn } from '../settings/index.js';
 import { guardLocalPolicies } from './authorization-guard.js';
+import { followingRootName } from './root-keys.js';
 import type { ServedSettings } from './served-settings.js';
 import type { SystemDocuments } from './system-documents.js';
 
@@ -62,7 +63,11 @@ export function openIdentities(
   settings: IdentitySettings,
   { documents: all, served, clock, log, onPolicy, locker, deploymentId, deliverToSites }: Tools,
 ): OpenIdentities {
-  const unrecorded = below(IDENTITIES, all);
+  const unrecorded = followingRootName(below(IDENTITIES, all), {
+    current: settings.accessKey,
+    former: settings.former?.accessKey,
+    hasNamesake: () => identities.directory().users.has(settings.accessKey),
+  });
   const recorder = new SiteRecorder({
     documents: all,
     locker,
