@@ -13,6 +13,8 @@ interface Health {
   readonly healingDrives: number;
   /** The kinds of obstacles to stopping the node, which only mts reports. */
   readonly obstacles?: readonly string[];
+  /** The alias is not the address of a node, so the answer covers whichever node is stopped. */
+  readonly anyNode?: true;
 }
 
 export default class Ready extends MtsCommand<typeof Ready> {
@@ -23,7 +25,7 @@ export default class Ready extends MtsCommand<typeof Ready> {
     'cluster-read': Flags.boolean({ description: 'wait for read quorum only' }),
     maintenance: Flags.boolean({
       description:
-        'wait until the other nodes can serve every request without the responding node; use the alias of that node, not of a load balancer',
+        'wait until the other nodes can serve every request without the node at the address of the alias, or without any one node if it is a load balancer; fails if the layout never allows that, and on MinIO',
     }),
   };
   static override examples = [
@@ -40,9 +42,18 @@ export default class Ready extends MtsCommand<typeof Ready> {
       throw new Failure(`Unable to check the readiness of \`${target}\`.`, unknownAlias(target).cause);
     for (;;) {
       const health = await this.#ask(location.s3);
+      const scope = health.anyNode ? ' of any one node, because the alias is not the address of a node' : '';
+      if (health.obstacles?.includes('layout') === true)
+        throw new Failure(
+          `The cluster '${location.alias}' will never be ready for maintenance${scope}.`,
+          new UsageError(
+            'Even when it is healthy, the other nodes have no quorum.',
+            'See `mts cluster status`, and plan for an outage. With --cluster-read, only reads have to continue.',
+          ),
+        );
       const why = health.obstacles
-        ? ` for maintenance (${health.obstacles.join(', ')}); see \`mts cluster status\``
-        : '';
+        ? ` for maintenance${scope} (${health.obstacles.join(', ')}); see \`mts cluster status\``
+        : scope && ` for maintenance${scope}`;
       const sentence = `The cluster '${location.alias}' is ${health.healthy ? 'ready' : 'not ready'}${why}`;
       this.say({ status: 'success', alias: location.alias, ...health, error: null }, sentence);
       this.flushOutput();
@@ -54,13 +65,24 @@ export default class Ready extends MtsCommand<typeof Ready> {
   /** An unreachable server counts as not ready: users run this command to wait for it. */
   async #ask(s3: S3): Promise<Health> {
     const { 'cluster-read': readOnly, maintenance } = this.flags;
-    const path = `/minio/health/cluster${readOnly ? '/read' : ''}${maintenance ? '?maintenance=true' : ''}`;
+    const origin = new URL(s3.alias.url);
+    const node = encodeURIComponent(`${origin.hostname}:${origin.port || (origin.protocol === 'https:' ? 443 : 80)}`);
+    const path = `/minio/health/cluster${readOnly ? '/read' : ''}${maintenance ? `?maintenance=true&node=${node}` : ''}`;
     const response = await s3.transport
-      .send({ method: 'GET', target: { origin: new URL(s3.alias.url), path }, headers: {}, signal: this.signal })
+      .send({ method: 'GET', target: { origin, path }, headers: {}, signal: this.signal })
       .catch(() => undefined);
     response?.body.destroy();
     if (response?.status === 404)
       throw new Failure('The server does not support this health check.', new UsageError(`${path} was not found.`));
+    // The probes of mts have no request ID. Unlike the Server header, it passes through proxies.
+    if (maintenance && response?.headers['x-amz-request-id'] !== undefined)
+      throw new Failure(
+        'Unable to tell whether a node can be stopped.',
+        new UsageError(
+          'The server is not mts, and the probe of MinIO ignores the writes that drives have missed.',
+          'Run `mts admin heal --recursive` and `mts cluster status` before you stop a node.',
+        ),
+      );
     const number = (name: string): number => Number(response?.headers[name] ?? 0);
     const obstacles = String(response?.headers['x-mts-maintenance-obstacles'] ?? '').match(/[a-z-]+/g);
     return {
@@ -69,6 +91,7 @@ export default class Ready extends MtsCommand<typeof Ready> {
       writeQuorum: number('x-minio-write-quorum'),
       healingDrives: number('x-minio-healing-drives'),
       ...(obstacles !== null && { obstacles }),
+      ...(response?.headers['x-mts-maintenance-scope'] === 'any-node' && { anyNode: true }),
     };
   }
 }

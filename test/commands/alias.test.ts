@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ended, Harness } from '../support/clients/cp-harness.js';
+import { runMts } from '../support/clients/mts.js';
+import { answer, withServer } from '../support/doubles/fake-server.js';
 
 let harness: Harness;
 beforeAll(async () => {
@@ -123,4 +125,15 @@ test('does not load the TypeScript compiler under NODE_ENV=test', async () => {
     NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(script)}`,
   });
   expect(await ended(child)).toMatchObject({ code: 0, stderr: '0\n' });
+});
+
+test('ready --maintenance fails where waiting cannot help: on a single node, and on MinIO', async () => {
+  expect(await harness.run('ready', '--maintenance', 'loc')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('will never be ready') as string,
+  });
+  await withServer([answer(200, '', { 'X-Amz-Request-Id': '1' })], async ({ alias }) => {
+    const { code, stderr } = await runMts(['ready', '--maintenance', 'other'], { MC_HOST_other: alias.url });
+    expect([code, stderr]).toEqual([1, expect.stringContaining('MinIO ignores')]);
+  });
 });

@@ -149,8 +149,11 @@ it('restarts no node while another is offline', async () => {
   const [first, , third] = cluster.nodes;
   await first!.seesOthers();
   expect(await first!.mts('cluster', 'restart', '--dry-run', 'local')).toBeUndefined();
+  expect(await first!.mts('ready', '--maintenance', 'local')).toBeUndefined();
+  expect(await first!.health('cluster?maintenance=true&node=balancer:443')).toBe(200);
   await third!.stop();
   expect(await first!.health('cluster?maintenance=true')).toBe(412);
+  expect(await first!.health('cluster?maintenance=true&node=balancer:443')).toBe(412);
   expect(await first!.mts('cluster', 'restart', '--timeout', '1s', 'local')).toMatch(
     /after 0 of 3 nodes.*is not online/s,
   );

@@ -3,9 +3,11 @@
  * OPTIONS, which some load balancers send, is treated like GET.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { isIP } from 'node:net';
 
 import type { NodeHealth } from '../../admin/index.js';
 import { clusterHealth, decideStop } from '../../../shared/health/index.js';
+import { systemHosts } from '../../../shared/net/index.js';
 import { corsHeaders, isPreflight } from '../../s3/index.js';
 
 export interface HealthOptions {
@@ -62,11 +64,27 @@ async function answer(
   if (query.get('maintenance') !== 'true') return end(response, isServing ? 200 : 503, headers);
   // A full cluster must remain restartable: that is how it gets another pool.
   if (!isServing && !isOutOfSpace) return end(response, 503, headers);
-  const { canStop, obstacles } = decideStop(await node.gather(), node.self, need);
-  if (canStop) return end(response, 200, headers);
+  const cluster = await node.gather();
+  const names = cluster.nodes.map(({ name }) => name);
+  const meant = nodeAt(query.get('node') ?? node.self, node.self, names);
+  // Behind a load balancer, the client may be about to stop any node.
+  const obstacles = (meant === undefined ? names : [meant]).flatMap(
+    (name) => decideStop(cluster, name, need).obstacles,
+  );
+  const scoped = { ...headers, ...(meant === undefined && { 'X-Mts-Maintenance-Scope': 'any-node' }) };
+  if (obstacles.length === 0) return end(response, 200, scoped);
   // The probe is unsigned, so it names no drive or node.
   const kinds = [...new Set(obstacles.map(({ kind }) => kind))].join(',');
-  return end(response, 412, { ...headers, 'X-Mts-Maintenance-Obstacles': kinds });
+  return end(response, 412, { ...scoped, 'X-Mts-Maintenance-Obstacles': kinds });
+}
+
+/** The node that a client reaches at `host:port`, if that is certain. An unsigned request causes no DNS lookup. */
+function nodeAt(address: string, self: string, names: readonly string[]): string | undefined {
+  if (names.length === 1) return self;
+  const [, host = '', port] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
+  const isOwn =
+    self.endsWith(`:${port}`) && (host === 'localhost' || (isIP(host) !== 0 && systemHosts.isOwnAddress(host)));
+  return names.find((name) => name.toLowerCase() === address.toLowerCase()) ?? (isOwn ? self : undefined);
 }
 
 function end(response: ServerResponse, status: number, headers: Readonly<Record<string, string>>): void {
