@@ -87,7 +87,7 @@ export interface Store extends ObjectStore {
    * Completes or drops interrupted writes on this server's drives, before the first request. With `abandonedMs`, also
    * covers writes begun since startup that have been idle for that long. Idempotent.
    */
-  recover(options?: { readonly abandonedMs?: number }): Promise<RecoveryReport>;
+  recover(options?: { readonly abandonedMs?: number; readonly signal?: AbortSignal }): Promise<RecoveryReport>;
   /** Saves the pool list in each pool, so that the next start can detect a missing pool. */
   rememberPools(): Promise<void>;
   readonly healing: Healing;
@@ -212,7 +212,14 @@ export function createStore(options: StoreOptions): Store {
     rememberPools: () => rememberPools(context),
     healing,
     jobs,
-    pools: openPools(poolStates, { ...options, ...context, jobs, schedule, healing, listBuckets: () => buckets.list() }),
+    pools: openPools(poolStates, {
+      ...options,
+      ...context,
+      jobs,
+      schedule,
+      healing,
+      listBuckets: () => buckets.list(),
+    }),
     records: versionRecords(context),
     quotas,
     addScanHook: (hook) => void hooks.push(hook),

@@ -101,6 +101,9 @@ interface Exchange {
   bytes: number;
 }
 
+/** How long a closing listener without requests waits for one on the connections that are still open. */
+const QUIET_CLOSE_MS = 2000;
+
 class HttpListener implements Listener, ConnectionServer {
   readonly scheme: 'http' | 'https';
   readonly #options: ListenerOptions;
@@ -116,6 +119,7 @@ class HttpListener implements Listener, ConnectionServer {
   readonly #adopted = new Set<Socket>();
   #isDraining = false;
   #closing: Promise<unknown> | undefined;
+  #quietTimer: NodeJS.Timeout | undefined;
   #contextFor: ReturnType<typeof contextsByHost> | undefined;
 
   constructor(options: ListenerOptions) {
@@ -222,15 +226,18 @@ class HttpListener implements Listener, ConnectionServer {
     ]).then(() => this.#server.close());
     this.#closeIdle();
     this.#hangUpIfDone();
-    const timer = setTimeout(() => {
-      this.#server.closeAllConnections();
-      for (const socket of [...this.#upgraded, ...this.#adopted]) socket.destroy();
-    }, limitMs);
+    const timer = setTimeout(() => this.#closeAll(), limitMs);
     try {
       await this.#closing;
     } finally {
       clearTimeout(timer);
+      clearTimeout(this.#quietTimer);
     }
+  }
+
+  #closeAll(): void {
+    this.#server.closeAllConnections();
+    for (const socket of [...this.#upgraded, ...this.#adopted]) socket.destroy();
   }
 
   /** Node.js takes a connection for idle as soon as its response has ended, even if bytes remain to be sent. */
@@ -241,8 +248,11 @@ class HttpListener implements Listener, ConnectionServer {
 
   /** Upgraded connections stay open until the last request ends, because requests may need them. */
   #hangUpIfDone(): void {
-    if (this.#closing !== undefined && this.#exchanges.size === 0)
-      for (const socket of this.#upgraded) socket.destroy();
+    if (this.#closing === undefined || this.#exchanges.size > 0) return;
+    for (const socket of this.#upgraded) socket.destroy();
+    // Node.js does not take a connection for idle before its first request, and a peer can still upgrade it.
+    clearTimeout(this.#quietTimer);
+    this.#quietTimer = setTimeout(() => this.#exchanges.size === 0 && this.#closeAll(), QUIET_CLOSE_MS).unref();
   }
 
   /** A pipelined request waits until its response has the connection. */

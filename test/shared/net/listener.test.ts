@@ -232,6 +232,20 @@ describe('a listener that is closed', () => {
     await closed;
   });
 
+  it('does not wait out its limit for a connection that has sent no request', async () => {
+    const listener = await open(ok, {
+      headersTimeoutMs: 3_600_000,
+      uploadIdleMs: 3_600_000,
+      downloadIdleMs: 3_600_000,
+    });
+    const silent = await raw(listener, '');
+    await (
+      await raw(listener, 'GET / HTTP/1.0\r\n\r\n')
+    ).answer;
+    await listener.close(3_600_000);
+    expect(await silent.answer).toBe('');
+  });
+
   it('does not wait for idle connections, nor longer than its limit for busy ones', async () => {
     const listener = await open((request, response) => (request.url === '/hang' ? undefined : ok(request, response)));
     const idle = await raw(listener, 'GET / HTTP/1.1\r\nHost: x\r\n\r\n');

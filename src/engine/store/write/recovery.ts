@@ -37,12 +37,17 @@ interface RecoverOptions {
  * Recovers the transactions on this server's own drives; other servers recover theirs. Each object is locked meanwhile,
  * so the original writer has either finished or lost the lock.
  */
-export async function recover(context: StoreContext, options: RecoverOptions = {}): Promise<RecoveryReport> {
+export async function recover(
+  context: StoreContext,
+  { signal, ...options }: RecoverOptions & { readonly signal?: AbortSignal } = {},
+): Promise<RecoveryReport> {
   let completed = 0;
   let dropped = 0;
   const unread: string[] = [];
   for (const set of allSets(context.deployment)) {
     for (const [id, leftovers] of await leftoversOf(set, options, unread)) {
+      // Each can wait seconds for its lock, which must not add up in a shutdown.
+      if (signal?.aborted === true) break;
       const [{ transaction }] = leftovers;
       const name = `${transaction.volume}/${transaction.path}`;
       try {

@@ -5,7 +5,7 @@ import { PeriodicTask } from '../../../engine/jobs/index.js';
 interface TidyStore {
   /** Removes uploads begun longer ago than this. */
   expireUploads(olderThanMs: number): Promise<unknown>;
-  recover(options: { readonly abandonedMs: number }): Promise<unknown>;
+  recover(options: { readonly abandonedMs: number; readonly signal: AbortSignal }): Promise<unknown>;
 }
 
 const HOUR_MS = 3_600_000;
@@ -37,7 +37,7 @@ export function startHousekeeping(store: TidyStore, options: HousekeepingOptions
     new PeriodicTask(
       scheduleByTimers,
       RECOVERY_PAUSE_MS,
-      async () => void (await store.recover({ abandonedMs: ABANDONED_MS })),
+      async (signal) => void (await store.recover({ abandonedMs: ABANDONED_MS, signal })),
       (error) => log.warn('recovery of interrupted writes failed; retrying shortly', { reason: errorMessage(error) }),
     ),
   ];

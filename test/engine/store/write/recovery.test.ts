@@ -94,6 +94,7 @@ describe('after a crash', () => {
     await expect(testSet.put('large', large)).rejects.toMatchObject({ code: 'write-quorum' });
 
     await testSet.restart();
+    expect(await recover(testSet.context, { signal: AbortSignal.abort() })).toMatchObject({ completed: 0, dropped: 0 });
     const first = await recover(testSet.context);
     expect(first).toMatchObject({ unread: [] });
     expect(first.dropped).toBeGreaterThanOrEqual(4);
