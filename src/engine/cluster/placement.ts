@@ -7,8 +7,9 @@ import { crc32 } from 'node:zlib';
 import type { DriveInfo } from '../drive/index.js';
 import type { FormatAlgorithm } from '../../shared/format/index.js';
 import { sipHash24 } from '../../shared/hash/index.js';
-import { setTolerance } from '../../shared/health/index.js';
-import { halfOf } from './quorum.js';
+import { exhausted, setTolerance } from '../../shared/health/index.js';
+import { writeShape } from './parity.js';
+import { halfOf, writeQuorum } from './quorum.js';
 
 /** Key (object name on the drive, without the bucket) -> set index. */
 export type SetChooser = (key: string) => number;
@@ -41,11 +42,11 @@ export interface PoolSpace {
   readonly parity: number;
   /** Being drained: accepts no new objects. */
   readonly isSuspended: boolean;
+  /** One full drive closes the pool: a version that is only moved must not lose redundancy. */
+  readonly needsEveryDrive?: boolean;
 }
 
 const UNKNOWN_SIZE_BYTES = 1024 ** 3;
-const FREE_INODES_MIN = 1000;
-const USED_FRACTION_MAX = 0.99;
 /** A pool with a fuller drive is avoided while another pool has free space. */
 const USED_FRACTION_PREFERRED = 0.85;
 
@@ -59,13 +60,15 @@ export function choosePool(
   size: number | undefined,
   fraction: number,
 ): number | undefined {
-  const roomy = pools.filter((pool) => !pool.isSuspended && hasSpace(pool, size ?? UNKNOWN_SIZE_BYTES));
+  const roomy = pools.filter((pool) => !pool.isSuspended && hasSpace(pool, size ?? 0));
   // These are preferences, because a drive that did not respond may only be late.
   const candidates = [
     // Offline drives raise the parity of a new object, up to half of the set.
-    (pool: PoolSpace) => takesWrites(pool, Math.floor(pool.drives.length / 2)),
-    (pool: PoolSpace) => takesWrites(pool, pool.parity),
-    (pool: PoolSpace) => known(pool).every((drive) => usedFraction(drive, 0) <= USED_FRACTION_PREFERRED),
+    (pool: PoolSpace) => takesWrites(pool, size, Math.floor(pool.drives.length / 2)),
+    (pool: PoolSpace) => takesWrites(pool, size),
+    (pool: PoolSpace) => hasSpace(pool, size ?? UNKNOWN_SIZE_BYTES),
+    (pool: PoolSpace) => known(pool).every((drive) => fits(drive, pool, size ?? UNKNOWN_SIZE_BYTES)),
+    (pool: PoolSpace) => known(pool).every((drive) => usedFraction(drive) <= USED_FRACTION_PREFERRED),
   ].reduce((left, isPreferred) => (left.some(isPreferred) ? left.filter(isPreferred) : left), roomy);
   const weights = candidates.map(
     (pool) => known(pool).reduce((sum, drive) => sum + drive.freeBytes, 0) * pool.setCount,
@@ -75,35 +78,43 @@ export function choosePool(
   return (winner ?? candidates.at(-1))?.index;
 }
 
-/** True if the set has write quorum for an object with this parity. */
-function takesWrites(pool: PoolSpace, parity: number): boolean {
+/** True if full drives close the pool, but those that have not responded could still make up a write quorum. */
+export function dependsOnLateDrives(pool: PoolSpace, size = 0): boolean {
+  const full = known(pool).filter((drive) => !fits(drive, pool, size)).length;
+  const { length } = pool.drives;
+  return full > 0 && length - full >= writeQuorum(length - pool.parity, pool.parity) && !takesWrites(pool, size);
+}
+
+/** True if the set has write quorum for an object of this size and parity. */
+function takesWrites(pool: PoolSpace, size = 0, parity = pool.parity): boolean {
   const drives = pool.drives.map((info) => ({
     endpoint: '',
     node: '',
     isOnline: info !== undefined,
-    refusesWrites: info?.refusesWrites,
+    refusesWrites: info && (fits(info, pool, size) ? info.refusesWrites : ('full' as const)),
   }));
   return setTolerance({ parity, drives }).writeFailuresLeft >= 0;
 }
 
-/** Parity is at most half of the set, so a drive takes at most the size divided by half of the drives. */
+/** Full drives close a pool only if they cost it the write quorum, as in the health model. */
 function hasSpace(pool: PoolSpace, size: number): boolean {
   const drives = known(pool);
   if (drives.length === 0 || drives.length < halfOf(pool.drives.length)) return false;
-  const perDrive = size / halfOf(pool.drives.length);
-  return drives.every(
-    (drive) =>
-      drive.freeBytes >= perDrive &&
-      usedFraction(drive, perDrive) <= USED_FRACTION_MAX &&
-      // Some file systems have no inode table and report none at all.
-      (drive.totalInodes === 0 || drive.freeInodes >= FREE_INODES_MIN),
-  );
+  return drives.every((drive) => fits(drive, pool, size)) || (pool.needsEveryDrive !== true && takesWrites(pool, size));
+}
+
+function fits({ usedBytes, freeBytes, totalInodes, freeInodes }: DriveInfo, pool: PoolSpace, size: number): boolean {
+  const { drives, parity } = pool;
+  const shape = writeShape(drives.length, parity, drives.length - known(pool).length);
+  const shardBytes = size / (shape?.dataShards ?? 1);
+  const after = { usedBytes: usedBytes + shardBytes, freeBytes: freeBytes - shardBytes };
+  return after.freeBytes >= 0 && !exhausted({ ...after, usedInodes: totalInodes - freeInodes, freeInodes }, true);
 }
 
 function known(pool: PoolSpace): DriveInfo[] {
   return pool.drives.filter((drive) => drive !== undefined);
 }
 
-function usedFraction(drive: DriveInfo, moreBytes: number): number {
-  return drive.totalBytes === 0 ? 0 : (drive.totalBytes - drive.freeBytes + moreBytes) / drive.totalBytes;
+function usedFraction(drive: DriveInfo): number {
+  return drive.totalBytes === 0 ? 0 : (drive.totalBytes - drive.freeBytes) / drive.totalBytes;
 }

@@ -10,6 +10,7 @@ import {
 } from '../../shared/base/index.js';
 import {
   choosePool,
+  dependsOnLateDrives,
   halfOf,
   setFor,
   withCurrentDrives,
@@ -19,12 +20,13 @@ import {
   type LockMode,
   type Locker,
   type Pool,
+  type PoolSpace,
 } from '../cluster/index.js';
 import type { Drive, DriveInfo } from '../drive/index.js';
 import type { LockTime } from './lock-time.js';
 import type { DriveQueues } from './write/drive-queues.js';
 import type { RunningUploads } from './write/running-uploads.js';
-import { SHORT_GRACE, gather, outcomeOf } from './outcomes.js';
+import { SHORT_GRACE, gather, offlineError, outcomeOf } from './outcomes.js';
 import type { Latency } from './read/latency.js';
 import { SYSTEM_VOLUME, encodeObjectPath, isPurged, revisionOf, type Version } from '../../shared/format/index.js';
 import { checkObjectName } from './object-name.js';
@@ -183,6 +185,8 @@ export interface LocateOptions {
   readonly queryAll?: boolean;
   /** The version will be updated in place: query every drive, and wait for enough of them. */
   readonly isForChange?: boolean;
+  /** Pools from which the caller has just removed the version. Drives that are being rebuilt could not prove that. */
+  readonly cleared?: ReadonlySet<number>;
 }
 
 /** Finds the version in any pool; the newest copy wins. undefined if all pools prove it absent. Throws read-quorum. */
@@ -194,6 +198,7 @@ export async function locate(
   const { pools } = context.deployment;
   const { bucket, key, path, versionId } = ref;
   const look = (set: ErasureSet): Promise<FoundVersion | undefined> => {
+    if (options.cleared?.has(set.poolIndex) === true) return Promise.resolve(undefined);
     const onDamage = (slots: readonly number[]): void => {
       // A drive that is still applying a change is not damaged.
       const isBusy = (slot: number): boolean =>
@@ -368,18 +373,22 @@ export async function setWithSpace(
   const leaving = await context.leavingPools();
   const open = pools.filter(({ index }) => !leaving.has(index) && index !== move?.except);
   const spaces = await Promise.all(
-    open.map(async (pool) => {
+    open.map(async (pool): Promise<PoolSpace> => {
       const set = setFor(pool, path);
       const infos = set.drives.map((drive) =>
-        outcomeOf<DriveInfo | undefined>(
-          drive === undefined ? Promise.resolve(undefined) : (move?.infoOf?.(drive) ?? drive.info()),
-        ),
+        outcomeOf(drive === undefined ? Promise.reject(offlineError(drive)) : (move?.infoOf?.(drive) ?? drive.info())),
       );
       const isWaitedFor = (slot: number): boolean =>
         set.drives[slot] !== undefined && !context.driveQueues.isOverdue(set.drives[slot]);
-      const outcomes = await gather(infos, halfOf(set.size), { ...SHORT_GRACE, isWaitedFor });
-      const drives = outcomes.map((outcome) => (outcome?.ok === true ? outcome.value : undefined));
-      return { index: pool.index, setCount: pool.sets.length, parity: set.defaultParity, drives, isSuspended: false };
+      const needsEveryDrive = move?.except !== undefined;
+      const common = { index: pool.index, setCount: pool.sets.length, parity: set.defaultParity, isSuspended: false };
+      for (let quorum = halfOf(set.size); ; quorum++) {
+        const outcomes = await gather(infos, quorum, { ...SHORT_GRACE, isWaitedFor });
+        const drives = outcomes.map((outcome) => (outcome?.ok === true ? outcome.value : undefined));
+        const space = { ...common, drives, needsEveryDrive };
+        // If the fast drives are full, the slow ones decide.
+        if (!outcomes.includes(undefined) || quorum >= set.size || !dependsOnLateDrives(space, size)) return space;
+      }
     }),
   );
   const preferred = (move?.preferred ?? []).map((index) => spaces.filter((space) => space.index === index));

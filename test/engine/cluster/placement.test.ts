@@ -103,6 +103,16 @@ describe('the pool of a new object', () => {
     ['a drive would be more than 99 % full', pool(0, four(drive(1 * GiB))), GiB],
     ['fewer than half of the drives are known', pool(0, [drive(50 * GiB), undefined, undefined, undefined]), 1],
   ])('is undefined if %s', (_, candidate, size) => expect(choosePool([candidate], size, 0.5)).toBeUndefined());
+  it('can have a full drive, unless another pool has none or the object is only moved', () => {
+    const drives = four(drive(5 * GiB)).with(0, drive(0));
+    expect(choosePool([pool(0, drives)], 1, 0)).toBe(0);
+    expect(choosePool([pool(0, drives), pool(1, four(drive(2 * GiB)))], 1, 0)).toBe(1);
+    expect(choosePool([pool(0, drives, { needsEveryDrive: true })], 1, 0)).toBeUndefined();
+    expect(choosePool([pool(0, drives.with(1, drive(0)))], 1, 0)).toBeUndefined();
+  });
+  it('can be a small one if the size is unknown', () => {
+    expect(choosePool([pool(0, four(drive(GiB / 8, GiB / 4)))], undefined, 0)).toBe(0);
+  });
   it('may be on file systems without an inode table', () => {
     expect(choosePool([pool(0, four({ ...drive(50 * GiB), totalInodes: 0, freeInodes: 0 }))], undefined, 0)).toBe(0);
   });

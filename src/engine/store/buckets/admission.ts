@@ -18,18 +18,25 @@ import { updateReplica } from '../write/update-replica.js';
 import type { BucketSettingsFile } from './bucket-settings.js';
 import { GrowingReservation } from './growing-reservation.js';
 import type { Quotas } from './quota.js';
+import { prepareRebuildingDrives } from './rebuilding-drives.js';
+import { RecentlyChecked } from './recently-checked.js';
 
 export class Admission {
+  readonly #prepared: RecentlyChecked;
+
   constructor(
     private readonly context: StoreContext,
     private readonly settings: Pick<BucketSettingsFile, 'read'>,
     private readonly quotas: Quotas,
     private readonly onRecorded?: RecorderOptions['onRecorded'],
-  ) {}
+  ) {
+    this.#prepared = new RecentlyChecked((bucket) => prepareRebuildingDrives(context, bucket), context.clock);
+  }
 
   /** Runs a change of a key so that it is marked and reported for replication. */
-  #recording<T>(bucket: string, key: string, change: (recorder: ChangeRecorder) => Promise<T>): Promise<T> {
+  async #recording<T>(bucket: string, key: string, change: (recorder: ChangeRecorder) => Promise<T>): Promise<T> {
     const { settings, onRecorded } = this;
+    await this.#prepared.check(bucket);
     const recorder = new ChangeRecorder({ settings, clock: this.context.clock, onRecorded }, bucket, key);
     return recorder.reporting(change(recorder));
   }

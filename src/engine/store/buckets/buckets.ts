@@ -283,7 +283,14 @@ async function onMostDrives<T>(set: ErasureSet, call: (drive: Drive) => Promise<
     const outcome = await outcomeOf(drive?.state === 'online' ? call(drive) : Promise.reject(offlineError(drive)));
     return outcome.ok || isStorageError(outcome.error, ...RESPONSES) ? { ok: true, value: outcome } : outcome;
   });
-  const outcomes = await gather(votes, majorityOf(set.size), { ...SHORT_GRACE, isWaitedFor: () => true });
+  const timeouts = { ...SHORT_GRACE, isWaitedFor: () => true };
+  let outcomes = await gather(votes, majorityOf(set.size), timeouts);
+  // A read needs half of the drives, however slow they are. One that is being rebuilt proves nothing.
+  const isWitness = set.drives.map((drive) => drive !== undefined && !set.isHealing(drive));
+  if (outcomes.filter((vote, slot) => vote?.ok === true && isWitness[slot]).length < halfOf(set.size)) {
+    const others = outcomes.filter((vote, slot) => vote?.ok === true && !isWitness[slot]).length;
+    outcomes = await gather(votes, halfOf(set.size) + others, timeouts);
+  }
   return outcomes.map((vote, slot): DriveOutcome<T> => {
     const drive = set.drives[slot];
     const outcome = vote?.ok === true ? vote.value : vote;

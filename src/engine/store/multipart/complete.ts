@@ -1,9 +1,11 @@
 /** CompleteMultipartUpload: the upload's record gets its parts, and its data dir becomes the object's. */
-import { PART_SIZE_MIN, StorageError } from '../../../shared/base/index.js';
+import { PART_SIZE_MIN, isStorageError, StorageError } from '../../../shared/base/index.js';
 import { isReplica } from '../../../shared/bucket/index.js';
 import { writeQuorum, type LockHandle } from '../../cluster/index.js';
 import { encodeVersion, NULL_VERSION_ID, withShardIndex, type ObjectVersion } from '../../../shared/format/index.js';
 import { checkPrecondition, lockName, modTimeAfter, nextModTime, withLock, type StoreContext } from '../context.js';
+import { hasRebuildingDrive } from '../buckets/rebuilding-drives.js';
+import { healUpload } from '../heal/heal-upload.js';
 import { rejectIfReplacingLocked } from '../locks.js';
 import { LONG_GRACE, gather, outcomeOf } from '../outcomes.js';
 import { writeOnlyCopy } from '../write/only-copy.js';
@@ -51,10 +53,19 @@ export async function completeUpload(
   options: CompleteOptions,
 ): Promise<ObjectInfo> {
   const known = await findUpload(context, bucket, key, uploadId);
-  if (!isOldUpload(known))
-    return withLock(context, uploadLock(known), async () =>
-      complete(context, await findUpload(context, bucket, key, uploadId), parts, options),
-    );
+  if (!isOldUpload(known)) {
+    const attempt = (): Promise<ObjectInfo> =>
+      withLock(context, uploadLock(known), async () =>
+        complete(context, await findUpload(context, bucket, key, uploadId), parts, options),
+      );
+    return attempt().catch(async (error: unknown) => {
+      if (!isStorageError(error, 'write-quorum') || !hasRebuildingDrive(known.set)) throw error;
+      // A drive that is being rebuilt can stand in for a failing one once it has the parts.
+      const again = await outcomeOf(healUpload(context, known.set, known.directory, { isDryRun: false }).then(attempt));
+      if (!again.ok) throw error;
+      return again.value;
+    });
+  }
   const { directory } = await successorWith(context, known, parts, options);
   const info = await withLock(context, uploadLock({ directory }), async () => {
     const successor = await findSuccessor(context, known);
@@ -246,6 +257,11 @@ async function commit(
     quorum,
     lock,
     incomplete,
+    // Drives without a part count toward the quorum, but cannot replace its shards.
+    checkStaged(staged: readonly number[]): void {
+      if (chosen.some(({ slots }) => slots.filter((slot) => staged.includes(slot)).length < dataShards))
+        throw new StorageError('write-quorum', `Too few of the drives that have the parts of ${key} take writes`, ref);
+    },
   };
   const write = (): Promise<TransactionResult> =>
     runTransaction(

@@ -1,7 +1,12 @@
 /** UploadPart. */
-import { PART_NUMBER_MAX, StorageError } from '../../../shared/base/index.js';
+import { PART_NUMBER_MAX, StorageError, withLimit } from '../../../shared/base/index.js';
 import { BodyReader } from '../write/body-reader.js';
+import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import { hasRebuildingDrive } from '../buckets/rebuilding-drives.js';
 import type { StoreContext } from '../context.js';
+import { healObject } from '../heal/heal-object.js';
+import { isHealableUpload } from '../heal/heal-upload.js';
+import { LONG_GRACE, outcomeOf } from '../outcomes.js';
 import type { Body, ObjectStore, PartInfo } from '../types.js';
 import { resumedUpload, type ReadVersioning } from './resume.js';
 import { findUpload } from './upload.js';
@@ -27,6 +32,11 @@ export async function putPart(
       );
     }
     const upload = await resumedUpload(context, await findUpload(context, bucket, key, uploadId), options.versioning);
+    if (hasRebuildingDrive(upload.set) && isHealableUpload(upload.version)) {
+      // A drive takes a part only if it has the upload's record.
+      const record = { context, set: upload.set, volume: SYSTEM_VOLUME, path: upload.directory };
+      await withLimit(outcomeOf(healObject(record, { isDryRun: false, scan: 'normal' })), LONG_GRACE.graceMaxMs);
+    }
     return await writePart(context, upload, partNumber, reader, body, options);
   } finally {
     await reader.close().catch(() => undefined);

@@ -38,6 +38,8 @@ export interface VersionQuery extends Named {
    * quorum.
    */
   readonly isForChange?: boolean;
+  /** With `isForChange`: waits for every late drive, because a write quorum of the others has failed. */
+  readonly needsLateDrives?: boolean;
   /** Called with the drives that responded but lack the found version or have it in a different state. */
   readonly onDamage?: (slots: readonly number[]) => void;
 }
@@ -189,7 +191,10 @@ class VersionLookup {
   /** True if the drives that have responded so far are too few for an update's write quorum. */
   #needsMore({ slots, version }: AgreedVersion): boolean {
     if (this.query.isForChange !== true || version.kind !== 'object') return false;
-    return slots.length < writeQuorum(version.erasure.dataShards, version.erasure.parityShards);
+    return (
+      this.query.needsLateDrives === true ||
+      slots.length < writeQuorum(version.erasure.dataShards, version.erasure.parityShards)
+    );
   }
 
   #decide(): Decision {

@@ -128,7 +128,7 @@ async function removeVersion(
   const cleared = new Set<number>();
   for (;;) {
     // A lock counts even if only some drives record it.
-    const next = await locate(context, ref, { inline: false, queryAll: true });
+    const next = await locate(context, ref, { inline: false, queryAll: true, cleared });
     rejectIfLocked(context, ref, next, mayBypass);
     if (reason !== undefined && next !== undefined && found === undefined)
       await quarantineShards({ ref, found: next, lock }, { reason, quarantinedMs: context.clock.now() });

@@ -33,6 +33,8 @@ export interface TransactionRequest extends Named {
   readonly isInPlace?: boolean;
   /** Slots that take the change but lack some of its data. They are journaled as having missed it. */
   readonly incomplete?: readonly number[];
+  /** Throws, and so drops the change, if the slots that staged it do not have enough of its data. */
+  readonly checkStaged?: (slots: readonly number[]) => void;
   /** Leaves no free version for a tiered version that it removes: a copy in another pool uses the remote data. */
   readonly keepsTierData?: boolean;
   /** What failed, as a sentence's subject, for error messages. */
@@ -132,6 +134,7 @@ export async function runTransaction(
     } else restage.resolve(undefined);
     staged = await vote(progress.map((driveProgress) => driveProgress.staged));
     requireWriteQuorum(toOutcomes(staged, request), request.quorum, request.what, request);
+    request.checkStaged?.(staged.flatMap((outcome, slot) => (outcome?.ok === true ? [slot] : [])));
     const before = staged.flatMap((outcome) => (outcome?.ok === true ? [outcome.value] : []));
     if (request.isNeeded?.(before) === false) return { committed: [], missed: [], unreachable: [], changed: false };
     const changed = staged.some((outcome) => outcome?.ok === true && outcome.value.changed);

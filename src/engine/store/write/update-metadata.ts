@@ -10,6 +10,9 @@ import {
   type ObjectVersion,
 } from '../../../shared/format/index.js';
 import { lockName, objectRef, requireLocated, withLock, type ObjectRef, type StoreContext } from '../context.js';
+import { classifyVersion } from '../heal/classify.js';
+import { healVersionOnDrives } from '../heal/heal-version.js';
+import { survey } from '../heal/survey.js';
 import { objectInfo } from '../object-info.js';
 import { describeShards, indexOfSlot } from '../read/drive-shard.js';
 import { areNumberedBySlot } from '../read/identify-shards.js';
@@ -62,17 +65,29 @@ export async function rewriteVersion(
     try {
       await writeRevisions(context, locked, current, version);
     } catch (error) {
-      // The lookup waited only for a write quorum. If some of those drives have stopped, the slower ones can stand in.
-      const hasOthers = found.set.drives.some((drive, slot) => drive?.state === 'online' && !found.metas[slot]);
+      // Drives that were too slow for the lookup can stand in, and so can those that have yet to receive the version.
+      const hasOthers = found.set.drives.some(
+        (drive, slot) => drive?.state === 'online' && !found.slots.includes(slot),
+      );
       if (!isStorageError(error, 'write-quorum') || !hasOthers) throw error;
+      await healIfLacking(context, locked);
       const query = { ...ref, versionId, set: found.set, volume: ref.bucket, inline: true, isForChange: true };
-      const again = await findVersion(query, context.metaLatency).catch(() => undefined);
+      const again = await findVersion({ ...query, needsLateDrives: true }, context.metaLatency).catch(() => undefined);
       if (again?.version.kind !== 'object' || again.slots.every((slot) => found.slots.includes(slot))) throw error;
       // Recovery may have completed an interrupted overwrite, whose data the new record does not describe.
       if (![current.modTimeNs, version.modTimeNs].includes(again.version.modTimeNs)) throw error;
       await writeRevisions(context, { ...locked, found: again }, again.version, version);
     }
   });
+}
+
+/** Rebuilds the version on the online drives that lack it. */
+async function healIfLacking(context: StoreContext, { ref, found, lock }: LockedVersion): Promise<void> {
+  const subject = { context, set: found.queried, volume: ref.bucket, path: ref.path };
+  const surveyed = await survey(subject, 'normal');
+  const version = surveyed.versions.find(({ state }) => state.versionId === found.version.versionId);
+  if (version?.state.kind === 'agreed' && classifyVersion(version, surveyed, found.set.size).outcome === 'healable')
+    await healVersionOnDrives(subject, { isDryRun: false, scan: 'normal', lock }, version, version.state);
 }
 
 async function writeRevisions(

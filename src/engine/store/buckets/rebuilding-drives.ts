@@ -1,0 +1,24 @@
+/** A drive that is being rebuilt counts toward the write quorum, also before its rebuild has created the buckets. */
+import { withLimit } from '../../../shared/base/index.js';
+import { allSets, type ErasureSet } from '../../cluster/index.js';
+import { inUse, type StoreContext } from '../context.js';
+import { healBucket } from '../heal/heal-bucket.js';
+import { LONG_GRACE } from '../outcomes.js';
+
+export function hasRebuildingDrive(set: ErasureSet): boolean {
+  return set.drives.some((drive) => drive?.state === 'online' && set.isHealing(drive));
+}
+
+/** Gives such drives the bucket's directory. A hung drive delays this only as long as it delays a write. */
+export async function prepareRebuildingDrives(context: StoreContext, bucket: string): Promise<void> {
+  const looks = allSets(inUse(context)).flatMap((set) =>
+    set.drives.flatMap((drive) =>
+      drive?.state === 'online' && set.isHealing(drive) && !context.driveQueues.isOverdue(drive)
+        ? [drive.statVolume(bucket)]
+        : [],
+    ),
+  );
+  if (looks.length === 0) return;
+  const healed = Promise.all(looks).catch(() => healBucket(context, bucket, { isDryRun: false, remove: false }));
+  await withLimit(healed, LONG_GRACE.graceMinMs);
+}
