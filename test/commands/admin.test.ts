@@ -172,23 +172,22 @@ describe('admin prometheus', () => {
   });
 });
 
-  it('upgrades the parity in a job, and refuses the options of a heal with it', async () => {
-    await run('admin', 'config', 'set', 'loc', 'storage_class', 'standard=EC:1');
-    await s3.request({ method: 'PUT', bucket: 'photos', key: 'weak', body: Buffer.from('data') });
-    await run('admin', 'config', 'reset', 'loc', 'storage_class');
-    expect((await run('heal', '--upgrade-parity', '-n', 'loc')).stderr).toContain('--dry-run cannot be combined');
-    expect((await run('heal', '--upgrade-parity', 'loc/nosuch')).code).toBe(1);
-    expect(await run('heal', '--upgrade-parity', '--json', 'loc/photos/w')).toMatchObject({
-      code: 0,
-      objects: [{ kind: 'upgrade-parity', state: 'completed', done: { objects: 1 } }],
-    });
-    await s3.request({ method: 'DELETE', bucket: 'photos', key: 'weak' });
-    const body = Buffer.from('{"updateParity":true}');
-    await expect(s3.request({ method: 'POST', plainPath: '/minio/admin/v3/heal/', body })).rejects.toThrow(
-      '--upgrade-parity',
-    );
+it('upgrades the parity in a job, and refuses the options of a heal with it', async () => {
+  await run('admin', 'config', 'set', 'loc', 'storage_class', 'standard=EC:1');
+  await s3.request({ method: 'PUT', bucket: 'photos', key: 'weak', body: Buffer.from('data') });
+  await run('admin', 'config', 'reset', 'loc', 'storage_class');
+  expect((await run('heal', '--upgrade-parity', '-n', 'loc')).stderr).toContain('--dry-run cannot be combined');
+  expect((await run('heal', '--upgrade-parity', 'loc/nosuch')).code).toBe(1);
+  expect(await run('heal', '--upgrade-parity', '--json', 'loc/photos/w')).toMatchObject({
+    code: 0,
+    objects: [{ kind: 'upgrade-parity', state: 'completed', done: { objects: 1 } }],
   });
-
+  await s3.request({ method: 'DELETE', bucket: 'photos', key: 'weak' });
+  const body = Buffer.from('{"updateParity":true}');
+  await expect(s3.request({ method: 'POST', plainPath: '/minio/admin/v3/heal/', body })).rejects.toThrow(
+    '--upgrade-parity',
+  );
+});
 
 describe('admin service', () => {
   it('freezes S3 requests, not admin calls, until it unfreezes them', async () => {

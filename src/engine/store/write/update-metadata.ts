@@ -1,6 +1,7 @@
 /** Metadata of a version replaced in place: its data stays where it is, inline data is written again with the record. */
-import { isStorageError, StorageError } from '../../../shared/base/index.js';
+import { isStorageError, StorageError, withLimit } from '../../../shared/base/index.js';
 import { writeQuorum, type LockHandle } from '../../cluster/index.js';
+import type { Drive } from '../../drive/index.js';
 import {
   LEGACY_DATA_DIR,
   encodeVersion,
@@ -14,6 +15,7 @@ import { classifyVersion } from '../heal/classify.js';
 import { healVersionOnDrives } from '../heal/heal-version.js';
 import { survey } from '../heal/survey.js';
 import { objectInfo } from '../object-info.js';
+import { LONG_GRACE } from '../outcomes.js';
 import { describeShards, indexOfSlot } from '../read/drive-shard.js';
 import { areNumberedBySlot } from '../read/identify-shards.js';
 import { findVersion, type FoundVersion } from '../read/read-version.js';
@@ -83,7 +85,13 @@ export async function rewriteVersion(
 
 /** Rebuilds the version on the online drives that lack it. */
 async function healIfLacking(context: StoreContext, { ref, found, lock }: LockedVersion): Promise<void> {
-  const subject = { context, set: found.queried, volume: ref.bucket, path: ref.path };
+  // A heal waits for every drive, so it is given only those that respond.
+  const drives = found.queried.drives.map((): Drive | undefined => undefined);
+  const looks = found.queried.drives.map(async (drive, slot) =>
+    drive?.readXlMeta(ref.bucket, ref.path, { inline: false }).finally(() => (drives[slot] = drive)),
+  );
+  await withLimit(Promise.allSettled(looks), LONG_GRACE.graceMinMs);
+  const subject = { context, set: { ...found.queried, drives: [...drives] }, volume: ref.bucket, path: ref.path };
   const surveyed = await survey(subject, 'normal');
   const version = surveyed.versions.find(({ state }) => state.versionId === found.version.versionId);
   if (version?.state.kind === 'agreed' && classifyVersion(version, surveyed, found.set.size).outcome === 'healable')

@@ -108,7 +108,11 @@ it('rewrites every kind of version in the scope, which then survives the loss of
 it('rewrites an xl.json object, and removes its files', async () => {
   const { drives, store } = await begin((store) => put(store, 'key', LARGE));
   // No fixture has a legacy object with low parity. Those of 2019 have the part files of today.
-  const { dataDir, size, erasure: { distribution, blockSizeBytes: blockSize } } = await store.stat(BUCKET, 'key', {});
+  const {
+    dataDir,
+    size,
+    erasure: { distribution, blockSizeBytes: blockSize },
+  } = await store.stat(BUCKET, 'key', {});
   for (const [slot, path] of drives.paths.map((drive) => join(drive, BUCKET, 'key')).entries()) {
     renameSync(join(path, dataDir, 'part.1'), join(path, 'part.1'));
     for (const name of [dataDir, 'xl.meta']) rmSync(join(path, name), { recursive: true });
@@ -149,8 +153,8 @@ async function cutPower(drives: TestSet, versionId: string, count: number): Prom
 }
 
 function removeStaged(drive: string): void {
- const tmp = join(drive, '.minio.sys/tmp');
- for (const name of readdirSync(tmp)) rmSync(join(tmp, name), { recursive: true });
+  const tmp = join(drive, '.minio.sys/tmp');
+  for (const name of readdirSync(tmp)) rmSync(join(tmp, name), { recursive: true });
 }
 
 const AFTER_THE_CUT: Record<string, (drives: TestSet, store: Store) => unknown> = {
