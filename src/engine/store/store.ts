@@ -138,6 +138,7 @@ export function createStore(options: StoreOptions): Store {
     activity.reading(reportingUnreadable(context, read));
   const listings = listingsOf(context, settings, poolStates);
   const buckets = new Buckets({ context, settings, exclusively });
+  const listBuckets: Store['listBuckets'] = () => buckets.list();
   const checked = new RecentlyChecked((bucket) => buckets.check(bucket), clock);
   const { cluster, isBusy = () => activity.isBusy, speeds = () => DEFAULT_SPEEDS } = options;
   const activeThrottles = new Set<Throttle>();
@@ -152,7 +153,7 @@ export function createStore(options: StoreOptions): Store {
   const healing = new StoreHealing({
     context,
     notices,
-    listBuckets: () => buckets.list(),
+    listBuckets,
     schedule,
     objects,
     activity,
@@ -166,7 +167,7 @@ export function createStore(options: StoreOptions): Store {
   });
   return {
     makeBucket: activity.changing((bucket, make) => buckets.create(bucket, make)),
-    listBuckets: () => buckets.list(),
+    listBuckets,
     capacity: async (bucket) =>
       bucketCapacity({ deployment: inUse(context), objects }, bucket, await settings.read(bucket)),
     async bucketSettings(bucket) {
@@ -212,14 +213,7 @@ export function createStore(options: StoreOptions): Store {
     rememberPools: () => rememberPools(context),
     healing,
     jobs,
-    pools: openPools(poolStates, {
-      ...options,
-      ...context,
-      jobs,
-      schedule,
-      healing,
-      listBuckets: () => buckets.list(),
-    }),
+    pools: openPools(poolStates, { ...options, ...context, jobs, schedule, healing, listBuckets }),
     records: versionRecords(context),
     quotas,
     addScanHook: (hook) => void hooks.push(hook),

@@ -9,7 +9,7 @@ import { silentLog } from '../../../src/shared/base/index.js';
 import { one } from '../../support/fixtures/test-certificates.js';
 import { temporaryFolder } from '../../support/folders.js';
 
-it('tells every flag of the server, and its value, from a drive', async () => {
+it('distinguishes every flag of the server, and its value, from a drive', async () => {
   for (const [name, { type, char }] of Object.entries(Server.flags))
     for (const flag of [`--${name}`, ...(char ? [`-${char}`] : [])])
       for (const words of type === 'boolean' ? [[flag]] : [[flag, '/value'], [`${flag}=/value`]])
@@ -28,7 +28,7 @@ it.each([
   expect(setup?.drives).toEqual(['/a', '/b']);
 });
 
-it('reaches HOST:PORT over TLS, and verifies its certificate unless told otherwise', async () => {
+it('reaches HOST:PORT over TLS, and verifies its certificate by default', async () => {
   const folder = temporaryFolder('server-setup');
   onTestFinished(() => folder[Symbol.dispose]());
   const credentials = { accessKey: 'operator', secretKey: 'operator-secret' };
