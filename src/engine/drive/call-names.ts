@@ -40,6 +40,9 @@ export const MINIO_CALLS: Readonly<Record<CallName, string>> = {
   openWalk: 'WalkDir',
   nextWalk: 'WalkDir',
   closeWalk: 'WalkDir',
+  nextSweep: 'WalkDir',
+  closeSweep: 'WalkDir',
+  handleOrphan: 'DeleteAbandonedParts',
 };
 
 /** The volume and path of a call: its string arguments, except transaction IDs. */

@@ -11,6 +11,7 @@
  */
 import type { XlVersionEntry } from '../../shared/format/index.js';
 import type { DriveCalls } from './call-meter.js';
+import type { Measured, Orphan, OrphanAction, OrphanState, SweepOptions, SweepStep } from './space.js';
 
 export interface DriveInfo {
   readonly totalBytes: number;
@@ -145,7 +146,14 @@ export interface WalkOptions {
   /** How many entries the consumer is likely to take; prefetching stops there. */
   readonly expected?: number;
   readonly signal?: AbortSignal;
+  /** Also measures the files of the keys after this one. Only for a recursive walk of `records` without a prefix. */
+  readonly measureAfter?: string;
+  /** Called before each batch of a walk that measures, and at its end. A node of release 0.4 reports nothing. */
+  readonly onMeasured?: (measured: Measured) => void;
 }
+
+/** The options that reach the drive's thread. */
+export type WalkRequest = Omit<WalkOptions, 'signal' | 'onMeasured'>;
 
 export interface WalkEntry {
   /** The key as clients know it (`dir__XLDIR__` is `dir/`); prefixes end in `/` and have no xl.meta. */
@@ -304,4 +312,12 @@ export interface Drive {
    * rejects with `volume-not-found`. An empty batch signals progress, for example while a large directory is read.
    */
   walk(volume: string, options: WalkOptions): AsyncIterable<WalkEntry[]>;
+
+  /** Passes over files outside the buckets, in steps of a few milliseconds. It follows no symbolic link or mount. */
+  sweep(options: SweepOptions): AsyncIterable<SweepStep>;
+  /**
+   * Checks or moves an orphaned data dir. It stays if this drive's metadata names it or is unreadable, if it is in use,
+   * or if it holds anything but part files. Only a check returns its figures. The caller holds the object's write lock.
+   */
+  handleOrphan(volume: string, orphan: Orphan, action: OrphanAction): Promise<OrphanState>;
 }

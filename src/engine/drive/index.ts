@@ -4,6 +4,7 @@
  * These directories do not import each other. The module knows files and transactions, not erasure sets, quorums or S3.
  */
 export * from './drive.js';
+export type { Measured, Orphan } from './space.js';
 export { HungCallError } from './hung-call.js';
 export { DriveClaims } from './local/claims.js';
 export { DiskThreads } from './local/disk-threads.js';

@@ -14,8 +14,9 @@ import type {
   StageResult,
   VersionChange,
   VolumeInfo,
-  WalkOptions,
+  WalkRequest,
 } from './drive.js';
+import type { Measured, Orphan, OrphanAction, OrphanState, SweepOptions, SweepStep } from './space.js';
 
 /** Place of a byte string in the buffers of its batch, or in the arena. */
 export type BytesRef = readonly [buffer: number, offset: number, length: number];
@@ -53,6 +54,7 @@ export interface WalkBatch {
   readonly sizes: Int32Array<ArrayBuffer>;
   readonly metas: Uint8Array<ArrayBuffer>;
   readonly isLast: boolean;
+  readonly measured?: Measured;
 }
 
 /** Every call a thread handles: its arguments and its result. */
@@ -119,9 +121,12 @@ export interface Calls {
   missedBy: { args: readonly [name: ChangedName]; result: number[] };
   forgetMissed: { args: readonly [slot: number, names: readonly ChangedName[] | 'all']; result: void };
   /** Returns the first batch. */
-  openWalk: { args: readonly [walk: number, volume: string, options: Omit<WalkOptions, 'signal'>]; result: WalkBatch };
+  openWalk: { args: readonly [walk: number, volume: string, options: WalkRequest]; result: WalkBatch };
   nextWalk: { args: readonly [walk: number]; result: WalkBatch };
   closeWalk: { args: readonly [walk: number]; result: void };
+  nextSweep: { args: readonly [sweep: number, options: SweepOptions]; result: SweepStep };
+  closeSweep: { args: readonly [sweep: number]; result: void };
+  handleOrphan: { args: readonly [volume: string, orphan: Orphan, action: OrphanAction]; result: OrphanState };
 }
 export type CallName = keyof Calls;
 

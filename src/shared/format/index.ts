@@ -69,7 +69,13 @@ export { compareHeaders } from './xl-meta/header.js';
 export { encodeOldFolder } from './xl-meta/old-folder.js';
 export { findName, INLINE_DATA_KEY, isPurged } from './xl-meta/meta-sys.js';
 export { LEGACY_DATA_DIR } from './xl-meta/legacy-record.js';
-export { entryDataDir, entryIdentity, entryShardIndex, withShardIndex } from './xl-meta/record-members.js';
+export {
+  entryDataDir,
+  entryIdentity,
+  entryPartCount,
+  entryShardIndex,
+  withShardIndex,
+} from './xl-meta/record-members.js';
 export { revisionOf, supersedes, withRevision, type Revision } from './xl-meta/revision.js';
 export * from './xl-meta/tiered.js';
 export { restoreState, tierChecksum, transitioned, withoutRestoredCopy, withRestore } from './xl-meta/tier-changes.js';

@@ -23,6 +23,7 @@ import {
   walkAll,
 } from './drive-samples.js';
 import { describeRepairs } from './drive-repairs.js';
+import { describeSpace } from './drive-space.js';
 import { describeWalks } from './drive-walks.js';
 import { WAIT_MS } from '../wait.js';
 
@@ -561,6 +562,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
     });
 
     describeRepairs(() => drive);
+    describeSpace(() => drive);
     describeWalks(() => drive);
   });
 }

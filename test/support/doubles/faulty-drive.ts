@@ -46,6 +46,8 @@ export type FaultyCall =
   | 'listMissed'
   | 'missedBy'
   | 'forgetMissed'
+  | 'sweep'
+  | 'handleOrphan'
   | 'writePart'
   | 'closePart'
   | 'readData';
@@ -214,6 +216,12 @@ export class FaultyDrive implements Drive {
   }
   forgetMissed(slot: number, names: readonly ChangedName[] | 'all'): Promise<void> {
     return this.#do('forgetMissed', () => this.inner.forgetMissed(slot, names));
+  }
+  async *sweep(...args: Parameters<Drive['sweep']>): ReturnType<Drive['sweep']> {
+    yield* await this.#do('sweep', () => Promise.resolve(this.inner.sweep(...args)));
+  }
+  handleOrphan(...args: Parameters<Drive['handleOrphan']>): ReturnType<Drive['handleOrphan']> {
+    return this.#do('handleOrphan', () => this.inner.handleOrphan(...args));
   }
 
   createPart(transaction: string, dataDir: string, partNumber: number): ShardWriter {

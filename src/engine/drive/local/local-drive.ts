@@ -29,6 +29,7 @@ import { LocalDataReader, LocalShardWriter } from './local-data.js';
 import { walkBatches } from './local-walk.js';
 import { StagedOrder } from './staged-order.js';
 import { ThreadLink, type DriveThread } from './thread-link.js';
+import type { Orphan, OrphanAction, OrphanState, SweepOptions, SweepStep } from '../space.js';
 
 interface LocalDriveOptions {
   /** Every call ends within this. Default 30 s: a sleeping disk needs some ten to spin up. */
@@ -261,6 +262,23 @@ export class LocalDrive implements Drive {
 
   walk(volume: string, options: WalkOptions): AsyncIterable<WalkEntry[]> {
     return { [Symbol.asyncIterator]: () => walkBatches(this.#link, ++this.#lastNumber, volume, options) };
+  }
+
+  async *sweep(options: SweepOptions): AsyncIterable<SweepStep> {
+    const sweep = ++this.#lastNumber;
+    try {
+      for (;;) {
+        const step = await this.#link.call('nextSweep', [sweep, options]);
+        yield step;
+        if (step.fileSystem !== undefined) return;
+      }
+    } finally {
+      this.#link.notify('closeSweep', [sweep]);
+    }
+  }
+
+  handleOrphan(volume: string, orphan: Orphan, action: OrphanAction): Promise<OrphanState> {
+    return this.#link.call('handleOrphan', [volume, orphan, action]);
   }
 
   #recordSettled(transaction: string): void {

@@ -13,7 +13,7 @@ export async function* walkBatches(
   volume: string,
   options: WalkOptions,
 ): AsyncGenerator<WalkEntry[], void> {
-  const { signal, ...wanted } = options;
+  const { signal, onMeasured, ...wanted } = options;
   signal?.throwIfAborted();
   // A consumer that takes more than it expected may want everything.
   let ahead = wanted.expected ?? Infinity;
@@ -25,6 +25,7 @@ export async function* walkBatches(
       const batch: WalkBatch = await (next ?? link.call('nextWalk', [walk]));
       signal?.throwIfAborted();
       isOpen = !batch.isLast;
+      if (batch.measured !== undefined) onMeasured?.(batch.measured);
       ahead = ahead > 0 ? ahead - batch.sizes.length : Infinity;
       next = isOpen && ahead > 0 ? link.call('nextWalk', [walk]) : undefined;
       // A consumer that stops here never awaits it.

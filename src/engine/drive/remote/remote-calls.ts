@@ -3,7 +3,7 @@
  * with the drive's path on its node and its expected ID (null if not yet known), and its response with the drive's
  * state.
  */
-import type { Drive, DriveState, WalkOptions } from '../drive.js';
+import type { Drive, DriveState, WalkRequest } from '../drive.js';
 
 /** Calls with plain arguments and a plain result. To add one, add a row here and a method to RemoteDrive. */
 export const PLAIN_CALLS = [
@@ -29,6 +29,7 @@ export const PLAIN_CALLS = [
   'listMissed',
   'missedBy',
   'forgetMissed',
+  'handleOrphan',
 ] as const satisfies readonly (keyof Drive)[];
 
 export type PlainCall = (typeof PLAIN_CALLS)[number];
@@ -71,6 +72,6 @@ export type ReadPayload = readonly [
    */
   pieceLengths?: readonly number[],
 ];
-export type WalkPayload = readonly [...DriveAddress, volume: string, options: Omit<WalkOptions, 'signal'>];
-/** Keys with their metadata, which is null for a prefix. */
+export type WalkPayload = readonly [...DriveAddress, volume: string, options: WalkRequest];
+/** Keys with their metadata, which is null for a prefix. A walk that measures also sends `Measured` items. */
 export type WalkItem = readonly (readonly [key: string, meta: Uint8Array | null])[];

@@ -26,6 +26,7 @@ import type {
 import type { CallName } from '../messages.js';
 import type { PlainCall, StatefulResponse, WalkItem } from './remote-calls.js';
 import { RemoteDataReader, RemoteShardWriter, type RemoteCalls } from './remote-data.js';
+import type { Measured, Orphan, OrphanAction, OrphanState, SweepOptions, SweepStep } from '../space.js';
 
 export interface RemoteDriveOptions {
   readonly peer: Peer;
@@ -234,21 +235,36 @@ export class RemoteDrive implements Drive {
   }
 
   async *walk(volume: string, options: WalkOptions): AsyncIterable<WalkEntry[]> {
-    const { signal, ...wanted } = options;
+    const { signal, onMeasured, ...wanted } = options;
     signal?.throwIfAborted();
     const { peer, path } = this.#options;
     const stream = peer.open('drive.walk', [path, this.#id ?? null, volume, wanted], { signal });
     try {
       for await (const item of stream) {
         signal?.throwIfAborted();
-        yield (item as WalkItem).map(([key, meta]) =>
-          meta === null ? { key, isPrefix: true } : { key, isPrefix: false, meta },
-        );
+        if (!Array.isArray(item)) onMeasured?.(item as Measured);
+        else
+          yield (item as WalkItem).map(([key, meta]) =>
+            meta === null ? { key, isPrefix: true } : { key, isPrefix: false, meta },
+          );
       }
     } catch (error) {
       throw this.#toDriveError(error);
     }
     signal?.throwIfAborted();
+  }
+
+  async *sweep(options: SweepOptions): AsyncIterable<SweepStep> {
+    const { peer, path } = this.#options;
+    try {
+      for await (const step of peer.open('drive.sweep', [path, this.#id ?? null, options])) yield step as SweepStep;
+    } catch (error) {
+      throw this.#toDriveError(error);
+    }
+  }
+
+  handleOrphan(volume: string, orphan: Orphan, action: OrphanAction): Promise<OrphanState> {
+    return this.#plain('handleOrphan', volume, orphan, action);
   }
 
   #plain<Name extends PlainCall>(name: Name, ...args: Parameters<Drive[Name]>): ReturnType<Drive[Name]> {

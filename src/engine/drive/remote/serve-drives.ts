@@ -22,6 +22,7 @@ import {
   type WalkItem,
   type WalkPayload,
 } from './remote-calls.js';
+import type { Measured, SweepOptions } from '../space.js';
 
 export interface ServedDrives {
   /** This node's drive at a path, once it has one. */
@@ -54,12 +55,23 @@ export function serveDrives(service: PeerService, drives: ServedDrives): void {
   service.handle('drive.closeData', (call) => host.closeData(call));
   service.handleStream('drive.walk', async (stream, { payload, signal }) => {
     const [path, id, volume, options] = payload as WalkPayload;
-    for await (const batch of host.owned([path, id]).walk(volume, { ...options, signal })) {
+    const reports: Measured[] = [];
+    const onMeasured = (measured: Measured): void => void reports.push(measured);
+    for await (const batch of host.owned([path, id]).walk(volume, { ...options, signal, onMeasured })) {
+      for (const report of reports.splice(0)) await stream.send(report);
       const item: WalkItem = batch.map(({ key, isPrefix, meta }) => [
         key,
         isPrefix ? null : (meta ?? new Uint8Array(0)),
       ]);
       await stream.send(item);
+    }
+    for (const report of reports) await stream.send(report);
+  });
+  service.handleStream('drive.sweep', async (stream, { payload, signal }) => {
+    const [path, id, options] = payload as readonly [...DriveAddress, SweepOptions];
+    for await (const step of host.owned([path, id]).sweep(options)) {
+      signal.throwIfAborted();
+      await stream.send(step);
     }
   });
   service.handleStream('drive.states', async (stream, { payload, signal }) => {

@@ -30,6 +30,8 @@ import { Transactions } from './transactions/transactions.js';
 import { Volumes } from './volumes.js';
 import { INDEX_PIECE_BYTES, indexLength } from './walk/walk.js';
 import { Walks } from './walk/walks.js';
+import { Orphans } from './space/orphans.js';
+import { Sweeps } from './space/sweeps.js';
 
 /** Calls that write part files. */
 const WRITING_PARTS = new Set<CallName>(['writePart', 'closePart', 'abortPart']);
@@ -52,6 +54,11 @@ const WRITING = new Set<CallName>([
   'listStaged',
 ]);
 
+function isWriting([, name, args]: Request): boolean {
+  if (name === 'nextSweep') return args[1].kind === 'remove';
+  return name === 'handleOrphan' ? args[2].kind !== 'check' : WRITING.has(name);
+}
+
 /** A batch whose buffers are handed over, not copied. */
 export class WalkResponse {
   constructor(readonly batch: WalkBatch) {}
@@ -69,6 +76,8 @@ export class ThreadCalls {
   readonly #partMoves: PartMoves;
   readonly #volumes: Volumes;
   readonly #walks: Walks;
+  readonly #sweeps: Sweeps;
+  readonly #orphans: Orphans;
   readonly #missed: MissedChangeLog;
 
   /**
@@ -102,6 +111,8 @@ export class ThreadCalls {
     this.#partMoves = new PartMoves(tools);
     this.#volumes = new Volumes(this.#root, this.#syncs, this.#removals, this.#area, this.#readers);
     this.#walks = new Walks(this.#root);
+    this.#sweeps = new Sweeps(this.#root);
+    this.#orphans = new Orphans(tools);
     this.#missed = new MissedChangeLog(this.#root, this.#removals);
   }
 
@@ -112,7 +123,7 @@ export class ThreadCalls {
   /** Carries out one call, after which `buffers` may be freed. Bytes in the result are valid until the next call. */
   execute(request: Request, buffers: readonly ArrayBuffer[]): unknown {
     const [, name, args] = request;
-    if (this.isReadOnly && WRITING.has(name) && !(this.writesParts && WRITING_PARTS.has(name)))
+    if (this.isReadOnly && isWriting(request) && !(this.writesParts && WRITING_PARTS.has(name)))
       throw new StorageError('drive-read-only', `drive ${this.#root.path} was opened read-only`, {
         drive: this.#root.path,
       });
@@ -175,6 +186,12 @@ export class ThreadCalls {
         return verifyPart(this.#root, ...args);
       case 'moveData':
         return this.#partMoves.moveData(...args);
+      case 'nextSweep':
+        return this.#sweeps.next(...args);
+      case 'closeSweep':
+        return this.#sweeps.close(...args);
+      case 'handleOrphan':
+        return this.#orphans.handle(...args);
       case 'noteMissed':
         return this.#missed.add(...args);
       case 'listMissed':
@@ -203,6 +220,7 @@ export class ThreadCalls {
         return this.#probe();
       case 'close':
         this.#walks.closeAll();
+        this.#sweeps.closeAll();
         this.#readers.closeAll();
         return this.#writers.closeAll();
       default:

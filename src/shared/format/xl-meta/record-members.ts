@@ -24,6 +24,11 @@ export function entryDataDir(entry: TypedRecord): string | undefined {
   return seek(entry, 'DDir')?.uuid();
 }
 
+/** 0 for a delete marker and for a legacy version. Throws metadata-corrupt. */
+export function entryPartCount(entry: TypedRecord): number {
+  return seek(entry, 'PartNums')?.arrayLength() ?? 0;
+}
+
 /**
  * The same version's entry for the drive with another shard. A legacy version's shard is then marked as framed, because
  * no whole-file hash is known. Entries other than objects are the same on all drives.

@@ -124,9 +124,13 @@ export class DataReaders {
     for (const id of [...this.#readers.keys()]) this.close(id);
   }
 
+  isRead(folder: string): boolean {
+    return this.#openFolders.has(folder);
+  }
+
   /** If the data dir is open, returns true and calls `act` after its last close. */
   isOpen(folder: string, act: () => void): boolean {
-    if (!this.#openFolders.has(folder)) return false;
+    if (!this.isRead(folder)) return false;
     this.#atClose.set(folder, [...(this.#atClose.get(folder) ?? []), act]);
     return true;
   }

@@ -183,6 +183,13 @@ export function stagedBefore(root: DriveRoot, area: WorkArea): Map<string, strin
   return staged;
 }
 
+/** True if a transaction of any process has staged or committed a change of the object, and is not settled. */
+export function hasTransaction(root: DriveRoot, area: WorkArea, objectDirectory: string): boolean {
+  return [...byTransaction(namesIn(root.tmp))].some(
+    ([id, members]) => id !== '' && readStagedState(root, area, id, members)?.objectDirectory === objectDirectory,
+  );
+}
+
 /** Members by transaction; names without a transaction are under the empty key. */
 function byTransaction(names: readonly string[]): Map<string, Set<string>> {
   const transactions = new Map<string, Set<string>>();

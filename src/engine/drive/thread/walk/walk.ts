@@ -2,7 +2,7 @@
  * A walk over the keys of a volume, in order, in the drive's thread. It advances only on demand, and it opens nothing
  * for keys that come before `from` or outside `prefix`.
  */
-import { readdirSync, statSync } from 'node:fs';
+import { readdirSync, statSync, type Stats } from 'node:fs';
 
 import {
   compareKeys,
@@ -20,7 +20,7 @@ import {
   versionHeadersOf,
   xlMetaIndexLength,
 } from '../../../../shared/format/index.js';
-import type { WalkOptions } from '../../drive.js';
+import type { WalkRequest } from '../../drive.js';
 import { driveFailure, isErrno, unlessErrno } from '../../failures.js';
 import { hasEntry } from '../files/entries.js';
 import { WHOLE_FILE_BYTES, type DriveRoot } from '../files/root.js';
@@ -45,6 +45,23 @@ interface WalkStep {
   readonly key: string;
   /** undefined: a prefix. Otherwise a view of scratch memory, valid until the next step; empty if unreadable. */
   readonly meta: Uint8Array | undefined;
+}
+
+/** A file or directory that a recursive walk comes to. They come in the order of their keys. */
+export interface PassedEntry {
+  readonly key: string;
+  readonly path: string;
+  readonly stats: Stats;
+  /** Set for an object that has no subdirectories but these, all of which its metadata names. */
+  readonly dataDirs?: readonly string[];
+  /** Set for any other object. It is true for the entries that the walk will come to. */
+  readonly isChild?: ((name: string) => boolean) | undefined;
+}
+
+interface WalkObserver {
+  /** True if the observer has found that the object has no keys below it. The entry is not passed again then. */
+  passQuickly(entry: PassedEntry, meta: Uint8Array): boolean;
+  pass(entry: PassedEntry): void;
 }
 
 interface Subdirectory {
@@ -89,7 +106,8 @@ export class Walk {
     private readonly root: DriveRoot,
     private readonly directories: DirectoryCache,
     private readonly volume: string,
-    private readonly options: Omit<WalkOptions, 'signal'>,
+    private readonly options: WalkRequest,
+    private readonly observer?: WalkObserver,
   ) {
     this.#isBeforeFrom = precedes(options.from);
     root.check();
@@ -164,19 +182,28 @@ export class Walk {
       const noted = stats && cache?.get(name, stats);
       if (noted !== undefined) return { key, meta: noted };
       const bytes = this.#readMeta(directory);
-      if (bytes === 'no directory') return 'nothing';
+      if (bytes === 'no directory') {
+        if (stats !== undefined) this.observer?.pass({ key, path: directory, stats });
+        return 'nothing';
+      }
       if (bytes !== undefined && isBelowWanted && !(stats !== undefined && isLarge(stats))) {
+        if (stats !== undefined && this.observer?.passQuickly({ key, path: directory, stats }, bytes) === true)
+          return { key, meta: this.#detail(bytes) };
         // Without subdirectories, it has neither a data dir nor keys below.
         const isLeaf = stats !== undefined && this.root.subdirectoryCount(stats) === 0;
-        const directories = isLeaf ? [] : this.#directoriesIn(directory, bytes);
+        const entries = isLeaf ? [] : this.#entriesBesideMeta(directory);
+        const directories = withoutDataDirs(entries, bytes);
         if (stats !== undefined && directories.length === 0 && bytes.length > 0) {
           const detail = this.#detail(bytes);
           if (detail.length > 0) cache?.set(name, stats, checkedMs, detail);
+          this.observer?.pass({ key, path: directory, stats, dataDirs: entries });
           return { key, meta: detail };
         }
         names = directories.filter((child) => !isOrphanedData(this.root, directory, child, bytes));
       }
       meta = bytes;
+      if (stats !== undefined)
+        this.observer?.pass({ key, path: directory, stats, isChild: bytes && this.#childTest(directory, bytes) });
     }
     if (isBelowWanted && (names === undefined || names.length > 0))
       pushInOrder(frame, { name, ...(names && { names }) });
@@ -291,12 +318,8 @@ export class Walk {
       !this.#isMeta(name) && !(isUuid(name) && dataDirs.has(name)) && !isOrphanedData(this.root, directory, name, kept);
   }
 
-  /** The entries of an object's directory other than its xl.meta and the data dirs that `meta` names. */
-  #directoriesIn(directory: string, meta: Uint8Array): string[] {
-    const others = this.#reading(directory, [], () => readdirSync(directory)).filter((name) => !this.#isMeta(name));
-    if (!others.some(isUuid)) return others;
-    const dataDirs = namedDataDirs(meta);
-    return others.filter((name) => !isUuid(name) || !dataDirs.has(name));
+  #entriesBesideMeta(directory: string): string[] {
+    return this.#reading(directory, [], () => readdirSync(directory)).filter((name) => !this.#isMeta(name));
   }
 
   #isMeta(name: string): boolean {
@@ -310,7 +333,9 @@ export class Walk {
     if (count === 0) return false;
     const meta = hasObjectMeta(this.root, directory) && !isLarge(stats) ? this.#readMeta(directory) : undefined;
     if (meta instanceof Uint8Array)
-      return this.#directoriesIn(directory, meta).some((name) => !isOrphanedData(this.root, directory, name, meta));
+      return withoutDataDirs(this.#entriesBesideMeta(directory), meta).some(
+        (name) => !isOrphanedData(this.root, directory, name, meta),
+      );
     return (
       count !== undefined || this.#reading(directory, false, () => hasEntry(directory, (entry) => entry.isDirectory()))
     );
@@ -370,6 +395,13 @@ export function indexLength(bytes: Uint8Array): number {
 /** False for a key that has only versions that clients never see. Other drives may know an unreadable one. */
 function isListed(meta: Uint8Array): boolean {
   return unlessStorageError(() => !parseXlMetaIndex(meta).versions.every(isHidden)) ?? true;
+}
+
+/** The entries of an object's directory other than the data dirs that `meta` names. */
+function withoutDataDirs(entries: string[], meta: Uint8Array): string[] {
+  if (!entries.some(isUuid)) return entries;
+  const dataDirs = namedDataDirs(meta);
+  return entries.filter((name) => !isUuid(name) || !dataDirs.has(name));
 }
 
 function namedDataDirs(meta: Uint8Array): Set<string> {

@@ -1,12 +1,13 @@
 /** The open walks of a drive's thread. Each batch is produced on demand. */
 import { assert } from '../../../../shared/base/index.js';
-import type { WalkOptions } from '../../drive.js';
+import type { WalkRequest } from '../../drive.js';
 import { guarded } from '../../failures.js';
 import type { WalkBatch } from '../../messages.js';
 import type { DriveRoot } from '../files/root.js';
 import { drainEvents, nextTurn } from './directory-watch.js';
 import { DirectoryCache } from './directory-cache.js';
 import { Walk } from './walk.js';
+import { MeasuredWalk } from '../space/measured-walk.js';
 
 /** A batch ends at the first of these: most pages of a listing fit in one, and other calls wait a few milliseconds at most. */
 const BATCH_ENTRIES_MAX = 1024;
@@ -16,7 +17,7 @@ const BATCH_MS = 5;
 const STEPS_PER_CLOCK_CHECK = 16;
 
 export class Walks {
-  readonly #walks = new Map<number, { readonly walk: Walk; expected: number }>();
+  readonly #walks = new Map<number, { readonly walk: Walk | MeasuredWalk; expected: number }>();
   readonly #directories: DirectoryCache;
   #metas = new Uint8Array(BATCH_BYTES_MAX);
 
@@ -25,11 +26,12 @@ export class Walks {
   }
 
   /** Returns the first batch. The walk finds every key that was on the drive before this call. */
-  async open(id: number, volume: string, options: Omit<WalkOptions, 'signal'>): Promise<WalkBatch> {
+  async open(id: number, volume: string, options: WalkRequest): Promise<WalkBatch> {
+    const Kind = options.measureAfter === undefined ? Walk : MeasuredWalk;
     const walk = guarded(
       `walk ${volume}`,
       this.root.path,
-      () => new Walk(this.root, this.#directories, volume, options),
+      () => new Kind(this.root, this.#directories, volume, options),
     );
     this.#walks.set(id, { walk, expected: options.expected ?? Infinity });
     return this.#nextAfter(id, this.#directories.isWatching ? drainEvents() : nextTurn());
@@ -68,7 +70,7 @@ export class Walks {
     this.#directories.clear();
   }
 
-  #batch(walk: Walk, entriesMax: number): WalkBatch {
+  #batch(walk: Walk | MeasuredWalk, entriesMax: number): WalkBatch {
     const keys: string[] = [];
     const sizes: number[] = [];
     let used = 0;
@@ -91,7 +93,8 @@ export class Walks {
         used += step.meta.length;
       }
     }
-    return { keys: keys.join('\0'), sizes: Int32Array.from(sizes), metas: this.#metas.slice(0, used), isLast };
+    const batch = { keys: keys.join('\0'), sizes: Int32Array.from(sizes), metas: this.#metas.slice(0, used), isLast };
+    return walk instanceof MeasuredWalk ? { ...batch, measured: walk.report(isLast) } : batch;
   }
 
   #reserve(used: number, size: number): void {

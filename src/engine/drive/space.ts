@@ -1,0 +1,45 @@
+/** The arguments and results of the calls with which a drive measures and frees its space. */
+import type { FileSystemUse, SpaceTally, SpaceUse } from '../../shared/space/index.js';
+
+/** A directory of part files that the xl.meta beside it does not name, or that has none beside it. */
+export interface Orphan {
+  /** The object's directory in its volume. */
+  readonly path: string;
+  readonly dataDir: string;
+}
+
+/** What a walk has measured since its previous report. */
+export interface Measured {
+  readonly tally: SpaceTally;
+  readonly orphans: readonly Orphan[];
+  /** Everything up to this key is measured, which includes every key that the walk has yielded. */
+  readonly through: string;
+  readonly isLast: boolean;
+}
+
+export type SweepOptions =
+  /** Measures everything on the drive except the contents of these volumes. */
+  | { readonly kind: 'measure'; readonly except: readonly string[] }
+  /** Removes the leftovers and caches at or below a path in `.minio.sys`, and nothing else. */
+  | { readonly kind: 'remove' | 'preview'; readonly path: string; readonly olderThanMs: number };
+
+/** What a sweep has measured or removed since its previous step. */
+export interface SweepStep {
+  readonly tally: SpaceTally;
+  /** Only the last step has it. */
+  readonly fileSystem?: FileSystemUse;
+}
+
+/** `entry` is a directory below `.minio.sys`, and `record` a file to create in it first. */
+export type OrphanAction =
+  | { readonly kind: 'check' }
+  | { readonly kind: 'quarantine'; readonly entry: string; readonly recordName: string; readonly record: string }
+  | { readonly kind: 'restore'; readonly entry: string };
+
+/** The figures are 0 if the drive does not have the directory. */
+export interface OrphanState extends SpaceUse {
+  /** Since its last modification, on the drive's clock. */
+  readonly ageMs: number;
+  /** Why it must stay. It was not moved then. */
+  readonly obstacle?: string;
+}

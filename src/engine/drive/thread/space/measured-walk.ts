@@ -1,0 +1,171 @@
+/** A walk that also measures the files that it passes. It reuses the walk's file calls, which are most of the cost. */
+import type { Stats } from 'node:fs';
+import { basename, dirname } from 'node:path';
+
+import { keyAfter, unlessStorageError } from '../../../../shared/base/index.js';
+import { entryDataDir, entryPartCount, isUuid, parseXlMetaIndex } from '../../../../shared/format/index.js';
+import { addTally, type SpaceKind, type SpaceTally } from '../../../../shared/space/index.js';
+import type { WalkRequest } from '../../drive.js';
+import type { Measured, Orphan } from '../../space.js';
+import type { DriveRoot } from '../files/root.js';
+import { hasObjectMeta } from '../old/old-objects.js';
+import type { DirectoryCache } from '../walk/directory-cache.js';
+import { precedes } from '../walk/key-parts.js';
+import { Walk, type PassedEntry } from '../walk/walk.js';
+import { Allocation, type Steps } from './allocation.js';
+import { DATA_FILE, holdsOnlyData, mentionedDataDirs } from './orphans.js';
+
+type Step = ReturnType<Walk['step']>;
+
+/** More would delay the drive's other calls. */
+const QUICK_DATA_DIRS_MAX = 8;
+
+export class MeasuredWalk {
+  readonly #walk: Walk;
+  readonly #volumeDirectory: string;
+  readonly #files: Allocation;
+  readonly #isMeasured: (key: string) => boolean;
+  /** The entry that is being measured. The walk's step for it is held back until then. */
+  #pending: { readonly key: string; readonly steps: Steps } | undefined;
+  #held: Step;
+  /** Complete entries that came before the pending one. */
+  #tally: SpaceTally = {};
+  #orphans: Orphan[] = [];
+  #through: string;
+
+  constructor(
+    private readonly root: DriveRoot,
+    directories: DirectoryCache,
+    volume: string,
+    options: WalkRequest,
+  ) {
+    this.#walk = new Walk(root, directories, volume, options, this);
+    this.#volumeDirectory = root.folderOf(volume);
+    this.#files = new Allocation(root);
+    this.#through = options.measureAfter ?? '';
+    this.#isMeasured = precedes(keyAfter(this.#through));
+  }
+
+  step(): Step {
+    if (this.#pending === undefined) return this.#hold(this.#walk.step());
+    try {
+      if (this.#pending.steps.next().done !== true) return 'nothing';
+    } catch (error) {
+      this.#files.skip(error);
+    }
+    this.#through = this.#pending.key;
+    this.#pending = undefined;
+    return this.#held;
+  }
+
+  /** Reports only complete entries, so that a walk can resume after `through` without counting a file twice. */
+  report(isLast: boolean): Measured {
+    if (this.#pending === undefined) addTally(this.#tally, this.#files.take());
+    const measured = { tally: this.#tally, orphans: this.#orphans, through: this.#through, isLast };
+    this.#tally = {};
+    this.#orphans = [];
+    return measured;
+  }
+
+  close(): void {
+    this.#pending?.steps.return();
+    this.#walk.close();
+  }
+
+  #hold(step: Step): Step {
+    if (this.#pending === undefined) return step;
+    // The metadata is in scratch memory.
+    this.#held = typeof step === 'object' ? { key: step.key, meta: step.meta && Buffer.from(step.meta) } : step;
+    return 'nothing';
+  }
+
+  /**
+   * Measures an ordinary object without reading any directory, which would cost more than all its other calls. The link
+   * count proves that it has only the data dirs of its versions. Stray files in them end up in the remainder.
+   */
+  passQuickly({ key, path, stats }: PassedEntry, meta: Uint8Array): boolean {
+    const files = this.#files;
+    const count = this.root.subdirectoryCount(stats);
+    if (count === undefined || count > QUICK_DATA_DIRS_MAX || this.root.holdsOldObjects || this.#isMeasured(key))
+      return false;
+    const dataDirs = count === 0 ? [] : unlessStorageError(() => singlePartDataDirs(meta));
+    if (dataDirs?.length !== count) return false;
+    const found: Stats[] = [];
+    for (const name of dataDirs) {
+      const [directory, part] = [files.stat(`${path}/${name}`), files.stat(`${path}/${name}/part.1`)];
+      if (directory?.isDirectory() !== true || part === undefined) return false;
+      found.push(directory, part);
+    }
+    for (const one of found) files.add('objects', one);
+    this.#addObject(path, stats);
+    this.#through = key;
+    return true;
+  }
+
+  pass(entry: PassedEntry): void {
+    if (this.#isMeasured(entry.key)) return;
+    addTally(this.#tally, this.#files.take());
+    this.#pending = { key: entry.key, steps: this.#measure(entry) };
+  }
+
+  #addObject(directory: string, stats: Stats): void {
+    const meta = this.#files.stat(`${directory}/xl.meta`);
+    this.#files.add('objects', stats);
+    if (meta !== undefined) this.#files.add('objects', meta);
+  }
+
+  *#measure({ path, stats, dataDirs, isChild }: PassedEntry): Steps {
+    const files = this.#files;
+    if (!files.isOnDrive(stats)) return;
+    if (isChild !== undefined) yield* this.#measureMembers(path, stats, isChild);
+    else if (!stats.isDirectory()) yield* files.tree(this.#kindOfFile(path), path);
+    else if (dataDirs === undefined) files.add(this.#noteOrphan(path) ? 'orphaned' : 'objects', stats);
+    // Old objects have their part files beside the metadata.
+    else if (this.root.holdsOldObjects) yield* files.tree('objects', path, stats);
+    else {
+      this.#addObject(path, stats);
+      for (const name of dataDirs) yield* files.tree('objects', `${path}/${name}`);
+    }
+  }
+
+  /** Measures the entries of an object's directory that the walk will not pass. */
+  *#measureMembers(directory: string, stats: Stats, isChild: (name: string) => boolean): Steps {
+    const mentioned = mentionedDataDirs(this.root, directory);
+    this.#files.add('objects', stats);
+    for (const name of this.#files.names(directory, stats)) {
+      const path = `${directory}/${name}`;
+      if (isChild(name)) yield;
+      else
+        yield* this.#files.tree(
+          mentioned?.has(name) === false && this.#noteOrphan(path) ? 'orphaned' : 'objects',
+          path,
+        );
+    }
+  }
+
+  /** Records a directory that no metadata names, and returns true, if it is a data dir. */
+  #noteOrphan(directory: string): boolean {
+    const dataDir = basename(directory);
+    const path = dirname(directory).slice(this.#volumeDirectory.length + 1);
+    if (path === '' || !isUuid(dataDir) || !holdsOnlyData(directory)) return false;
+    this.#orphans.push({ path, dataDir });
+    return true;
+  }
+
+  #kindOfFile(path: string): SpaceKind {
+    if (!DATA_FILE.test(basename(path))) return 'foreign';
+    const directory = dirname(path);
+    return isUuid(basename(directory)) && !hasObjectMeta(this.root, directory) ? 'orphaned' : 'objects';
+  }
+}
+
+/** Each data dir once, although versions can share one. Throws metadata-corrupt. */
+function singlePartDataDirs(meta: Uint8Array): string[] {
+  const names: string[] = [];
+  for (const entry of parseXlMetaIndex(meta).versions) {
+    const { usesDataDir, isInline } = entry.header;
+    const name = usesDataDir && !isInline && entryPartCount(entry) === 1 ? entryDataDir(entry) : undefined;
+    if (name !== undefined && !names.includes(name)) names.push(name);
+  }
+  return names;
+}

@@ -1,0 +1,152 @@
+/** space: what the used bytes and inodes of the drives' file systems consist of. It does no I/O and imports nothing. */
+
+/** Allocated bytes, not file lengths. */
+export interface SpaceUse {
+  bytes: number;
+  inodes: number;
+}
+
+const SPACE_CATEGORIES = [
+  'current',
+  'noncurrent',
+  'parity',
+  'overhead',
+  'uploads',
+  'temporary',
+  'quarantine',
+  'leftovers',
+  'caches',
+  'orphaned',
+  'system',
+  'foreign',
+  'remainder',
+] as const;
+export type SpaceCategory = (typeof SPACE_CATEGORIES)[number];
+
+/**
+ * A drive reports the first four categories together as `objects`. The inodes of `unreadable` count the paths that it
+ * could not measure, and `recent` is what a removal has kept because of its age.
+ */
+export type SpaceKind = SpaceCategory | 'objects' | 'unreadable' | 'recent';
+export type SpaceTally = Partial<Record<SpaceKind, SpaceUse>>;
+
+export function addSpace(tally: SpaceTally, kind: SpaceKind, bytes: number, inodes: number): void {
+  const use = (tally[kind] ??= { bytes: 0, inodes: 0 });
+  use.bytes += bytes;
+  use.inodes += inodes;
+}
+
+export function addTally(tally: SpaceTally, more: SpaceTally): void {
+  for (const [kind, { bytes, inodes }] of Object.entries(more)) addSpace(tally, kind as SpaceKind, bytes, inodes);
+}
+
+export interface FileSystemUse extends SpaceUse {
+  /** Equal for the drives that share a file system, also if they belong to different nodes of one machine. */
+  readonly id: string;
+  readonly atMs: number;
+}
+
+/** The count of an erasure set, or of a drive without a server. */
+export interface SpaceCount {
+  /** One for each drive that was measured completely. The tallies cover only those. */
+  readonly fileSystems: readonly FileSystemUse[];
+  readonly uncounted: readonly { readonly drive: string; readonly reason: string }[];
+  readonly buckets: readonly { readonly bucket: string; readonly tally: SpaceTally }[];
+  /** The files outside the buckets. */
+  readonly rest: SpaceTally;
+}
+
+const BUCKET_CATEGORIES = ['current', 'noncurrent', 'parity', 'overhead', 'orphaned', 'foreign'] as const;
+
+export interface SpaceReport {
+  readonly drives: number;
+  readonly uncounted: SpaceCount['uncounted'];
+  /** Absent until a drive has been counted. */
+  readonly counted?: {
+    /** When the oldest count began, and how long ago that was on the reporter's clock. */
+    readonly atMs: number;
+    readonly ageMs: number;
+    readonly drives: number;
+    readonly fileSystems: number;
+    /** Paths that could not be measured. Their space is in the remainder. */
+    readonly unreadable: number;
+    /** The file systems' own figures at the end of the count. The categories add up to them. */
+    readonly used: SpaceUse;
+    readonly categories: readonly (SpaceUse & { readonly category: SpaceCategory })[];
+    /** Largest first, with the bytes of each category. */
+    readonly buckets: readonly BucketSpace[];
+  };
+}
+
+type BucketSpace = SpaceUse & { readonly bucket: string } & Record<(typeof BUCKET_CATEGORIES)[number], number>;
+
+export function spaceReport(counts: readonly SpaceCount[], atMs: number, nowMs: number): SpaceReport {
+  const uncounted = counts.flatMap((count) => count.uncounted);
+  const drives = counts.flatMap((count) => count.fileSystems).sort((a, b) => a.atMs - b.atMs);
+  const coverage = { drives: drives.length + uncounted.length, uncounted };
+  if (drives.length === 0) return coverage;
+  const all: SpaceTally = {};
+  const buckets = new Map<string, SpaceTally>();
+  for (const count of counts) {
+    addTally(all, count.rest);
+    for (const { bucket, tally } of count.buckets) {
+      const sum = buckets.get(bucket) ?? {};
+      buckets.set(bucket, sum);
+      addTally(sum, tally);
+      addTally(all, tally);
+    }
+  }
+  const fileSystems = [...new Map(drives.map((use) => [use.id, use])).values()];
+  const used = totalOf(fileSystems);
+  const explained = totalOf(SPACE_CATEGORIES.map((category) => useOf(all, category)));
+  // Some file systems, such as btrfs, do not count their inodes.
+  if (fileSystems.some(({ inodes }) => inodes === 0)) used.inodes = explained.inodes;
+  addSpace(all, 'remainder', used.bytes - explained.bytes, used.inodes - explained.inodes);
+  const counted = {
+    atMs,
+    ageMs: Math.max(0, nowMs - atMs),
+    drives: drives.length,
+    fileSystems: fileSystems.length,
+    unreadable: useOf(all, 'unreadable').inodes,
+    used,
+    categories: SPACE_CATEGORIES.map((category) => ({ category, ...useOf(all, category) })),
+    buckets: [...buckets].map(([bucket, tally]) => bucketSpace(bucket, tally)).sort((a, b) => b.bytes - a.bytes),
+  };
+  return { ...coverage, counted };
+}
+
+function bucketSpace(bucket: string, tally: SpaceTally): BucketSpace {
+  const bytes = Object.fromEntries(BUCKET_CATEGORIES.map((category) => [category, useOf(tally, category).bytes]));
+  return { bucket, ...totalOf(BUCKET_CATEGORIES.map((category) => useOf(tally, category))), ...bytes } as BucketSpace;
+}
+
+/** A tally has fractions, because drives share a version and hard links share a file. */
+export function useOf(tally: SpaceTally, kind: SpaceKind): SpaceUse {
+  return { bytes: Math.round(tally[kind]?.bytes ?? 0), inodes: Math.round(tally[kind]?.inodes ?? 0) };
+}
+
+function totalOf(uses: readonly SpaceUse[]): SpaceUse {
+  return uses.reduce((a, b) => ({ bytes: a.bytes + b.bytes, inodes: a.inodes + b.inodes }), { bytes: 0, inodes: 0 });
+}
+
+export interface ReclaimOptions {
+  readonly isDryRun: boolean;
+  /** Files that were modified more recently stay. */
+  readonly olderThanMs: number;
+  /** False omits the search for orphaned data, which reads the metadata of every object. */
+  readonly withOrphans: boolean;
+}
+
+/** What was removed or quarantined, or would be in a dry run. */
+export interface ReclaimResult extends Record<'leftovers' | 'caches' | 'orphaned' | 'recent', SpaceUse> {
+  /** Each list has the first examples. */
+  readonly orphans: ReclaimList<{ readonly path: string; readonly bytes: number }>;
+  /** Data that looks orphaned, but is not proven to be unused. */
+  readonly kept: ReclaimList<{ readonly path: string; readonly reason: string }>;
+  readonly failures: ReclaimList<string>;
+}
+
+export interface ReclaimList<Example> {
+  count: number;
+  readonly examples: Example[];
+}
