@@ -12,6 +12,7 @@
  *     heal/       healing of missing and corrupted shards
  *     losses/     the list of versions that no heal can bring back
  *     scan/       the scanner and its visitors
+ *     space/      the count of the disk space, and the removal of unused files
  *     tier/       transitions, restores and the deletion of remote data
  *     fs/         read-only access to drives without erasure coding
  *     salvage/    recovery from drives without a quorum
@@ -35,6 +36,7 @@ export { lostCopyError, requireOnDrives, describeTier } from './read/tiers.js';
 export type { RecordedChange } from './replication/change-recorder.js';
 export { walkSet, type WalkedKey } from './list/walk-set.js';
 export type { ScanHook } from './scan/hooks.js';
+export { countDrive } from './space/one-drive.js';
 export { exportVersion, type VersionSource } from './transfer/version-source.js';
 export { DEFAULT_SPEEDS, type Speeds } from './speeds.js';
 export * from './types.js';

@@ -205,10 +205,10 @@ export function createStore(options: StoreOptions): Store {
     listVersions: reading(listings.listVersions),
 
     createUpload: admission.createUpload,
-    putPart: activity.reading(admission.putPart),
+    putPart: activity.changing(admission.putPart),
     ...uploadReads(context),
     completeUpload: activity.changing(tiering.following('write', admission.completeUpload)),
-    abortUpload: admission.abortUpload,
+    abortUpload: activity.changing(admission.abortUpload),
 
     rememberPools: () => rememberPools(context),
     healing,

@@ -30,6 +30,13 @@ export const NO_HEALING: Healing = {
   storedParity: () => ({ lowest: 0 }),
   recordParity: () => Promise.resolve(),
   journal: () => Promise.resolve([]),
+  space: {
+    report: () => ({
+      drives: 1,
+      uncounted: [{ drive: 'the drive', reason: 'it stores objects as plain files; use du' }],
+    }),
+    reclaim: reject,
+  },
   quarantine: {
     dropped: () => Promise.resolve({ count: 0, example: '' }),
     list: () => Promise.resolve([]),

@@ -11,6 +11,7 @@ import { outcomeOf } from '../outcomes.js';
 import { Inventory, type SetInventory } from '../scan/inventory.js';
 import { ParityHistory } from '../scan/parity-history.js';
 import { Scanner, totalOf, type ScannerOptions } from '../scan/scanner.js';
+import { storeSpace } from '../space/space.js';
 import { DEFAULT_SPEEDS, type Speeds } from '../speeds.js';
 import type { SystemObjects } from '../system-objects.js';
 import { PeriodicTask, Throttle, type JobStatus } from '../../jobs/index.js';
@@ -79,6 +80,7 @@ const GENERATION_INTERVAL_MS = 60_000;
 const SCAN_SLICE_KEYS = 200;
 
 export class StoreHealing implements Healing {
+  readonly space: Healing['space'];
   readonly quarantine: DriveQuarantine;
   readonly losses: LossList;
   /** Heals the damage that operations detect. */
@@ -113,7 +115,7 @@ export class StoreHealing implements Healing {
         error: errorStack(error),
       });
     this.#deployment = deployment;
-    this.quarantine = new DriveQuarantine(context);
+    this.quarantine = new DriveQuarantine(context, () => activity.change());
     const problems = (this.#problems = new DriveProblems(log));
     const losses = (this.losses = new LossList(context, objects));
     const healer = (this.#healer = new Healer({ context, quarantine: this.quarantine, problems, losses }));
@@ -131,6 +133,7 @@ export class StoreHealing implements Healing {
       clock,
     }));
     this.#inventory = new Inventory(objects, new ParityHistory(context, objects));
+    this.space = storeSpace(context, this.#inventory, activity);
     const scanner = (this.#scanner = new Scanner({
       inventory: this.#inventory,
       deployment,

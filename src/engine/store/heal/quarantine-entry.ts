@@ -25,6 +25,8 @@ export const DROPPED_PREFIX = 'site-';
 export interface EntryInfo extends HealFailure {
   readonly size: number;
   readonly quarantinedMs: number;
+  /** Set for orphaned data, which has no metadata. */
+  readonly dataDir?: string | undefined;
 }
 
 export const entryInfoDocument = storedDocument<EntryInfo>({
@@ -38,10 +40,12 @@ export const entryInfoDocument = storedDocument<EntryInfo>({
       size: v.number(),
       quarantinedMs: v.number(),
       reason: v.string(),
+      dataDir: v.optional(v.string()),
     }),
 });
 
-export const entryInfoPath = (id: string): string => `${DIRECTORY}/${id}/about.json`;
+export const INFO_FILE = 'about.json';
+export const entryInfoPath = (id: string): string => `${DIRECTORY}/${id}/${INFO_FILE}`;
 
 export function idOf({ subject, entry }: { subject: { volume: string; path: string }; entry: XlVersionEntry }): string {
   const { versionId, modTimeNs } = entry.header;

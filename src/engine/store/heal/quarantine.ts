@@ -33,6 +33,7 @@ import {
   writeEntry,
   type EntryInfo,
 } from './quarantine-entry.js';
+import { restoreOrphan } from './quarantine-orphans.js';
 import type { HealSubject } from './survey.js';
 import type { Quarantine, QuarantinedObject, RestoreHooks } from './types.js';
 import { dataDirsBeside } from './unreadable.js';
@@ -52,7 +53,11 @@ export class DriveQuarantine implements Quarantine {
   /** When each dangling version was first seen, in monotonic time. */
   readonly #seen = new Map<string, number>();
 
-  constructor(private readonly context: StoreContext) {}
+  /** @param onChange is called when the disk space needs a new count */
+  constructor(
+    private readonly context: StoreContext,
+    private readonly onChange?: () => void,
+  ) {}
 
   /** Handles a dangling version found by a background heal: quarantines it once it has dangled long enough. */
   async handleDangling(dangling: DanglingVersion): Promise<DanglingResult> {
@@ -164,6 +169,9 @@ export class DriveQuarantine implements Quarantine {
       const info = await readEntryInfo(drives, id);
       if (info === undefined) continue;
       if (info instanceof Error) throw info;
+      const { dataDir } = info;
+      if (dataDir !== undefined)
+        return restoreOrphan(this.context, drives, id, { ...info, dataDir }).finally(this.onChange);
       if (info.versionId === '') {
         throw new StorageError(
           'precondition-failed',
@@ -200,6 +208,7 @@ export class DriveQuarantine implements Quarantine {
         }
         if (info !== undefined && this.context.clock.now() - info.quarantinedMs < olderThanMs) continue;
         await Promise.all(drives.map((drive) => drive.remove(SYSTEM_VOLUME, `${DIRECTORY}/${id}`)));
+        this.onChange?.();
         count++;
       }
     }

@@ -10,6 +10,7 @@ import type { ErasureSet } from '../../cluster/index.js';
 import type { JobStatus } from '../../jobs/index.js';
 import type { SetInventory } from '../scan/inventory.js';
 import type { ScanTotals } from '../scan/totals.js';
+import type { Space } from '../space/types.js';
 
 /**
  * `normal` checks metadata, and the existence and size of part files. `deep` checks every bitrot hash. `parity` also
@@ -278,6 +279,7 @@ export interface Healing {
   recordParity(): Promise<void>;
   /** Missed writes, as recorded on this server's drives. */
   journal(): Promise<JournalStatus[]>;
+  readonly space: Space;
   readonly quarantine: Quarantine;
   readonly losses: Losses;
   /** Starts background healing. Call it after `recover`. */

@@ -4,7 +4,7 @@
  */
 import { StorageError, isStorageError } from '../../../shared/base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
-import type { Drive } from '../../drive/index.js';
+import type { Drive, WalkOptions } from '../../drive/index.js';
 import type { XlVersionEntry } from '../../../shared/format/index.js';
 import { WalkCursor, parseOrUndefined, sameHeaders, smallestKey } from './set-listing.js';
 
@@ -26,6 +26,8 @@ export interface SetKeysOptions {
   readonly drivesMin?: number;
   /** A drive whose failure ends the walk with its error. */
   readonly required?: Drive | undefined;
+  /** The options with which a drive measures its space during the walk. */
+  readonly measuring?: ((drive: Drive) => Pick<WalkOptions, 'measureAfter' | 'onMeasured'>) | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -38,7 +40,9 @@ export async function* keysOfSet(
   const { prefix, from, drivesMin = 0, signal } = options;
   const drives = options.drives ?? set.drives.filter((drive): drive is Drive => drive?.state === 'online');
   const walk = { prefix, from, recursive: true, ...(signal && { signal }) };
-  let cursors = drives.map((drive) => new WalkCursor(drive, 'records', volume, walk));
+  let cursors = drives.map(
+    (drive) => new WalkCursor(drive, 'records', volume, { ...walk, ...options.measuring?.(drive) }),
+  );
   let lacking = 0;
   try {
     for (;;) {

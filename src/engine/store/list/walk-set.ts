@@ -5,7 +5,7 @@ import type { Drive } from '../../drive/index.js';
 import type { XlVersionEntry } from '../../../shared/format/index.js';
 import type { Task } from '../../jobs/index.js';
 import { agreedVersions } from '../read/merge-versions.js';
-import { keysOfSet, type SetKey } from './set-keys.js';
+import { keysOfSet, type SetKey, type SetKeysOptions } from './set-keys.js';
 
 export interface WalkRange {
   readonly bucket: string;
@@ -83,7 +83,7 @@ function compareRanges(a: WalkRange, b: WalkRange): number {
   return compareKeys(a.bucket, b.bucket) || compareKeys(a.prefix ?? '', b.prefix ?? '');
 }
 
-interface RangeWalk<Result> {
+interface RangeWalk<Result> extends Pick<SetKeysOptions, 'measuring'> {
   readonly concurrency: number;
   /** How much of the concurrency a key takes; 1 by default. */
   readonly weightOf?: (key: SetKey) => number;
@@ -101,10 +101,18 @@ interface RangeWalk<Result> {
 export async function walkRange<Result>(
   task: Task,
   { pass, bucket, prefix, from }: RemainingRange,
-  { concurrency, weightOf, work, commit, required, drives = listableDrives(task) }: RangeWalk<Result>,
+  { concurrency, weightOf, work, commit, required, measuring, drives = listableDrives(task) }: RangeWalk<Result>,
 ): Promise<void> {
   const { set, signal } = task;
-  const keys = keysOfSet(set, bucket, { prefix, from, drives, required, drivesMin: halfOf(set.size), signal });
+  const keys = keysOfSet(set, bucket, {
+    prefix,
+    from,
+    drives,
+    required,
+    measuring,
+    drivesMin: halfOf(set.size),
+    signal,
+  });
   const visit = async (key: SetKey) => ({ key, result: await task.paced(() => work(key)) });
   const results = mapInOrder(keys, concurrency, visit, weightOf);
   for await (const { key, result } of results) {

@@ -11,9 +11,11 @@ import {
 } from '../../../shared/format/index.js';
 import type { StoredSchema } from '../../../shared/encoding/index.js';
 import { addParity, type ParityUsage } from '../../../shared/health/index.js';
+import type { SpaceCount, SpaceTally } from '../../../shared/space/index.js';
 import { storedAs } from '../heal/heal-items.js';
 import type { HealItem } from '../heal/types.js';
 import type { SetKey } from '../list/set-keys.js';
+import { addShares, spaceCountSchema, tallySchema } from '../space/count.js';
 
 export interface BucketCount {
   readonly bucket: string;
@@ -27,6 +29,13 @@ export interface BucketCount {
   tiers?: Record<string, TierUsage> | undefined;
   /** Nodes of release 0.4 do not count them, so they can add up to fewer than `versions`. */
   parities?: ParityUsage[] | undefined;
+  /** One drive's share of the data and parity, and how many of `versions` it covers. Only a checkpoint has them. */
+  shares?: SpaceTally | undefined;
+  sharesOf?: number | undefined;
+  /** By slot, what each drive has measured up to the key `through`, or without one, to the end. Only in a checkpoint. */
+  measured?: Record<string, { through?: string | undefined; readonly tally: SpaceTally }> | undefined;
+  /** The space of the whole set. A last count for `.minio.sys` carries it, because release 0.4 expects a list of counts. */
+  readonly space?: SpaceCount | undefined;
 }
 
 export const bucketCountsSchema: StoredSchema<BucketCount[]> = (v) => {
@@ -39,6 +48,10 @@ export const bucketCountsSchema: StoredSchema<BucketCount[]> = (v) => {
       sizes: v.recordOf(v.number()),
       versionCounts: v.recordOf(v.number()),
       tiers: v.optional(v.recordOf(v.openFields(totals))),
+      shares: v.optional(tallySchema(v)),
+      sharesOf: v.optional(v.number()),
+      measured: v.optional(v.recordOf(v.openFields({ through: v.optional(v.string()), tally: tallySchema(v) }))),
+      space: v.optional(spaceCountSchema(v)),
       parities: v.optional(
         v.array(v.openFields({ parity: v.number(), isReduced: v.boolean(), versions: v.number(), bytes: v.number() })),
       ),
@@ -59,10 +72,12 @@ export function countKey(
   { isSame, versions }: SetKey,
   items: readonly HealItem[] | undefined,
 ): { readonly objects: number; readonly bytes: number } {
+  const listed = versions.filter(({ header }) => !header.isFreeVersion);
   // Undefined for delete markers and unreadable records.
+  const stored = listed.map(storedAs);
   const held =
     items === undefined || isSame
-      ? versions.filter(({ header }) => !header.isFreeVersion).map(storedAs)
+      ? stored
       : items
           .filter(({ isFreeVersion, isLost }) => isFreeVersion !== true && isLost !== true)
           .filter(({ outcome }) => outcome === 'ok' || outcome === 'healed' || outcome === 'failed')
@@ -79,6 +94,8 @@ export function countKey(
   }
   if (held.length > 0) increment(count.versionCounts, versionRange(held.length), 1);
   countTiered(count, versions);
+  addShares((count.shares ??= {}), listed, stored);
+  count.sharesOf = (count.sharesOf ?? 0) + objects.length;
   return { objects: held.length, bytes };
 }
 

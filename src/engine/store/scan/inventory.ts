@@ -2,8 +2,10 @@
 import { orUndefined, sum } from '../../../shared/base/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
 import { sumParities, type StoredParity } from '../../../shared/health/index.js';
+import type { SpaceCount } from '../../../shared/space/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 import { readStored } from '../../jobs/index.js';
+import { spaceCountSchema } from '../space/count.js';
 import type { SystemObjects } from '../system-objects.js';
 import { bucketCountsSchema, type BucketCount } from './bucket-count.js';
 import type { ParityHistory } from './parity-history.js';
@@ -16,6 +18,8 @@ export interface SetInventory {
   /** The first entry of the parity history whose versions the count may lack. */
   readonly parityFrom: number;
   readonly buckets: readonly BucketCount[];
+  /** Absent if a node of release 0.4 scanned the set. */
+  readonly space?: SpaceCount | undefined;
 }
 
 const PATH = 'mts/inventory.json';
@@ -26,7 +30,13 @@ const inventoryDocument = storedDocument<{ readonly sets: readonly SetInventory[
   schema: (v) =>
     v.openFields({
       sets: v.array(
-        v.openFields({ id: v.string(), countedMs: v.number(), parityFrom: v.number(), buckets: bucketCountsSchema(v) }),
+        v.openFields({
+          id: v.string(),
+          countedMs: v.number(),
+          parityFrom: v.number(),
+          buckets: bucketCountsSchema(v),
+          space: v.optional(spaceCountSchema(v)),
+        }),
       ),
     }),
 });

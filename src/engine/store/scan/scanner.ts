@@ -35,6 +35,7 @@ import {
 } from './scan-state.js';
 import { ScanStatistics } from './scan-statistics.js';
 import { RETRY_COUNTER, SetScan, type ScanActivity, type SetScanOptions } from './set-scan.js';
+import { countsToKeep } from './set-space.js';
 import { noScanTotals } from './totals.js';
 
 export interface ScanTiming {
@@ -358,7 +359,7 @@ export class Scanner {
       id: deployment.pools[poolIndex]?.sets[setIndex]?.id ?? '',
       countedMs: cycle.startedMs,
       parityFrom: cycle.parityFrom ?? 0,
-      buckets: (record.state ?? []).filter(({ bucket }) => buckets.has(bucket)),
+      ...countsToKeep(record.state ?? [], buckets),
     }));
     await inventory.save(sets);
     const counts = sets.flatMap((set) => set.buckets);

@@ -11,6 +11,7 @@ import { DriveCheck, type DriveCheckOptions } from './drive-check.js';
 import type { BucketScan, ScanVisitor } from './hooks.js';
 import { isClockSuspect, type RunningCycle } from './scan-state.js';
 import type { ScanStatistics } from './scan-statistics.js';
+import { countSpace, measuring } from './set-space.js';
 import type { ScanTotals } from './totals.js';
 
 export interface SetScanOptions extends DriveCheckOptions {
@@ -58,6 +59,8 @@ export class SetScan {
       if (range.bucket === SYSTEM_VOLUME) await this.#walk(range, [], undefined);
       else await this.#scanBucket(range);
     }
+    const space = await countSpace(task, await this.options.listBuckets());
+    (task.state ??= []).push({ ...emptyCount(SYSTEM_VOLUME), space });
   }
 
   async #scanBucket(range: RemainingRange): Promise<void> {
@@ -92,6 +95,7 @@ export class SetScan {
     let lastKey = '';
     return walkRange(task, range, {
       concurrency: KEY_CONCURRENCY,
+      measuring: count && measuring(task, count),
       work: async (key) => {
         const { clock } = this.options;
         const beganMs = clock.monotonicMs();

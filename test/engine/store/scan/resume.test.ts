@@ -28,6 +28,7 @@ it('continues an interrupted scan at its checkpoint, and counts every object onc
   }));
   await until(async () => (await first.healing.scannerJob())?.done.objects === 220);
   await first.healing.close();
+  expect(first.healing.space.report()).not.toHaveProperty('counted');
 
   const cycles: string[][] = [];
   const second = scanning(testSet, () => {
@@ -40,6 +41,22 @@ it('continues an interrupted scan at its checkpoint, and counts every object onc
   await second.idle();
   expect(cycles[0]?.sort()).toEqual(keys.slice(220));
   expect(second.healing.usage().buckets.get(BUCKET)).toMatchObject({ objects: 230, size: 2300 });
+  expect(second.healing.space.report().counted).toMatchObject({ drives: 2, buckets: [{ current: 2300, inodes: 920 }] });
+});
+
+it('counts the space of the other drives while one is offline, and names it', async () => {
+  await using testSet = await TestSet.begin(4);
+  await testSet.put('key', content(1000));
+  await testSet.idle();
+  testSet.faulty[3]!.pretend('offline');
+  const store = scanning(testSet, () => undefined);
+  await until(() => store.healing.scanner().cycle > 0);
+  await store.healing.close();
+  await store.idle();
+  expect(store.healing.space.report()).toMatchObject({
+    uncounted: [{ drive: testSet.drives[3]!.endpoint }],
+    counted: { drives: 3, buckets: [{ current: 750, inodes: 6 }] },
+  });
 });
 
 it('reports the key that a hook failed on, and visits it again although nothing changed', async () => {

@@ -1,0 +1,81 @@
+/** The scanner's count of a set's disk space. The drives measure the buckets during the scan's own walks. */
+import { compareKeys, isStorageError } from '../../../shared/base/index.js';
+import { addTally, type FileSystemUse, type SpaceCount, type SpaceTally } from '../../../shared/space/index.js';
+import type { Drive, WalkOptions } from '../../drive/index.js';
+import type { Task } from '../../jobs/index.js';
+import { divided, slotName, sweepInto } from '../space/count.js';
+import type { BucketCount } from './bucket-count.js';
+
+/**
+ * The options with which each drive continues to measure a bucket. A drive's walk is ahead of the scan, so the
+ * checkpoint has a position for each. A drive that is behind it has missed keys, and stays uncounted in this cycle.
+ */
+export function measuring(
+  { set, position }: Task,
+  count: BucketCount,
+): (drive: Drive) => Pick<WalkOptions, 'measureAfter' | 'onMeasured'> {
+  const scannedKey = position?.bucket === count.bucket ? position.key : '';
+  return (drive) => {
+    const progress = ((count.measured ??= {})[set.drives.indexOf(drive)] ??= { through: '', tally: {} });
+    if (progress.through === undefined || compareKeys(progress.through, scannedKey) < 0) return {};
+    return {
+      measureAfter: progress.through,
+      onMeasured({ tally, through, isLast }) {
+        addTally(progress.tally, tally);
+        progress.through = isLast ? undefined : through;
+      },
+    };
+  };
+}
+
+/**
+ * Measures the files outside the buckets, and sums up the drives that have measured everything. Throws aborted.
+ * @param existing the buckets that exist now
+ */
+export async function countSpace(task: Task<BucketCount[]>, existing: readonly string[]): Promise<SpaceCount> {
+  const { set } = task;
+  const names = new Set(existing);
+  const counts = (task.state ?? []).filter(({ bucket }) => names.has(bucket));
+  const sums = counts.map((count): [BucketCount, SpaceTally] => [count, {}]);
+  const rest: SpaceTally = {};
+  const fileSystems: FileSystemUse[] = [];
+  /** Returns why the drive cannot be counted. */
+  const add = async (drive: Drive | undefined, slot: number): Promise<string | undefined> => {
+    if (drive?.state !== 'online') return `it was ${drive?.state ?? 'offline'} during the scan`;
+    if (set.isHealing(drive)) return 'it was being rebuilt during the scan';
+    // Release 0.4 counts versions, but not their shares.
+    const isPartial = ({ measured, sharesOf = 0, versions }: BucketCount): boolean =>
+      measured?.[slot] === undefined || measured[slot].through !== undefined || sharesOf !== versions;
+    if (counts.some(isPartial)) return 'it missed a part of the scan, or a node runs an older release';
+    const own: SpaceTally = {};
+    try {
+      fileSystems.push(await sweepInto(own, drive, { kind: 'measure', except: existing }, () => task.pace()));
+    } catch (error) {
+      if (!isStorageError(error) || error.code === 'aborted') throw error;
+      return error.message;
+    }
+    addTally(rest, own);
+    for (const [{ measured, shares = {} }, sum] of sums) addTally(sum, divided(measured?.[slot]?.tally ?? {}, shares));
+    return undefined;
+  };
+  const reasons = await Promise.all(set.drives.map(add));
+  return {
+    fileSystems,
+    uncounted: reasons.flatMap((reason, slot) => (reason === undefined ? [] : { drive: slotName(set, slot), reason })),
+    buckets: sums.map(([{ bucket }, tally]) => ({ bucket, tally })),
+    rest,
+  };
+}
+
+/** What the inventory keeps of a task's last checkpoint. */
+export function countsToKeep(
+  counts: readonly BucketCount[],
+  existing: ReadonlySet<string>,
+): { readonly buckets: BucketCount[]; readonly space: SpaceCount | undefined } {
+  return {
+    buckets: counts
+      .filter(({ bucket }) => existing.has(bucket))
+      .map((count) => ({ ...count, shares: undefined, sharesOf: undefined, measured: undefined })),
+    space: counts.findLast(({ space }) => space !== undefined)?.space,
+  };
+}
