@@ -4,7 +4,8 @@ export default class AdminQuarantineList extends AdminCommand<typeof AdminQuaran
   static override summary = 'List the object versions in the quarantine.';
   static override description =
     'When too few drives hold the data of an object version, healing moves the version to the quarantine instead ' +
-    `of deleting it. So does a site that joins or is restored, with the versions that its peers have deleted. ${EXIT_HELP}`;
+    `of deleting it. So does a site that joins or is restored, with the versions that its peers have deleted. ` +
+    `Entries whose ID begins with orphan- hold orphaned data from "mts cluster space --reclaim". ${EXIT_HELP}`;
   static override aliases = ['admin:quarantine:ls'];
   static override args = { target: argument('ALIAS') };
   static override examples = [

@@ -18,8 +18,4 @@ export function graph(values: readonly (number | undefined)[], width: number, he
 
 export const fillTone = (fraction: number): Tone => (fraction >= 0.9 ? 'bad' : fraction >= 0.75 ? 'warn' : 'good');
 
-/** A fraction as a bar: `█████░░░`. */
-export function bar(fraction: number, width: number): string {
-  const full = Math.round(Math.min(1, Math.max(0, fraction)) * width);
-  return '█'.repeat(full) + '░'.repeat(Math.max(0, width - full));
-}
+export { bar } from '../framework/index.js';

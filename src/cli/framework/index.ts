@@ -12,6 +12,7 @@ export const loadClusterView = () => import('./admin/cluster-status.js');
 export const loadDoctorView = () => import('./admin/doctor.js');
 export const loadHealView = () => import('./admin/heal.js');
 export const loadParityUpgrade = () => import('./admin/upgrade-parity.js');
+export const loadSpaceView = () => import('./admin/space.js');
 export const loadTraceView = () => import('./admin/trace.js');
 export * from './admin/cluster-summary.js';
 export * from './admin/drive-names.js';
@@ -48,7 +49,7 @@ export {
   walkFlags,
 } from './objects/object-flags.js';
 export { Failure, failureSentence, failWith, parserMessage } from './command/failure.js';
-export { formatListingSize, formatPreciseSize, formatSize, formatTightSize } from './output/size.js';
+export { bar, formatListingSize, formatPreciseSize, formatSize, formatTightSize } from './output/size.js';
 export { listingLine, listingObject, locationUrl } from './objects/listing.js';
 export { printable } from './output/printable.js';
 export { renderTable } from './output/table.js';

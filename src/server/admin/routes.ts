@@ -71,6 +71,7 @@ import { BUCKET_CALLS } from './calls/bucket-calls.js';
 import { replicationDiff, replicationFailures, replicationStatusCall, verifyReplication } from './calls/replication.js';
 import { restartNode, service } from './calls/service.js';
 import { SITE_CALLS, withSiteResync } from './calls/sites.js';
+import { SPACE_CALLS } from './calls/space.js';
 import { consoleLog, realtimeMetrics, trace } from './calls/streams.js';
 import {
   addTier,
@@ -368,6 +369,7 @@ export const ADMIN_CALLS: readonly Row[] = [
   },
   ...POOL_CALLS,
   ...LOSS_CALLS,
+  ...SPACE_CALLS,
   {
     method: 'GET',
     path: 'mts/narrowed-policies',

@@ -54,6 +54,7 @@ const ASKED = [
   'admin:CreateUser',
   'admin:CreatePolicy',
   'admin:ConfigUpdate',
+  'admin:DataUsageInfo',
 ] as const;
 
 const PROVIDER_ERRORS = ['outsider-refused', 'outsider-denied'] as const;

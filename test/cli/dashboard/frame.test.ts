@@ -3,6 +3,7 @@ import { frameOf } from '../../../src/cli/dashboard/frame.js';
 import { lineWidth, paintLine, plainText, type Line } from '../../../src/cli/dashboard/line.js';
 import { reduce } from '../../../src/cli/dashboard/reducer.js';
 import type { State } from '../../../src/cli/dashboard/state.js';
+import { spaceReport } from '../../../src/shared/space/index.js';
 import { dashboard, NOW_MS, request, type Given } from '../../support/doubles/dashboard-states.js';
 
 /** The screen as lines, columns side by side. */
@@ -61,6 +62,19 @@ describe('the screen of a cluster', () => {
     expect(text.find((line) => line.includes(' m2:9000 '))).toContain('X m2:9000 0/2 offline');
     expect(lines.map((line) => paintLine(line, true)).join('')).toContain('\u001b[31mX\u001b[39m');
     expect(lines.map((line) => paintLine(line, false)).join('')).not.toMatch(/\u001b\[3\dm/);
+  });
+
+  it('shows the largest shares of the disk space, with their age and coverage', () => {
+    const count = {
+      fileSystems: [{ id: '', atMs: 0, bytes: 100, inodes: 9 }],
+      uncounted: [{ drive: '/d2', reason: 'offline' }],
+      buckets: [],
+      rest: { leftovers: { bytes: 70, inodes: 1 } },
+    };
+    const capacity = { usedBytes: 100, freeBytes: 100, history: [], atMs: NOW_MS, bytesPerSecond: 0 };
+    expect(textOf({ columns: 133, rows: 41, value: { capacity, space: spaceReport([count], 0, 5000) } })).toContain(
+      '5s ago, 1/2 drives: leftovers 70%, remainder 30%',
+    );
   });
 
   it('shows the heal progress of a drive and the remaining time', () => {

@@ -86,6 +86,7 @@ it.each([
   'cluster',
   'cluster/healing',
   'cluster/jobs',
+  'cluster/space',
   'cluster/traffic',
   'cluster/configuration',
   'access/users',

@@ -47,6 +47,15 @@ it('shows a not-found page for an unknown view', async () => {
   await page.context().close();
 });
 
+it('shows what uses the disk space, with the coverage of the count', async () => {
+  const page = await openConsole(browser, server.url);
+  await logIn(page, KEYS);
+  await page.goto(`${server.url}${ROOT}cluster/space`);
+  await page.getByText('on 4 of 4 drives').waitFor();
+  await page.getByRole('progressbar', { name: 'System data' }).waitFor();
+  await page.context().close();
+});
+
 const WAYS = [
   { name: 'with a mouse', input: mouse, screen: {}, tags: [] },
   { name: 'on a phone', input: mouse, screen: { viewport: PHONE }, tags: ['soak'] },

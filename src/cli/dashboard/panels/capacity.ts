@@ -1,4 +1,5 @@
 /** How full the cluster is, and how fast it fills. */
+import type { SpaceReport } from '../../../shared/space/index.js';
 import type { Capacity } from '../../operations/index.js';
 import { formatPercent, formatRemaining, formatRoughDuration, formatTightSize } from '../../framework/index.js';
 import { bar, fillTone, graph } from '../bars.js';
@@ -9,13 +10,15 @@ import type { PanelContent } from './panel.js';
 
 const DAY_MS = 86_400_000;
 const SCALE_COLUMNS = 10;
+const SHARES_MAX = 3;
 
-export function capacityPanel({ value: { capacity } }: State, { width, height }: PanelBox): PanelContent {
+export function capacityPanel({ value: { capacity, space } }: State, { width, height }: PanelBox): PanelContent {
   if (capacity === undefined) return { title: 'Capacity', lines: [line('Not reported by the drives.', 'dim')] };
   const { usedBytes, freeBytes, history, atMs } = capacity;
   const total = usedBytes + freeBytes;
   const used = `${formatPercent(usedBytes, total)} of ${formatTightSize(total)}, ${formatTightSize(freeBytes)} free `;
   const spanMs = atMs - (history[0]?.atMs ?? atMs);
+  const shares = shareLines(space).slice(0, Math.max(0, height - 3));
   return {
     title: spanMs === 0 ? 'Capacity' : `Capacity, last ${formatRemaining(spanMs)}`,
     lines: [
@@ -24,9 +27,23 @@ export function capacityPanel({ value: { capacity } }: State, { width, height }:
         span(bar(usedBytes / total, Math.max(0, width - used.length)), fillTone(usedBytes / total)),
       ],
       growthLine(capacity),
-      ...changeGraph(capacity, width - SCALE_COLUMNS, height - 3),
+      ...shares,
+      ...changeGraph(capacity, width - SCALE_COLUMNS, height - 3 - shares.length),
     ],
   };
+}
+
+/** The largest shares of the used space, after the age of their count and any gap in it. */
+function shareLines(space: SpaceReport | undefined): Line[] {
+  if (space?.counted === undefined) return [];
+  const { categories, used, ageMs, drives } = space.counted;
+  const coverage = drives < space.drives ? `, ${drives}/${space.drives} drives` : '';
+  const shares = categories
+    .filter(({ bytes }) => bytes >= used.bytes / 100)
+    .sort((a, b) => b.bytes - a.bytes)
+    .slice(0, SHARES_MAX)
+    .map(({ category, bytes }) => `${category} ${formatPercent(bytes, used.bytes)}`);
+  return [[span(`${formatRemaining(ageMs)} ago${coverage}: `, 'dim'), span(shares.join(', '))]];
 }
 
 const signed = (bytes: number): string => `${bytes < 0 ? '-' : '+'}${formatTightSize(Math.round(Math.abs(bytes)))}`;

@@ -12,3 +12,9 @@ export function formatListingSize(bytes: number): string {
 export function formatTightSize(bytes: number): string {
   return sizeAndUnit(bytes).join('');
 }
+
+/** A fraction as a bar: `█████░░░`. */
+export function bar(fraction: number, width: number): string {
+  const full = Math.round(Math.min(1, Math.max(0, fraction)) * width);
+  return '█'.repeat(full) + '░'.repeat(Math.max(0, width - full));
+}

@@ -15,6 +15,7 @@ import {
   type WireScanner,
   type WireScannerMetrics,
 } from '../../../shared/client/index.js';
+import type { SpaceReport } from '../../../shared/space/index.js';
 import { CapacityMeter, type Capacity } from './capacity.js';
 import { SAMPLE_MS, sampleClients, type ClientLoad } from './client-load.js';
 import { clusterState } from '../../../shared/health/status/cluster-state.js';
@@ -49,6 +50,8 @@ export interface DashboardValue {
   /** Undefined before the first response. */
   readonly cluster: ClusterState | undefined;
   readonly capacity?: Capacity | undefined;
+  /** Undefined if the server does not report it. */
+  readonly space?: SpaceReport | undefined;
   /** Busiest first; undefined without a current sample. */
   readonly clients?: readonly ClientLoad[] | undefined;
   /** Why requests cannot be traced. */
@@ -175,6 +178,7 @@ export class DashboardFeed {
       const isOfMts = servers.some(({ mts }) => mts?.scanner !== undefined);
       const foreignScanner =
         usage === undefined || isOfMts ? undefined : await this.#admin.scanner(signal).catch(() => undefined);
+      const space = isUsageDue && isOfMts ? await this.#admin.space(signal).catch(() => undefined) : this.#value.space;
       this.#value = {
         ...this.#value,
         ...this.#traffic(metrics, atMs, isOfMts ? 0 : MINIO_COUNTS_EVERY_MS),
@@ -182,6 +186,7 @@ export class DashboardFeed {
         atMs,
         failure: '',
         cluster,
+        space,
         capacity: this.#capacity.add(cluster, servers, atMs),
         healing:
           background === undefined || (mrf.length === 0 && !isOfMts)

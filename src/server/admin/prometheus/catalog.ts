@@ -8,6 +8,7 @@ import { REPLICATION_METRICS } from './groups/replication.js';
 import { REQUEST_METRICS } from './groups/requests.js';
 import { RESOURCE_METRICS } from './groups/resources.js';
 import { SCANNER_METRICS } from './groups/scanner.js';
+import { SPACE_METRICS } from './groups/space.js';
 import { TARGET_METRICS } from './groups/targets.js';
 import { TIER_METRICS } from './groups/tiers.js';
 import { USAGE_METRICS } from './groups/usage.js';
@@ -21,6 +22,7 @@ export const METRIC_GROUPS: readonly MetricGroup[] = [
   ...REQUEST_METRICS,
   ...RESOURCE_METRICS,
   ...SCANNER_METRICS,
+  ...SPACE_METRICS,
   ...TARGET_METRICS,
   ...TIER_METRICS,
   ...USAGE_METRICS,

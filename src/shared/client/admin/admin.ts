@@ -32,6 +32,7 @@ import type {
   TraceLine,
   WireScannerMetrics,
 } from './types.js';
+import type { ReclaimOptions, ReclaimResult, SpaceReport } from '../../space/index.js';
 
 export type TraceType =
   | 's3'
@@ -305,6 +306,24 @@ export class Admin {
 
   acknowledgeLosses(ids: readonly string[]): Promise<{ readonly acknowledged: number }> {
     return this.#json('POST', 'mts/losses/acknowledge', { query: { ids: ids.join() } });
+  }
+
+  /** Only mts. */
+  space(signal?: AbortSignal): Promise<SpaceReport> {
+    return this.#json('GET', 'mts/space', { signal });
+  }
+
+  /** Only mts. The server keeps the connection alive while it works, and stops when it is closed. */
+  async reclaimSpace(
+    { isDryRun, withOrphans, olderThanMs }: ReclaimOptions,
+    signal?: AbortSignal,
+  ): Promise<ReclaimResult> {
+    const query = { 'dry-run': String(isDryRun), orphans: String(withOrphans), olderThanMs: olderThanMs.toFixed(0) };
+    const plainPath = '/minio/admin/v3/mts/space/reclaim';
+    const response = await this.s3.stream({ method: 'POST', plainPath, query, signal, attempts: ONE_ATTEMPT });
+    for await (const result of jsonObjects(rejectWebPage(response, this.s3.alias.url).body))
+      return result as ReclaimResult;
+    throw new Error('the server closed the connection before it had finished; run the command again');
   }
 
   /** Only mts has a quarantine. */

@@ -5,7 +5,8 @@
 const TABLE = `
   ServerInfo: GET info, GET metrics, GET mts/narrowed-policies, GET mts/traffic, GET mts/undecryptable
   StorageInfo: GET storageinfo
-  DataUsageInfo: GET datausageinfo
+  DataUsageInfo: GET datausageinfo, GET mts/space
+  Heal: POST mts/space/reclaim
   ServiceRestart: POST service?action=restart&dry-run=true, POST mts/restart-node
   ServiceStop: POST service?action=stop&dry-run=true
   ServiceFreeze: POST service?action=unfreeze&dry-run=true

@@ -9,6 +9,7 @@ import { Configuration } from './configuration.js';
 import { Healing } from './healing.js';
 import { Jobs } from './jobs.js';
 import { ClusterMap } from './map.js';
+import { DiskSpace } from './space.js';
 import { clusterNow } from './state.js';
 import { TrafficView } from './traffic.js';
 import '../style/cluster.css';
@@ -25,6 +26,7 @@ export function Cluster(): JSX.Element {
       tabs={[
         { name: t('Overview'), view: () => <ClusterMap now={now} /> },
         { name: t('Healing'), part: 'healing', isAllowed: may('admin:Heal'), view: () => <Healing now={now} /> },
+        { name: t('Disk space'), part: 'space', isAllowed: may('admin:DataUsageInfo'), view: () => <DiskSpace /> },
         { name: t('Jobs'), part: 'jobs', view: () => <Jobs /> },
         { name: t('Traffic'), part: 'traffic', view: () => <TrafficView /> },
         {

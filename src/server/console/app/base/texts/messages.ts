@@ -53,6 +53,8 @@ export const MESSAGES = {
   'Compliance mode: until {time}, no user, including root, can delete this version or shorten its retention.':
     '合规模式：在 {time} 之前，任何用户（包括 root）都不能删除该版本或缩短其保留期限。',
   'Copy the secret key now. It cannot be shown again.': '请立即复制私有密钥，之后将无法再次查看。',
+  'Counted {age} ago, on {counted} of {drives|drive|drives}. For details, run mts cluster space.':
+    '统计于 {age} 前，涵盖 {drives} 个磁盘中的 {counted} 个。运行 mts cluster space 查看详情。',
   'Create a bucket to start storing objects.': '创建存储桶后即可存储对象。',
   'Create a user for each person, so that access can be revoked individually.':
     '请为每个人创建单独的用户，以便分别撤销访问权限。',
@@ -93,6 +95,7 @@ export const MESSAGES = {
   'Governance mode: until {time}, only users with s3:BypassGovernanceRetention can delete this version or shorten its retention.':
     '监管模式：在 {time} 之前，只有具备 s3:BypassGovernanceRetention 权限的用户才能删除该版本或缩短其保留期限。',
   'Healing is not available on a single drive, which has no parity.': '单磁盘部署没有校验数据，无法修复。',
+  'The disk space has not been counted.': '尚未统计磁盘空间。',
   '{count|missed write is|missed writes are} queued for healing.': '{count} 次遗漏的写入等待修复。',
   'No tags.': '没有标签。',
   'One for each line, such as aws:SourceIp=10.0.0.7.': '每行一个，例如 aws:SourceIp=10.0.0.7。',

@@ -1,0 +1,118 @@
+import { Flags } from '@oclif/core';
+import { monotonicMs, parseDurationMs, shell, UsageError } from '../../src/shared/base/index.js';
+import { isS3Error } from '../../src/shared/client/index.js';
+import type { ReclaimOptions, ReclaimResult, SpaceReport } from '../../src/shared/space/index.js';
+import {
+  argument,
+  AdminCommand,
+  EXIT_HELP,
+  Failure,
+  loadSpaceView,
+  type AdminTarget,
+} from '../../src/cli/framework/index.js';
+
+const DEFAULT_AGE = '1h';
+
+export default class ClusterSpace extends AdminCommand<typeof ClusterSpace> {
+  static override summary = 'Show what uses the disk space and inodes, and reclaim what is unused.';
+  static override description =
+    "For an alias, shows the scanner's last count. For drive directories, also those of a running MinIO, counts " +
+    'now and writes nothing. The command fails if a drive is not counted.\n\n' +
+    "--reclaim shows a preview and prompts for confirmation. It then removes MinIO's leftovers and caches, and moves " +
+    `orphaned data to the quarantine. It never removes a version or an open upload.\n\n${EXIT_HELP}`;
+  static override args = { target: argument('ALIAS, or drive directories', 'list') };
+  static override flags = {
+    reclaim: Flags.boolean({ description: 'remove unused files, and quarantine orphaned data' }),
+    'older-than': Flags.string({
+      description: `reclaim only files that were last modified longer ago than this (default: ${DEFAULT_AGE})`,
+      dependsOn: ['reclaim'],
+    }),
+    'dry-run': Flags.boolean({ description: 'show only the preview', dependsOn: ['reclaim'] }),
+    yes: Flags.boolean({ char: 'y', description: 'skip the confirmation prompt', dependsOn: ['reclaim'] }),
+  };
+  static override examples = [
+    { description: 'Show what uses the space of a cluster.', command: '<%= config.bin %> cluster space local' },
+    { description: "Count a node's drives.", command: '<%= config.bin %> cluster space /mnt/drive{1...4}' },
+    { description: 'Preview what can be freed.', command: '<%= config.bin %> cluster space --reclaim --dry-run local' },
+  ];
+
+  async run(): Promise<void> {
+    const targets = await this.givenNonEmpty(1, Infinity);
+    const [text = ''] = targets;
+    if (targets.length > 1 || this.location(text).kind !== 'remote') {
+      if (this.flags.reclaim)
+        throw new UsageError(
+          '--reclaim needs one alias, because only a server can prove that data is unused.',
+          'Start mts on the drives, also if they are full, and name its alias.',
+        );
+      const { loadSpace } = await import('../../src/cli/offline/index.js');
+      return this.#show(await (await loadSpace()).localSpace(targets, this.signal), undefined);
+    }
+    const target = await this.target(text);
+    if (target.path !== '') throw new UsageError(`\`${text}\` is not an alias.`, 'Name only the alias of the cluster.');
+    if (this.flags.reclaim) return this.#reclaim(target);
+    const report = await target.admin.space(this.signal).catch(failing(target, 'Unable to get the disk space.'));
+    return this.#show(report, target.alias);
+  }
+
+  async #show(report: SpaceReport, alias: string | undefined): Promise<void> {
+    const { spaceText } = await loadSpaceView();
+    const isComplete = report.uncounted.length === 0 && report.counted?.unreadable === 0;
+    this.say({ status: isComplete ? 'success' : 'error', ...report }, spaceText(report, alias));
+    if (!isComplete) process.exitCode = this.failureCode;
+  }
+
+  async #reclaim(target: AdminTarget): Promise<void> {
+    const age = this.flags['older-than'] ?? DEFAULT_AGE;
+    const olderThanMs = parseDurationMs(age) ?? -1;
+    if (olderThanMs < 0)
+      throw new UsageError(`--older-than ${age} is not a duration.`, 'Use a value such as 30m or 7d.');
+    const beganMs = monotonicMs();
+    const preview = await this.#pass(target, { isDryRun: true, olderThanMs, withOrphans: true });
+    if (this.flags['dry-run']) return this.#note('Nothing was changed: this was a dry run.');
+    if (preview.leftovers.inodes + preview.caches.inodes + preview.orphans.count === 0)
+      return this.#note('Nothing can be reclaimed.');
+    if (!this.flags.yes) await this.#confirm();
+    const { orphaned } = await this.#pass(target, {
+      isDryRun: false,
+      // Files that have reached the age since the preview were not part of it.
+      olderThanMs: olderThanMs + monotonicMs() - beganMs,
+      withOrphans: preview.orphans.count > 0,
+    });
+    if (orphaned.inodes > 0)
+      this.#note(shell`Quarantined data keeps its space until you run: mts admin quarantine empty ${target.alias}`);
+  }
+
+  async #pass(target: AdminTarget, options: ReclaimOptions): Promise<ReclaimResult> {
+    const { reclaimText } = await loadSpaceView();
+    const result = await target.admin
+      .reclaimSpace(options, this.signal)
+      .catch(failing(target, 'Unable to reclaim space.'));
+    const status = result.failures.count === 0 ? 'success' : 'error';
+    this.say({ status, dryRun: options.isDryRun, ...result }, reclaimText(result, options.isDryRun));
+    for (const reason of result.failures.examples) this.itemFailed('Unable to reclaim everything.', new Error(reason));
+    this.flushOutput();
+    return result;
+  }
+
+  async #confirm(): Promise<void> {
+    if (!this.canPrompt) throw new UsageError('Nothing was changed.', 'Use --yes to confirm without a prompt.');
+    const { confirm } = await import('@inquirer/prompts');
+    if (!(await confirm({ message: 'Reclaim this space?', default: false }))) throw new Failure('Nothing was changed.');
+  }
+
+  #note(text: string): void {
+    if (!this.flags.json) this.print(text);
+  }
+}
+
+function failing({ alias }: AdminTarget, what: string): (error: unknown) => never {
+  return (error) => {
+    if (!isS3Error(error) || (error.status !== 426 && error.status !== 501)) throw new Failure(what, error);
+    throw new UsageError(
+      `\`${alias}\` runs MinIO or an older mts. Its API does not report block overhead, leftovers, caches, orphaned ` +
+        'data or all open uploads, and cannot reclaim them.',
+      'Run "mts cluster space DRIVE..." on each node. It only reads, so the server can keep running.',
+    );
+  };
+}
