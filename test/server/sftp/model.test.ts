@@ -37,6 +37,11 @@ it.each(SEEDS)('agrees with a map of keys, seed %i', { timeout: 600_000 }, async
   const pick = <T>(items: readonly T[]): T => items[below(items.length)]!;
   const keysIn = (directory: string): string[] => [...model.keys()].filter((key) => key.startsWith(`${directory}/`));
   const move = (from: string, to: string): unknown => model.set(to, model.get(from)!).delete(from);
+  /** A directory outlasts its last entry. */
+  const keepParent = (key: string): void => {
+    const parent = key.replace(/\/?[^/]*$/, '');
+    if (parent !== '' && keysIn(parent).length === 0) model.set(`${parent}/`, Buffer.alloc(0));
+  };
 
   async function compare(step: string): Promise<void> {
     const { Contents = [] } = await s3.send(new ListObjectsV2Command({ Bucket }));
@@ -72,6 +77,7 @@ it.each(SEEDS)('agrees with a map of keys, seed %i', { timeout: 600_000 }, async
       expected,
     );
     if (expected === 'ok' && to !== key) move(key, to);
+    if (expected === 'ok') keepParent(key);
   }
 
   const steps: Record<string, (key: string, directory: string) => Promise<void>> = {
@@ -110,8 +116,10 @@ it.each(SEEDS)('agrees with a map of keys, seed %i', { timeout: 600_000 }, async
       }
       await session.call('close', handle);
     },
-    remove: async (key) =>
-      expect(await session.status('unlink', `docs/${key}`)).toBe(model.delete(key) ? 'ok' : 'missing'),
+    async remove(key) {
+      expect(await session.status('unlink', `docs/${key}`)).toBe(model.has(key) ? 'ok' : 'missing');
+      if (model.delete(key)) keepParent(key);
+    },
     async mkdir(_, directory) {
       await session.call('mkdir', `docs/${directory}`);
       model.set(`${directory}/`, Buffer.alloc(0));
@@ -130,6 +138,8 @@ it.each(SEEDS)('agrees with a map of keys, seed %i', { timeout: 600_000 }, async
     async list(_, directory) {
       const names = keysIn(directory).map((key) => /^[^/]*\/?/.exec(key.slice(directory.length + 1))![0]);
       expect(await session.status('stat', `docs/${directory}`)).toBe(names.length === 0 ? 'missing' : 'ok');
+      // An upload right after that would add a marker, which refusals-model.test.ts covers.
+      await session.call('stat', 'docs');
       const listed = session.names(`docs/${directory}`);
       if (names.length === 0) expect(await statusOf(listed)).toBe('missing');
       else expect(await listed).toEqual([...new Set(names)].filter(Boolean).sort());

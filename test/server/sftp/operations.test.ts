@@ -14,6 +14,7 @@ import { MTS, stagedOn } from '../../support/servers/server-process.js';
 import { policyOf, ROOT } from '../../support/servers/access-fixture.js';
 import { MIB, Session, startSftp, statusOf, testFolder } from '../../support/servers/sftp-fixture.js';
 import { runClient } from '../../support/clients/openssh.js';
+import { Visitor } from '../../support/clients/visitor.js';
 import { WAIT_MS } from '../../support/wait.js';
 
 const PATIENT = { timeout: WAIT_MS };
@@ -254,6 +255,32 @@ it('leads to a home directory without showing other names, and replaces a file t
   ]);
   expect(await session.status('readdir', 'docs/eve')).toBe('denied');
   for (const name of ['a', 'a/b', 'a']) expect(await session.status('writeFile', `docs/ada/${name}`, name)).toBe('ok');
+});
+
+it('lists the same named folders as the console, beside the stored ones', async () => {
+  const server = await startSftp();
+  for (const key of ['home/eve/a', 'home/team/a']) await server.status(ROOT, 'PUT', `/docs/${key}`);
+  const patterns = [
+    'd*/home/${aws:username}/*',
+    'docs/home/team/*',
+    'docs/*/drop/in/*.csv',
+    'docs/home/x*/*',
+    'e/home/e/*',
+  ];
+  const ada = await server.addUser('ada', allow('s3:ListBucket'), ...patterns.map((one) => allow('s3:PutObject', one)));
+  expect(await (await Session.open(server, ada)).names('docs/home')).toEqual(['ada/', 'drop/', 'eve/', 'team/']);
+  const visitor = new Visitor(server.consoleUrl);
+  await visitor.logIn(ada.accessKey, ada.secretKey);
+  expect(await (await visitor.call('admin/mts/folders?bucket=docs&prefix=home/')).json()).toMatchObject({
+    prefixes: ['home/ada/', 'home/drop/', 'home/team/'],
+  });
+
+  const bob = await Session.open(
+    server,
+    await server.addUser('bob', allow('s3:PutObject', 'docs/home/t*'), allow('s3:PutObject', '*/buckets*')),
+  );
+  expect(await bob.status('stat', 'docs/home/team')).toBe('ok');
+  for (const path of ['docs/home/eve', '.minio.sys/buckets']) expect(await bob.status('stat', path)).not.toBe('ok');
 });
 
 it('never mixes two versions in one download', async () => {

@@ -1,6 +1,6 @@
 /** What the requester may do, so that the console offers nothing else: `mts/permissions` and `mts/folders`. */
 import { keyName, originOfKey, type AccessResult } from '../../iam/index.js';
-import { evaluateQuestion, sampleBuckets, sampleKeys, usableFolders } from '../../s3/index.js';
+import { evaluateQuestion, namedFolders, sampleBuckets, sampleKeys, usableFolders } from '../../s3/index.js';
 import { defineSchema, type SchemaOutput } from '../../../shared/encoding/index.js';
 import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
 import { invalidArgument } from '../errors.js';
@@ -71,12 +71,17 @@ export async function ownPermissions({ store }: AdminContext, request: AdminRequ
   return { json: { allowed } };
 }
 
-/** The folders that a user can open or upload to, for a user who may not list the folder above them. */
+/**
+ * The folders that the user's policies name. `prefixes` are those directly in `prefix`, which belong in its listing beside
+ * the common prefixes. `folders` are those at any depth that the user can open or upload to.
+ */
 export async function ownFolders(_: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { permission, query } = request;
   const [bucket, prefix] = [requiredParameter(request, 'bucket'), query.get('prefix') ?? ''];
   const folders: string[] = [];
-  for await (const { folder } of usableFolders(permission, permission.grantedPaths(), bucket, prefix))
-    folders.push(folder);
-  return { json: { folders: folders.sort() } };
+  const paths = permission.grantedPaths();
+  for await (const { folder } of usableFolders(permission, paths, bucket, prefix)) folders.push(folder);
+  const parent = prefix.slice(0, prefix.lastIndexOf('/') + 1);
+  const prefixes = namedFolders(paths, `${bucket}/${parent}`).map((name) => `${parent}${name}/`);
+  return { json: { folders: folders.sort(), prefixes: prefixes.filter((one) => one.startsWith(prefix)).sort() } };
 }

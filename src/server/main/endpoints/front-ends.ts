@@ -1,7 +1,8 @@
 /** The optional front ends of the S3 API, each with a port of its own: static websites and SFTP. */
+import type { ObjectStore } from '../../../engine/store/index.js';
 import type { Authority, Changes } from '../../iam/index.js';
 import { listen, type Certificate, type ListenAddress } from '../../../shared/net/index.js';
-import type { AccessStore, S3RequestHandler } from '../../s3/index.js';
+import type { S3RequestHandler } from '../../s3/index.js';
 import type { SftpSettings } from '../../sftp/index.js';
 import type { OpenNode, ServerConfig } from '../open-node.js';
 import { regionIn } from '../settings/index.js';
@@ -21,7 +22,7 @@ export interface FrontEndAddresses {
 
 interface FrontEndTools {
   readonly s3: S3RequestHandler;
-  readonly store: AccessStore;
+  readonly store: ObjectStore;
   readonly authority: Authority;
   readonly changes: Changes;
   readonly certificate: Certificate | undefined;

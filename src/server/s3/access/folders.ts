@@ -1,5 +1,10 @@
-/** Where in a bucket a restricted user can work. Policies suggest the places, and the usual decisions confirm them. */
-import { matchesWildcard } from '../../../shared/base/index.js';
+/**
+ * The folders of SFTP and the console. A folder is a marker (an object whose key ends in a slash), a common prefix, or a
+ * path that the user's policies name. A name grants nothing: the usual decisions say what the user can do there.
+ */
+import { matchesWildcard, orUndefined } from '../../../shared/base/index.js';
+import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import type { ObjectStore } from '../../../engine/store/index.js';
 import { listingOf, type Permission } from './permission.js';
 
 /** Each costs a decision. */
@@ -28,6 +33,43 @@ export function sampleKeys(paths: readonly string[], bucket: string, prefix: str
 /** Names that stand for the buckets that a user might create. */
 export const sampleBuckets = (paths: readonly string[]): readonly string[] =>
   distinct([NEW_NAME, ...paths.map((path) => instanceOf(path.split('/', 1)[0] ?? ''))]);
+
+/**
+ * The names of the folders directly in `parent` that policies name. They exist for the user even if they are empty.
+ *
+ * @param parent `BUCKET/PREFIX` with its last slash, or empty for the names of buckets
+ */
+export function namedFolders(paths: readonly string[], parent: string): readonly string[] {
+  const above = parent.split('/').slice(0, -1);
+  const names = paths.flatMap((path) => {
+    const segments = path.split('/').slice(0, -1);
+    const name = segments[above.length] ?? '';
+    const isLiteral = !/^\.{0,2}$|[*?]/.test(name);
+    return isLiteral && above.every((one, index) => matchesWildcard(segments[index] ?? '', one)) ? name : [];
+  });
+  return [...new Set(names)];
+}
+
+/**
+ * How a folder is stored, for a user who may upload to it or to its name. They need no permission to list it, because
+ * otherwise they would take a drop folder for a new file's name. Undefined for any other user.
+ */
+export async function storedFolder(
+  store: Pick<ObjectStore, 'list'>,
+  { may, grantedPaths }: Permission,
+  bucket: string,
+  prefix: string,
+): Promise<'marker' | 'prefix' | 'absent' | undefined> {
+  if (bucket === SYSTEM_VOLUME) return undefined;
+  for (const key of [prefix.slice(0, -1), ...sampleKeys(grantedPaths(), bucket, prefix)]) {
+    if (!(await may('PutObject', bucket, key))) continue;
+    const listing = store.list(bucket, { prefix, delimiter: '/', after: '', limit: 1 });
+    const page = await orUndefined(listing, 'bucket-not-found', 'bucket-name-invalid');
+    const first = page?.objects[0]?.key ?? page?.prefixes[0];
+    return first === undefined ? 'absent' : first === prefix ? 'marker' : 'prefix';
+  }
+  return undefined;
+}
 
 /**
  * The folders below a prefix that the user's policies name, and that the user may list or upload to.

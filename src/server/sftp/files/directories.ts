@@ -1,9 +1,10 @@
-/** Buckets and prefixes as directories. An empty directory is an empty object whose key ends in a slash, as in MinIO. */
+/** Buckets and folders as directories. `s3/access/folders.ts` defines a folder. */
 import type { IncomingHttpHeaders } from 'node:http';
+import { matchesWildcard } from '../../../shared/base/index.js';
 import { childrenOf, textOf, type XmlElement } from '../../../shared/client/index.js';
-import { decodeComponent } from '../../s3/index.js';
+import { decodeComponent, namedFolders } from '../../s3/index.js';
 import { hasS3Code, hasStatus, SftpError, unlessStatus } from '../status.js';
-import { prefixOf, requireFileName, type Path } from './path.js';
+import { parentOf, prefixOf, requireFileName, type Path } from './path.js';
 import type { S3Calls } from './s3-calls.js';
 
 export interface Attributes {
@@ -62,22 +63,35 @@ export async function listPage(
   return { entries: [...files, ...directories], token: textOf(root, 'NextContinuationToken') };
 }
 
-/** Whether any key starts with the path and a slash. Undefined if the user may not list it. */
-async function hasObjects(s3: S3Calls, path: Path): Promise<boolean | undefined> {
+/** Whether any key starts with the path and a slash. False if the user may neither list it nor upload to it. */
+export async function hasObjects(s3: S3Calls, path: Path): Promise<boolean> {
   const page = await unlessStatus(listPage(s3, path.bucket, prefixOf(path), { limit: 1 }), 'denied');
-  return page && page.entries.length > 0;
+  if (page !== undefined) return page.entries.length > 0;
+  return path.key !== '' && ((await s3.storedFolder(path)) ?? 'absent') !== 'absent';
 }
 
-/** A directory that the user's policy names exists for that user, even if it is empty or cannot be listed. */
-const isInPolicy = (s3: S3Calls, { text, key }: Path): boolean =>
-  s3.grantedPaths().some((pattern) => `/${pattern}`.startsWith(`${text}/`) || (key === '' && pattern === '*'));
+const namedIn = (s3: S3Calls, path: Path): readonly string[] =>
+  namedFolders(s3.grantedPaths(), path.bucket && `${path.bucket}/${prefixOf(path)}`);
 
-/** Leads a user to a home directory through those that they may not list. It reads nothing but their own policies. */
-function directoriesInPolicy(s3: S3Calls, path: Path): Entry[] {
-  const prefix = path.bucket && `${path.bucket}/${prefixOf(path)}`;
-  const below = s3.grantedPaths().filter((pattern) => pattern.startsWith(prefix));
-  const names = below.flatMap((pattern) => /^(?!\.\.?\/)[^*?/]+\//.exec(pattern.slice(prefix.length))?.[0] ?? []);
-  return [...new Set(names)].map((name) => ({ ...DIRECTORY, name }));
+function isInPolicy(s3: S3Calls, path: Path): boolean {
+  const { bucket, key, text } = path;
+  if (key === '') return s3.grantedPaths().some((pattern) => matchesWildcard(pattern.split('/', 1)[0] ?? '', bucket));
+  return namedIn(s3, parentOf(path)).includes(text.slice(text.lastIndexOf('/') + 1));
+}
+
+const isDirectory = async (s3: S3Calls, path: Path): Promise<boolean> => isInPolicy(s3, path) || hasObjects(s3, path);
+
+/**
+ * Gives a directory a marker if it is in this state. Without one it vanishes with its last file, and `put FILE DIRECTORY`
+ * then stores each file under the directory's name. Never rejects, because the request itself has succeeded.
+ */
+export async function keepDirectory(s3: S3Calls, path: Path, state: 'absent' | 'prefix'): Promise<void> {
+  try {
+    if (path.key === '' || isInPolicy(s3, path) || (await s3.storedFolder(path)) !== state) return;
+    await s3.call('PUT', { bucket: path.bucket, key: prefixOf(path) });
+  } catch {
+    // The user may not be allowed to store a marker.
+  }
 }
 
 export async function stat(s3: S3Calls, path: Path): Promise<Attributes> {
@@ -96,7 +110,7 @@ export async function stat(s3: S3Calls, path: Path): Promise<Attributes> {
     const file = siblings?.entries.find(({ name }) => name === '');
     if (file !== undefined) return file;
     // As with MinIO, `put FILE BUCKET/NEW/` needs no mkdir.
-    if (path.hasTrailingSlash || isInPolicy(s3, path) || (await hasObjects(s3, path))) return DIRECTORY;
+    if (path.hasTrailingSlash || (await isDirectory(s3, path))) return DIRECTORY;
     throw siblings === undefined ? error : noSuchFile(path);
   }
 }
@@ -106,7 +120,7 @@ const isADirectory = ({ text }: Path): SftpError => new SftpError('failure', `${
 
 /** S3 allows an object and a prefix with one name. That counts as a file, which can be replaced. */
 export async function refuseDirectory(s3: S3Calls, path: Path): Promise<void> {
-  if ((await hasObjects(s3, path)) && (await stat(s3, path)).isDirectory) throw isADirectory(path);
+  if ((await isDirectory(s3, path)) && (await stat(s3, path)).isDirectory) throw isADirectory(path);
 }
 
 export async function refuseFile(s3: S3Calls, path: Path): Promise<void> {
@@ -131,12 +145,14 @@ export async function removeDirectory(s3: S3Calls, path: Path): Promise<void> {
     if (entries.length === 0) return refuseFile(s3, path);
   }
   await s3.call('DELETE', { bucket, key: prefixOf(path) });
+  await keepDirectory(s3, parentOf(path), 'absent');
 }
 
 export async function removeFile(s3: S3Calls, path: Path): Promise<void> {
   requireFileName(path);
   if ((await unlessStatus(stat(s3, path), 'denied'))?.isDirectory === true) throw isADirectory(path);
   await s3.call('DELETE', path);
+  await keepDirectory(s3, parentOf(path), 'absent');
 }
 
 /** An open directory, which holds one page of its listing. */
@@ -147,18 +163,19 @@ export class Listing {
     private readonly s3: S3Calls,
     private readonly path: Path,
     private page: Page,
+    /** Directories that the user's policies name, and that no page has had so far. */
+    private readonly named: Set<string>,
   ) {}
 
   static async open(s3: S3Calls, path: Path): Promise<Listing> {
     const listed = path.bucket === '' ? listBuckets(s3) : listPage(s3, path.bucket, prefixOf(path));
-    const page = await listed.catch((error: unknown) => {
-      const entries = hasStatus(error, 'denied') ? directoriesInPolicy(s3, path) : [];
-      if (entries.length === 0) throw error;
-      return { entries, token: '' };
-    });
-    if (path.key !== '' && page.entries.length === 0 && page.token === '' && !isInPolicy(s3, path))
+    const named = new Set(namedIn(s3, path));
+    // The names lead a user to a home directory through those that they may not list.
+    const page = await (named.size > 0 ? unlessStatus(listed, 'denied') : listed);
+    if (path.bucket === '' && page !== undefined) named.clear();
+    if (path.key !== '' && page?.entries.length === 0 && page.token === '' && !isInPolicy(s3, path))
       throw noSuchFile(path);
-    return new Listing(s3, path, page);
+    return new Listing(s3, path, page ?? { entries: [], token: '' }, named);
   }
 
   /** Empty at the end. */
@@ -169,8 +186,12 @@ export class Listing {
         .splice(0, ENTRIES_PER_RESPONSE)
         .map((entry) => ({ ...entry, name: entry.name.replace(/\/$/, '') }))
         .filter(({ name }) => name !== '');
-      if (batch.length > 0 || token === '') return batch;
-      this.page = await listPage(this.s3, this.path.bucket, prefixOf(this.path), { token });
+      for (const { name } of batch) this.named.delete(name);
+      if (batch.length > 0 || (token === '' && this.named.size === 0)) return batch;
+      this.page =
+        token === ''
+          ? { entries: [...this.named].map((name) => ({ ...DIRECTORY, name })), token }
+          : await listPage(this.s3, this.path.bucket, prefixOf(this.path), { token });
     }
   }
 }

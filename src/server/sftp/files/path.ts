@@ -21,6 +21,8 @@ export function parsePath(sent: string): Path {
   return { text, bucket, key: names.join('/'), hasTrailingSlash: sent.endsWith('/') };
 }
 
+export const parentOf = ({ text }: Path): Path => parsePath(posix.dirname(text));
+
 /** The prefix of a directory's objects, which is also the key of its marker. */
 export const prefixOf = ({ key }: Path): string => key && `${key}/`;
 

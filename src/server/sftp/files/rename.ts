@@ -6,8 +6,8 @@ import type { Locker } from '../../../engine/cluster/index.js';
 import { encodePath } from '../../s3/index.js';
 import { LIMITS } from '../limits.js';
 import { hasS3Code, SftpError } from '../status.js';
-import { listPage, refuseDirectory, refuseFile, stat } from './directories.js';
-import { prefixOf, requireFileName, type Path } from './path.js';
+import { hasObjects, keepDirectory, listPage, refuseDirectory, refuseFile, stat } from './directories.js';
+import { parentOf, prefixOf, requireFileName, type Path } from './path.js';
 import type { ObjectName, S3Calls } from './s3-calls.js';
 
 interface RenameTools {
@@ -31,8 +31,14 @@ export async function rename(tools: RenameTools, from: Path, to: Path, replaces:
   const { isDirectory } = await stat(s3, from);
   if (from.text === to.text) return;
   if (to.text.startsWith(`${from.text}/`)) throw new SftpError('failure', `${from.text} cannot be moved into itself.`);
+  await (isDirectory ? renameDirectory(tools, from, to) : renameFile(tools, from, to, replaces));
+  const parent = parentOf(from);
+  if (!to.text.startsWith(`${parent.text}/`)) await keepDirectory(s3, parent, 'absent');
+}
+
+async function renameFile(tools: RenameTools, from: Path, to: Path, replaces: boolean): Promise<void> {
+  const { s3 } = tools;
   await refuseDirectory(s3, to);
-  if (isDirectory) return renameDirectory(tools, from, to);
   requireFileName(to);
   await requireMovable(s3, from);
   await move(tools, from, to, replaces);
@@ -41,6 +47,7 @@ export async function rename(tools: RenameTools, from: Path, to: Path, replaces:
 async function renameDirectory(tools: RenameTools, from: Path, to: Path): Promise<void> {
   const { s3 } = tools;
   await refuseFile(s3, to);
+  if (await hasObjects(s3, to)) throw new SftpError('failure', `The directory ${to.text} already exists.`);
   const names: string[] = [];
   let token = '';
   do {

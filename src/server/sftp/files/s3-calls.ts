@@ -11,7 +11,7 @@ import {
 import { text } from 'node:stream/consumers';
 import type { Clock } from '../../../shared/base/index.js';
 import { encodeStrict, parseResponse, textOf, type XmlElement } from '../../../shared/client/index.js';
-import type { Authority, Requester } from '../../iam/index.js';
+import type { Authority } from '../../iam/index.js';
 import { connectInMemory, type ClientInfo, type RequestHandler } from '../../../shared/net/index.js';
 import {
   Access,
@@ -19,8 +19,10 @@ import {
   markFileTransfer,
   OwnRequests,
   requestOfClient,
+  storedFolder,
   type AccessStore,
   type Credentials,
+  type Permission,
 } from '../../s3/index.js';
 import { SftpError } from '../status.js';
 
@@ -28,7 +30,7 @@ export interface S3Tools {
   readonly s3: RequestHandler;
   readonly region: string;
   readonly authority: Authority;
-  readonly store: AccessStore;
+  readonly store: AccessStore & Parameters<typeof storedFolder>[0];
   readonly clock: Clock;
 }
 
@@ -50,7 +52,7 @@ export class S3Calls {
   #isAborted = false;
 
   constructor(
-    private readonly user: { readonly credentials: Credentials; readonly who: Requester },
+    private readonly user: { readonly credentials: Credentials },
     private readonly client: ClientInfo,
     private readonly tools: S3Tools,
   ) {
@@ -74,10 +76,19 @@ export class S3Calls {
 
   /** The `BUCKET/KEY` patterns that the user's own policies name. They grant nothing. */
   grantedPaths(): readonly string[] {
+    return this.#permission().grantedPaths();
+  }
+
+  /** Undefined unless the user may upload there. */
+  storedFolder({ bucket, key }: ObjectName): ReturnType<typeof storedFolder> {
+    return storedFolder(this.tools.store, this.#permission(), bucket, `${key}/`);
+  }
+
+  #permission(): Permission {
     const { authority, store, clock } = this.tools;
-    return new Access(authority, store, clock)
-      .of(requestOfClient(this.client, HEADERS), undefined, this.user.who)
-      .grantedPaths();
+    const { accessKey, sessionToken } = this.user.credentials;
+    const who = authority.requester(accessKey, sessionToken);
+    return new Access(authority, store, clock).of(requestOfClient(this.client, HEADERS), undefined, who);
   }
 
   /** The caller ends or destroys the request. */

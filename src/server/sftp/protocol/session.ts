@@ -2,9 +2,17 @@
 import { setImmediate } from 'node:timers/promises';
 import { escapeControls, isStorageError, shortened, type Log } from '../../../shared/base/index.js';
 import type { Locker } from '../../../engine/cluster/index.js';
-import { Listing, makeDirectory, removeDirectory, removeFile, stat, type Attributes } from '../files/directories.js';
+import {
+  keepDirectory,
+  Listing,
+  makeDirectory,
+  removeDirectory,
+  removeFile,
+  stat,
+  type Attributes,
+} from '../files/directories.js';
 import { Download } from '../files/download.js';
-import { parsePath, type Path } from '../files/path.js';
+import { parentOf, parsePath, type Path } from '../files/path.js';
 import { rename } from '../files/rename.js';
 import type { S3Calls } from '../files/s3-calls.js';
 import { Upload } from '../files/upload.js';
@@ -47,6 +55,8 @@ const REQUESTS_PER_TURN = 32;
 export class SftpSession {
   readonly #handles = new Map<string, Handle>();
   #lastHandle = 0;
+  /** The last path that the client has found to be a directory, as `put FILE DIRECTORY` does before its upload. */
+  #probedDirectory: string | undefined;
   #isWorking = false;
   #isStopping = false;
 
@@ -201,6 +211,9 @@ export class SftpSession {
     } finally {
       this.#release(name);
     }
+    if (!(handle instanceof Upload) || parentOf(handle.path).text !== this.#probedDirectory) return;
+    this.#probedDirectory = undefined;
+    await keepDirectory(this.tools.s3, parentOf(handle.path), 'prefix');
   }
 
   #release(name: string): void {
@@ -222,7 +235,9 @@ export class SftpSession {
   }
 
   async #stat(path: Path): Promise<Attributes> {
-    return this.#uploadOf(path)?.attributes ?? stat(this.tools.s3, path);
+    const attributes = this.#uploadOf(path)?.attributes ?? (await stat(this.tools.s3, path));
+    if (attributes.isDirectory && !path.hasTrailingSlash) this.#probedDirectory = path.text;
+    return attributes;
   }
 
   async #setAttributes(path: Path, size: number | undefined): Promise<void> {
