@@ -11,6 +11,7 @@ type Changes = Pick<
   | 'updateBucket'
   | 'deleteBucket'
   | 'put'
+  | 'admitPut'
   | 'spool'
   | 'updateMetadata'
   | 'setLock'
@@ -67,6 +68,7 @@ export function rejectedChanges(reason: string, jobs?: Jobs): Changes {
     updateBucket: refuse,
     deleteBucket: refuse,
     put: refuse,
+    admitPut: refuse,
     spool: refuse,
     updateMetadata: refuse,
     setLock: refuse,

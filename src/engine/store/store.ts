@@ -189,6 +189,7 @@ export function createStore(options: StoreOptions): Store {
     }),
 
     put: activity.changing(tiering.following('write', admission.put)),
+    admitPut: admission.admitPut,
     spool: activity.reading((bucket, key, body, signal) => spoolBody(context, bucket, key, body, signal)),
     stat: reading((bucket, key, stat) => statObject(context, bucket, key, stat)),
     open: reading((bucket, key, open) => openObject(context, bucket, key, open)),

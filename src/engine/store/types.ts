@@ -212,6 +212,13 @@ export interface DeleteResult {
   readonly wasMissing?: true;
 }
 
+/** It holds the upload's quota until it is released, so the `put` has `ignoresQuota`. */
+export interface PutAdmission {
+  /** Throws as `put` does, if it is known that an object of this size cannot be stored now. */
+  grow(size: number, receivedBytes: number): Promise<void>;
+  release(): Promise<void>;
+}
+
 export interface ListOptions {
   readonly prefix: string;
   readonly delimiter: string;
@@ -302,6 +309,8 @@ export interface ObjectStore {
   deleteBucket(bucket: string, options: { readonly force: boolean }): Promise<void>;
 
   put(bucket: string, key: string, body: Body, options: PutOptions): Promise<ObjectInfo>;
+  /** For a `put` of unknown size whose client must learn of a refusal before the body ends. Throws as `put` does. */
+  admitPut(bucket: string, key: string): Promise<PutAdmission>;
   /** Receives a whole body without creating an object. The key selects the erasure set. Throws as `put` does. */
   spool(bucket: string, key: string, body: Pick<Body, 'size' | 'stream'>, signal?: AbortSignal): Promise<SpooledBody>;
   /** Throws object-not-found, version-not-found, or delete-marker (with versionId and mod time in its details). */

@@ -20,7 +20,7 @@ export type { RequestDetails } from './access/request-keys.js';
 export { createAuthenticator, type ServerAction, type SignedRequest } from './signature/authenticator.js';
 export { corsHeaders, isPreflight } from './response/cors.js';
 export { createS3Handler, type S3RequestHandler } from './request-handler.js';
-export { markFileTransfer } from './request/file-transfer.js';
+export { FileTransfer, markFileTransfer } from './request/file-transfer.js';
 export { websiteBucket } from './website/host.js';
 export type { SettingsContext, ApplyDocument } from './handlers/bucket-document.js';
 export { APPLY_DOCUMENT } from './handlers/documents.js';

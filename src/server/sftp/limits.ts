@@ -24,6 +24,8 @@ export const LIMITS = {
   /** Writes that wait for earlier ones. */
   reorderBytesPerFile: 32 * MIB,
   reorderBytesPerNode: 256 * MIB,
+  /** Of one sparse file. They are stored as zeros. */
+  holeBytes: 1024 * MIB,
   /** An upload that gets no write for this long is discarded. */
   uploadIdleMs: 15 * 60_000,
   /** Objects in a directory that is renamed. */

@@ -56,7 +56,7 @@ it.each(SEEDS)('agrees with a map of keys, seed %i', { timeout: 600_000 }, async
     const pieces = [];
     for (let at = 0; at < bytes.length;)
       pieces.push({ at, rank: at + below(disorder), data: bytes.subarray(at, (at += 1 + below(31_000))) });
-    if (ending === 'gap') pieces.splice(below(pieces.length - 1), 1);
+    if (ending === 'gap') pieces.splice(below(pieces.length - 1), 1)[0]!.data.fill(0);
     if (ending === 'repeat') pieces.push({ ...pick(pieces), rank: below(2 * bytes.length) });
     const handle = await session.openFile(`docs/${key}`, 'w');
     await Promise.allSettled(
@@ -66,8 +66,8 @@ it.each(SEEDS)('agrees with a map of keys, seed %i', { timeout: 600_000 }, async
     if (ending === 'cut') {
       pick([() => session.ssh.destroy(), () => session.ssh.end(), () => session.sftp.end()])();
       session = await Session.open(server);
-    } else expect(await session.status('close', handle)).toBe(ending === 'close' ? 'ok' : 'unsupported');
-    if (ending === 'close') model.set(key, bytes);
+    } else expect(await session.status('close', handle)).toBe(ending === 'repeat' ? 'unsupported' : 'ok');
+    if (ending === 'close' || ending === 'gap') model.set(key, bytes);
   }
 
   async function rename(key: string, replaces: boolean): Promise<void> {
@@ -83,7 +83,7 @@ it.each(SEEDS)('agrees with a map of keys, seed %i', { timeout: 600_000 }, async
   const steps: Record<string, (key: string, directory: string) => Promise<void>> = {
     upload: (key) => upload(key, 'close'),
     uploadAnother: () => upload(pick(FILES), 'close'),
-    failedUpload: (key) => upload(key, pick(['cut', 'cut', 'gap', 'repeat'] as const)),
+    irregularUpload: (key) => upload(key, pick(['cut', 'cut', 'gap', 'repeat'] as const)),
     rename: (key) => rename(key, false),
     replace: (key) => rename(key, true),
     async putObject(Key) {

@@ -159,7 +159,7 @@ describe('a revocation', () => {
     await server.admin('PUT', 'add-canned-policy?name=ada', policyOf(allow('s3:ListBucket')));
     expect(await statusOf(session.read(reading, 0, 6))).toBe('denied');
     for (const handle of [small, large]) expect(await session.status('close', handle)).toBe('denied');
-    expect(await session.names('docs')).toEqual(['a']);
+    expect(await (await Session.open(server)).names('docs')).toEqual(['a']);
   });
 
   it('of credentials ends idle sessions and discards their uploads', async () => {
@@ -212,13 +212,41 @@ it('refuses what objects cannot do, and leaves the file as it is', async () => {
     ['ok', 'chmod', 'docs/d/a', 0o600],
   ] as const)
     expect(await session.status(method, ...args), JSON.stringify([method, args])).toBe(expected);
-  for (const offset of [0, 3, 8]) {
+  for (const offset of [3, 8]) {
     const handle = await session.openFile('docs/d/a', WRITE_AND_CREATE);
-    expect(await statusOf(session.write(handle, offset, 'x'))).toBe(offset === 0 ? 'ok' : 'unsupported');
+    expect(await statusOf(session.write(handle, offset, 'x'))).toBe('unsupported');
     expect(await session.status('close', handle)).toBe('unsupported');
   }
   await session.call('close', await session.openFile('docs/d/a', WRITE_AND_CREATE));
   expect([await session.text('docs/d/a'), await session.names('/')]).toEqual(['original', ['docs/', 'empty/']]);
+});
+
+it('ends the session after a failure that first appears at close, once the other uploads are stored', async () => {
+  const server = await startSftp();
+  const session = await Session.open(server);
+  await session.call('writeFile', 'docs/a', 'original');
+  const [partial, other] = [await session.openFile('docs/a', WRITE_AND_CREATE), await session.openFile('docs/b', 'w')];
+  for (const handle of [partial, other]) await session.write(handle, 0, 'x');
+  expect(await session.status('close', partial)).toBe('unsupported');
+  await expect(session.openFile('docs/c', 'w')).rejects.toThrow('/docs/a was not stored');
+  await Promise.all([once(session.sftp, 'close'), session.call('close', other)]);
+  const next = await Session.open(server);
+  expect([await next.text('docs/a'), await next.text('docs/b')]).toEqual(['original', 'x']);
+});
+
+it('refuses overlaps and excessive holes at the write, and a missing KMS at the open', async () => {
+  const server = await startSftp(KMS);
+  const session = await Session.open(server);
+  for (const offset of [9, 11, 2048 * MIB]) {
+    const handle = await session.openFile('docs/a', 'w');
+    await session.write(handle, 10, 'ab');
+    expect(await statusOf(session.write(handle, offset, 'cd'))).toBe('unsupported');
+  }
+  await server.status(ROOT, 'PUT', '/docs?encryption', {
+    body: '<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>AES256</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>',
+  });
+  await server.restart();
+  await expect((await Session.open(server)).openFile('docs/a', 'w')).rejects.toThrow(/KMS/);
 });
 
 it('loses no file when a rename races with its reverse or with an upload', async () => {

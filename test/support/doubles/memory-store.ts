@@ -318,6 +318,10 @@ export class MemoryStore implements store.ObjectStore {
     });
   }
 
+  admitPut(): ReturnType<store.ObjectStore['admitPut']> {
+    return Promise.resolve({ grow: () => Promise.resolve(), release: () => Promise.resolve() });
+  }
+
   createUpload(
     bucket: string,
     key: string,

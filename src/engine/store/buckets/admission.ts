@@ -15,6 +15,7 @@ import { storedBytes } from '../write/removed-bytes.js';
 import { setLock } from '../write/set-lock.js';
 import { updateMetadata } from '../write/update-metadata.js';
 import { updateReplica } from '../write/update-replica.js';
+import { WritableSet } from '../write/writable-set.js';
 import type { BucketSettingsFile } from './bucket-settings.js';
 import { GrowingReservation } from './growing-reservation.js';
 import type { Quotas } from './quota.js';
@@ -71,6 +72,24 @@ export class Admission {
       return ledger.reserve(Math.max(size - replaced, 0), Math.max(replaced - size, 0), () => counted(body));
     const reservation = new GrowingReservation(ledger, replaced);
     return counted({ ...body, stream: reservation.covering(body.stream) }).finally(() => reservation.release());
+  };
+
+  readonly admitPut: ObjectStore['admitPut'] = async (bucket, key) => {
+    const drives = new WritableSet(this.context, objectRef(bucket, key));
+    let reservation: GrowingReservation | undefined;
+    let replaced: number | undefined;
+    const release = async (): Promise<void> => reservation?.release();
+    const grow = async (size: number, receivedBytes: number): Promise<void> => {
+      await drives.check(size, receivedBytes);
+      const ledger = await this.quotas.ledger(bucket, await this.settings.read(bucket));
+      await release();
+      if (ledger === undefined) return;
+      replaced ??= await this.#replacedBytes(bucket, key, undefined);
+      reservation = new GrowingReservation(ledger, replaced);
+      await reservation.resize(size);
+    };
+    await grow(0, 0);
+    return { grow, release };
   };
 
   readonly delete: ObjectStore['delete'] = async (bucket, key, options) => {

@@ -18,17 +18,18 @@ export class GrowingReservation {
     let [size, reserved] = [0, 0];
     for await (const piece of stream) {
       size += piece.length;
-      if (size - reserved >= STEP_BYTES) await this.#resize((reserved = size));
+      if (size - reserved >= STEP_BYTES) await this.resize((reserved = size));
       yield piece;
     }
-    await this.#resize(size);
+    await this.resize(size);
   }
 
   async release(): Promise<void> {
     await this.#release?.();
   }
 
-  async #resize(size: number): Promise<void> {
+  /** Throws quota-exceeded. */
+  async resize(size: number): Promise<void> {
     await this.release();
     const growth = size - this.replacedBytes;
     let end = (): void => undefined;

@@ -13,7 +13,8 @@ import { encryptionHeaders } from '../parameters/encryption.js';
 import { etagOf } from '../parameters/metadata.js';
 import { originOf } from '../parameters/origin.js';
 import type { WriteParameters } from '../parameters/write.js';
-import { withSizeIfSmall, type UploadBody } from '../request/body.js';
+import { RequestBody, withSizeIfSmall, type UploadBody } from '../request/body.js';
+import type { FileTransfer } from '../request/file-transfer.js';
 import { effectiveEncryption, contentEncodingFor } from '../request/new-content.js';
 import { isStoredChecksum } from '../parameters/checksums.js';
 import { receiveUpload, verifiedHeader, type Received } from '../request/upload-body.js';
@@ -21,11 +22,45 @@ import { refuseForbiddenAcl } from './public-access.js';
 import { ignoresQuota, keptEtag, refuseExisting, sealedContent, withRefusal, withReplicaState } from './replica.js';
 import { awaitConditionSubject } from './unarrived.js';
 
-export async function putObject(
+export function putObject(
+  context: S3Context,
+  request: S3Request<UploadBody>,
+  parameters: WriteParameters,
+  event: EventName = 's3:ObjectCreated:Put',
+): Promise<S3Response> {
+  const { body } = request;
+  if (!(body instanceof RequestBody) || body.fileTransfer === undefined || body.size !== undefined)
+    return storeObject(context, request, parameters, event);
+  return admitting(context, request, body, body.fileTransfer, () =>
+    storeObject(context, request, parameters, event, true),
+  );
+}
+
+/** Clients of a file transfer ignore a failure at its end, so each refusal must come as soon as it is known. */
+async function admitting(
+  context: S3Context,
+  { bucket, key }: S3Request<UploadBody>,
+  body: RequestBody,
+  transfer: FileTransfer,
+  upload: () => Promise<S3Response>,
+): Promise<S3Response> {
+  // This tests the KMS. The object's own key is generated only when its first block has arrived.
+  const encryption = effectiveEncryption(context, await context.store.bucketSettings(bucket), undefined);
+  await NewContent.ofObject({ encryption }, { bucket, key }, context.kms);
+  const admission = await context.store.admitPut(bucket, key);
+  const check = async (size: number): Promise<void> => {
+    await body.confirmAuthorized();
+    await admission.grow(size, transfer.receivedBytes);
+  };
+  return transfer.checkedBy(check, upload).finally(() => admission.release());
+}
+
+async function storeObject(
   context: S3Context,
   request: S3Request<UploadBody>,
   { metaUser, storageClass, lock, encryption, acl, conditions, origin: claim, claims }: WriteParameters,
-  event: EventName = 's3:ObjectCreated:Put',
+  event: EventName,
+  isAdmitted = false,
 ): Promise<S3Response> {
   const { bucket, key } = request;
   const precondition = writePrecondition(context, bucket, conditions);
@@ -68,6 +103,7 @@ export async function putObject(
     ...(precondition === undefined ? {} : { precondition }),
     ...(origin?.versionId === undefined ? {} : { precondition: withRefusal(precondition, refuse) }),
     ...(origin === undefined ? {} : { origin, ignoresQuota: await ignoresQuota(context, request, claim) }),
+    ...(isAdmitted && { ignoresQuota: true }),
     finalize,
   });
   // As with MinIO, only the source of a replicated change sends notifications.

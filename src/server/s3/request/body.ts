@@ -82,7 +82,7 @@ export class RequestBody implements UploadBody {
     readonly message: IncomingMessage,
     readonly response: ServerResponse,
     readonly payload: PayloadKind,
-    private readonly watch?: { guard<T>(stream: AsyncIterable<T>): AsyncIterable<T> },
+    private readonly watch?: { guard<T>(stream: AsyncIterable<T>): AsyncIterable<T>; confirm(): Promise<void> },
   ) {
     const { headers } = message;
     this.sha256Hex = payload.kind === 'sha256' ? payload.hex : undefined;
@@ -133,6 +133,11 @@ export class RequestBody implements UploadBody {
       size: this.size,
     });
     return decodeChunks(source, this.#parser);
+  }
+
+  /** Throws if the request's credentials or permissions were revoked. */
+  async confirmAuthorized(): Promise<void> {
+    await this.watch?.confirm();
   }
 
   /** The same items, but the stream throws once the request's credentials or permissions are revoked. */

@@ -22,6 +22,7 @@ import {
   storedFolder,
   type AccessStore,
   type Credentials,
+  type FileTransfer,
   type Permission,
 } from '../../s3/index.js';
 import { SftpError } from '../status.js';
@@ -49,6 +50,8 @@ const maxHeaderSize = 64 * 1024;
 export class S3Calls {
   readonly #server: Server;
   readonly #running = new Set<ClientRequest>();
+  /** By the server's end of their connection. */
+  readonly #transfers = new WeakMap<object, FileTransfer>();
   #isAborted = false;
 
   constructor(
@@ -59,7 +62,7 @@ export class S3Calls {
     const signer = new OwnRequests(tools.region);
     const handler: RequestHandler = (message, response) => {
       signer.sign(message, user.credentials, this.nowMs);
-      markFileTransfer(message);
+      markFileTransfer(message, this.#transfers.get(message.socket));
       tools.s3(message, response);
     };
     this.#server = createServer({ maxHeaderSize }, handler).on('checkContinue', handler);
@@ -92,14 +95,23 @@ export class S3Calls {
   }
 
   /** The caller ends or destroys the request. */
-  start(method: Method, { bucket, key }: ObjectName, headers: OutgoingHttpHeaders = {}, query = ''): ClientRequest {
+  start(
+    method: Method,
+    { bucket, key }: ObjectName,
+    headers: OutgoingHttpHeaders = {},
+    query = '',
+    transfer?: FileTransfer,
+  ): ClientRequest {
     if (this.#isAborted) throw new SftpError('failure', 'The server is stopping.');
     const sent = request({
       method,
       path: encodePath(key === '' ? `/${bucket}` : `/${bucket}/${key}`) + query,
       headers: { ...HEADERS, ...headers },
       maxHeaderSize,
-      createConnection: () => connectInMemory(this.#server, this.client),
+      createConnection: () => {
+        if (transfer !== undefined) this.#server.once('connection', (end) => this.#transfers.set(end, transfer));
+        return connectInMemory(this.#server, this.client);
+      },
     });
     this.#running.add(sent);
     return sent.once('close', () => this.#running.delete(sent));

@@ -1,6 +1,7 @@
 /** One PutObject whose size is not known in advance. The object appears only if the body is ended. */
 import type { ClientRequest } from 'node:http';
 import { contentTypeOf } from '../../../shared/base/index.js';
+import { FileTransfer } from '../../s3/index.js';
 import { responseTo, type ObjectName, type S3Calls } from './s3-calls.js';
 
 export class StreamedPut {
@@ -8,7 +9,10 @@ export class StreamedPut {
   #hasEnded = false;
   #wake: (() => void) | undefined;
 
-  private constructor(private readonly request: ClientRequest) {
+  private constructor(
+    private readonly request: ClientRequest,
+    private readonly transfer: FileTransfer,
+  ) {
     this.#outcome = responseTo(request).then((response) => response.resume());
     this.#outcome.catch(() => {
       this.abort();
@@ -16,20 +20,27 @@ export class StreamedPut {
     });
   }
 
-  /** Resolves when the S3 API has authorized the upload and waits for its body. */
+  /** Resolves when the S3 API has admitted the upload and waits for its body. */
   static async start(s3: S3Calls, name: ObjectName, mustBeNew: boolean): Promise<StreamedPut> {
-    const request = s3.start('PUT', name, {
+    const headers = {
       expect: '100-continue',
       'transfer-encoding': 'chunked',
       'content-type': contentTypeOf(name.key),
       ...(mustBeNew && { 'if-none-match': '*' }),
-    });
-    const put = new StreamedPut(request);
+    };
+    const transfer = new FileTransfer();
+    const request = s3.start('PUT', name, headers, '', transfer);
+    const put = new StreamedPut(request, transfer);
     await put.#until((done) => request.once('continue', done));
     return put;
   }
 
-  /** Resolves when the buffer can be used again. */
+  /** Throws if it is known that an object of this size cannot be stored. */
+  async admit(size: number): Promise<void> {
+    if (!(await this.transfer.admits(size))) await this.end();
+  }
+
+  /** The data must have been admitted. Resolves when the buffer can be used again. */
   write(data: Buffer): Promise<void> {
     return this.#until((done) => this.request.write(data, done));
   }

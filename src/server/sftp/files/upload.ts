@@ -1,6 +1,7 @@
 /**
  * A file that is open for writing. Its writes are put in order and streamed into one PutObject. After any failure it can
- * no longer be committed, because clients close a file even if a write has failed.
+ * no longer be committed, because clients close a file even if a write has failed. Many ignore the status of that close, so
+ * each request fails for everything that is known by then.
  */
 import { LIMITS, type NodeUsage } from '../limits.js';
 import { hasS3Code, SftpError, unlessStatus } from '../status.js';
@@ -26,13 +27,19 @@ const partialWrite = (): SftpError =>
   );
 
 export class Upload {
-  /** Writes that wait for earlier ones, by offset. */
-  readonly #waiting = new Map<number, Buffer>();
+  /** Writes that wait for earlier ones, in the order of their offsets. */
+  readonly #waiting: { readonly offset: number; readonly data: Buffer }[] = [];
   #waitingBytes = 0;
+  /** Sent to the PutObject. */
   #written = 0;
+  /** The bytes of all writes, and the end of the farthest one. */
+  #received = 0;
+  #end = 0;
   /** The size that the client has set. */
-  #declaredSize: number | undefined;
+  #declaredSize = 0;
   #failure: Error | undefined;
+  /** True once a write or a change of the size has been answered with a failure. */
+  wasRefused = false;
   readonly #idle = setTimeout(
     () => this.#fail(new SftpError('failure', 'The upload was discarded because it was idle for too long.')),
     LIMITS.uploadIdleMs,
@@ -66,47 +73,58 @@ export class Upload {
   }
 
   get attributes(): Attributes {
-    return { isDirectory: false, size: this.#written, modifiedMs: this.openedMs };
+    if (this.#failure !== undefined) throw this.#failure;
+    return { isDirectory: false, size: this.#size, modifiedMs: this.openedMs };
+  }
+
+  get #size(): number {
+    return Math.max(this.#end, this.#declaredSize);
   }
 
   /** `data` is not used after the call. */
-  async write(offset: number, data: Buffer): Promise<void> {
-    if (this.#failure !== undefined) throw this.#failure;
-    this.#idle.refresh();
-    if (data.length === 0) return;
-    try {
-      if (offset !== this.#written) return this.#hold(offset, data);
-      for (let next: Buffer | undefined = data; next !== undefined; next = this.#takeWaiting()) {
-        await this.put.write(next);
-        this.#written += next.length;
-      }
-    } catch (error) {
-      throw this.#fail(error as Error);
-    }
+  write(offset: number, data: Buffer): Promise<void> {
+    return this.#change(async () => {
+      if (data.length === 0) return;
+      const index = this.#placeOf(offset, data.length);
+      this.#received += data.length;
+      this.#end = Math.max(this.#end, offset + data.length);
+      this.#limitHoles(this.#end);
+      await this.put.admit(this.#size);
+      if (offset !== this.#written) return this.#hold(index, offset, data);
+      await this.#send(data);
+    });
   }
 
   /** Clients set the final size before or after they write. */
-  setSize(size: number): void {
-    if (this.#failure !== undefined) throw this.#failure;
-    if (size < this.#written || [...this.#waiting].some(([offset, { length }]) => offset + length > size))
-      throw this.#fail(new SftpError('unsupported', 'Data that was written cannot be truncated.'));
-    this.#declaredSize = size;
-    this.keptSize = Math.min(this.keptSize, size);
+  setSize(size: number): Promise<void> {
+    return this.#change(async () => {
+      if (size < this.#end) throw new SftpError('unsupported', 'Data that was written cannot be truncated.');
+      if (this.#received > 0 && size > this.#size) this.#limitHoles(size);
+      this.#declaredSize = size;
+      this.keptSize = Math.min(this.keptSize, size);
+      await this.put.admit(size);
+    });
   }
 
+  /** As in POSIX, the parts that were never written are zeros. */
   async commit(): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
-    if (this.#waiting.size > 0 || this.#written < (this.#declaredSize ?? 0))
-      throw new SftpError('unsupported', 'The writes left a gap or overlapped, so the file was not stored.');
-    if (this.#written >= this.keptSize) await this.put.end();
-    else if (this.#written > 0) throw partialWrite();
+    if (this.#written < this.keptSize) {
+      if (this.#size > 0) throw partialWrite();
+      return;
+    }
+    this.#limitHoles(this.#size);
+    const zeros = Buffer.alloc(Math.min(this.#size - this.#received, LIMITS.dataBytes));
+    while (this.#written < this.#size)
+      await this.#send(zeros.subarray(0, (this.#waiting[0]?.offset ?? this.#size) - this.#written));
+    await this.put.end();
   }
 
   /** Discards the upload unless it was committed. */
   release(): void {
     clearTimeout(this.#idle);
     this.put.abort();
-    this.#waiting.clear();
+    this.#waiting.length = 0;
     this.#account(-this.#waitingBytes);
   }
 
@@ -115,20 +133,51 @@ export class Upload {
     return (this.#failure ??= error);
   }
 
-  #hold(offset: number, data: Buffer): void {
-    if (this.keptSize > 0 && this.#written === 0) throw partialWrite();
-    if (offset < this.#written || this.#waiting.has(offset))
+  async #change(work: () => Promise<void>): Promise<void> {
+    try {
+      if (this.#failure !== undefined) throw this.#failure;
+      this.#idle.refresh();
+      await work();
+    } catch (error) {
+      this.wasRefused = true;
+      throw this.#fail(error as Error);
+    }
+  }
+
+  #limitHoles(size: number): void {
+    if (size - this.#received > LIMITS.holeBytes)
+      throw new SftpError('unsupported', `The holes of a sparse file must not exceed ${LIMITS.holeBytes} bytes.`);
+  }
+
+  /** The position of a write among those that wait. */
+  #placeOf(offset: number, length: number): number {
+    const index = this.#waiting.findLastIndex((other) => other.offset <= offset) + 1;
+    const [before, after] = [this.#waiting[index - 1], this.#waiting[index]];
+    const start = before === undefined ? this.#written : before.offset + before.data.length;
+    if (offset < start || offset + length > (after?.offset ?? Infinity))
       throw new SftpError('unsupported', 'Each part of a file can be written only once.');
+    return index;
+  }
+
+  /** Also sends the writes that waited for this one. */
+  async #send(data: Buffer): Promise<void> {
+    for (let next: Buffer | undefined = data; next !== undefined; next = this.#takeWaiting()) {
+      await this.put.write(next);
+      this.#written += next.length;
+    }
+  }
+
+  #hold(index: number, offset: number, data: Buffer): void {
+    if (this.keptSize > 0 && this.#written === 0) throw partialWrite();
     this.#account(data.length + ENTRY_BYTES);
     if (this.#waitingBytes > LIMITS.reorderBytesPerFile || this.usage.reorderBytes > LIMITS.reorderBytesPerNode)
       throw new SftpError('failure', 'Too many writes are out of order; upload the file in one segment.');
-    this.#waiting.set(offset, Buffer.alloc(data.length, data));
+    this.#waiting.splice(index, 0, { offset, data: Buffer.alloc(data.length, data) });
   }
 
   #takeWaiting(): Buffer | undefined {
-    const data = this.#waiting.get(this.#written);
+    const data = this.#waiting[0]?.offset === this.#written ? this.#waiting.shift()?.data : undefined;
     if (data !== undefined) this.#account(-data.length - ENTRY_BYTES);
-    this.#waiting.delete(this.#written);
     return data;
   }
 

@@ -45,6 +45,8 @@ interface SessionTools {
   readonly usage: NodeUsage;
   readonly log: Log;
   readonly isRevoked: () => boolean;
+  /** The client discards the statuses of writes and closes, but notices a close that gets no response. */
+  readonly ignoresStatuses: boolean;
 }
 
 type Handle = Download | Upload | Listing;
@@ -57,6 +59,8 @@ export class SftpSession {
   #lastHandle = 0;
   /** The last path that the client has found to be a directory, as `put FILE DIRECTORY` does before its upload. */
   #probedDirectory: string | undefined;
+  /** Why an upload was not stored, if the client may not have noticed. That ends the session. */
+  #loss: string | undefined;
   #isWorking = false;
   #isStopping = false;
 
@@ -84,15 +88,18 @@ export class SftpSession {
         const packet = await channel.receive();
         if (packet === undefined || this.tools.isRevoked()) break;
         this.#isWorking = true;
-        await channel.send(await this.#respond(new WireReader(packet)));
+        const response = await this.#respond(new WireReader(packet));
+        if (this.#loss !== undefined && this.tools.ignoresStatuses) break;
+        await channel.send(response);
         this.#isWorking = false;
+        if (this.#loss !== undefined && ![...this.#handles.values()].some((one) => one instanceof Upload)) break;
         if (count % REQUESTS_PER_TURN === 0) await setImmediate();
       }
     } catch (error) {
       failure = (error as Error).message;
     }
     for (const name of this.#handles.keys()) this.#release(name);
-    channel.close(failure);
+    channel.close(failure ?? this.#loss);
   }
 
   async #respond(request: WireReader): Promise<Buffer[]> {
@@ -106,8 +113,7 @@ export class SftpSession {
         this.tools.log.warn('an SFTP request was refused', { reason: escapeControls(error.message) });
       if (error instanceof SftpError) return encodeReply(id, statusReply(error));
       this.tools.log.error('an SFTP request failed', { type, cause: error });
-      const message = isStorageError(error) ? error.message : "Internal error; see the server's log.";
-      return encodeReply(id, statusReply({ status: 'failure', message }));
+      return encodeReply(id, statusReply({ status: 'failure', message: messageOf(error) }));
     }
   }
 
@@ -188,6 +194,7 @@ export class SftpSession {
   async #open(open: () => Promise<Handle>): Promise<Reply> {
     const { usage } = this.tools;
     if (this.#isStopping) throw new SftpError('failure', 'The server is stopping; connect again.');
+    if (this.#loss !== undefined) throw new SftpError('failure', this.#loss);
     if (this.#handles.size >= LIMITS.handlesPerSession || usage.handles >= LIMITS.handlesPerNode)
       throw new SftpError(
         'failure',
@@ -206,12 +213,17 @@ export class SftpSession {
 
   async #close(name: string): Promise<void> {
     const handle = this.#handle(name);
+    if (!(handle instanceof Upload)) return this.#release(name);
     try {
-      if (handle instanceof Upload) await handle.commit();
+      await handle.commit();
+    } catch (error) {
+      if (!handle.wasRefused || this.tools.ignoresStatuses)
+        this.#loss ??= escapeControls(`${handle.path.text} was not stored. ${messageOf(error)}`);
+      throw error;
     } finally {
       this.#release(name);
     }
-    if (!(handle instanceof Upload) || parentOf(handle.path).text !== this.#probedDirectory) return;
+    if (parentOf(handle.path).text !== this.#probedDirectory) return;
     this.#probedDirectory = undefined;
     await keepDirectory(this.tools.s3, parentOf(handle.path), 'prefix');
   }
@@ -243,13 +255,16 @@ export class SftpSession {
   async #setAttributes(path: Path, size: number | undefined): Promise<void> {
     // Clients set the time after each upload, also for users who may only write.
     if (size === undefined) await unlessStatus(this.#stat(path), 'denied');
-    else resize(this.#uploadOf(path) ?? { attributes: await this.#stat(path) }, size);
+    else await resize(this.#uploadOf(path) ?? { attributes: await this.#stat(path) }, size);
   }
 }
 
-function resize(file: Pick<Handle, 'attributes'>, size: number | undefined): void {
+const messageOf = (error: unknown): string =>
+  error instanceof SftpError || isStorageError(error) ? error.message : "Internal error; see the server's log.";
+
+async function resize(file: Pick<Handle, 'attributes'>, size: number | undefined): Promise<void> {
   if (size === undefined) return;
-  if (file instanceof Upload) file.setSize(size);
+  if (file instanceof Upload) await file.setSize(size);
   else if (size !== file.attributes.size)
     throw new SftpError('unsupported', 'The size of an existing file cannot be changed; upload the whole file.');
 }

@@ -36,6 +36,7 @@ export class SshConnection {
   #attempts = 0;
   #refusal: { readonly user: string; readonly reason: string } | undefined;
   #channels = 0;
+  #ignoresStatuses = false;
   #isEnding = false;
 
   constructor(
@@ -51,9 +52,11 @@ export class SshConnection {
     return this.#login !== undefined;
   }
 
-  serve(ssh: Connection): void {
+  /** @param software the client's name for itself */
+  serve(ssh: Connection, software: string): void {
     const { socket } = this;
     this.#ssh = ssh;
+    this.#ignoresStatuses = software.startsWith('paramiko');
     allowRepeatedServiceRequests(ssh);
     ssh.on('error', () => this.#end());
     ssh.on('authentication', (request) => void (this.#loggingIn = this.#authenticate(request)));
@@ -146,7 +149,14 @@ export class SshConnection {
   #serveSftp(channel: PacketChannel, login: Login): Promise<void> {
     const { locker, usage, log } = this.tools;
     const s3 = new S3Calls(login, this.client, this.tools);
-    const session = new SftpSession(channel, { s3, locker, usage, log, isRevoked: () => this.endIfRevoked() });
+    const session = new SftpSession(channel, {
+      s3,
+      locker,
+      usage,
+      log,
+      ignoresStatuses: this.#ignoresStatuses,
+      isRevoked: () => this.endIfRevoked(),
+    });
     const ended = session
       .run()
       .catch(() => this.#end())

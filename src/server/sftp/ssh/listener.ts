@@ -44,7 +44,7 @@ export async function listenForSftp(
     connections.add(connection);
     void connection.closed.then(() => connections.delete(connection));
     // One ssh2 server per socket, because ssh2 does not say which socket a connection has.
-    new Server(config, (ssh) => connection.serve(ssh)).injectSocket(socket);
+    new Server(config, (ssh, { header }) => connection.serve(ssh, header.versions.software)).injectSocket(socket);
   });
   await bind(server, settings.address);
   server.on('error', (cause) => tools.log.error('an SFTP connection could not be accepted', { cause }));
