@@ -86,6 +86,7 @@ import {
 import { traffic } from './calls/traffic.js';
 import { listUndecryptable } from './calls/undecryptable.js';
 import { groupInfo, listGroups, setStatusOfGroup, updateMembers } from './calls/groups.js';
+import { deleteSshKey, listSshKeys, putSshKey } from './calls/ssh-keys.js';
 import { addUser, deleteUser, listUsers, setStatusOfUser, userInfo } from './calls/users.js';
 
 interface Row {
@@ -387,6 +388,9 @@ export const ADMIN_CALLS: readonly Row[] = [
   { method: 'POST', path: 'mts/simulate-policy', name: 'SimulatePolicy', needs: ['GetPolicy'], call: simulatePolicy },
   { method: 'POST', path: 'mts/permissions', name: 'OwnPermissions', needs: [], call: ownPermissions },
   { method: 'GET', path: 'mts/folders', name: 'OwnFolders', needs: [], call: ownFolders },
+  { method: 'GET', path: 'mts/ssh-keys', name: 'ListSSHKeys', needs: ['GetUser'], call: listSshKeys },
+  { method: 'PUT', path: 'mts/ssh-keys', name: 'AddSSHKey', needs: ['CreateUser'], call: putSshKey },
+  { method: 'DELETE', path: 'mts/ssh-keys', name: 'RemoveSSHKey', needs: ['CreateUser'], call: deleteSshKey },
   { method: 'POST', path: 'mts/restart-node', name: 'RestartNode', needs: ['ServiceRestart'], call: restartNode },
   { method: 'GET', path: 'mts/traffic', name: 'Traffic', needs: ['ServerInfo'], call: traffic },
   { method: 'POST', path: 'mts/former-root', name: 'AdoptFormerRoot', needs: ['ConfigUpdate'], call: adoptFormerRoot },

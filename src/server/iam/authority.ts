@@ -157,6 +157,11 @@ export class Authority {
     return this.identities.directory().account(accessKey)?.parent;
   }
 
+  /** The root user has none, even if a built-in user has the same name. */
+  sshKeysOf(user: string): readonly string[] {
+    return user === this.root.accessKey ? [] : (this.identities.directory().users.get(user)?.sshKeys ?? []);
+  }
+
   /** Differs after any change of users, groups, policies or credentials. */
   get revision(): number {
     return this.#loadedDirectory()?.revision ?? -1;

@@ -23,6 +23,7 @@ export {
   type IdentityKind,
 } from './accounts/documents.js';
 export { newSecretKey } from './accounts/key-text.js';
+export { curveBits, parseKeyLine, readSshKey } from './accounts/ssh-keys.js';
 export { temporaryDocument } from './accounts/temporary.js';
 export { checkName, isExternalGroup } from './changes/names.js';
 export { openToken, sessionPolicyOf, signToken, tokenClaims, type Claims } from './accounts/session-token.js';
@@ -36,6 +37,7 @@ export { syncLdapUsers } from './changes/external-users.js';
 export { accessKeyNotFound, accessKeyOf, knownGroup, policyOf, userOf } from './changes/known.js';
 export * from './changes/policies.js';
 export { adoptRoot } from './changes/root.js';
+export { addSshKey, removeSshKey } from './changes/ssh-keys.js';
 export * from './changes/users.js';
 export {
   isNoPolicy,

@@ -188,6 +188,8 @@ export const identityItemSchema = defineSchema((v) => {
         isComplete: flag(v),
         /** The LDAP groups of temporary credentials. */
         groups: v.nullish(v.array(v.string())),
+        /** All SSH public keys of a user. */
+        sshKeys: v.optional(v.array(v.string())),
         /** The sender's deployment ID. */
         from: text(v),
         /** The last removal of this identity that the sender knows. */

@@ -15,6 +15,8 @@ const SESSION = Buffer.from('the session ID and the login request');
 const USERS = [
   { user: 'ada', method: 'certificate', accessKey: 'ada' },
   { user: 'ada=svc', method: 'certificate', accessKey: 'ada' },
+  { user: 'ada', method: 'public key', accessKey: 'ada' },
+  { user: 'ada=svc', method: 'public key', accessKey: 'ada' },
   { user: 'app', method: 'certificate', accessKey: 'app' },
   { user: 'lea', method: 'LDAP key', accessKey: 'temporary' },
   { user: 'lea=ldap', method: 'LDAP key', accessKey: 'temporary' },
@@ -80,8 +82,8 @@ class SshKey {
 }
 
 /** For the built-in user `ada`, the access key `app` and the LDAP user `lea`, all with the password `right`. */
-function openLogins(authorities: KeyObject[] = [], ldapKeys: SshKey[] = []): Logins {
-  const lines = ldapKeys.map(({ type, encoded }) => `${type} ${encoded.toString('base64')}`);
+function openLogins(authorities: KeyObject[] = [], keys: SshKey[] = []): Logins {
+  const lines = keys.map(({ type, encoded }) => `${type} ${encoded.toString('base64')}`);
   const lea = { claims: { ldapAttrib_sshPublicKey: lines } };
   const ldap = {
     lookUp: (name: string) => (name === 'lea' ? lea : undefined),
@@ -95,6 +97,8 @@ function openLogins(authorities: KeyObject[] = [], ldapKeys: SshKey[] = []): Log
     parentOf: (name: string) => (name === 'app' ? 'ada' : ''),
     sources: () => ({ ldap }),
     findSecret: (name: string) => (name === 'lea' ? undefined : 'right'),
+    secretOf: () => 'right',
+    sshKeysOf: (name: string) => (name === 'ada' ? lines : []),
     requester: () => ({}),
     issueExternal: () => ({ accessKey: 'temporary' }),
   };
@@ -118,6 +122,13 @@ describe.each([...SIGNATURE_ALGORITHMS.keys()])('with %s', (algorithm) => {
   const [ca, own, other] = [new SshKey(algorithm), new SshKey(algorithm), new SshKey(algorithm)];
   const logins = openLogins([ca.publicKey], [own]);
 
+  it.each(['app', 'bob', 'ada=ldap', 'lea=svc'])("another user's key does not log in as %s", async (username) => {
+    const request = { username, key: { data: own.encoded }, signature: own.bareSignature(SESSION), blob: SESSION };
+    await expect(logins.byKey(request as PublicKeyAuthContext, algorithm, ADDRESS)).rejects.toThrow(
+      /is not an|not exist/,
+    );
+  });
+
   it.each(USERS)('the $method of $user must be trusted and sign the session', async ({ user, method, accessKey }) => {
     const isCertificate = method === 'certificate';
     const trusted = isCertificate ? own.certificate(ca) : own.encoded;
@@ -137,7 +148,7 @@ describe.each([...SIGNATURE_ALGORITHMS.keys()])('with %s', (algorithm) => {
       await expect(logIn(trusted, signature)).rejects.toThrow('the signature is invalid');
     await expect(logIn(trusted, Buffer.alloc(0))).rejects.toBeInstanceOf(Error);
     for (const key of untrusted)
-      await expect(logIn(key, signedBy(other))).rejects.toThrow(/not signed by|not an sshPublicKey/);
+      await expect(logIn(key, signedBy(other))).rejects.toThrow(/not signed by|not an sshPublicKey|not an SSH key/);
     expect(await logIn(trusted, signedBy(own))).toMatchObject({ credentials: { accessKey } });
   });
 });

@@ -27,6 +27,10 @@ export function sftpOptions(...more: string[]): string[] {
   return ['address=127.0.0.1:0', `ssh-private-key=${file}`, ...more];
 }
 
+/** In OpenSSH's formats. */
+export const newSshKey = (): { readonly private: string; readonly public: string } =>
+  ssh2.utils.generateKeyPairSync('ecdsa', { bits: 256, comment: 'ada@laptop' });
+
 /** With the bucket `docs`. */
 export async function startSftp(environment: Record<string, string> = {}, ...options: string[]): Promise<AccessServer> {
   const server = await AccessServer.start(environment, sftpOptions(...options));

@@ -36,8 +36,7 @@ export async function addUser({ changes, authority }: AdminContext, request: Adm
   const { who } = request;
   const isOwn = name === who.accessKey;
   request.demand(isOwn ? ['CreateUser', 'ChangeMyPassword'] : ['CreateUser'], { unlessDenied: isOwn });
-  if (who.user === name && who.accessKey !== name)
-    throw invalidArgument('An access key cannot change the secret key of its parent user.');
+  refuseParentsCredentials(request, name, 'secret key');
   const members = await readSealed(request);
   const user = {
     secretKey: textIn(members, 'secretKey') ?? '',
@@ -74,6 +73,11 @@ export async function deleteUser({ changes }: AdminContext, request: AdminReques
       if (!draft.directory.users.has(name)) await removeDerived(draft, draft.directory.derivedFrom(name));
     });
   return { empty: 200 };
+}
+
+export function refuseParentsCredentials({ who }: AdminRequest, name: string, what: string): void {
+  if (who.user === name && who.accessKey !== name)
+    throw invalidArgument(`An access key cannot change the ${what} of its parent user.`);
 }
 
 function refuseOneself({ who }: AdminRequest, name: string): void {

@@ -20,6 +20,8 @@ export interface Account {
   /** The display name and description of an access key. */
   readonly name: string;
   readonly description: string;
+  /** The lines of a user's SSH public keys, if there are any. Only mts stores them. */
+  readonly sshKeys?: readonly string[];
   /** Distinguishes a user from earlier ones with the same name. Only mts stores it. */
   readonly createdAt?: string | undefined;
   readonly updatedAt: string;
@@ -97,6 +99,7 @@ export function accountOf(document: Document, name: string): Account | undefined
   const secretKey = textOf(credentials?.['secretKey']);
   if (credentials === undefined || secretKey === '') return undefined;
   const expiresMs = Date.parse(textOf(credentials['expiration']));
+  const sshKeys = textsOf(document['sshKeys']);
   return {
     accessKey: textOf(credentials['accessKey']) || name,
     secretKey,
@@ -108,6 +111,7 @@ export function accountOf(document: Document, name: string): Account | undefined
     groups: textsOf(credentials['groups']),
     name: textOf(credentials['name']),
     description: textOf(credentials['description']) || textOf(credentials['comment']),
+    ...(sshKeys.length > 0 && { sshKeys }),
     createdAt: textOf(document['createdAt']) || undefined,
     updatedAt: timeOf(document['updatedAt']),
   };

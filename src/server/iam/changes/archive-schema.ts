@@ -58,6 +58,7 @@ const user = defineSchema((v) =>
     {
       secretKey: v.string(),
       status: v.optional(status(), ''),
+      sshKeys: v.optional(v.array(v.string())),
       policy: v.nullish(v.literal('', 'attach policies in user_mappings.json instead')),
     },
     ANY_CASE,

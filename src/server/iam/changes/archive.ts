@@ -26,7 +26,11 @@ export function exportIdentities(directory: Directory): Readonly<Record<ArchiveK
     mapped(all, ({ policies, updatedAt }) => ({ version: 1, policy: policies.join(','), updatedAt }));
   return {
     policies: Object.fromEntries(directory.policyNames.map((name) => [name, directory.policy(name)?.document])),
-    users: mapped(directory.users, ({ secretKey, isEnabled }) => ({ secretKey, status: enabledOr(isEnabled) })),
+    users: mapped(directory.users, ({ secretKey, isEnabled, sshKeys }) => ({
+      secretKey,
+      status: enabledOr(isEnabled),
+      sshKeys,
+    })),
     groups: mapped(directory.groups, ({ isEnabled, members, updatedAt }) => ({
       version: 1,
       status: enabledOr(isEnabled),
@@ -72,10 +76,10 @@ export async function importIdentities(
     };
     await apply({ kind: 'policies', name, policies: [] }, change, isEmpty);
   }
-  for (const [name, { secretKey, status }] of archive.users ?? [])
+  for (const [name, { secretKey, status, sshKeys }] of archive.users ?? [])
     await apply({ kind: 'users', name, policies: [] }, () => {
       grantor.checkUser(name);
-      return putUser(draft, name, { secretKey, isEnabled: status });
+      return putUser(draft, name, { secretKey, isEnabled: status, sshKeys });
     });
   for (const [name, { members, status }] of archive.groups ?? [])
     await apply({ kind: 'groups', name, policies: [] }, () => {

@@ -75,7 +75,7 @@ export class Grantor {
     this.checkNewKey(key);
   }
 
-  /** For setting a user's secret key. A new user can inherit policies that are still attached to the name. */
+  /** For a user's secret key or SSH key. A new user can inherit policies that are still attached to the name. */
   checkUser(name: string): void {
     if (this.#isUnlimited || name === this.who.accessKey || name === this.draft.root) return;
     const permissions = this.#permissionsOf({ user: name, groups: [], claims: {} }, undefined);

@@ -6,14 +6,22 @@ import type { Draft } from './draft.js';
 import { leaveGroup } from './groups.js';
 import { refuseRoot, refuseSiteKey, userOf } from './known.js';
 import { checkSecretKey, checkUserName } from './names.js';
+import { checkSshKeys } from './ssh-keys.js';
 
 const SECRET_LENGTH_MAX = 1024;
+
+interface UserFields {
+  readonly secretKey: string;
+  readonly isEnabled: boolean;
+  /** Undefined keeps those of an existing user. */
+  readonly sshKeys?: readonly string[] | undefined;
+}
 
 /** An existing user gets the new secret key and keeps their policies and groups. */
 export async function putUser(
   draft: Draft,
   name: string,
-  { secretKey, isEnabled }: { readonly secretKey: string; readonly isEnabled: boolean },
+  { secretKey, isEnabled, sshKeys }: UserFields,
 ): Promise<void> {
   refuseRoot(draft, name, 'To change the root user, restart the server with new root credentials');
   const existing = draft.directory.users.get(name);
@@ -24,10 +32,12 @@ export async function putUser(
       throw new StorageError('identity-refused', `${name} is already an access key and cannot also be a user name`);
   }
   checkSecretKey(secretKey, SECRET_LENGTH_MAX);
+  checkSshKeys(sshKeys ?? []);
   if (existing === undefined) await removeOrphans(draft, name);
   await draft.write(pathOf.user(name), {
     version: 1,
     credentials: { accessKey: name, secretKey, expiration: '1970-01-01T00:00:00Z', status: statusOf(isEnabled) },
+    sshKeys: sshKeys ?? existing?.sshKeys,
     createdAt: existing === undefined ? draft.updatedAt : existing.createdAt,
     updatedAt: draft.updatedAt,
   });

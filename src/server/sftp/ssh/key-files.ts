@@ -6,7 +6,7 @@ import type { ParsedKey } from 'ssh2';
 import { UsageError } from '../../../shared/base/index.js';
 import { documentText } from '../../../shared/encoding/index.js';
 import { sshString, uint32 } from '../data-types.js';
-import { parseKeyLine } from './public-keys.js';
+import { parseKeyLine } from '../../iam/index.js';
 
 const FILE_BYTES_MAX = 64 * 1024;
 
@@ -60,7 +60,7 @@ function openSshEd25519(key: KeyObject): string {
 
 export async function readAuthorities(file: string): Promise<KeyObject[]> {
   const lines = (await readLines('trusted-user-ca-key', file)).filter((line) => !line.startsWith('#'));
-  const keys = lines.flatMap((line) => parseKeyLine(line.replace(/^cert-authority\s+/, '')) ?? []);
+  const keys = lines.flatMap((line) => parseKeyLine(line.replace(/^cert-authority\s+/, ''))?.key ?? []);
   if (keys.length === 0 || keys.length < lines.length)
     throw new UsageError(
       `--sftp trusted-user-ca-key=${file} must have one Ed25519, ECDSA or RSA public key on each line`,

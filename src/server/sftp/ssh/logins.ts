@@ -7,6 +7,7 @@ import type { PublicKeyAuthContext } from 'ssh2';
 import { isStorageError, Slots, type Clock } from '../../../shared/base/index.js';
 import {
   LoginAttempts,
+  parseKeyLine,
   removeDerived,
   type Authority,
   type Changes,
@@ -18,11 +19,13 @@ import type { Credentials } from '../../s3/index.js';
 import type { SftpSettings } from '../settings.js';
 import { WireReader } from '../data-types.js';
 import { CERTIFICATE_SUFFIX, certifiedKey } from './certificates.js';
-import { isSameKey, isSignedBy, parseKeyLine, parseSignature, readKey, type PublicKey } from './public-keys.js';
+import { isSameKey, isSignedBy, parseSignature, readKey, type PublicKey } from './public-keys.js';
 
 export interface Login {
   readonly credentials: Credentials;
   readonly who: Requester;
+  /** The line of the built-in user's public key, if they logged in with one. */
+  readonly sshKey?: string;
 }
 
 export interface LoginTools {
@@ -36,6 +39,12 @@ const CREDENTIAL_OPTIONS = { seconds: String(24 * 3600), policy: '', revokeType:
 const KEY_LOOKUPS_AT_ONCE = 8;
 
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
+
+const lineOf = (offered: PublicKey, lines: readonly string[]): string | undefined =>
+  lines.find((line) => {
+    const known = parseKeyLine(line);
+    return known !== undefined && isSameKey(known.key, offered.key);
+  });
 
 function parseUser(user: string): { readonly name: string; readonly suffix: string | undefined } {
   const [, name = user, suffix] = /^(.*)=(ldap|svc)$/s.exec(user) ?? [];
@@ -74,7 +83,7 @@ export class Logins {
     const plainAlgorithm = algorithm.replace(CERTIFICATE_SUFFIX, '');
     this.#requireAllowed(plainAlgorithm);
     await this.tools.authority.ready();
-    const [key, owner] = await (isCertificate ? this.#ofCertificate(request, address) : this.#ofLdapKey(request));
+    const [key, owner] = await (isCertificate ? this.#ofCertificate(request, address) : this.#ofKey(request));
     const { signature: bytes, blob } = request;
     if (bytes === undefined || blob === undefined) return undefined;
     // ssh2 unwraps the signatures of plain keys only.
@@ -85,10 +94,12 @@ export class Logins {
   }
 
   /** False once the credentials have expired, or were disabled, replaced or removed. */
-  isValid({ who, credentials }: Login): boolean {
+  isValid({ who, credentials, sshKey }: Login): boolean {
+    const { authority } = this.tools;
     try {
-      this.tools.authority.confirm(who, credentials.secretKey, credentials.sessionToken);
-      return true;
+      authority.confirm(who, credentials.secretKey, credentials.sessionToken);
+      this.#requireEnabledOwner(who);
+      return sshKey === undefined || authority.sshKeysOf(who.user).includes(sshKey);
     } catch {
       return false;
     }
@@ -101,16 +112,9 @@ export class Logins {
   }
 
   async #checkPassword(user: string, password: string, address: string): Promise<Login | ExternalIdentity> {
-    const { authority } = this.tools;
     const { name, suffix } = parseUser(user);
-    const isAccessKey = Boolean(authority.parentOf(name));
-    if (suffix === 'ldap' || (suffix === undefined && !isAccessKey && authority.sources().ldap !== undefined)) {
-      try {
-        return await this.#ldap.identify({ name, password, address });
-      } catch (error) {
-        if (suffix === 'ldap' || (await authority.findSecret(name)) === undefined) throw error;
-      }
-    }
+    const identity = await this.#tryLdap(name, suffix, () => this.#ldap.identify({ name, password, address }));
+    if (identity !== undefined) return identity;
     const login = await this.#builtIn(name);
     if (!timingSafeEqual(digest(login.credentials.secretKey), digest(password)))
       throw new Error('the password is incorrect');
@@ -125,22 +129,52 @@ export class Logins {
     return [certifiedKey(key.data, use), await this.#builtIn(name)];
   }
 
-  async #ofLdapKey({ username, key }: PublicKeyAuthContext): Promise<[PublicKey, ExternalIdentity]> {
+  async #ofKey({ username, key }: PublicKeyAuthContext): Promise<[PublicKey, Login | ExternalIdentity]> {
+    const { authority } = this.tools;
     const { name, suffix } = parseUser(username);
-    if (suffix === 'svc') throw new Error('a built-in user needs a password or a certificate');
     const offered = readKey(new WireReader(key.data));
+    const identity = await this.#tryLdap(name, suffix, () => this.#ofLdapKey(name, offered));
+    if (identity !== undefined) return [offered, identity];
+    const login = await this.#builtIn(name);
+    const sshKey = lineOf(offered, authority.sshKeysOf(name));
+    if (sshKey === undefined) throw new Error('the key is not an SSH key of this user; see `mts admin user sshkey`');
+    return [offered, { ...login, sshKey }];
+  }
+
+  async #ofLdapKey(name: string, offered: PublicKey): Promise<ExternalIdentity> {
     const identity = await this.#keyLookups.run(async () => this.#ldap.lookUp(name));
-    const known = Object.entries(identity?.claims ?? {})
+    const lines = Object.entries(identity?.claims ?? {})
       .flatMap(([claim, values]) => (claim.toLowerCase() === 'ldapattrib_sshpublickey' ? values : []))
-      .flatMap((line) => parseKeyLine(String(line)) ?? []);
-    if (identity === undefined || !known.some((one) => isSameKey(one, offered.key)))
+      .map(String);
+    if (identity === undefined || lineOf(offered, lines) === undefined)
       throw new Error('the key is not an sshPublicKey of this LDAP user; user_dn_attributes must list that attribute');
-    return [offered, identity];
+    return identity;
+  }
+
+  /** Undefined if the login continues as that of a built-in user or access key. */
+  async #tryLdap(
+    name: string,
+    suffix: string | undefined,
+    identify: () => Promise<ExternalIdentity>,
+  ): Promise<ExternalIdentity | undefined> {
+    const { authority } = this.tools;
+    const mayBeLdap = suffix === undefined && !authority.parentOf(name) && authority.sources().ldap !== undefined;
+    try {
+      return suffix === 'ldap' || mayBeLdap ? await identify() : undefined;
+    } catch (error) {
+      if (suffix === 'ldap' || (await authority.findSecret(name)) === undefined) throw error;
+      return undefined;
+    }
+  }
+
+  /** S3 accepts the signature of a disabled user's access key, and only denies its requests. Throws account-disabled. */
+  #requireEnabledOwner({ user }: Requester): void {
+    this.tools.authority.secretOf(user);
   }
 
   get #ldap(): LdapSource {
     const { ldap } = this.tools.authority.sources();
-    if (ldap === undefined) throw new Error('LDAP is not configured; built-in users need a password or a certificate');
+    if (ldap === undefined) throw new Error('LDAP is not configured');
     return ldap;
   }
 
@@ -154,7 +188,9 @@ export class Logins {
     const secretKey = await authority.findSecret(accessKey);
     if (secretKey === undefined) throw new Error('the user does not exist');
     try {
-      return { who: authority.requester(accessKey, ''), credentials: { accessKey, secretKey, sessionToken: '' } };
+      const who = authority.requester(accessKey, '');
+      this.#requireEnabledOwner(who);
+      return { who, credentials: { accessKey, secretKey, sessionToken: '' } };
     } catch (error) {
       throw isStorageError(error, 'token-invalid') ? new Error('temporary credentials cannot log in') : error;
     }

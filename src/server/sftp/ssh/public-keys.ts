@@ -1,5 +1,6 @@
 /** SSH public keys and signatures (RFC 4253, 5656, 8332 and 8709). ssh2 leaves their verification to its caller. */
-import { createPublicKey, verify, type JsonWebKey, type KeyObject } from 'node:crypto';
+import { verify, type KeyObject } from 'node:crypto';
+import { curveBits, readSshKey } from '../../iam/index.js';
 import { WireReader } from '../data-types.js';
 
 /** With the type of key that makes the signature, and its hash. */
@@ -26,38 +27,14 @@ export interface Signature {
   readonly dsaEncoding: 'der' | 'ieee-p1363';
 }
 
-const curveBits = (name: string): number => Number(/^ecdsa-sha2-nistp(256|384|521)$/.exec(name)?.[1] ?? 0);
-
 /** Reads the fields that follow the type. Throws if they are invalid or the type is not supported. */
 export function readKey(reader: WireReader, type = reader.text()): PublicKey {
-  return { type, key: createPublicKey({ format: 'jwk', key: readJwk(reader, type) }) };
-}
-
-function readJwk(reader: WireReader, type: string): JsonWebKey {
-  const field = (): string => reader.bytes().toString('base64url');
-  if (type === 'ssh-ed25519') return { kty: 'OKP', crv: 'Ed25519', x: field() };
-  if (type === 'ssh-rsa') return { kty: 'RSA', e: field(), n: field() };
-  const bits = curveBits(type);
-  if (bits === 0 || reader.text() !== `nistp${bits}`) throw new Error('the key type is not supported');
-  const point = reader.bytes().subarray(1);
-  const half = point.length >> 1;
-  return { kty: 'EC', crv: `P-${bits}`, x: point.toString('base64url', 0, half), y: point.toString('base64url', half) };
+  return { type, key: readSshKey(type, () => reader.bytes()) };
 }
 
 /** KeyObject.equals leaves an OpenSSL error behind for keys of different types, which fails a later operation. */
 export const isSameKey = (one: KeyObject, other: KeyObject): boolean =>
   one.export({ format: 'der', type: 'spki' }).equals(other.export({ format: 'der', type: 'spki' }));
-
-/** `TYPE BASE64 [COMMENT]`. Undefined for any other line, such as one with options, which would not be enforced. */
-export function parseKeyLine(line: string): KeyObject | undefined {
-  const [name, encoded = ''] = line.trim().split(/\s+/);
-  try {
-    const { type, key } = readKey(new WireReader(Buffer.from(encoded, 'base64')));
-    return type === name ? key : undefined;
-  } catch {
-    return undefined;
-  }
-}
 
 export function parseSignature(encoded: Buffer): Signature {
   const reader = new WireReader(encoded);

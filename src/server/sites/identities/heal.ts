@@ -37,12 +37,12 @@ const groupContent = (isEnabled: boolean, members: readonly string[]): string =>
 
 /** Keyed, because the permission to compare sites must not allow guessing secret keys. */
 function accountContent(
-  { accessKey, secretKey, isEnabled, parent, expiresMs, sessionToken }: Account,
+  { accessKey, secretKey, isEnabled, parent, expiresMs, sessionToken, sshKeys = [] }: Account,
   siteSecret?: string,
 ): string {
   if (siteSecret === undefined) return String(isEnabled);
   const policy = canonicalJson(sessionPolicyOf(sessionToken));
-  const text = JSON.stringify([accessKey, secretKey, parent, Math.floor((expiresMs ?? 0) / 1000), policy]);
+  const text = JSON.stringify([accessKey, secretKey, parent, Math.floor((expiresMs ?? 0) / 1000), policy, ...sshKeys]);
   return `${Number(isEnabled)}${createHmac('sha256', siteSecret).update(text).digest('base64url').slice(0, 22)}`;
 }
 

@@ -162,7 +162,7 @@ export function changeIn(context: SiteContext, item: IdentityItem): IdentityChan
     case 'policy':
       return policyChange(item.name, item.policy);
     case 'iam-user':
-      return userChange(present(item.iamUser, 'iamUser'));
+      return userChange(present(item.iamUser, 'iamUser'), item.mts.sshKeys);
     case 'group-info':
       return groupChange(present(item.groupInfo, 'groupInfo').updateReq, item.mts.isComplete);
     case 'policy-mapping':
@@ -221,13 +221,22 @@ export function policyChange(name: string, policy: unknown): IdentityChange {
   return { kind: 'policy', name, apply: (draft) => writePolicy(draft, name, document) };
 }
 
-function userChange({ accessKey: name, isDeleteReq, userReq }: NonNullable<IdentityItem['iamUser']>): IdentityChange {
+function userChange(
+  { accessKey: name, isDeleteReq, userReq }: NonNullable<IdentityItem['iamUser']>,
+  sshKeys: readonly string[] | undefined,
+): IdentityChange {
   if (isDeleteReq) return removal({ kind: 'user', name });
   const { secretKey, status } = present(userReq, 'userReq');
-  const apply = (draft: Draft): Promise<void> =>
-    secretKey === ''
-      ? setUserStatus(draft, name, present(status, 'status'))
-      : putUser(draft, name, { secretKey, isEnabled: status === true });
+  const apply = (draft: Draft): Promise<void> => {
+    if (secretKey === '') return setUserStatus(draft, name, present(status, 'status'));
+    // MinIO sends no SSH keys, and forgets a removal that it cannot deliver, so another secret key may be another user's.
+    const isSameUser = draft.directory.users.get(name)?.secretKey === secretKey;
+    return putUser(draft, name, {
+      secretKey,
+      isEnabled: status === true,
+      sshKeys: isSameUser ? sshKeys : (sshKeys ?? []),
+    });
+  };
   return { kind: 'user', name, apply };
 }
 

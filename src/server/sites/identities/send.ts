@@ -98,7 +98,11 @@ async function sendUser(sending: Sending): Promise<void> {
   const userReq = user && { secretKey: user.secretKey, status: user.isEnabled ? 'enabled' : 'disabled' };
   const groups = user === undefined && !peer.isMts ? await outdatedGroups(sending) : [];
   try {
-    await send({ type: 'iam-user', iamUser: { accessKey: entry.name, isDeleteReq: user === undefined, userReq } });
+    await send({
+      type: 'iam-user',
+      iamUser: { accessKey: entry.name, isDeleteReq: user === undefined, userReq },
+      mts: { sshKeys: user?.sshKeys ?? [] },
+    });
   } finally {
     for (const name of groups) await renewGroup(sending, name);
   }

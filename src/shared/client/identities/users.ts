@@ -18,6 +18,14 @@ export interface AdoptedRoot {
   readonly accessKeys: number;
 }
 
+export interface SshKey {
+  /** As `ssh-keygen -l` prints it. */
+  readonly fingerprint: string;
+  readonly type: string;
+  readonly comment: string;
+  readonly publicKey: string;
+}
+
 export class Users {
   constructor(private readonly calls: IdentityCalls) {}
 
@@ -45,6 +53,20 @@ export class Users {
    */
   async adoptRoot(accessKey: string, secretKey: string): Promise<AdoptedRoot> {
     return this.calls.json('POST', 'mts/former-root', { body: await this.calls.seal({ accessKey, secretKey }) });
+  }
+
+  /** Only mts has the calls for SSH keys. */
+  async sshKeys(accessKey: string): Promise<readonly SshKey[]> {
+    return (await this.calls.json<{ keys: SshKey[] }>('GET', 'mts/ssh-keys', { query: { accessKey } })).keys;
+  }
+
+  addSshKey(accessKey: string, publicKey: string): Promise<SshKey> {
+    const body = Buffer.from(JSON.stringify({ publicKey }));
+    return this.calls.json('PUT', 'mts/ssh-keys', { query: { accessKey }, body });
+  }
+
+  async removeSshKey(accessKey: string, fingerprint: string): Promise<void> {
+    await this.calls.bytes('DELETE', 'mts/ssh-keys', { query: { accessKey, fingerprint } });
   }
 
   /** Also deletes the user's access keys. */

@@ -22,8 +22,8 @@ const TABLE = `
   ConfigUpdate: GET idp-config/, PUT idp-config/, POST idp-config/, DELETE idp-config/, POST mts/former-root
   ConfigUpdate: GET mts/dead-letters, POST mts/dead-letters/replay, POST mts/dead-letters/remove
   ListUsers: GET list-users
-  GetUser: GET user-info?accessKey=bob
-  CreateUser: PUT add-user?accessKey=bob
+  GetUser: GET user-info?accessKey=bob, GET mts/ssh-keys
+  CreateUser: PUT add-user?accessKey=bob, PUT mts/ssh-keys, DELETE mts/ssh-keys
   EnableUser: PUT set-user-status?accessKey=bob&status=enabled
   DisableUser: PUT set-user-status?accessKey=bob&status=disabled
   DeleteUser: DELETE remove-user

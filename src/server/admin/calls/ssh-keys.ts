@@ -1,0 +1,35 @@
+/** `mts/ssh-keys`: the SSH public keys of a built-in user. */
+import { addSshKey, parseKeyLine, removeSshKey, userOf } from '../../iam/index.js';
+import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
+import { readPlain, requiredParameter, textIn } from '../sealed.js';
+import { grantorOf } from './grantor.js';
+import { refuseParentsCredentials } from './users.js';
+
+export async function listSshKeys({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const name = requiredParameter(request, 'accessKey');
+  const { sshKeys = [] } = userOf({ directory: await changes.directory(), root: changes.root }, name);
+  return { json: { keys: sshKeys.map(wireKey) } };
+}
+
+/** A key logs in as the user, so adding one has the limits of setting the user's secret key. */
+export async function putSshKey({ changes, authority }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const name = requiredParameter(request, 'accessKey');
+  refuseParentsCredentials(request, name, 'SSH keys');
+  const line = (textIn(await readPlain(request), 'publicKey') ?? '').trim();
+  await changes.make((draft) => {
+    grantorOf(authority, request, draft).checkUser(name);
+    return addSshKey(draft, name, line);
+  });
+  return { json: wireKey(line) };
+}
+
+export async function deleteSshKey({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const [name, fingerprint] = [requiredParameter(request, 'accessKey'), requiredParameter(request, 'fingerprint')];
+  await changes.make((draft) => removeSshKey(draft, name, fingerprint));
+  return { empty: 204 };
+}
+
+function wireKey(publicKey: string): object {
+  const { fingerprint, type, comment } = parseKeyLine(publicKey) ?? {};
+  return { fingerprint, type, comment, publicKey };
+}
