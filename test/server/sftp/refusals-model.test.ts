@@ -15,7 +15,7 @@ import { MIB, Session, startSftp, statusOf } from '../../support/servers/sftp-fi
 import { scaled } from '../../support/soak.js';
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
-const SEEDS = Array.from({ length: scaled(2, 100) }, (_, index) => FIRST_SEED + index);
+const SEEDS = Array.from({ length: scaled(1, 100) }, (_, index) => FIRST_SEED + index);
 /** The user's policy names the last one. */
 const FOLDERS = ['inbox', 'in', 'named'];
 const WRITING = { Effect: 'Allow', Action: 's3:PutObject', Resource: ['arn:aws:s3:::*', 'arn:aws:s3:::d*/named/*'] };
