@@ -10,7 +10,9 @@ import {
 
 export default class VersionEnable extends MtsCommand<typeof VersionEnable> {
   static override summary = 'Enable bucket versioning.';
-  static override description = `From now on, overwritten and deleted objects are kept as noncurrent versions. ${EXIT_HELP}`;
+  static override description =
+    'From now on, overwritten and deleted objects are kept as noncurrent versions. The flags replace all earlier ' +
+    `exclusions. ${EXIT_HELP}`;
   static override args = { target: argument('ALIAS/BUCKET') };
   static override flags = {
     'excluded-prefixes': Flags.string({

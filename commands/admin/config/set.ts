@@ -10,7 +10,9 @@ import {
 
 export default class AdminConfigSet extends SettingsCommand<typeof AdminConfigSet> {
   static override summary = 'Set server configuration values.';
-  static override description = `Without KEY=VALUE, lists the available settings. Settings that you do not specify are unchanged. ${EXIT_HELP}`;
+  static override description =
+    'Without KEY=VALUE, lists the available settings. Settings that you do not specify are unchanged, except that a ' +
+    `new target and compression are enabled unless you add enable=off. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
     subsystem: argument('SUBSYSTEM, or SUBSYSTEM:NAME for a named target', 'optional'),
@@ -39,7 +41,7 @@ export default class AdminConfigSet extends SettingsCommand<typeof AdminConfigSe
     const text = [...words, ...(file === undefined ? [] : linesOf(file))].join(' ');
     if (!text.includes('=')) return this.describe(alias, words, env);
     const configuration = await this.configuration(alias);
-    const applied = await configuration.set(text).catch(failWith('Unable to change the settings.'));
+    const applied = await configuration.set(text, this.noteDisabled).catch(failWith('Unable to change the settings.'));
     this.sayApplied(
       applied,
       {},

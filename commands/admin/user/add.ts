@@ -14,7 +14,7 @@ export default class AdminUserAdd extends AdminCommand<typeof AdminUserAdd> {
   static override summary = "Add a user, or change a user's secret key.";
   static override description =
     "A new user has no permissions until a policy is attached to the user or to one of the user's groups; see " +
-    `\`admin policy attach\`. An existing user keeps their policies and groups. ${EXIT_HELP}`;
+    `\`admin policy attach\`. An existing user keeps their status, policies, groups and keys. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
     user: argument('user name (access key)', 'optional'),
@@ -36,10 +36,10 @@ export default class AdminUserAdd extends AdminCommand<typeof AdminUserAdd> {
     const [target = '', ...given] = await this.given();
     const { users } = await this.identities(target);
     const [accessKey = '', secretKey = ''] = await this.#keys(given);
-    await users.add(accessKey, secretKey).catch(failWith('Unable to add the user.'));
+    const status = await users.add(accessKey, secretKey).catch(failWith('Unable to add the user.'));
     this.say(
-      { status: 'success', accessKey, secretKey, userStatus: 'enabled' },
-      `Added user \`${accessKey}\` successfully.`,
+      { status: 'success', accessKey, secretKey, userStatus: status ?? 'enabled' },
+      `Added user \`${accessKey}\` successfully.${status === 'disabled' ? ' The user is still disabled.' : ''}`,
     );
   }
 

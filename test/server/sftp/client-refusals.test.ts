@@ -14,6 +14,7 @@ import { reservePort } from '../../support/ports.js';
 import { keysOf, policyOf } from '../../support/servers/access-fixture.js';
 import { ACCESS_KEY, SECRET_KEY } from '../../support/servers/server-process.js';
 import { MIB, sftpOptions, testFolder } from '../../support/servers/sftp-fixture.js';
+import { IS_SOAK } from '../../support/soak.js';
 import { until } from '../../support/wait.js';
 
 const PYTHON = join(import.meta.dirname, '../../../node_modules/.cache/test-python/bin/python');
@@ -96,11 +97,13 @@ async function startOn(drives: string): Promise<readonly [Expectation, port: num
 
 async function expectRefusals(expectUpload: Expectation, port: number, loseQuorum: () => unknown): Promise<void> {
   await expectUpload(true, '/docs', 2 * MIB + 1);
-  await expectUpload(false, '/docs', 9, '.denied');
-  await expectUpload(false, '/docs', 9, 'n'.repeat(256));
-  await expectUpload(false, '/absent', 9);
   await expectUpload(false, '/small', 101);
-  await expectUpload(false, '/large', 2 * MIB + 1);
+  if (IS_SOAK) {
+    await expectUpload(false, '/docs', 9, '.denied');
+    await expectUpload(false, '/docs', 9, 'n'.repeat(256));
+    await expectUpload(false, '/absent', 9);
+    await expectUpload(false, '/large', 2 * MIB + 1);
+  }
   await loseQuorum();
   const health = `http://127.0.0.1:${port}/minio/health/cluster`;
   await until(async () => (await fetch(health)).status === 503, 'the write quorum is lost');

@@ -69,6 +69,7 @@ it('throttles wrong passwords, also concurrent ones and those with a suffix', as
     parentOf: () => '',
     sources: () => ({}),
     findSecret: () => 'right',
+    secretOf: () => undefined,
     requester: () => ({}),
   };
   const logins = new Logins({ authorities: [], signatureAlgorithms: [] }, {

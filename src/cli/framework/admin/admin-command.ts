@@ -21,6 +21,9 @@ export interface AdminTarget {
 }
 
 export abstract class AdminCommand<T extends typeof Command> extends MtsCommand<T> {
+  protected readonly noteDisabled = (target: string): void =>
+    this.note({ status: 'success', disabled: target }, `${target} stays disabled; add enable=on to enable it.`);
+
   /** The server of `ALIAS[/BUCKET/PREFIX]`. Throws a Failure for an unknown alias. */
   protected async target(text: string, use: LocationUse = 'look'): Promise<AdminTarget> {
     const { s3, alias, bucket, key } = this.server(text, use);

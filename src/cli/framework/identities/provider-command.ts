@@ -27,7 +27,7 @@ export abstract class ProviderCommand<T extends typeof Command> extends AdminCom
       throw new UsageError('The LDAP configuration cannot have a name.', 'Specify settings as KEY=VALUE.');
     const { providers } = await this.identities(alias);
     const all = [...(isNamed ? rest.slice(1) : rest), ...(file === undefined ? [] : linesOf(file))].join(' ');
-    const isApplied = await providers[verb](type, isNamed ? (rest[0] ?? '') : '', all).catch(
+    const isApplied = await providers[verb](type, isNamed ? (rest[0] ?? '') : '', all, this.noteDisabled).catch(
       failWith(`Unable to ${verb} the ${WORDS[type]} configuration.`),
     );
     this.#sayApplied(alias, isApplied);

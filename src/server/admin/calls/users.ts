@@ -38,11 +38,10 @@ export async function addUser({ changes, authority }: AdminContext, request: Adm
   request.demand(isOwn ? ['CreateUser', 'ChangeMyPassword'] : ['CreateUser'], { unlessDenied: isOwn });
   refuseParentsCredentials(request, name, 'secret key');
   const members = await readSealed(request);
-  const user = {
-    secretKey: textIn(members, 'secretKey') ?? '',
-    isEnabled: isEnabledBy(textIn(members, 'status') ?? 'enabled'),
-  };
+  const [secretKey = '', status] = [textIn(members, 'secretKey'), textIn(members, 'status')];
+  const isEnabled = status === undefined ? undefined : isEnabledBy(status);
   await changes.make((draft) => {
+    const user = { secretKey, isEnabled: isEnabled ?? draft.directory.users.get(name)?.isEnabled ?? true };
     refuseExisting(request, draft.directory.users.has(name), `The user ${name}`);
     grantorOf(authority, request, draft).checkUser(name);
     if (draft.directory.users.get(name)?.isEnabled === !user.isEnabled && !isOwn)

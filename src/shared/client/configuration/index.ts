@@ -65,8 +65,16 @@ export class Configuration {
     return this.#calls.sealedText('GET', 'get-config-kv', { query: { key } });
   }
 
-  set(text: string): Promise<Applied> {
-    return this.#change('PUT', 'set-config-kv', text);
+  async set(text: string, onDisabled?: (name: string) => void): Promise<Applied> {
+    const { keepingDisabled } = await import('./keep-disabled.js');
+    const lines: string[] = [];
+    for (const line of text.split(/\r?\n/)) {
+      const [, name, settings = ''] = /^\s*(\S+)\s+(.+)$/.exec(line) ?? [];
+      lines.push(
+        name === undefined ? line : `${name} ${await keepingDisabled(this.#calls, name, settings, onDisabled)}`,
+      );
+    }
+    return this.#change('PUT', 'set-config-kv', lines.join('\n'));
   }
 
   reset(text: string): Promise<Applied> {

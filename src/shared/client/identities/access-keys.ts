@@ -1,7 +1,9 @@
 /** Access keys (service accounts), which belong to a user, and temporary credentials. */
 import { randomInt } from 'node:crypto';
-import { isS3Error } from '../errors.js';
+import { responseBytes } from '../admin/response.js';
+import { isS3Error, S3Error } from '../errors.js';
 import type { Query } from '../sign.js';
+import { namesMts } from '../versions/description.js';
 import type { IdentityCalls } from './calls.js';
 import type { Directory } from './policies.js';
 
@@ -88,7 +90,10 @@ export class AccessKeys {
   }
 
   async edit(accessKey: string, change: AccessKeyChange): Promise<void> {
-    const body = await this.calls.seal(change);
+    const body = await this.calls.seal({
+      ...change,
+      newPolicy: change.newPolicy ?? (await this.#policyToRepeat(accessKey)),
+    });
     await this.calls.bytes('POST', 'update-service-account', { query: { accessKey }, body });
   }
 
@@ -153,6 +158,22 @@ export class AccessKeys {
   async revokeTemporary(user = '', tokenType?: string, directory: Directory = 'builtin'): Promise<void> {
     const query = { user, tokenRevokeType: tokenType ?? '', fullRevoke: tokenType === undefined ? 'true' : undefined };
     await this.calls.bytes('POST', `revoke-tokens/${directory}`, { query });
+  }
+
+  /** MinIO removes a policy that an update omits, which gives the key all permissions of its owner. mts keeps it. */
+  async #policyToRepeat(accessKey: string): Promise<object | undefined> {
+    try {
+      const response = await this.calls.send('GET', 'info-service-account', { query: { accessKey } });
+      const bytes = await responseBytes(response);
+      if (namesMts(response.headers['server'])) return undefined;
+      const { impliedPolicy, policy } = JSON.parse(await this.calls.unseal(bytes)) as AccessKeyDetails;
+      return impliedPolicy ? undefined : (JSON.parse(policy) as object);
+    } catch (cause) {
+      if (!isS3Error(cause, 'AccessDenied')) throw cause;
+      if (namesMts(cause.fields.Server)) return undefined;
+      const Message = `${cause.message} On MinIO, an edit also needs admin:ListServiceAccounts, to keep the key's policy.`;
+      throw new S3Error(cause.status, { ...cause.fields, Message });
+    }
   }
 
   async #listed<T>(path: string, whose: KeyOwners, query: Query, names = 'users'): Promise<T | undefined> {

@@ -55,7 +55,10 @@ export class IdentityCalls {
 
   /** Decrypts the response, which may be empty. */
   async sealedText(method: Method, path: string, options?: CallOptions): Promise<string> {
-    const bytes = await this.bytes(method, path, options);
+    return this.unseal(await this.bytes(method, path, options));
+  }
+
+  async unseal(bytes: Buffer): Promise<string> {
     return bytes.length === 0 ? '' : (await unsealPayload(this.#secret, bytes)).toString('utf8');
   }
 

@@ -70,7 +70,6 @@ export class Identities {
       report === undefined || report.added?.[kind]?.includes(name) === true;
     for (const [group] of disabled.groups.filter(([name]) => isIn('groups', name)))
       await this.groups.setStatus(group, 'disabled').catch(notDisabled(group));
-    // It also removes the policy of a key if an update does not repeat it.
     for (const [key, newPolicy] of disabled.accessKeys.filter(([name]) => isIn('serviceAccounts', name)))
       await this.accessKeys.edit(key, { newStatus: 'off', newPolicy }).catch(notDisabled(key));
     return report;

@@ -47,8 +47,15 @@ export class IdentityProviders {
   }
 
   /** Like `add`, for an existing provider. */
-  async update(type: ProviderType, name: string, settings: string): Promise<boolean> {
-    return this.#changed('POST', type, name, await this.calls.seal(settings));
+  async update(
+    type: ProviderType,
+    name: string,
+    settings: string,
+    onDisabled?: (name: string) => void,
+  ): Promise<boolean> {
+    const { keepingDisabled } = await import('../configuration/keep-disabled.js');
+    const kept = await keepingDisabled(this.calls, `identity_${type}:${name}`, settings, onDisabled);
+    return this.#changed('POST', type, name, await this.calls.seal(kept));
   }
 
   /** Returns the same as `add`. */

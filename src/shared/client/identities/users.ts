@@ -1,4 +1,7 @@
 /** The server's own users. */
+import { isRejectionStatus } from '../../base/index.js';
+import { isS3Error } from '../errors.js';
+import { namesMts } from '../versions/description.js';
 import type { IdentityCalls } from './calls.js';
 
 export type AccountStatus = 'enabled' | 'disabled';
@@ -29,10 +32,23 @@ export interface SshKey {
 export class Users {
   constructor(private readonly calls: IdentityCalls) {}
 
-  /** For an existing user, changes only the secret key. */
-  async add(accessKey: string, secretKey: string): Promise<void> {
-    const body = await this.calls.seal({ secretKey, status: 'enabled' });
-    await this.calls.bytes('PUT', 'add-user', { query: { accessKey }, body });
+  /**
+   * For an existing user, changes only the secret key. Returns the user's status, unless the caller may not read it. MinIO
+   * needs a status, so there such a caller enables the user.
+   */
+  async add(accessKey: string, secretKey: string): Promise<AccountStatus | undefined> {
+    const status = await this.info(accessKey).then(
+      (user): AccountStatus => (user.status === 'disabled' ? 'disabled' : 'enabled'),
+      (error: unknown) => {
+        if (!isS3Error(error) || !isRejectionStatus(error.status)) throw error;
+        return error.code === 'AccessDenied' && namesMts(error.fields.Server) ? undefined : ('enabled' as const);
+      },
+    );
+    await this.calls.bytes('PUT', 'add-user', {
+      query: { accessKey },
+      body: await this.calls.seal({ secretKey, status }),
+    });
+    return status;
   }
 
   async list(): Promise<Readonly<Record<string, UserInfo>>> {

@@ -14,11 +14,21 @@ const opened = async (asked: ReceivedRequest | undefined): Promise<unknown> =>
   JSON.parse((await unsealPayload(SECRET, asked?.body ?? Buffer.alloc(0))).toString());
 
 it('encrypts the secret key of a new user with that of the caller', async () => {
-  await withServer([answer(200)], async (s3, asked) => {
+  await withServer([answer(404, '{"Code":"XMinioAdminNoSuchUser"}'), answer(200)], async (s3, asked) => {
     await new Identities(s3).users.add('alice', 'alice12345');
-    expect(asked[0]).toMatchObject({ method: 'PUT', url: '/minio/admin/v3/add-user?accessKey=alice' });
-    expect(asked[0]?.body.includes('alice12345')).toBe(false);
-    expect(await opened(asked[0])).toEqual({ secretKey: 'alice12345', status: 'enabled' });
+    expect(asked[1]).toMatchObject({ method: 'PUT', url: '/minio/admin/v3/add-user?accessKey=alice' });
+    expect(asked[1]?.body.includes('alice12345')).toBe(false);
+    expect(await opened(asked[1])).toEqual({ secretKey: 'alice12345', status: 'enabled' });
+  });
+});
+
+it('edits a key whose policy it may not read only on mts, which keeps the policy', async () => {
+  const denial = (server: string): Reply => answer(403, '{"Code":"AccessDenied","Message":"Denied."}', { server });
+  await withServer([denial('MinIO'), denial('mts'), answer(204)], async (s3, asked) => {
+    const edit = (): Promise<void> => new Identities(s3).accessKeys.edit('app', { newStatus: 'on' });
+    await expect(edit()).rejects.toThrow('admin:ListServiceAccounts');
+    await edit();
+    expect(asked.map(({ method }) => method)).toEqual(['GET', 'GET', 'POST']);
   });
 });
 
@@ -72,14 +82,18 @@ it('disables imported entries that were disabled in the archive', async () => {
     { name: 'iam-assets/svcaccts.json', bytes: json({ old: { status: 'off' }, lost: { status: 'off' } }) },
   ]);
   const report = { added: { groups: ['away', 'staff'], serviceAccounts: ['old'] } };
-  await withServer([answer(200, JSON.stringify(report)), answer(200), answer(204)], async (s3, asked) => {
-    expect(await new Identities(s3).import(archive)).toEqual(report);
-    expect(asked.slice(1).map(({ url }) => url.replace('/minio/admin/v3/', ''))).toEqual([
-      'set-group-status?group=away&status=disabled',
-      'update-service-account?accessKey=old',
-    ]);
-    expect(await opened(asked[2])).toMatchObject({ newStatus: 'off' });
-  });
+  await withServer(
+    [answer(200, JSON.stringify(report)), answer(200), await sealed({ impliedPolicy: true }), answer(204)],
+    async (s3, asked) => {
+      expect(await new Identities(s3).import(archive)).toEqual(report);
+      expect(asked.slice(1).map(({ url }) => url.replace('/minio/admin/v3/', ''))).toEqual([
+        'set-group-status?group=away&status=disabled',
+        'info-service-account?accessKey=old',
+        'update-service-account?accessKey=old',
+      ]);
+      expect(await opened(asked[3])).toEqual({ newStatus: 'off' });
+    },
+  );
 });
 
 it('encrypts provider settings, and reports whether they take effect immediately', async () => {
