@@ -87,7 +87,9 @@ const isDirectory = async (s3: S3Calls, path: Path): Promise<boolean> => isInPol
  */
 export async function keepDirectory(s3: S3Calls, path: Path, state: 'absent' | 'prefix'): Promise<void> {
   try {
-    if (path.key === '' || isInPolicy(s3, path) || (await s3.storedFolder(path)) !== state) return;
+    // The policy keeps it for a user who uploads, but one who empties it may share it with others.
+    if (path.key === '' || (state === 'prefix' && isInPolicy(s3, path))) return;
+    if ((await s3.storedFolder(path)) !== state) return;
     await s3.call('PUT', { bucket: path.bucket, key: prefixOf(path) });
   } catch {
     // The user may not be allowed to store a marker.
