@@ -8,13 +8,16 @@ import { fileAttributes, parseFileAttributes } from '../../../../src/cli/operati
 import { applyFileAttributes } from './scene-copies.js';
 
 describe('content types', () => {
-  it('are guessed from names', () => {
-    expect(['a.txt', 'b.JPG', 'noext', 'x.unknown'].map(contentTypeOf)).toEqual([
-      'text/plain',
-      'image/jpeg',
-      'application/octet-stream',
-      'application/octet-stream',
-    ]);
+  it.each([
+    ['a.txt', 'text/plain'],
+    ['b.JPG', 'image/jpeg'],
+    ['a.js', 'application/javascript'],
+    ['feed.atom', 'application/atom+xml'],
+    ['film.en.vtt', 'text/vtt'],
+    ['list.m3u8', 'application/vnd.apple.mpegurl'],
+    ...['html', '.html', 'a.html/b', 'x.unknown', 'x.constructor'].map((name) => [name, 'application/octet-stream']),
+  ])('are guessed from the name %s', (name, type) => {
+    expect(contentTypeOf(name)).toBe(type);
   });
 });
 
