@@ -41,7 +41,7 @@ import { SigningKeys } from './signature/sigv4/signing-key.js';
 import type { AuthContext, Verified } from './signature/sigv4/verify.js';
 import { handleSts, isStsRequest, STS_BODY_BYTES_MAX } from './sts/service.js';
 import type { Traffic } from './traffic.js';
-import { websiteBucket } from './website/host.js';
+import { websiteTarget } from './website/host.js';
 import { serveWebsite } from './website/serve.js';
 
 interface S3HandlerOptions extends ResponderOptions, Omit<S3Context, 'encryptsAll' | 'compression' | 'events'> {
@@ -127,6 +127,8 @@ class S3Handler {
   async answer(message: IncomingMessage, response: ServerResponse, websiteDomains?: readonly string[]): Promise<void> {
     const { clock, traffic, tracer } = this.#options;
     const exchange = new Exchange(message, response, this.#nextId(), clock.monotonicMs(), websiteDomains !== undefined);
+    // No signature protects a website, so the origins that the S3 API allows by default do not apply.
+    if (exchange.isWebsite) exchange.corsRules = [];
     // Connection errors are handled by the body reader or the response writer.
     message.on('error', ignore);
     response.on('error', ignore);
@@ -142,9 +144,9 @@ class S3Handler {
         await this.#responder.send(exchange, { status: 200 });
         return;
       }
-      request = { ...request, target: parseTarget(message.url ?? '/', this.#hostBucket(message, websiteDomains)) };
+      request = { ...request, target: this.#targetOf(message, websiteDomains) };
       if (message.headers.origin !== undefined)
-        exchange.corsRules = await corsRulesOf(this.#context.store, request.target.bucket);
+        exchange.corsRules = (await corsRulesOf(this.#context.store, request.target.bucket)) ?? exchange.corsRules;
       const answer = isPreflight(message)
         ? preflight(message, exchange.corsRules)
         : await (exchange.isWebsite ? this.#handleWebsite(request, exchange) : this.#handle(request, exchange));
@@ -157,15 +159,10 @@ class S3Handler {
     }
   }
 
-  #hostBucket({ headers: { host } }: IncomingMessage, websiteDomains: readonly string[] | undefined): string {
-    if (websiteDomains === undefined) return bucketOfHost(host, this.#options.domains ?? []);
-    const bucket = websiteBucket(host, websiteDomains);
-    if (bucket === '')
-      throw new S3Error(
-        'NoSuchBucket',
-        `No website has this host name. Sites are served at BUCKET.${websiteDomains[0]}.`,
-      );
-    return bucket;
+  #targetOf({ url = '/', headers }: IncomingMessage, websiteDomains: readonly string[] | undefined): RequestTarget {
+    return websiteDomains === undefined
+      ? parseTarget(url, bucketOfHost(headers.host, this.#options.domains ?? []))
+      : websiteTarget(url, headers.host, websiteDomains);
   }
 
   #handleWebsite(raw: RawRequest, exchange: Exchange): Promise<S3Response> {

@@ -51,7 +51,7 @@ export class Responder {
       ...answer.headers,
     };
     // The AWS SDKs read the region from any response, including an error.
-    if (this.#options.region !== '') headers['x-amz-bucket-region'] = this.#options.region;
+    if (this.#options.region !== '' && !exchange.isWebsite) headers['x-amz-bucket-region'] = this.#options.region;
     if (exchange.corsRules === undefined) corsHeaders(message, headers, this.#options.origins);
     else Object.assign(headers, bucketCorsHeaders(message, exchange.corsRules));
     // Browsers never navigate with an Authorization header. PDF files have no origin, and their viewer fails in a

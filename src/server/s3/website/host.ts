@@ -1,4 +1,6 @@
 /** The host names of websites. The operator lists them, so no user can claim the console's by creating a bucket. */
+import { S3Error } from '../errors.js';
+import { parseTarget, type RequestTarget } from '../request/query.js';
 
 /**
  * The bucket that a Host header names: `BUCKET.DOMAIN`, or a domain itself for the bucket with that full name. Empty for
@@ -9,4 +11,13 @@ export function websiteBucket(host: string | undefined, domains: readonly string
   if (domains.includes(name)) return name.includes('.') ? name : '';
   const longest = Math.max(0, ...domains.filter((domain) => name.endsWith(`.${domain}`)).map(({ length }) => length));
   return longest === 0 ? '' : name.slice(0, -longest - 1);
+}
+
+/** The query belongs to the page's scripts, so it is never decoded. @throws S3Error NoSuchBucket, BadRequest */
+export function websiteTarget(url: string, host: string | undefined, domains: readonly string[]): RequestTarget {
+  const bucket = websiteBucket(host, domains);
+  if (bucket === '')
+    throw new S3Error('NoSuchBucket', `No website has this host name. Sites are served at BUCKET.${domains[0]}.`);
+  const [path = '', rawQuery = ''] = url.split(/\?(.*)/s);
+  return { ...parseTarget(path, bucket), rawQuery };
 }

@@ -3,14 +3,16 @@ import type { RoutingRule } from '../../../shared/bucket/index.js';
 import { clientOf } from '../../../shared/net/index.js';
 import type { S3Response } from '../handler.js';
 import { trimKey } from '../parameters/values.js';
-import { decodeHeaderText } from '../request/headers.js';
 import { encodePath } from '../request/query.js';
 import type { RawRequest } from '../request/request.js';
 
 /** Keeps `?`, `#` and escapes, which sites use in replacements such as `#!/`. */
 const asUrl = (text: string): string => encodeURI(text).replace(/%25([\da-f]{2})/gi, '%$1');
 
-const queryOf = ({ target }: RawRequest): string => target.rawQuery && `?${asUrl(decodeHeaderText(target.rawQuery))}`;
+/** The query as it was sent. Only bytes that a browser would have escaped are escaped. */
+const queryOf = ({ target: { rawQuery } }: RawRequest): string =>
+  rawQuery &&
+  `?${rawQuery.replace(/[^!-~]|["#<>]/g, (byte) => `%${Buffer.from(byte, 'latin1').toString('hex').toUpperCase()}`)}`;
 
 export const redirectTo = (location: string, status = 301): S3Response => ({ status, headers: { Location: location } });
 

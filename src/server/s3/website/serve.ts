@@ -11,6 +11,7 @@ import { REDIRECT_KEY } from '../parameters/metadata.js';
 import { checkBucketName, checkKey, trimKey } from '../parameters/values.js';
 import { Query } from '../request/query.js';
 import { header, type RawRequest } from '../request/request.js';
+import { asPage, discard } from './page.js';
 import { folderRedirect, redirectTo, ruleRedirect } from './redirects.js';
 
 type Pipeline = (request: RawRequest) => Promise<S3Response> | S3Response;
@@ -68,7 +69,8 @@ class PageRequest {
   }
 
   async #page(key: string): Promise<S3Response> {
-    const passed = (await this.#isRangeCurrent(key)) ? [...CONDITIONS, 'range'] : CONDITIONS;
+    const names = (await this.#isRangeCurrent(key)) ? [...CONDITIONS, 'range'] : CONDITIONS;
+    const passed = this.#headers((name) => names.includes(name));
     const response = await this.#read(key, this.request.method, passed).catch(async (error: unknown) => {
       // Ranges and conditions do not apply to a redirect.
       const head = [412, 416].includes(toS3Error(error).status) ? await this.#read(key, 'HEAD') : undefined;
@@ -79,9 +81,13 @@ class PageRequest {
     if (response.status === 206 && !this.#matchesIfRange(response))
       return discard(response).then(() => this.#page(key));
     const location = response.headers?.[REDIRECT_KEY];
-    if (location === undefined) return response;
+    if (location === undefined) return this.#asPage(key, response);
     await discard(response);
     return redirectTo(location);
+  }
+
+  #asPage(key: string, object: S3Response): Promise<S3Response> {
+    return asPage(object, (range) => this.#read(key, 'GET', { range }));
   }
 
   /** Browsers resume downloads with If-Range, which the S3 API does not have. */
@@ -94,9 +100,10 @@ class PageRequest {
   }
 
   async #errorDocument({ status, code }: S3Error): Promise<S3Response | undefined> {
-    const { errorKey } = this.website;
-    const page = errorKey === undefined ? undefined : await this.#readIfPublic(trimKey(errorKey), this.request.method);
-    if (page === undefined) return undefined;
+    const key = trimKey(this.website.errorKey ?? '');
+    const object = await this.#readIfPublic(key, this.request.method);
+    if (object === undefined) return undefined;
+    const page = await this.#asPage(key, object);
     // Its validators and lifetime would apply to the missing page.
     const headers = Object.entries(page.headers ?? {}).filter(([name]) => name.startsWith('Content-'));
     return { ...page, status, headers: { ...Object.fromEntries(headers), 'x-amz-error-code': code } };
@@ -111,7 +118,11 @@ class PageRequest {
     }
   }
 
-  async #read(key: string, method: string, passed: readonly string[] = []): Promise<S3Response> {
+  #headers(isWanted: (name: string) => boolean): IncomingHttpHeaders {
+    return Object.fromEntries(Object.entries(this.request.message.headers).filter(([name]) => isWanted(name)));
+  }
+
+  async #read(key: string, method: string, passed: IncomingHttpHeaders = {}): Promise<S3Response> {
     try {
       // This also keeps an empty key from being routed as a listing.
       checkKey(key);
@@ -119,9 +130,7 @@ class PageRequest {
       throw new S3Error('NoSuchKey');
     }
     const { message, target } = this.request;
-    const headers: IncomingHttpHeaders = Object.fromEntries(
-      Object.entries(message.headers).filter(([name]) => CONTEXT_HEADERS.test(name) || passed.includes(name)),
-    );
+    const headers = { ...this.#headers((name) => CONTEXT_HEADERS.test(name)), ...passed };
     return this.pipeline({
       method,
       message: { headers, rawHeaders: [], socket: message.socket },
@@ -131,11 +140,3 @@ class PageRequest {
 }
 
 const isAbsent = ({ status }: S3Error): boolean => status === 403 || status === 404;
-
-/** Closes the object behind a response. A generator that was never started would skip its cleanup. */
-async function discard({ body }: S3Response): Promise<void> {
-  if (typeof body !== 'object' || body instanceof Uint8Array) return;
-  const pieces = body.stream[Symbol.asyncIterator]();
-  await pieces.next();
-  await pieces.return?.();
-}

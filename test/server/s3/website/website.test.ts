@@ -1,7 +1,9 @@
 import {
   DeleteBucketWebsiteCommand,
   GetBucketWebsiteCommand,
+  PutBucketCorsCommand,
   PutBucketWebsiteCommand,
+  PutObjectCommand,
   type RoutingRule,
   type WebsiteConfiguration,
 } from '@aws-sdk/client-s3';
@@ -186,6 +188,68 @@ it('exposes nothing of the S3 API or the console, and escapes keys', async () =>
     body: '<PublicAccessBlockConfiguration><RestrictPublicBuckets>true</RestrictPublicBuckets></PublicAccessBlockConfiguration>',
   });
   expect(await outcome('/')).toBe('403 AccessDenied');
+});
+
+it('ignores any query, and passes it on unchanged in redirects', async () => {
+  const { outcome } = await openSite(['index.html', 'docs/index.html']);
+  for (const query of ['off=50%-x', 'q=caf%E9', '%', '%zz=%u20ac', 'a[]=1&a[]={2}|^', '?=&&', 'response-expires=%00'])
+    expect([await outcome(`/?${query}`), await outcome(`/docs?${query}`)]).toEqual([
+      '200 index.html',
+      `302 /docs/?${query}`,
+    ]);
+});
+
+it("lets other origins read a response only by the bucket's CORS rules", async () => {
+  const { get, server } = await openSite(['index.html', 'docs/index.html']);
+  const allowed = async (origin: string): Promise<unknown[]> => {
+    const responses = await Promise.all([
+      ...['/', '/docs', '/missing', '/private'].map((path) => get(path, { origin })),
+      get('/', { origin, 'access-control-request-method': 'GET' }, 'OPTIONS'),
+    ]);
+    return [...new Set(responses.map(({ headers }) => headers['access-control-allow-origin']))];
+  };
+  const origin = 'https://app.test';
+  expect(await allowed(origin)).toEqual([undefined]);
+  for (const { headers } of [await get('/%', { origin }), await get('/', { origin, host: 'other.test' })])
+    expect(Object.keys(headers).join()).not.toContain('access-control');
+  const CORSRules = [{ AllowedOrigins: [origin], AllowedMethods: ['GET'] }];
+  await server.s3().send(new PutBucketCorsCommand({ Bucket: 'site', CORSConfiguration: { CORSRules } }));
+  expect([await allowed(origin), await allowed('https://other.test')]).toEqual([[origin], [undefined]]);
+});
+
+it('sends the headers of a page, and none about its storage', async () => {
+  const { get, put } = await openSite([]);
+  const ofPage = { 'cache-control': 'max-age=5', 'content-language': 'de', 'content-disposition': 'inline' };
+  await put('a', { ...ofPage, 'x-amz-tagging': 'a=b', 'x-amz-meta-mc-attrs': 'uid:0', 'x-amz-meta-build': '7' });
+  const { headers } = await get('/a');
+  expect(headers).toMatchObject({ ...ofPage, 'x-amz-meta-build': '7' });
+  expect(Object.keys(headers).filter((name) => /tagging|mc-attrs/.test(name))).toEqual([]);
+});
+
+it('declares UTF-8 for text that has no other encoding', async () => {
+  const { get, s3 } = await openSite([]);
+  for (const [ContentType, Body, added] of [
+    ['text/html', '<p>Grüße', true],
+    ['text/html', '<meta charset="UTF-8">', true],
+    ['text/plain', '€'.repeat(500_000), true],
+    ['text/plain', 'Write <meta charset=gbk>', true],
+    ['application/javascript', '"€"', true],
+    ['text/css', '', false],
+    ['text/html', '<META http-equiv="Content-Type" content="text/html; charset=gbk">', false],
+    ['text/css', '@charset "iso-8859-1";', false],
+    ['text/xml', '<?xml version="1.0" encoding="koi8-r"?>', false],
+    ['text/plain', Buffer.from('café', 'latin1'), false],
+    ['text/plain; Charset=shift_jis', 'text', false],
+    ['image/png', 'text', false],
+  ] as const) {
+    await s3.send(new PutObjectCommand({ Bucket: 'site', Key: 'a', ContentType, Body }));
+    const responses = [await get('/a'), await get('/a', {}, 'HEAD')];
+    if (Body.length > 0) responses.push(await get('/a', { range: 'bytes=1-2' }));
+    for (const { headers } of responses)
+      expect(headers['content-type'], String(Body).slice(0, 40)).toBe(ContentType + (added ? '; charset=utf-8' : ''));
+    expect(responses[0]!.body === String(Body)).toBe(true);
+    expect((await get('/a', { 'if-none-match': '*' })).headers['content-type']).toBeUndefined();
+  }
 });
 
 it('serves a listed domain from the bucket of that name, also after a restart', async () => {
