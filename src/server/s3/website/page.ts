@@ -21,6 +21,8 @@ export async function asPage(
   readRange: (range: string) => Promise<S3Response>,
 ): Promise<S3Response> {
   const headers = Object.fromEntries(Object.entries(object.headers ?? {}).filter(([name]) => PAGE_HEADERS.test(name)));
+  // A cache would replace the type that it has stored, and lose the charset.
+  if (object.status === 304) delete headers['Content-Type'];
   const page = { ...object, headers };
   const { 'Content-Type': type = '', 'Content-Encoding': encoding, 'Content-Length': length } = headers;
   if (!TEXT.test(type) || /;\s*charset=/i.test(type) || encoding !== undefined || length === '0') return page;
