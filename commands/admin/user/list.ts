@@ -12,7 +12,7 @@ export default class AdminUserList extends AdminCommand<typeof AdminUserList> {
   static override summary = 'List users.';
   static override description =
     "Shows each user's status and directly attached policies. Policies inherited from groups are not shown. LDAP " +
-    `and OpenID users are not listed. ${EXIT_HELP}`;
+    `users are listed if they have a policy; OpenID users are not. ${EXIT_HELP}`;
   static override hiddenAliases = ['admin:user:ls'];
   static override args = {
     target: argument('ALIAS'),

@@ -9,7 +9,7 @@ import {
   type TemporaryCredentials,
   type TemporaryCredentialOptions,
 } from './accounts/temporary.js';
-import { openToken, type Claims } from './accounts/session-token.js';
+import { ldapNameClaims, openToken, type Claims } from './accounts/session-token.js';
 import type { Identities } from './identities.js';
 import type { ConditionValues } from './policy/condition-values.js';
 import type { AccessRequest, Decision } from './policy/access-request.js';
@@ -332,7 +332,7 @@ export class Authority {
     if (claims === undefined) throw refusedToken('it was signed with a different key');
     const policy = policyIn(claims);
     const session: Session = {
-      claims,
+      claims: account.ldapNames ? { ...claims, ...ldapNameClaims(account.ldapNames) } : claims,
       policy: policy && { ...policy, origin: { kind: 'session', name: account.accessKey } },
     };
     this.#sessions.set(account, session);

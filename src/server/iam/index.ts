@@ -33,7 +33,7 @@ export * from './changes/archive.js';
 export { ARCHIVE_KINDS, readArchiveFile, type ArchiveKind, type IdentityArchive } from './changes/archive-schema.js';
 export { CONSOLE_SESSION, Grantor } from './changes/grantor.js';
 export * from './changes/groups.js';
-export { syncLdapUsers } from './changes/external-users.js';
+export { syncLdapNames, syncLdapUsers } from './changes/external-users.js';
 export { accessKeyNotFound, accessKeyOf, knownGroup, policyOf, userOf } from './changes/known.js';
 export * from './changes/policies.js';
 export { adoptRoot } from './changes/root.js';

@@ -82,6 +82,12 @@ export class LdapServer extends ServiceProcess {
     return { program: SLAPD, args: ['-h', urls, '-f', join(this.folder, 'slapd.conf'), '-d', '0'] };
   }
 
+  /** The settings as environment variables of a server. */
+  environment(changed: Readonly<Record<string, string>> = {}): Record<string, string> {
+    const settings = Object.entries({ ...this.settings, ...changed });
+    return Object.fromEntries(settings.map(([key, value]) => [`MINIO_IDENTITY_LDAP_${key.toUpperCase()}`, value]));
+  }
+
   /** Settings of `identity_ldap` for it. */
   get settings(): Readonly<Record<string, string>> {
     return {

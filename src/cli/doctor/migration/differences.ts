@@ -236,6 +236,13 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     area: 'authentication',
+    subject: '`ldap:username` and `aws:username` of an LDAP user',
+    onMinio: 'The name as it was typed',
+    onMts: 'The name as the directory spells it. Home folders and policy conditions must have that spelling',
+    affects: ldap,
+  },
+  {
+    area: 'authentication',
     subject: 'Provider timeout',
     onMinio: 'Up to 30 s per request',
     onMts: '10 s per login',

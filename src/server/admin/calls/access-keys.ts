@@ -30,6 +30,7 @@ import {
 } from '../sealed.js';
 import { wireTime } from '../drive-json.js';
 import { grantorOf } from './grantor.js';
+import { ldapName } from './ldap-names.js';
 
 /** Means "never expires" in fields where clients expect a time. */
 const NEVER = '1970-01-01T00:00:00Z';
@@ -166,17 +167,21 @@ export async function accessKeyInfo({ changes }: AdminContext, request: AdminReq
     ...infoOf(directory, account),
     userType: directory.accessKeys.has(accessKey) && account.expiresMs === undefined ? 'Service Account' : 'STS',
     userProvider: provider,
-    ldapSpecificInfo: provider === 'ldap' ? { username: text('ldapUsername') } : {},
+    ldapSpecificInfo: provider === 'ldap' ? { username: account.ldapNames?.[0] ?? text('ldapUsername') } : {},
     openIDSpecificInfo: provider === 'openid' ? { userID: text('sub'), displayName: text('name') } : {},
   });
 }
 
-export async function listServiceAccounts({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function listServiceAccounts(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const asked = request.query.get('user') ?? '';
   const isOwn = asked === '' || asked === request.who.accessKey || asked === request.who.user;
   request.demandForKeysOf(isOwn ? request.who.user : asked, 'ListServiceAccounts');
-  const directory = await changes.directory();
-  const accounts = keysOf(directory, isOwn ? request.who.user : asked).map((account) => ({
+  const directory = await context.changes.directory();
+  const named = isOwn ? request.who.user : asked;
+  const isKnown =
+    named === context.changes.root || directory.users.has(named) || directory.derivedFrom(named).length > 0;
+  const user = isKnown ? named : ((await ldapName(context, 'user', named)) ?? named);
+  const accounts = keysOf(directory, user).map((account) => ({
     parentUser: account.parent,
     accountStatus: account.isEnabled ? 'on' : 'off',
     impliedPolicy: sessionPolicyOf(account.sessionToken) === undefined,

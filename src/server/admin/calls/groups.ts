@@ -4,15 +4,23 @@ import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { invalidArgument } from '../errors.js';
 import { isEnabledBy, readPlain, textIn, textsIn, requiredParameter } from '../sealed.js';
 import { refuseExisting } from './create-only.js';
+import { ldapHolders, ldapName } from './ldap-names.js';
 
-export async function listGroups({ changes }: AdminContext): Promise<AdminResponse> {
-  return { json: [...(await changes.directory()).groups.keys()].sort() };
+/** As in MinIO, LDAP groups that have a policy are listed by their DN, without members. */
+export async function listGroups(context: AdminContext): Promise<AdminResponse> {
+  const { groups } = await context.changes.directory();
+  return { json: [...new Set([...groups.keys(), ...(await ldapHolders(context, 'group')).keys()])].sort() };
 }
 
-export async function groupInfo({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const name = requiredParameter(request, 'group');
-  const directory = await changes.directory();
-  const { isEnabled, members, updatedAt } = knownGroup({ directory }, name);
+export async function groupInfo(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const asked = requiredParameter(request, 'group');
+  const directory = await context.changes.directory();
+  const dn = directory.groups.has(asked) ? undefined : await ldapName(context, 'group', asked);
+  const name = dn ?? asked;
+  const { isEnabled, members, updatedAt } =
+    dn === undefined
+      ? knownGroup({ directory }, name)
+      : { isEnabled: true, members: [], updatedAt: directory.groupAttachments.get(dn)?.updatedAt };
   const policy = directory.groupAttachments.get(name)?.policies.join(',') ?? '';
   return { json: { name, status: isEnabled ? 'enabled' : 'disabled', members, policy, updatedAt } };
 }

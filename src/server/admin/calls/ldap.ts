@@ -5,6 +5,7 @@ import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError, invalidArgument } from '../errors.js';
 import { sealedJson } from '../sealed.js';
 import { keysOf, listKeysOf, issueAccessKey, temporaryOf, wireKeys } from './access-keys.js';
+import { ldapName } from './ldap-names.js';
 import { associate, ATTACH, DETACH, entitiesResponse, ofGroup } from './policies.js';
 
 function ldapOf({ authority }: AdminContext): LdapSource {
@@ -25,9 +26,12 @@ export const attachToExternalUser = (context: AdminContext, request: AdminReques
 export const detachFromExternalUser = (context: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
   const ldap = ldapOf(context);
   return associate(context, request, DETACH, async (named) => {
-    if ('group' in named) return { externalGroup: normalName(named.group) ?? nobody('group', named.group) };
+    if ('group' in named) {
+      const group = (await ldapName(context, 'group', named.group)) ?? normalName(named.group);
+      return { externalGroup: group ?? nobody('group', named.group) };
+    }
     const left = ldap.isUser(named.user) ? normalName(named.user) : undefined;
-    return { externalUser: (await ldap.userNamed(named.user)) ?? left ?? nobody('user', named.user) };
+    return { externalUser: (await ldapName(context, 'user', named.user)) ?? left ?? nobody('user', named.user) };
   });
 };
 
@@ -43,14 +47,14 @@ export const externalEntities = async (context: AdminContext, request: AdminRequ
   const directory = await context.changes.directory();
   return entitiesResponse(context, request, {
     ofUser: async (name) => {
-      const known = await ldap.lookUp(name);
-      const user = known?.user ?? normalName(name) ?? name;
+      const known = await ldap.find(name);
+      const user = known?.user ?? (await ldapName(context, 'user', name)) ?? name;
       const policies = directory.externalAttachments.get(user)?.policies ?? [];
       const memberOfMappings = (known?.groups ?? []).flatMap((group) => ofGroup(directory, group, readableName));
       if (policies.length + memberOfMappings.length === 0) return [];
       return [{ user: readableName(user), policies, ...(memberOfMappings.length > 0 && { memberOfMappings }) }];
     },
-    ofGroup: (name) => ofGroup(directory, normalName(name) ?? name, readableName),
+    ofGroup: async (name) => ofGroup(directory, (await ldapName(context, 'group', name)) ?? name, readableName),
     holdersOf: (policy) => {
       const { users, groups } = holdersOf({ directory }, policy);
       return {
@@ -63,7 +67,7 @@ export const externalEntities = async (context: AdminContext, request: AdminRequ
 
 export const createExternalUserKey = (context: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
   const ldap = ldapOf(context);
-  return issueAccessKey(context, request, (name) => ldap.lookUp(name));
+  return issueAccessKey(context, request, (name) => ldap.find(name));
 };
 
 export const listExternalUserKeys = async (context: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
@@ -73,21 +77,21 @@ export const listExternalUserKeys = async (context: AdminContext, request: Admin
   return listKeysOf(context, request, {
     parameter: 'userDNs',
     all: [...new Set([...externalAttachments.keys(), ...parents])].filter((name) => ldap.isUser(name)),
-    find: (name) => ldap.userNamed(name),
+    find: (name) => ldapName(context, 'user', name),
     shown: readableName,
   });
 };
 
 /** The access keys of one user: by default the requester. */
 export async function listKeysOfExternalUser(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const ldap = ldapOf(context);
+  ldapOf(context);
   const { query, who } = request;
   const named = query.get('userDN') || who.user;
   const listType = query.get('listType') || 'all';
   request.demandForKeysOf(normalName(named) ?? named, 'ListServiceAccounts');
   if (!['all', 'sts-only', 'svcacc-only'].includes(listType))
     throw invalidArgument('The list type must be all, sts-only or svcacc-only.');
-  const user = (await ldap.userNamed(named)) ?? nobody('user', named);
+  const user = (await ldapName(context, 'user', named)) ?? nobody('user', named);
   const directory = await context.changes.latest();
   return sealedJson(request, {
     serviceAccounts: wireKeys(listType === 'sts-only' ? [] : keysOf(directory, user)),

@@ -93,14 +93,14 @@ export const policyEntities = async (context: AdminContext, request: AdminReques
   const directory = await context.changes.directory();
   return entitiesResponse(context, request, {
     ofUser: (user) => Promise.resolve(ofUser(directory, user)),
-    ofGroup: (group) => ofGroup(directory, group),
+    ofGroup: (group) => Promise.resolve(ofGroup(directory, group)),
     holdersOf: (policy) => holdersOf({ directory }, policy),
   });
 };
 
 interface Entities {
   readonly ofUser: (name: string) => Promise<readonly object[]>;
-  readonly ofGroup: (name: string) => readonly object[];
+  readonly ofGroup: (name: string) => Promise<readonly object[]>;
   readonly holdersOf: (policy: string) => { readonly users: readonly string[]; readonly groups: readonly string[] };
 }
 
@@ -123,7 +123,7 @@ export async function entitiesResponse(
   return sealedJson(request, {
     timestamp: new Date(context.clock.now()).toISOString(),
     ...(users.length > 0 && { userMappings: (await Promise.all(users.map(entities.ofUser))).flat() }),
-    ...(groups.length > 0 && { groupMappings: groups.flatMap(entities.ofGroup) }),
+    ...(groups.length > 0 && { groupMappings: (await Promise.all(groups.map(entities.ofGroup))).flat() }),
     ...(mappings.length > 0 && { policyMappings: mappings }),
   });
 }

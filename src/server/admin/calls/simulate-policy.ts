@@ -1,11 +1,10 @@
 /** `mts/simulate-policy`: the server's decision on a request of any user, and the statement that makes it. */
-import { isStorageError, StorageError } from '../../../shared/base/index.js';
+import { isStorageError, shortened, StorageError } from '../../../shared/base/index.js';
 import {
   accessKeyNotFound,
   citedStatement,
   explain,
   knownGroup,
-  normalName,
   plainRequester,
   userOf,
   type Requester,
@@ -26,6 +25,7 @@ import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
 import { invalidArgument } from '../errors.js';
 import { readPlain, validMembers } from '../sealed.js';
 import { questionOf, questionSchema } from './access-question.js';
+import { ldapName } from './ldap-names.js';
 
 const bodySchema = defineSchema((v) =>
   v.fields({
@@ -46,8 +46,14 @@ export async function simulatePolicy(context: AdminContext, request: AdminReques
   // Only the members of a directory's groups have the key aws:groups.
   if (subject.group?.includes('=') === false)
     described.conditions = new Map([['aws:groups', []], ...(described.conditions ?? [])]);
-  const question = questionOf(described);
+  // Policies name a resource by its ARN.
+  const arn = described.action.startsWith('kms:') ? /^arn:minio:kms:::/ : /^arn:aws:s3:::/;
+  const question = questionOf({ ...described, bucket: described.bucket.replace(arn, '') });
   const { action, bucket, key } = question;
+  if (bucket !== '' && !action.startsWith('kms:') && !/^(?!arn:)[a-z\d][\w.:-]*[a-z\d]$/i.test(bucket))
+    throw invalidArgument(
+      `${JSON.stringify(shortened(bucket))} is not a bucket name. Specify BUCKET, BUCKET/KEY or arn:aws:s3:::BUCKET/KEY, without wildcards.`,
+    );
   if (subject.anonymous && !action.startsWith('s3:')) throw invalidArgument('Only S3 requests can be anonymous.');
   const result = await requesterOf(context, request, subject).then(
     (who) => resultOn(context, request, who, question),
@@ -70,24 +76,24 @@ export async function simulatePolicy(context: AdminContext, request: AdminReques
 
 /** undefined for an anonymous request. Throws account-disabled, and the errors for unknown names. */
 async function requesterOf(
-  { authority, changes }: AdminContext,
+  context: AdminContext,
   request: AdminRequest,
   { user, group, accessKey }: Subject,
 ): Promise<Requester | undefined> {
   if (!user && !group && !accessKey) return undefined;
   request.demand([user ? 'GetUser' : group ? 'GetGroup' : 'ListServiceAccounts']);
+  const { authority, changes } = context;
   const directory = await changes.directory();
   if (group) {
-    const inDirectory = normalName(group);
-    if (inDirectory !== undefined && directory.groupAttachments.has(inDirectory))
-      return plainRequester('', [inDirectory]);
+    const inDirectory = await ldapName(context, 'group', group);
+    if (inDirectory !== undefined) return plainRequester('', [inDirectory]);
     if (!knownGroup({ directory }, group).isEnabled)
       throw new StorageError('account-disabled', `The group ${group} is disabled`);
     return plainRequester('', [group]);
   }
   const { ldap } = authority.sources();
   if (user && user !== changes.root && !directory.users.has(user)) {
-    const external = await ldap?.lookUp(user);
+    const external = await ldap?.find(user);
     if (external === undefined) userOf({ directory, root: changes.root }, user);
     else return { ...plainRequester(external.user, external.groups), claims: external.claims };
   }

@@ -13,21 +13,26 @@ import { invalidArgument } from '../errors.js';
 import { isEnabledBy, readSealed, sealedJson, textIn, requiredParameter } from '../sealed.js';
 import { refuseExisting } from './create-only.js';
 import { grantorOf } from './grantor.js';
+import { ldapHolders, ldapName } from './ldap-names.js';
 
-export async function listUsers({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const directory = await changes.directory();
+/** As in MinIO, LDAP users who have a policy are listed by their DN. */
+export async function listUsers(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const directory = await context.changes.directory();
   const bucket = request.query.get('bucket');
-  const names = [...directory.users.keys()].filter((name) => bucket === undefined || concerns(directory, name, bucket));
+  const all = [...directory.users.keys(), ...(await ldapHolders(context, 'user')).keys()];
+  const names = all.filter((name) => bucket === undefined || concerns(directory, name, bucket));
   return sealedJson(request, Object.fromEntries(names.sort().map((name) => [name, wireUser(directory, name)])));
 }
 
 /** Users may view their own account. */
-export async function userInfo({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function userInfo(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const { changes } = context;
   const name = requiredParameter(request, 'accessKey');
   request.demand(['GetUser'], { unlessDenied: name === request.who.accessKey });
   const directory = await changes.directory();
-  userOf({ directory, root: changes.root }, name);
-  return { json: wireUser(directory, name) };
+  const dn = name.includes('=') && !directory.users.has(name) ? await ldapName(context, 'user', name) : undefined;
+  if (dn === undefined) userOf({ directory, root: changes.root }, name);
+  return { json: wireUser(directory, dn ?? name) };
 }
 
 /** Users may change their own secret key, but not with one of their access keys. */
@@ -85,11 +90,11 @@ function refuseOneself({ who }: AdminRequest, name: string): void {
 
 function wireUser(directory: Directory, name: string): object {
   const user = directory.users.get(name);
-  const attached = directory.userAttachments.get(name);
+  const attached = (user ? directory.userAttachments : directory.externalAttachments).get(name);
   const memberOf = directory.groupsOf(name);
   return {
     ...(attached !== undefined && { policyName: attached.policies.join(',') }),
-    status: user?.isEnabled === true ? 'enabled' : 'disabled',
+    status: user?.isEnabled === false ? 'disabled' : 'enabled',
     ...(memberOf.length > 0 && { memberOf }),
     updatedAt: attached?.updatedAt ?? user?.updatedAt,
   };

@@ -17,6 +17,8 @@ export interface Account {
   readonly parent: string;
   /** Groups attached to the credentials, such as those from LDAP. */
   readonly groups: readonly string[];
+  /** These replace the LDAP login names in the token, which a client may hold. Only mts stores them. */
+  readonly ldapNames?: readonly string[];
   /** The display name and description of an access key. */
   readonly name: string;
   readonly description: string;
@@ -109,6 +111,7 @@ export function accountOf(document: Document, name: string): Account | undefined
     sessionToken: textOf(credentials['sessionToken']),
     parent: textOf(credentials['parentUser']),
     groups: textsOf(credentials['groups']),
+    ...('mtsLdapNames' in credentials && { ldapNames: textsOf(credentials['mtsLdapNames']) }),
     name: textOf(credentials['name']),
     description: textOf(credentials['description']) || textOf(credentials['comment']),
     ...(sshKeys.length > 0 && { sshKeys }),

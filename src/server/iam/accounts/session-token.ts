@@ -20,3 +20,12 @@ export function sessionPolicyIn(claims: Claims): unknown {
     typeof encoded === 'string' ? tryParseJson(Buffer.from(encoded, 'base64').toString('utf8')) : undefined;
   return isRecord(document) && !isNoPolicy(document) ? document : undefined;
 }
+
+/** The claims for the login names of an LDAP user, the canonical one first. Only mts reads the aliases. */
+export const ldapNameClaims = ([ldapUsername, ...aliases]: readonly string[]): Claims => ({
+  ldapUsername,
+  ldapAliases: aliases.length === 0 ? undefined : aliases,
+});
+
+export const ldapNamesIn = ({ ldapUsername, ldapAliases }: Claims): readonly string[] =>
+  [ldapUsername, ldapAliases].flat().filter((name) => typeof name === 'string');

@@ -1,7 +1,7 @@
-/** Keeps the credentials of LDAP users in step with the directory: removes those of users who left, updates groups. */
+/** Keeps the credentials of LDAP users in step with the directory: their existence, groups and login names. */
 import { groupBy } from '../../../shared/base/index.js';
-import { objectOf, pathOf, type Account } from '../accounts/documents.js';
-import { tokenClaims } from '../accounts/session-token.js';
+import { objectOf, pathOf, type Account, type Document } from '../accounts/documents.js';
+import { ldapNamesIn, tokenClaims } from '../accounts/session-token.js';
 import type { LdapSource } from '../sources/ldap.js';
 import type { Changes, Draft } from './draft.js';
 import { removeDerived } from './users.js';
@@ -18,21 +18,51 @@ interface LdapSync {
 /** Throws if the directory is unreachable or shows no user base DN; nothing is removed then. */
 export async function syncLdapUsers(changes: Changes, ldap: LdapSource): Promise<LdapSync> {
   await ldap.checkUsersVisible();
+  const left: string[] = [];
+  const failures = await forEachUser(changes, ldap, async (user, accounts) => {
+    if (!(await followUser(changes, ldap, user, accounts))) left.push(user);
+  });
+  return { left, failures };
+}
+
+/**
+ * Gives credentials the current login names of their user. MinIO and mts 0.4 stored the name as it was typed. Throws
+ * if the directory is unreachable.
+ */
+export function syncLdapNames(changes: Changes, ldap: LdapSource, signal: AbortSignal): Promise<LdapSync['failures']> {
+  const namesIn = (account: Account): readonly string[] =>
+    account.ldapNames ?? ldapNamesIn(tokenClaims(account.sessionToken));
+  return forEachUser(changes, ldap, async (user, accounts) => {
+    const ofLdap = accounts.filter(({ sessionToken }) => 'ldapUser' in tokenClaims(sessionToken));
+    for (const [typed, some] of groupBy(ofLdap, (account) => namesIn(account)[0] ?? '')) {
+      if (signal.aborted) return;
+      const names = await ldap.namesOf(typed || undefined, user);
+      const stale = some.filter((account) => JSON.stringify(namesIn(account)) !== JSON.stringify(names));
+      // The time of the last change stays, so that a peer site's revocation is still the later change.
+      if (names.length > 0 && stale.length > 0)
+        await changes.make((draft) => amend(draft, stale, { mtsLdapNames: names }));
+    }
+  });
+}
+
+async function forEachUser(
+  changes: Changes,
+  ldap: LdapSource,
+  visit: (user: string, accounts: readonly Account[]) => Promise<void>,
+): Promise<LdapSync['failures']> {
   const { accessKeys, temporary } = await changes.latest();
   const derived = [...accessKeys.values(), ...temporary.values()].filter(({ parent }) => ldap.isUser(parent));
-  const byUser = groupBy(derived, ({ parent }) => parent);
-  const left: string[] = [];
   const failures: LdapSync['failures'][number][] = [];
-  for (const [user, accounts] of byUser) {
+  for (const [user, accounts] of groupBy(derived, ({ parent }) => parent)) {
     try {
-      if (!(await followUser(changes, ldap, user, accounts))) left.push(user);
+      await visit(user, accounts);
     } catch (error) {
       failures.push({ user, error });
       // An outage must not cost a timeout for every remaining user.
       if (failures.length % FAILURES_PER_CHECK === 0) await ldap.checkUsersVisible();
     }
   }
-  return { left, failures };
+  return failures;
 }
 
 /** False if the user has left. */
@@ -52,20 +82,25 @@ async function followUser(
   }
   const groups = await ldap.groupsOf(claimed('ldapUsername') ?? '', written);
   const stale = accounts.filter((account) => !isSame(account.groups, groups));
-  if (stale.length > 0) await changes.make((draft) => setGroups(draft, stale, groups));
+  if (stale.length > 0) await changes.make((draft) => amend(draft, stale, { groups }, { updatedAt: draft.updatedAt }));
   return true;
 }
 
 const isSame = (one: readonly string[], other: readonly string[]): boolean =>
   one.length === other.length && one.every((group) => other.includes(group));
 
-async function setGroups(draft: Draft, accounts: readonly Account[], groups: readonly string[]): Promise<void> {
+async function amend(
+  draft: Draft,
+  accounts: readonly Account[],
+  ofCredentials: Document,
+  ofDocument: Document = {},
+): Promise<void> {
   for (const { accessKey } of accounts) {
     const isKey = draft.directory.accessKeys.has(accessKey);
     const path = isKey ? pathOf.accessKey(accessKey) : pathOf.temporary(accessKey);
     const document = await draft.read(path);
     const credentials = objectOf(document?.['credentials']);
     if (credentials !== undefined)
-      await draft.write(path, { ...document, credentials: { ...credentials, groups }, updatedAt: draft.updatedAt });
+      await draft.write(path, { ...document, credentials: { ...credentials, ...ofCredentials }, ...ofDocument });
   }
 }

@@ -1,6 +1,6 @@
 /** The principals of bucket policies: which signed requests a Deny applies to. */
 import { matchesWildcard, shortened, type StepBudget } from '../../../shared/base/index.js';
-import type { Claims } from '../accounts/session-token.js';
+import { ldapNamesIn, type Claims } from '../accounts/session-token.js';
 import { normalName } from '../sources/distinguished-name.js';
 import type { Policy } from './policy.js';
 import { refuse } from './refusal.js';
@@ -35,7 +35,7 @@ export function principalNames({ accessKey, user, groups, claims }: Signer): Pri
     ...['username', 'preferred_username', 'email', 'sub', 'roleArn'].map((name) => claims[name]),
   );
   // The user may have logged in by another attribute than the one in their DN.
-  const names = 'ldapUser' in claims ? texts(claims['ldapUsername'], /^[^=]*=([^,]*)/.exec(user)?.[1], user) : [];
+  const names = 'ldapUser' in claims ? texts(...ldapNamesIn(claims), /^[^=]*=([^,]*)/.exec(user)?.[1], user) : [];
   return { exact, ofDirectory: [...names, ...groups.filter((group) => group.includes('='))].map(folded) };
 }
 

@@ -13,6 +13,9 @@ export function readableName(name: string): string {
   return bytesOf(name)?.toString('utf8') ?? name;
 }
 
+/** The value of the first attribute of a normalized DN: `zoë` for `uid=zo\c3\ab,ou=people`. */
+export const firstValue = (name: string): string => readableName(/=((?:\\.|[^\\,+])*)/.exec(name)?.[1] ?? '');
+
 /** True if `name` is `base` or in its subtree. Neither needs to be normalized. */
 export function isWithin(name: string, base: string): boolean {
   const [inner, outer] = [partsOf(name.toLowerCase()), partsOf(base.toLowerCase())];

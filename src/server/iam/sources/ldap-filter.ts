@@ -31,3 +31,24 @@ export function parseFilter(ldap: typeof Ldap, text: string): Ldap.Filter {
   decode(filter);
   return filter;
 }
+
+/** An attribute that a user filter compares with the login name. */
+export interface LoginAttribute {
+  readonly attribute: string;
+  /** The login name in a value: `ada` in `ada@example.org` for `(mail=%s@example.org)`. */
+  readonly nameIn: (value: string) => string | undefined;
+}
+
+/** In the order of the filter. */
+export function loginAttributes(filter: string): readonly LoginAttribute[] {
+  const literal = (text: string): string =>
+    text
+      .replace(/(?:\\[\da-f]{2})+/gi, (bytes) => Buffer.from(bytes.replaceAll('\\', ''), 'hex').toString())
+      .replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+  const comparisons = filter.matchAll(/(?:^|\()\s*([\w.;-]+)[^()=]*=([^()]*%s[^()]*)/g);
+  return [...comparisons].map(([, attribute = '', template = '']) => {
+    const source = template.split('%s').map((part) => part.split('*').map(literal).join('.*?'));
+    const pattern = new RegExp(`^${source.join('(.+)')}$`, 'isu');
+    return { attribute, nameIn: (value) => pattern.exec(value)?.[1] };
+  });
+}

@@ -5,8 +5,9 @@ import { checkServerIdentity, type ConnectionOptions } from 'node:tls';
 import type { Client } from 'ldapts';
 import { Slots, StorageError, UsageError, type Clock } from '../../../shared/base/index.js';
 import { trusted } from '../../../shared/net/index.js';
-import { isWithin, normalName } from './distinguished-name.js';
-import { escaped, parseFilter } from './ldap-filter.js';
+import { ldapNameClaims } from '../accounts/session-token.js';
+import { isWithin } from './distinguished-name.js';
+import { entryAt, loginNames, search, stillThere, type Entry, type Search } from './ldap-search.js';
 import { LoginAttempts } from './login-attempts.js';
 import {
   inTime,
@@ -24,25 +25,6 @@ export interface Login {
   /** Of the client. Failed logins from an address delay its next ones. */
   readonly address?: string;
 }
-
-/** The directory entry of a user or group. */
-interface Entry {
-  /** The normalized DN, under which policies are stored. */
-  readonly name: string;
-  /** The DN as the directory returns it. */
-  readonly written: string;
-  readonly attributes: readonly (readonly [name: string, values: readonly string[]])[];
-}
-
-/** In a filter, `%s` stands for the login name and `%d` for the user's DN. */
-interface Search {
-  readonly bases: readonly string[];
-  readonly filter: string;
-  readonly attributes?: readonly string[];
-}
-
-/** Asks for no attributes (RFC 4511, 4.5.1.8). */
-const NO_ATTRIBUTES = ['1.1'];
 
 /** Each login opens a connection to the directory, and anyone can request one. */
 const LOGINS_AT_ONCE = 8;
@@ -141,10 +123,19 @@ export class LdapSource implements IdentitySource<Login> {
     });
   }
 
+  /** Like `lookUp`, by login name or DN. */
+  find(name: string): Promise<ExternalIdentity | undefined> {
+    if (!this.isUser(name)) return this.lookUp(name);
+    return this.#ask(async (client) => {
+      const user = await entryAt(client, name, this.#users);
+      return user && this.#vouch(client, undefined, user);
+    });
+  }
+
   /** The normalized DN of a user, by login name or DN; undefined if the user is not found. */
   userNamed(name: string): Promise<string | undefined> {
     return this.#ask(async (client) => {
-      if (this.isUser(name)) return entryAt(client, name);
+      if (this.isUser(name)) return (await entryAt(client, name))?.name;
       const user = await this.#userCalled(client, name);
       return typeof user === 'string' ? undefined : user.name;
     });
@@ -152,20 +143,24 @@ export class LdapSource implements IdentitySource<Login> {
 
   /** The same for a group, by DN. */
   async groupNamed(name: string): Promise<string | undefined> {
-    return this.isGroup(name) ? this.#ask((client) => entryAt(client, name)) : undefined;
+    return this.isGroup(name) ? (await this.#ask((client) => entryAt(client, name)))?.name : undefined;
   }
 
   /** Whether the entry of a user still exists and matches the user filter. */
   hasUser(written: string): Promise<boolean> {
-    const filter = this.#users.filter.replaceAll('%s', '*');
-    return this.#ask(async (client) => (await entryAt(client, written, filter)) !== undefined);
+    return this.#ask(async (client) => (await entryAt(client, written, this.#users)) !== undefined);
   }
 
   /** The groups of a user, by login name and DN. */
   groupsOf(name: string, written: string): Promise<readonly string[]> {
     return this.#ask(async (client) =>
-      (await search(client, this.#groups, { name, written })).map((group) => group.name),
+      this.#groupsOf(client, await loginNames(client, this.#users, written, name), written),
     );
+  }
+
+  /** The login names of a user, the canonical one first; none if they have left. @param typed the name in their credentials */
+  namesOf(typed: string | undefined, written: string): Promise<readonly string[]> {
+    return this.#ask(async (client) => (await entryAt(client, written)) ? loginNames(client, this.#users, written, typed) : []);
   }
 
   isUser(name: string): boolean {
@@ -201,17 +196,27 @@ export class LdapSource implements IdentitySource<Login> {
       : `${found.length} directory entries match the user name ${JSON.stringify(name)}`;
   }
 
-  async #vouch(client: Client, name: string, user: Entry): Promise<ExternalIdentity> {
-    const groups = await search(client, this.#groups, { name, written: user.written });
+  /** A group can list a member by any of their login names. */
+  async #groupsOf(client: Client, names: readonly string[], written: string): Promise<readonly string[]> {
+    const groups = new Set<string>();
+    for (const name of this.#groups.filter.includes('%s') ? names : [''])
+      for (const group of await search(client, this.#groups, { name, written })) groups.add(group.name);
+    return [...groups];
+  }
+
+  async #vouch(client: Client, typed: string | undefined, user: Entry): Promise<ExternalIdentity> {
+    const names = await loginNames(client, this.#users, user.written, typed);
+    if (names.length === 0)
+      refuseExternalUser(`The directory shows no unique login name for ${user.written}; specify the login name`);
     return {
       user: user.name,
       claims: {
         ldapUser: user.name,
         ldapActualUser: user.written,
-        ldapUsername: name,
+        ...ldapNameClaims(names),
         ...Object.fromEntries(user.attributes.map(([key, values]) => [`ldapAttrib_${key}`, values])),
       },
-      groups: groups.map((group) => group.name),
+      groups: await this.#groupsOf(client, names, user.written),
     };
   }
 
@@ -275,12 +280,6 @@ export class LdapSource implements IdentitySource<Login> {
   }
 }
 
-/** After a disconnect, the client would reconnect automatically: without TLS, or anonymously. */
-function stillThere(client: Client): Client {
-  if (!client.isConnected) throw new Error('the LDAP server closed the connection');
-  return client;
-}
-
 async function logIn(client: Client, user: Entry, password: string): Promise<void> {
   const { ResultCodeError } = await import('ldapts');
   try {
@@ -289,53 +288,6 @@ async function logIn(client: Client, user: Entry, password: string): Promise<voi
     if (error instanceof ResultCodeError) throw new WrongLogin(`the bind failed for ${user.written}: ${error.name}`);
     throw error;
   }
-}
-
-/** The normalized DN of an entry, if it exists. */
-async function entryAt(client: Client, name: string, filter = '(objectClass=*)'): Promise<string | undefined> {
-  const ldap = await import('ldapts');
-  try {
-    const { searchEntries } = await stillThere(client).search(name, {
-      scope: 'base',
-      filter: parseFilter(ldap, filter),
-      attributes: NO_ATTRIBUTES,
-    });
-    return normalName(searchEntries[0]?.dn ?? '');
-  } catch (error) {
-    if (error instanceof ldap.NoSuchObjectError) return undefined;
-    throw error;
-  }
-}
-
-async function search(
-  client: Client,
-  { bases, filter, attributes = [] }: Search,
-  { name, written = '' }: { readonly name: string; readonly written?: string },
-): Promise<readonly Entry[]> {
-  const ldap = await import('ldapts');
-  const found: Entry[] = [];
-  const skipMissingBase = (error: unknown): { readonly searchEntries: readonly never[] } => {
-    if (error instanceof ldap.NoSuchObjectError) return { searchEntries: [] };
-    throw error;
-  };
-  for (const base of bases) {
-    const { searchEntries } = await stillThere(client)
-      .search(base, {
-        filter: parseFilter(
-          ldap,
-          filter.replace(/%[sd]/g, (mark) => escaped(mark === '%s' ? name : written)),
-        ),
-        attributes: attributes.length === 0 ? NO_ATTRIBUTES : [...attributes],
-      })
-      .catch(skipMissingBase);
-    for (const { dn, ...values } of searchEntries) {
-      const kept = normalName(dn);
-      if (kept === undefined) throw new Error(`${dn} is not a valid DN`);
-      const texts = Object.entries(values).map(([key, value]) => [key, [value].flat().map(String)] as const);
-      found.push({ name: kept, written: dn, attributes: texts.filter(([, list]) => list.length > 0) });
-    }
-  }
-  return found;
 }
 
 /** Does not reveal whether the name or the password was wrong. */

@@ -71,7 +71,7 @@ export function openNodeIdentities(settings: S3Settings, tools: Tools): NodeIden
   services.defer(() => sites.close());
   if (!isReadOnly) {
     sites.start();
-    services.defer(startIdentityCleanup(open.authority, changes, log));
+    services.defer(startIdentityCleanup(open.authority, changes, changes.through(open.unrecorded), log));
     if (settings.former !== undefined) services.defer(adoptFormerRoot(settings.former, settings, changes, tools));
   }
   return {

@@ -1,6 +1,6 @@
 /** Hourly removal of expired temporary credentials, and of the credentials of users who have left the LDAP directory. */
 import { pause, type Log } from '../../../shared/base/index.js';
-import { syncLdapUsers, removeExpired, type Authority, type Changes } from '../../iam/index.js';
+import { syncLdapNames, syncLdapUsers, removeExpired, type Authority, type Changes } from '../../iam/index.js';
 
 const HOUR_MS = 3_600_000;
 /** After a failure, and after startup: a server that restarts more often than hourly must still get a run. */
@@ -8,8 +8,13 @@ const SOON_MS = 300_000;
 /** No other identity change can happen during one batch. */
 const REMOVED_AT_ONCE = 100;
 
-/** Returns the function that stops it. */
-export function startIdentityCleanup(authority: Authority, changes: Changes, log: Log): () => Promise<void> {
+/** Returns the function that stops it. @param unreplicated makes changes that are not sent to peer sites */
+export function startIdentityCleanup(
+  authority: Authority,
+  changes: Changes,
+  unreplicated: Changes,
+  log: Log,
+): () => Promise<void> {
   const closing = new AbortController();
   const removeAllExpired = async (): Promise<boolean> => {
     await changes.latest();
@@ -21,6 +26,14 @@ export function startIdentityCleanup(authority: Authority, changes: Changes, log
     if (ldap === undefined) return true;
     const { left, failures } = await syncLdapUsers(changes, ldap);
     for (const user of left) log.info(`${user} has left the LDAP directory; their access keys were removed`);
+    return report(failures);
+  };
+  const updateNames = (): Promise<boolean> =>
+    attempt('updating the login names of LDAP users', async () => {
+      const { ldap } = authority.sources();
+      return ldap === undefined || report(await syncLdapNames(unreplicated, ldap, closing.signal));
+    });
+  const report = (failures: Awaited<ReturnType<typeof syncLdapNames>>): boolean => {
     for (const { user, error } of failures)
       log.warn('checking a user against the LDAP directory failed; retrying in 5 minutes', {
         user,
@@ -33,14 +46,16 @@ export function startIdentityCleanup(authority: Authority, changes: Changes, log
       log.warn(`${task} failed; retrying in 5 minutes`, { reason: reasonOf(error) });
       return false;
     });
-  // Credentials cannot be issued to a user whom Silo created again until a first change has completed its revocations.
   let completing: Promise<unknown> = Promise.resolve();
   changes.directory().then(
     ({ revocations }) => {
-      if (revocations.records.length === 0 || closing.signal.aborted) return;
-      completing = attempt('removing the identities that Silo revoked', () =>
-        changes.make(() => Promise.resolve(true)),
-      );
+      if (closing.signal.aborted) return;
+      completing = Promise.all([
+        // A user whom Silo created again gets no credentials until a first change has completed its revocations.
+        revocations.records.length > 0 &&
+          attempt('removing the identities that Silo revoked', () => changes.make(() => Promise.resolve(true))),
+        updateNames(),
+      ]);
     },
     () => undefined,
   );
@@ -51,6 +66,7 @@ export function startIdentityCleanup(authority: Authority, changes: Changes, log
       const results = [
         await attempt('checking access keys against the LDAP directory', syncLdap),
         await attempt('removing expired temporary credentials', removeAllExpired),
+        await updateNames(),
       ];
       waitMs = results.includes(false) ? SOON_MS : HOUR_MS;
     }

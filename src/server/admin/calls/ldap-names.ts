@@ -1,0 +1,37 @@
+/** Resolves the ways to name an LDAP user or group to the DN under which their policies and credentials are stored. */
+import { normalName, readableName, type Attachment } from '../../iam/index.js';
+import type { AdminContext } from '../context.js';
+
+type Kind = 'user' | 'group';
+
+/** The LDAP users or groups that have policies, by DN. */
+export async function ldapHolders(context: AdminContext, kind: Kind): Promise<ReadonlyMap<string, Attachment>> {
+  const attachments = await attachmentsOf(context, kind);
+  const { ldap } = context.authority.sources();
+  if (ldap === undefined) return new Map();
+  const isHolder = (name: string): boolean => (kind === 'user' ? ldap.isUser(name) : ldap.isGroup(name));
+  // The name of a certificate's user can end like a DN.
+  return new Map([...attachments].filter(([name]) => !/^tls[:/]/.test(name) && isHolder(name)));
+}
+
+/**
+ * Takes a DN in any spelling, or a user's login name. An entry that has left the directory is found while it has
+ * policies. Throws outsider-refused if the directory is needed and unreachable.
+ */
+export async function ldapName(context: AdminContext, kind: Kind, name: string): Promise<string | undefined> {
+  const attachments = await attachmentsOf(context, kind);
+  const { ldap } = context.authority.sources();
+  const normal = normalName(name);
+  if (normal !== undefined && attachments.has(normal)) return normal;
+  const found = await (kind === 'user' ? ldap?.userNamed(name) : ldap?.groupNamed(name));
+  if (found !== undefined || !name.includes('=')) return found;
+  // `policy-entities` prints DNs without their escapes.
+  const spellings = [name, readableName(normal ?? name)].map((one) => one.toLowerCase());
+  const stored = [...attachments.keys()].filter((one) => spellings.includes(readableName(one).toLowerCase()));
+  return stored.length === 1 ? stored[0] : undefined;
+}
+
+async function attachmentsOf({ changes }: AdminContext, kind: Kind): Promise<ReadonlyMap<string, Attachment>> {
+  const { externalAttachments, groupAttachments } = await changes.directory();
+  return kind === 'user' ? externalAttachments : groupAttachments;
+}
