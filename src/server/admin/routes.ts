@@ -57,6 +57,7 @@ import {
 import { listNarrowedPolicies } from './calls/narrowed-policies.js';
 import { listProvidersKeys } from './calls/openid.js';
 import { ownFolders, ownPermissions } from './calls/own-permissions.js';
+import { bucketAccess } from './calls/bucket-access.js';
 import { simulatePolicy } from './calls/simulate-policy.js';
 import {
   batchJobStatus,
@@ -386,6 +387,7 @@ export const ADMIN_CALLS: readonly Row[] = [
     call: listUndecryptable,
   },
   { method: 'POST', path: 'mts/simulate-policy', name: 'SimulatePolicy', needs: ['GetPolicy'], call: simulatePolicy },
+  { method: 'GET', path: 'mts/bucket-access', name: 'BucketAccess', needs: ['GetPolicy'], call: bucketAccess },
   { method: 'POST', path: 'mts/permissions', name: 'OwnPermissions', needs: [], call: ownPermissions },
   { method: 'GET', path: 'mts/folders', name: 'OwnFolders', needs: [], call: ownFolders },
   { method: 'GET', path: 'mts/ssh-keys', name: 'ListSSHKeys', needs: ['GetUser'], call: listSshKeys },

@@ -5,7 +5,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { text as readText } from 'node:stream/consumers';
 import { isStorageError, type Clock, type Log, type Random } from '../../shared/base/index.js';
-import type { Authority, Changes, Requester, Sources } from '../iam/index.js';
+import { isExternal, type Authority, type Changes, type Requester, type Sources } from '../iam/index.js';
 import { endResponse, LISTENER_LIMITS, type RequestHandler } from '../../shared/net/index.js';
 import {
   createAuthenticator,
@@ -20,6 +20,7 @@ import { parseJson } from '../../shared/encoding/index.js';
 import { Addresses, type AddressOptions } from './addresses.js';
 import { readArchiveForm } from './api/archive-form.js';
 import { sendArchive } from './api/archive.js';
+import { OwnConnection } from './api/own-connection.js';
 import { refuseOtherPages } from './api/own-pages.js';
 import { policyForS3, SANDBOX } from './api/sandbox.js';
 import { Sessions, type Session } from './api/sessions.js';
@@ -39,6 +40,8 @@ export interface ConsoleOptions extends AddressOptions {
   readonly log: Log;
   readonly region: string;
   readonly version: string;
+  /** Where websites are served, if they are. */
+  readonly website?: { readonly port: number; readonly domains: readonly string[] } | undefined;
 }
 
 /** The actions that views check to decide what to show. The API handlers enforce the permissions. */
@@ -55,7 +58,15 @@ const ASKED = [
   'admin:CreatePolicy',
   'admin:ConfigUpdate',
   'admin:DataUsageInfo',
+  'admin:EnableGroup',
+  'admin:DisableGroup',
+  'admin:UpdateServiceAccount',
+  'admin:UpdatePolicyAssociation',
+  'admin:AttachUserOrGroupPolicy',
 ] as const;
+
+/** A Deny of either prevents users from changing their own secret key. */
+const OF_PASSWORD = ['admin:CreateUser', 'admin:ChangeMyPassword'] as const;
 
 const PROVIDER_ERRORS = ['outsider-refused', 'outsider-denied'] as const;
 
@@ -125,6 +136,8 @@ export class ConsoleHandler {
         return this.#beginOpenIdLogin(message, response);
       case 'POST return':
         return this.#endVisit(message, response);
+      case 'POST password':
+        return this.#changePassword(message, response);
       case 'POST link':
         return this.#link(message, response);
       case 'POST archive':
@@ -187,19 +200,24 @@ export class ConsoleHandler {
     const { user, expiresMs, credentials } = session;
     this.#sign(message, credentials);
     const signed = await this.#authenticate(message, response);
+    const { authority, website, isSecure } = this.#options;
+    const hasPassword = !signed.who.isRoot && !isExternal(signed.who.claims);
     send(response, 200, {
       user,
-      name: nameOf(signed.who, this.#options.authority.sources()),
+      name: nameOf(signed.who, authority.sources()),
       isRoot: signed.who.isRoot,
       expires: new Date(expiresMs).toISOString(),
       version: this.#options.version,
       may: ASKED.filter((action) => signed.evaluate(action).decision === 'allowed'),
+      mayChangePassword: hasPassword && OF_PASSWORD.every((action) => signed.evaluate(action).decision !== 'denied'),
+      hasLdap: authority.sources().ldap !== undefined,
+      website: website && { ...website, scheme: isSecure ? 'https' : 'http' },
     });
   }
 
-  /** A presigned URL. It is signed with the user's long-term credentials, if any, so that it outlasts the session. */
+  /** Creates a presigned URL. */
   async #link(message: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { authority, clock } = this.#options;
+    const { clock } = this.#options;
     const session = await this.#sessions.of(message);
     const { bucket, key, versionId, seconds } = await readMembers(message);
     if (typeof bucket !== 'string' || !BUCKET.test(bucket) || typeof key !== 'string' || typeof seconds !== 'number')
@@ -211,14 +229,12 @@ export class ConsoleHandler {
     const endpoint = new URL(this.#addresses.s3Origin(message));
     // The cookie of a revoked session still decrypts, and must not yield a signature of the user.
     this.#sign(message, session.credentials);
-    await this.#authenticate(message, response);
-    const secretKey = await authority.findSecret(session.user);
-    const credentials =
-      secretKey === undefined ? session.credentials : { accessKey: session.user, secretKey, sessionToken: '' };
+    const { who } = await this.#authenticate(message, response);
+    const lasting = await this.#sessions.linkCredentials(who, seconds);
     message.headers.host = endpoint.host;
     const version = typeof versionId === 'string' ? `?versionId=${encodeURIComponent(versionId)}` : '';
     const path = `/${bucket}/${encodePath(key)}${version}`;
-    const link = this.#own.link(message, path, credentials, { nowMs: clock.now(), seconds });
+    const link = this.#own.link(message, path, lasting ?? session.credentials, { nowMs: clock.now(), seconds });
     if (`GET ${link} HTTP/1.1`.length > LISTENER_LIMITS.requestLineSize)
       throw new ConsoleError(
         'CallMalformed',
@@ -226,11 +242,33 @@ export class ConsoleHandler {
       );
     send(response, 200, {
       url: endpoint.origin + link,
-      // Temporary credentials expire with the session.
-      expires: new Date(
-        Math.min(clock.now() + seconds * 1000, secretKey === undefined ? session.expiresMs : Infinity),
-      ).toISOString(),
+      expires: new Date(Math.min(clock.now() + seconds * 1000, lasting ? Infinity : session.expiresMs)).toISOString(),
+      endsWithSession: lasting === undefined,
     });
+  }
+
+  /** The admin API takes a new secret key only from the current one, so a session alone cannot take over its account. */
+  async #changePassword(message: IncomingMessage, response: ServerResponse): Promise<void> {
+    const session = await this.#sessions.of(message);
+    const { current, secretKey } = await readMembers(message);
+    if (typeof current !== 'string' || typeof secretKey !== 'string') throw new ConsoleError('CallMalformed');
+    const credentials = await this.#sessions.reauthenticate(session, current, message);
+    const admin = new OwnConnection(this.#signing(this.#options.admin, credentials), message);
+    const result = await admin.send(`/minio/admin/v3/add-user?accessKey=${encodeURIComponent(session.user)}`, {
+      method: 'PUT',
+      body: JSON.stringify({ secretKey, status: 'enabled' }),
+    });
+    const text = await readText(result);
+    if (result.statusCode !== 200) return send(response, result.statusCode ?? 500, parseJson(text) as object);
+    await this.#sessions.logOut(session);
+    await this.#open(await this.#sessions.logIn(session.user, secretKey, message), message, response);
+  }
+
+  #signing(handler: RequestHandler, credentials: Credentials): RequestHandler {
+    return (request, response) => {
+      this.#sign(request, credentials);
+      handler(request, response);
+    };
   }
 
   async #archive(message: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -241,11 +279,7 @@ export class ConsoleHandler {
     requireLength(message, FORM_LENGTH_MAX);
     const form = await readArchiveForm(await body.readAll(FORM_LENGTH_MAX));
     if (!BUCKET.test(form.bucket)) throw new ConsoleError('CallMalformed');
-    const s3: RequestHandler = (request, answer) => {
-      this.#sign(request, credentials);
-      this.#options.s3(request, answer);
-    };
-    await sendArchive(form, s3, message, response);
+    await sendArchive(form, this.#signing(this.#options.s3, credentials), message, response);
   }
 
   #fail(message: IncomingMessage, response: ServerResponse, error: unknown): void {

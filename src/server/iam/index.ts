@@ -53,13 +53,14 @@ export {
 } from './policy/policy.js';
 export type { AccessRequest, Decision } from './policy/access-request.js';
 export { AWS_ACTION_OF_OPERATION } from './policy/aws-actions.js';
+export { bucketReach } from './policy/bucket-reach.js';
 export { EvaluationBudget } from './policy/budget.js';
 export { decide, decideForBucket, decideForService, denialByBucket, evaluateForBucket } from './policy/decide.js';
 export { hasKey, isConditionKey, unknownConditionKey, UPLOAD_KEYS } from './policy/action-keys.js';
 export { ACTION_NAMES, isBucketAction, unknownAction } from './policy/actions.js';
 export { OF_VERSIONS } from './policy/aws-rules.js';
 export { grantedPaths } from './policy/granted-paths.js';
-export { checkPrincipals, principalNames } from './policy/principals.js';
+export { checkPrincipals, isPrincipal, principalNames } from './policy/principals.js';
 export { citedStatement, explain, isExplicitDenial, ROOT_RESULT, type AccessResult } from './policy/access-result.js';
 export type { Rules } from './policy/variables.js';
 export { openSources, type Sources, type SourceSettings } from './sources/sources.js';

@@ -347,6 +347,8 @@ async function openEndpoints(
     traffic,
   });
   const { consoleUrl, serverUrl } = settings.hasConsole ? publicUrls(environment) : {};
+  if (!isReadOnly) services.defer(await createDefaultBuckets(defaultBuckets(environment), store, log));
+  const frontEnds = await openFrontEnds(fronts, node, { s3, store, authority, changes, certificate, front });
   const web = settings.hasConsole
     ? await openConsole(
         {
@@ -357,7 +359,7 @@ async function openEndpoints(
           trustedProxies: settings.trustedProxies,
           region: regionIn(served.atStart),
           s3,
-          websiteDomains: fronts.website?.domains ?? [],
+          website: frontEnds.addresses.website,
           s3Port: listener.port,
           admin,
           authority,
@@ -369,8 +371,6 @@ async function openEndpoints(
         services,
       )
     : undefined;
-  if (!isReadOnly) services.defer(await createDefaultBuckets(defaultBuckets(environment), store, log));
-  const frontEnds = await openFrontEnds(fronts, node, { s3, store, authority, changes, certificate, front });
   front.open({
     hasDefaultClasses: () => hasDefaultClasses(served.latest),
     s3,

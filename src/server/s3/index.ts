@@ -7,6 +7,7 @@ export { Access, type AccessStore } from './access/access.js';
 export { denial, listingOf, refuseDenied, resourceOf, type Permission } from './access/permission.js';
 export { namedFolders, sampleBuckets, sampleKeys, storedFolder, usableFolders } from './access/folders.js';
 export { authorizedAs, evaluateQuestion, type S3Question } from './access/simulation.js';
+export { bucketPolicyFor } from './access/bucket-policies.js';
 export { AuthorizationContext } from './access/context.js';
 export {
   currentDelegate,

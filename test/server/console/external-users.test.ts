@@ -84,6 +84,11 @@ it('an OpenID user returns with a session, and no token', async () => {
     [`mts-session-${server.port}`, true, 'Strict'],
   ]);
   expect(await page.evaluate('JSON.stringify([localStorage, sessionStorage])')).not.toMatch(/eyJ/);
+  const data = { bucket: 'papers', key: 'a', seconds: 60 };
+  const headers = { 'x-mts-console': '1', origin: server.url };
+  const link = await page.request.post(`${server.url}${ROOT}api/link`, { data, headers });
+  expect(await link.json()).toMatchObject({ endsWithSession: true });
+  expect(await page.getByRole('button', { name: 'Change password' }).count()).toBe(0);
   await page.getByRole('button', { name: 'Log out' }).click();
   await page.getByLabel('Access key').waitFor();
   await page.context().close();

@@ -197,11 +197,7 @@ it(
   { tags: ['soak'] },
   async () => {
     await using ldap = await LdapServer.start();
-    const settings = Object.entries(ldap.settings).map(([key, value]) => [
-      `MINIO_IDENTITY_LDAP_${key.toUpperCase()}`,
-      value,
-    ]);
-    const server = await AccessServer.start(Object.fromEntries(settings) as Record<string, string>);
+    const server = await AccessServer.start(ldap.environment());
     const statements = TYPICAL_POLICIES['home folder without a view of the bucket']!;
     await server.admin('PUT', 'add-canned-policy?name=home', policyOf(...statements));
     await server.admin('POST', 'idp/ldap/policy/attach', {

@@ -40,7 +40,7 @@ export async function sendArchive(
     for (const key of keys) {
       // In-memory requests that are refused need no I/O.
       await setImmediate();
-      const answer = await endpoint.get(`/${bucket}/${encodePath(key)}`, gone.signal);
+      const answer = await endpoint.send(`/${bucket}/${encodePath(key)}`, { signal: gone.signal });
       if (answer.statusCode === 200)
         await zip.add({
           name: distinctName(nameBelow(prefix, key), uses),

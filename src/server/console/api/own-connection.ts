@@ -7,6 +7,12 @@ import { clientOf, connectInMemory, type ClientInfo, type RequestHandler } from 
 
 const INHERITED_HEADERS = ['host', 'user-agent', 'referer'] as const;
 
+interface OwnRequest {
+  readonly method?: string;
+  readonly body?: string;
+  readonly signal?: AbortSignal;
+}
+
 export class OwnConnection {
   readonly #server;
   readonly #client: ClientInfo;
@@ -19,11 +25,11 @@ export class OwnConnection {
   }
 
   /** Rejects if the connection breaks before the response arrives. */
-  get(path: string, signal: AbortSignal): Promise<IncomingMessage> {
+  send(path: string, { body, ...options }: OwnRequest): Promise<IncomingMessage> {
     const near = connectInMemory(this.#server, this.#client);
     return new Promise((resolve, reject) => {
-      const asked = request({ createConnection: () => near, path, headers: this.#headers, signal });
-      asked.on('response', resolve).on('error', reject).end();
+      const asked = request({ createConnection: () => near, path, headers: this.#headers, ...options });
+      asked.on('response', resolve).on('error', reject).end(body);
     });
   }
 }

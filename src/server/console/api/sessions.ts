@@ -12,6 +12,7 @@ import {
   type Authority,
   type Changes,
   type ExternalIdentity,
+  type Requester,
 } from '../../iam/index.js';
 import { clientOf } from '../../../shared/net/index.js';
 import type { Credentials } from '../../s3/index.js';
@@ -23,6 +24,8 @@ import { cookieOf, setCookie, type CookieKind } from './cookies.js';
 const LASTS_SECONDS = 12 * 3600;
 /** `revoke-tokens` finds browser sessions by this token type. */
 const CREDENTIAL_OPTIONS = { seconds: String(LASTS_SECONDS), policy: '', revokeType: CONSOLE_SESSION };
+/** Temporary credentials cannot be issued for less. */
+const LINK_SECONDS_MIN = 15 * 60;
 const CIPHER = 'aes-256-gcm';
 const NONCE_SIZE = 12;
 const TAG_SIZE = 16;
@@ -57,10 +60,7 @@ export class Sessions {
     if (Buffer.byteLength(name) > NAME_BYTES_MAX)
       throw new ConsoleError('LoginRefused', `The access key is longer than ${NAME_BYTES_MAX} bytes.`);
     await authority.ready();
-    const address = clientOf(message).address;
-    this.#attempts.check(name, address, clock.now());
-    // It counts as failed until it succeeds, which also limits concurrent attempts.
-    this.#attempts.failed(name, address, clock.now());
+    const address = this.#beginAttempt(name, message);
     const known = await this.#secretOf(name);
     const session =
       known === undefined ? this.#ldapLogin(name, secretKey, address) : this.#builtinLogin(name, known, secretKey);
@@ -74,6 +74,40 @@ export class Sessions {
     const { authority, clock } = this.options;
     await authority.ready();
     return { ...(await this.#vouched(identify)), expiresMs: clock.now() + LASTS_SECONDS * 1000 };
+  }
+
+  /**
+   * Credentials for a presigned URL that outlasts the session. An OpenID user has none, because the server would not
+   * learn that they have left the provider.
+   */
+  async linkCredentials(who: Requester, seconds: number): Promise<Credentials | undefined> {
+    const { authority } = this.options;
+    if ('ldapUser' in who.claims)
+      return authority.issueExternal(who, {
+        ...CREDENTIAL_OPTIONS,
+        seconds: String(Math.max(seconds, LINK_SECONDS_MIN)),
+      });
+    const secretKey = await authority.findSecret(who.user);
+    return secretKey === undefined ? undefined : { accessKey: who.user, secretKey, sessionToken: '' };
+  }
+
+  /** Checks the secret key of a built-in user, and is throttled like a login. Throws LoginRefused, login-throttled. */
+  async reauthenticate({ user }: Session, secretKey: string, message: IncomingMessage): Promise<Credentials> {
+    const address = this.#beginAttempt(user, message);
+    const known = await this.#secretOf(user);
+    if (known === undefined) throw new ConsoleError('LoginRefused', 'Change your password at your identity provider.');
+    if (!timingSafeEqual(digest(known), digest(secretKey)))
+      throw new ConsoleError('LoginRefused', 'The current password is incorrect.');
+    this.#attempts.succeeded(user, address);
+    return { accessKey: user, secretKey, sessionToken: '' };
+  }
+
+  /** Returns the client's address. An attempt counts as failed until it succeeds, which also limits concurrent ones. */
+  #beginAttempt(name: string, message: IncomingMessage): string {
+    const [{ address }, nowMs] = [clientOf(message), this.options.clock.now()];
+    this.#attempts.check(name, address, nowMs);
+    this.#attempts.failed(name, address, nowMs);
+    return address;
   }
 
   /** Revokes the session's temporary credentials. */

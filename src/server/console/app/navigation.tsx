@@ -8,6 +8,7 @@ import { addressOf, Link, useRoute } from './base/route.js';
 import { logOut, may, session } from './base/session.js';
 import { choose, language, t } from './base/text.js';
 import { chooseTheme, theme, type Theme } from './base/theme.js';
+import { ChangePassword } from './password.js';
 import { Dialog } from './ui/dialog.js';
 import { Icon, type IconName } from './ui/icon.js';
 import { Mark } from './ui/mark.js';
@@ -68,6 +69,8 @@ function Self({ onClose }: { readonly onClose: () => void }): JSX.Element {
   const who = session.value;
   const chosen = useCell(theme);
   const { error, run } = useAction();
+  const [isChanging, setChanging] = useState(false);
+  if (isChanging) return <ChangePassword onClose={onClose} />;
   const themes: readonly (readonly [Theme, string])[] = [
     ['auto', t('System')],
     ['light', t('Light')],
@@ -99,6 +102,11 @@ function Self({ onClose }: { readonly onClose: () => void }): JSX.Element {
           </label>
         ))}
       </fieldset>
+      {who?.mayChangePassword === true && (
+        <button type="button" onClick={() => setChanging(true)}>
+          {t('Change password')}
+        </button>
+      )}
       <button type="button" onClick={() => run(logOut)}>
         <Icon name="exit" /> {t('Log out')}
       </button>

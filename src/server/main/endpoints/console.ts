@@ -12,8 +12,7 @@ export interface ConsoleSettings
   readonly address: string;
   readonly certificate: Certificate | undefined;
   readonly trustedProxies: readonly string[] | undefined;
-  /** Cookies are not scoped by port, so the console is not served on the host name of a website. */
-  readonly websiteDomains: readonly string[];
+  readonly website: ConsoleOptions['website'];
   readonly s3Port: number;
   readonly admin: OpenAdmin;
 }
@@ -40,7 +39,9 @@ export async function openConsole(settings: ConsoleSettings, services: Closing):
     ...(address === '' && { s3Port: undefined }),
   });
   const answer: RequestHandler = (request, response) => {
-    if (websiteBucket(request.headers.host, settings.websiteDomains) === '') return handler.answer(request, response);
+    // Cookies are not scoped by port, so the console is not served on the host name of a website.
+    if (websiteBucket(request.headers.host, settings.website?.domains ?? []) === '')
+      return handler.answer(request, response);
     response.writeHead(403, { 'Content-Type': 'text/plain' });
     response.end('This host name is in a website domain. Open the console under another host name.\n');
   };

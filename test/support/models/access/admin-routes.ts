@@ -33,7 +33,7 @@ const TABLE = `
   EnableGroup: PUT set-group-status?group=staff&status=enabled
   DisableGroup: PUT set-group-status?group=staff&status=disabled
   ListUserPolicies: GET list-canned-policies
-  GetPolicy: GET info-canned-policy, POST mts/simulate-policy
+  GetPolicy: GET info-canned-policy, POST mts/simulate-policy, GET mts/bucket-access
   CreatePolicy: PUT add-canned-policy
   DeletePolicy: DELETE remove-canned-policy
   AttachUserOrGroupPolicy: PUT set-user-or-group-policy

@@ -2,6 +2,7 @@
 import { adminPath, adminGet, adminRequest } from '../base/admin.js';
 import { conflict, expectUnchanged } from '../base/documents.js';
 import { call } from '../base/http.js';
+import { session } from '../base/session.js';
 
 export interface User {
   readonly name: string;
@@ -21,6 +22,14 @@ type Names = readonly string[];
 
 /** The names in a comma-separated list. */
 export const listed = (text: string | undefined): Names => (text ?? '').split(',').filter((name) => name !== '');
+
+/** LDAP users and groups are named by their DN. The server lists those that have a policy. */
+export const isLdap = (name: string): boolean => session.value?.hasLdap === true && name.includes('=');
+
+export const builtIn =
+  (list: (signal: AbortSignal) => Promise<Names>) =>
+  async (signal: AbortSignal): Promise<Names> =>
+    (await list(signal)).filter((name) => !isLdap(name));
 
 export async function listUsers(signal?: AbortSignal): Promise<readonly User[]> {
   const users = await adminGet<Readonly<Record<string, Omit<User, 'name'>>>>('list-users', {}, signal);
@@ -58,9 +67,24 @@ function difference(seen: Names, wanted: Names, current: Names): { readonly adde
 async function changePolicies(
   holder: { readonly user: string } | { readonly group: string },
   { added, removed }: ReturnType<typeof difference>,
+  source: 'builtin' | 'ldap' = 'builtin',
 ): Promise<void> {
-  if (added.length > 0) await adminRequest('POST', 'idp/builtin/policy/attach', {}, { ...holder, policies: added });
-  if (removed.length > 0) await adminRequest('POST', 'idp/builtin/policy/detach', {}, { ...holder, policies: removed });
+  if (added.length > 0) await adminRequest('POST', `idp/${source}/policy/attach`, {}, { ...holder, policies: added });
+  if (removed.length > 0)
+    await adminRequest('POST', `idp/${source}/policy/detach`, {}, { ...holder, policies: removed });
+}
+
+/** @param name a DN, or a user's login name */
+export async function saveLdapPolicies(
+  kind: 'user' | 'group',
+  name: string,
+  seen: Names,
+  wanted: Names,
+): Promise<void> {
+  type Entities = Partial<Record<`${typeof kind}Mappings`, readonly { readonly policies: Names }[]>>;
+  const holder = kind === 'user' ? { user: name } : { group: name };
+  const entities = await adminGet<Entities>('idp/ldap/policy-entities', holder);
+  await changePolicies(holder, difference(seen, wanted, entities[`${kind}Mappings`]?.[0]?.policies ?? []), 'ldap');
 }
 
 const updateGroup = (group: string, members: Names, isRemove: boolean): Promise<string> =>
@@ -116,6 +140,10 @@ export async function deleteGroup({ name, members, policy }: Group): Promise<voi
   // Removing no members from an empty group deletes it.
   await updateGroup(name, [], true);
 }
+
+/** The server keeps the attributes that the change omits. */
+export const updateKey = (accessKey: string, change: object): Promise<string> =>
+  adminRequest('POST', 'update-service-account', { accessKey }, change);
 
 export const createPolicy = (name: string, document: unknown): Promise<void> =>
   create('add-canned-policy', { name }, document);

@@ -1,17 +1,22 @@
 /** Users who share policies. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { adminRequest } from '../base/admin.js';
+import { holderName } from '../base/format.js';
 import { useAction, useEditor, useLoad } from '../base/load.js';
+import { may, session } from '../base/session.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
-import { CreateButton } from '../ui/controls.js';
+import { CreateButton, StatusButton } from '../ui/controls.js';
 import { Dialog } from '../ui/dialog.js';
 import { TextField } from '../ui/field.js';
 import { Empty, Problem, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
 import {
+  builtIn,
   createGroup,
   deleteGroup,
+  isLdap,
   listed,
   listGroups,
   listPolicyNames,
@@ -19,16 +24,36 @@ import {
   saveGroup,
   type Group,
 } from './calls.js';
+import { AttachToLdap, LdapPolicies } from './ldap.js';
 import { Picks } from './picks.js';
 
 export function Groups(): JSX.Element {
   const { value, error, reload } = useLoad(listGroups, 'groups');
   const [edited, setEdited, closeEditor] = useEditor<Group | 'new'>(reload);
+  const action = useAction();
+  const setStatus = ({ name }: Group, status: Group['status']): Promise<void> =>
+    adminRequest('PUT', 'set-group-status', { group: name, status }).then(reload);
+  const disable = (group: Group): void =>
+    confirmAction({
+      title: t('Disable group {name}?', { name: group.name }),
+      action: t('Disable'),
+      consequences: [
+        t(
+          'All requests of its {count|member|members} are denied until you enable the group again, even those that other policies allow.',
+          { count: group.members.length },
+        ),
+        group.members.includes(session.value?.user ?? '') &&
+          t('You are a member, so you cannot enable it again yourself.'),
+      ],
+      run: () => setStatus(group, 'disabled'),
+    });
   return (
     <>
       <div class="finder">
         <CreateButton label={t('Create group')} onClick={() => setEdited('new')} />
+        <AttachToLdap kind="group" reload={reload} />
       </div>
+      {action.error !== undefined && <Problem error={action.error} />}
       {error !== undefined && <Problem error={error} onRetry={() => void reload()} />}
       {value === undefined && error === undefined && <Waiting />}
       {value?.length === 0 && (
@@ -37,22 +62,38 @@ export function Groups(): JSX.Element {
         </Empty>
       )}
       {value !== undefined && value.length > 0 && (
-        <Table columns={[t('Group'), t('Policies'), t('Members')]}>
+        <Table columns={[t('Group'), t('Policies'), { title: t('Members'), class: 'narrow-out' }, { title: t('Actions'), isHidden: true }]}>
           {value.map((group) => (
             <tr key={group.name}>
               <th scope="row">
                 <button type="button" class="quiet name-button" onClick={() => setEdited(group)}>
-                  {group.name}
+                  {holderName(group.name)}
                 </button>
+                {isLdap(group.name) && <span class="badge">LDAP</span>}
                 {group.status === 'disabled' && <span class="badge">{t('Disabled')}</span>}
               </th>
               <td class="wrap">{listed(group.policy).join(', ') || <span class="hint">{t('None')}</span>}</td>
-              <td class="wrap">{group.members.join(', ')}</td>
+              <td class="narrow-out wrap">{group.members.join(', ')}</td>
+              <td class="last">
+                {!isLdap(group.name) &&
+                  may(group.status === 'enabled' ? 'admin:DisableGroup' : 'admin:EnableGroup') && (
+                    <StatusButton
+                      isEnabled={group.status === 'enabled'}
+                      isBusy={action.isBusy}
+                      onDisable={() => disable(group)}
+                      onEnable={() => action.run(() => setStatus(group, 'enabled'))}
+                    />
+                  )}
+              </td>
             </tr>
           ))}
         </Table>
       )}
-      {edited !== undefined && <EditGroup group={edited === 'new' ? undefined : edited} onClose={closeEditor} />}
+      {typeof edited === 'object' && isLdap(edited.name) ? (
+        <LdapPolicies kind="group" dn={edited.name} seen={listed(edited.policy)} onClose={closeEditor} />
+      ) : (
+        edited !== undefined && <EditGroup group={edited === 'new' ? undefined : edited} onClose={closeEditor} />
+      )}
     </>
   );
 }
@@ -99,7 +140,7 @@ function EditGroup({ group: opened, onClose }: EditGroupProps): JSX.Element {
       onClose={onClose}
     >
       {group === undefined && <TextField label={t('Name')} value={name} onChange={setName} isFirst />}
-      <Picks label={t('Members')} list={listUserNames} chosen={members} onChange={setMembers} />
+      <Picks label={t('Members')} list={builtIn(listUserNames)} chosen={members} onChange={setMembers} />
       <Picks label={t('Policies')} list={listPolicyNames} chosen={policies} onChange={setPolicies} />
       {group !== undefined && (
         <button type="button" class="danger" disabled={isBusy} onClick={() => remove(group)}>

@@ -1,15 +1,17 @@
 /** The policy of an access key, which narrows the permissions of its user. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { adminGet, adminRequest } from '../base/admin.js';
+import { adminGet } from '../base/admin.js';
 import { expectUnchanged } from '../base/documents.js';
 import { useAction, useLoad } from '../base/load.js';
+import { may } from '../base/session.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
 import { Checkbox } from '../ui/controls.js';
 import { Dialog } from '../ui/dialog.js';
 import { Pending, showToast } from '../ui/notes.js';
 import { PolicyText, problemOf } from '../ui/policy-text.js';
+import { updateKey } from './calls.js';
 
 /** The text of a policy, or null if the key inherits all permissions of its user. */
 export type KeyPolicy = string | null;
@@ -65,17 +67,13 @@ export function EditKeyPolicy({ accessKey, onClose }: EditKeyPolicyProps): JSX.E
   const loaded = useLoad((signal) => readPolicy(accessKey, signal), accessKey);
   const [draft, setDraft] = useState<KeyPolicy>();
   const { isBusy, error, run } = useAction();
+  const mayChange = may('admin:UpdateServiceAccount');
   const seen = loaded.value;
   const policy = draft === undefined ? seen : draft;
   const save = async (next: KeyPolicy): Promise<void> => {
     expectUnchanged(seen, await readPolicy(accessKey));
     // An empty document removes the policy.
-    await adminRequest(
-      'POST',
-      'update-service-account',
-      { accessKey },
-      { newPolicy: JSON.parse(next ?? '{}') as unknown },
-    );
+    await updateKey(accessKey, { newPolicy: JSON.parse(next ?? '{}') as unknown });
     showToast(t('Saved.'));
     onClose();
   };
@@ -91,15 +89,16 @@ export function EditKeyPolicy({ accessKey, onClose }: EditKeyPolicyProps): JSX.E
   return (
     <Dialog
       title={t('Policy of {name}', { name: accessKey })}
-      action={t('Save')}
+      {...(mayChange && { action: t('Save') })}
       isWide
-      isBlocked={policy === undefined || policy === seen || isInvalid(policy)}
+      isBlocked={!mayChange || policy === undefined || policy === seen || isInvalid(policy)}
       isBusy={isBusy}
       error={error}
       onSubmit={submit}
       onClose={onClose}
     >
       {policy === undefined ? <Pending of={loaded} /> : <KeyPolicyField value={policy} onChange={setDraft} />}
+      {!mayChange && <p class="hint">{t('You are not allowed to change this.')}</p>}
     </Dialog>
   );
 }

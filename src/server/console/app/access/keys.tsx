@@ -2,17 +2,18 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { adminGet, adminRequest } from '../base/admin.js';
-import { time } from '../base/format.js';
+import { holderName, time } from '../base/format.js';
 import { useAction, useEditor, useLoad } from '../base/load.js';
 import { may, session } from '../base/session.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
-import { CreateButton, IconButton, Select } from '../ui/controls.js';
+import { CreateButton, IconButton, Select, StatusButton } from '../ui/controls.js';
 import { Dialog } from '../ui/dialog.js';
 import { Field, TextField } from '../ui/field.js';
 import { Empty, Problem, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
-import { listUserNames } from './calls.js';
+import { isLdap, listUserNames, updateKey } from './calls.js';
+import { EditKeyExpiry } from './key-expiry.js';
 import { EditKeyPolicy, isInvalid, KeyPolicyField, type KeyPolicy } from './key-policy.js';
 
 interface Key {
@@ -34,6 +35,16 @@ export function Keys(): JSX.Element {
   }, user);
   const [isMaking, setMaking, closeNewKey] = useEditor<true>(reload);
   const [edited, setEdited, closeEditor] = useEditor<string>(reload);
+  const [expiring, setExpiring, closeExpiry] = useEditor<Key>(reload);
+  const action = useAction();
+  const enable = ({ accessKey }: Key): void => action.run(() => updateKey(accessKey, { newStatus: 'on' }).then(reload));
+  const disable = ({ accessKey }: Key): void =>
+    confirmAction({
+      title: t('Disable access key {name}?', { name: accessKey }),
+      action: t('Disable'),
+      consequences: [t('Applications that use this access key lose access until you enable it again.')],
+      run: () => updateKey(accessKey, { newStatus: 'off' }).then(reload),
+    });
   const remove = ({ accessKey }: Key): void =>
     confirmAction({
       title: t('Delete access key {name}?', { name: accessKey }),
@@ -50,11 +61,12 @@ export function Keys(): JSX.Element {
             class="short-select"
             label={t('User')}
             value={user}
-            options={[self, ...users.value.filter((name) => name !== self)].map((name) => [name, name])}
+            options={[self, ...users.value.filter((name) => name !== self)].map((name) => [name, holderName(name)])}
             onChange={setUser}
           />
         )}
       </div>
+      {action.error !== undefined && <Problem error={action.error} />}
       {users.error !== undefined && <Problem error={users.error} onRetry={() => void users.reload()} />}
       {error !== undefined && <Problem error={error} onRetry={() => void reload()} />}
       {value === undefined && error === undefined && <Waiting />}
@@ -83,7 +95,23 @@ export function Keys(): JSX.Element {
               </th>
               <td class="wrap label">{key.name ?? ''}</td>
               <td class="narrow-out">{Date.parse(key.expiration) > 0 ? time(key.expiration) : t('Never')}</td>
-              <td class="last">
+              <td class="last many">
+                {may('admin:UpdateServiceAccount') && (
+                  <>
+                    <StatusButton
+                      isEnabled={key.accountStatus === 'on'}
+                      isBusy={action.isBusy}
+                      onDisable={() => disable(key)}
+                      onEnable={() => enable(key)}
+                    />
+                    <IconButton
+                      icon="clock"
+                      label={t('Expiry of {name}', { name: key.accessKey })}
+                      title={t('Change expiry')}
+                      onClick={() => setExpiring(key)}
+                    />
+                  </>
+                )}
                 <IconButton
                   icon="policy"
                   label={t('Policy of {name}', { name: key.accessKey })}
@@ -101,6 +129,7 @@ export function Keys(): JSX.Element {
         </Table>
       )}
       {edited !== undefined && <EditKeyPolicy accessKey={edited} onClose={closeEditor} />}
+      {expiring !== undefined && <EditKeyExpiry {...expiring} onClose={closeExpiry} />}
       {isMaking && <NewKey user={user === self ? undefined : user} onClose={closeNewKey} />}
     </>
   );
@@ -123,7 +152,7 @@ function NewKey({ user, onClose }: NewKeyProps): JSX.Element {
       const expiration = days === '' ? undefined : new Date(Date.now() + Number(days) * 86_400_000).toISOString();
       const answer = await adminRequest(
         'PUT',
-        'add-service-account',
+        isLdap(user ?? '') ? 'idp/ldap/add-service-account' : 'add-service-account',
         {},
         {
           targetUser: user,

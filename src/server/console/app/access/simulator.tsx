@@ -59,7 +59,7 @@ export function Simulator(): JSX.Element {
       <TextField label={t('Action')} value={form.action} onChange={set('action')} more={{ required: true }} />
       <TextField
         label={t('Resource')}
-        hint={t('BUCKET or BUCKET/KEY; empty for an action on the server.')}
+        hint={t('BUCKET, BUCKET/KEY or its ARN; empty for an action on the server.')}
         value={form.resource}
         onChange={set('resource')}
       />

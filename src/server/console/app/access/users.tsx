@@ -1,18 +1,21 @@
-/** Users of the built-in identity provider. */
+/** Built-in users, and LDAP users who have a policy. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { adminRequest } from '../base/admin.js';
+import { holderName } from '../base/format.js';
 import { useAction, useEditor, useLoad } from '../base/load.js';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
-import { CreateButton, IconButton } from '../ui/controls.js';
+import { CreateButton, IconButton, StatusButton } from '../ui/controls.js';
 import { Dialog } from '../ui/dialog.js';
 import { TextField } from '../ui/field.js';
 import { Empty, Problem, showToast, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
 import {
+  builtIn,
   createUser,
+  isLdap,
   listed,
   listGroupNames,
   listPolicyNames,
@@ -21,6 +24,7 @@ import {
   saveUser,
   type User,
 } from './calls.js';
+import { AttachToLdap, LdapPolicies } from './ldap.js';
 import { Picks } from './picks.js';
 
 export function Users(): JSX.Element {
@@ -52,11 +56,10 @@ export function Users(): JSX.Element {
   const problem = error ?? action.error;
   return (
     <>
-      {may('admin:CreateUser') && (
-        <div class="finder">
-          <CreateButton label={t('Create user')} onClick={() => setEdited('new')} />
-        </div>
-      )}
+      <div class="finder">
+        {may('admin:CreateUser') && <CreateButton label={t('Create user')} onClick={() => setEdited('new')} />}
+        <AttachToLdap kind="user" reload={reload} />
+      </div>
       {problem !== undefined && <Problem error={problem} onRetry={() => void reload()} />}
       {value === undefined && error === undefined && <Waiting />}
       {value?.length === 0 && (
@@ -77,30 +80,39 @@ export function Users(): JSX.Element {
             <tr key={user.name}>
               <th scope="row">
                 <button type="button" class="quiet name-button" onClick={() => setEdited(user)}>
-                  {user.name}
+                  {holderName(user.name)}
                 </button>
+                {isLdap(user.name) && <span class="badge">LDAP</span>}
                 {user.status === 'disabled' && <span class="badge">{t('Disabled')}</span>}
               </th>
               <td class="wrap">{listed(user.policyName).join(', ') || <span class="hint">{t('None')}</span>}</td>
               <td class="narrow-out wrap">{(user.memberOf ?? []).join(', ')}</td>
               <td class="last">
-                <button
-                  type="button"
-                  class="quiet"
-                  disabled={action.isBusy}
-                  onClick={() =>
-                    user.status === 'enabled' ? disable(user) : action.run(() => setStatus(user, 'enabled'))
-                  }
-                >
-                  {user.status === 'enabled' ? t('Disable') : t('Enable')}
-                </button>
-                <IconButton icon="trash" label={t('Delete {name}', { name: user.name })} onClick={() => remove(user)} />
+                {!isLdap(user.name) && (
+                  <>
+                    <StatusButton
+                      isEnabled={user.status === 'enabled'}
+                      isBusy={action.isBusy}
+                      onDisable={() => disable(user)}
+                      onEnable={() => action.run(() => setStatus(user, 'enabled'))}
+                    />
+                    <IconButton
+                      icon="trash"
+                      label={t('Delete {name}', { name: user.name })}
+                      onClick={() => remove(user)}
+                    />
+                  </>
+                )}
               </td>
             </tr>
           ))}
         </Table>
       )}
-      {edited !== undefined && <EditUser user={edited === 'new' ? undefined : edited} onClose={closeEditor} />}
+      {typeof edited === 'object' && isLdap(edited.name) ? (
+        <LdapPolicies kind="user" dn={edited.name} seen={listed(edited.policyName)} onClose={closeEditor} />
+      ) : (
+        edited !== undefined && <EditUser user={edited === 'new' ? undefined : edited} onClose={closeEditor} />
+      )}
     </>
   );
 }
@@ -164,7 +176,7 @@ function EditUser({ user: opened, onClose }: EditUserProps): JSX.Element {
         more={{ autocomplete: 'new-password' }}
       />
       <Picks label={t('Policies')} list={listPolicyNames} chosen={policies} onChange={setPolicies} />
-      <Picks label={t('Groups')} list={listGroupNames} chosen={groups} onChange={setGroups} />
+      <Picks label={t('Groups')} list={builtIn(listGroupNames)} chosen={groups} onChange={setGroups} />
     </Dialog>
   );
 }

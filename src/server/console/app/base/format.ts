@@ -53,3 +53,15 @@ export function duration(ms: number): string {
 export function latency(ms: number): string {
   return ms >= 1000 ? `${(ms / 1000).toFixed(1)} s` : `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`;
 }
+
+/** The value of a datetime-local input. */
+export function localTime(at: string): string {
+  const date = new Date(at);
+  return at === '' ? '' : new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
+}
+
+/** A user or group name. The DN `uid=zo\c3\ab` is shown as `uid=zoë`. */
+export const holderName = (name: string): string =>
+  name.replace(/(?<==.*)(?:\\[89a-f][\da-f])+/g, (escapes) =>
+    new TextDecoder().decode(Uint8Array.from(escapes.split('\\').slice(1), (hex) => Number.parseInt(hex, 16))),
+  );

@@ -17,6 +17,8 @@ export class CallError extends Error {
   }
 }
 
+export const isDenied = (error: unknown): boolean => error instanceof CallError && error.code === 'AccessDenied';
+
 export interface Call {
   readonly method?: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
   readonly headers?: Readonly<Record<string, string>>;

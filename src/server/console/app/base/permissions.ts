@@ -68,6 +68,13 @@ export function usePermissions<Name extends string>(
   return Object.fromEntries(answers) as Partial<Record<Name, boolean>>;
 }
 
-/** The folders below a prefix in which the user can work. */
-export const usableFolders = async (bucket: string, prefix: string, signal: AbortSignal): Promise<readonly string[]> =>
-  (await adminGet<{ folders: readonly string[] }>('mts/folders', { bucket, prefix }, signal)).folders;
+interface NamedFolders {
+  /** Those at any depth in which the user can work. */
+  readonly folders: readonly string[];
+  /** Those that belong in the listing of the prefix. Nodes of 0.4 omit them. */
+  readonly prefixes?: readonly string[];
+}
+
+/** The folders below a prefix that the user's policies name. They exist for the user even if they are empty. */
+export const namedFolders = (bucket: string, prefix: string, signal: AbortSignal): Promise<NamedFolders> =>
+  adminGet('mts/folders', { bucket, prefix }, signal);

@@ -13,6 +13,10 @@ export interface Session {
   readonly version: string;
   /** The allowed actions among those that views check: `admin:ListUsers`. */
   readonly may: readonly string[];
+  /** Nodes of 0.4 omit this field and those below. */
+  readonly mayChangePassword?: boolean;
+  readonly hasLdap?: boolean;
+  readonly website?: { readonly scheme: string; readonly port: number; readonly domains: readonly string[] };
 }
 
 /** undefined until the server responds; null if no user is logged in. */
@@ -56,6 +60,11 @@ async function endVisit(query: URLSearchParams): Promise<Session> {
 
 export async function logIn(accessKey: string, secretKey: string): Promise<void> {
   session.set(await json<Session>('session', { method: 'POST', body: JSON.stringify({ accessKey, secretKey }) }));
+}
+
+/** The server replaces this session, and ends the user's other ones. */
+export async function changePassword(current: string, secretKey: string): Promise<void> {
+  session.set(await json<Session>('password', { method: 'POST', body: JSON.stringify({ current, secretKey }) }));
 }
 
 /** Rejects if the session may still be valid. */

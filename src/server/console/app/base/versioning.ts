@@ -1,7 +1,7 @@
 /** Whether deleting or overwriting objects of a bucket can be undone. */
 import { listBuckets } from './admin.js';
 import { readDocument } from './documents.js';
-import { CallError } from './http.js';
+import { isDenied } from './http.js';
 import { parse, pathOf } from './s3.js';
 import { t } from './text.js';
 
@@ -25,7 +25,7 @@ export async function readVersioning(bucket: string, signal?: AbortSignal): Prom
   try {
     return parseVersioning(await readDocument(pathOf(bucket, '', { versioning: '' }), signal));
   } catch (error) {
-    if (!(error instanceof CallError && error.code === 'AccessDenied')) throw error;
+    if (!isDenied(error)) throw error;
     // The bucket list has the status but not the excluded prefixes.
     const details = (await listBuckets(signal)).find(({ name }) => name === bucket)?.details;
     if (details === undefined || details.versioning) return { status: 'unknown', excludedPrefixes: [] };

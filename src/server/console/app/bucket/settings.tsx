@@ -16,6 +16,7 @@ import { Tags } from '../ui/tags.js';
 import { Encryption, Quota, Retention, Versioning } from './parts.js';
 import { AnonymousAccess } from './access.js';
 import { Events } from './events.js';
+import { WhoHasAccess } from './holders.js';
 import { Lifecycle } from './lifecycle.js';
 import { Replication } from './replication.js';
 import { Section } from './section.js';
@@ -71,6 +72,7 @@ export function BucketSettings({ bucket }: { readonly bucket: string }): JSX.Ele
               <Quota bucket={value} onChange={changed} />
             </Section>
           )}
+          <WhoHasAccess bucket={bucket} />
           <AnonymousAccess bucket={bucket} mayChange={may.policy} onChange={changed} />
           <Section
             title={t('Static website')}

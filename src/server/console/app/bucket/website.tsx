@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { useAction } from '../base/load.js';
 import { escapeXml, parse } from '../base/s3.js';
+import { session } from '../base/session.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
 import { TextField } from '../ui/field.js';
@@ -35,11 +36,33 @@ export function Website({ bucket, onChange }: PartProps<string>): JSX.Element {
         onEnable={() => save(documentOf('index.html'))}
         onDisable={disable}
       />
+      {isOn && <Addresses bucket={bucket} />}
       {redirect !== null && (
         <p class="hint">{t('All requests are redirected to {name}.', { name: textIn(redirect, 'HostName') })}</p>
       )}
       {isOn && redirect === null && <Documents key={loaded.value} root={root} save={save} />}
     </>
+  );
+}
+
+function Addresses({ bucket }: { readonly bucket: string }): JSX.Element {
+  const website = session.value?.website;
+  if (website === undefined) return <p class="hint">{t('This server does not serve websites.')}</p>;
+  const { scheme, domains } = website;
+  const port = website.port === (scheme === 'https' ? 443 : 80) ? '' : `:${website.port}`;
+  const isDomain = bucket.includes('.') && domains.includes(bucket);
+  const hosts = isDomain ? [bucket] : domains.map((domain) => `${bucket}.${domain}`);
+  return (
+    <div class="site-urls">
+      {hosts
+        .map((host) => `${scheme}://${host}${port}/`)
+        .map((url) => (
+          <a key={url} href={url} target="_blank" rel="noreferrer">
+            {url}
+          </a>
+        ))}
+      <p class="hint">{t('Behind a proxy, the protocol and port can differ.')}</p>
+    </div>
   );
 }
 

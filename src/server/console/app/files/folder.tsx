@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { listBuckets } from '../base/admin.js';
 import { useCell } from '../base/cell.js';
-import { CallError } from '../base/http.js';
+import { isDenied } from '../base/http.js';
 import { useAction, useLoad } from '../base/load.js';
 import { addressOf, go, goWith, useRoute } from '../base/route.js';
 import { t } from '../base/text.js';
@@ -256,7 +256,7 @@ function Contents({ listing, mayUpload, prefix, identity, selection, onOpen, onR
   const [order, setOrder] = useState<{ readonly by: Order; readonly isReversed: boolean }>();
   useEffect(() => setOrder(undefined), [identity]);
   const { entries, isComplete, error } = listing;
-  if (error instanceof CallError && error.code === 'AccessDenied' && entries.length === 0)
+  if (isDenied(error) && entries.length === 0)
     return <UnlistedFolder bucket={listing.query.bucket} prefix={prefix} mayUpload={mayUpload} />;
   if (error !== undefined && entries.length === 0) return <Problem error={error} onRetry={() => void listing.more()} />;
   if (entries.length === 0 && !isComplete) return <Waiting />;

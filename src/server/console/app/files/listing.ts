@@ -2,6 +2,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { toError } from '../../../../shared/base/error-text.js';
 import { Cell, useCell } from '../base/cell.js';
+import { namedFolders } from '../base/permissions.js';
 import { listObjects, listVersions, type Page, type StoredObject, type Version } from '../base/s3.js';
 
 export interface Entry {
@@ -48,6 +49,8 @@ export class Listing {
   readonly opened: Promise<void>;
   #next: Next = { 'max-keys': FIRST_PAGE };
   #isLoading = false;
+  /** The folders that the user's policies name. The first page shows them all. */
+  #named: ReadonlySet<string> | undefined;
 
   constructor(readonly query: ListingQuery) {
     this.opened = this.more();
@@ -94,15 +97,21 @@ export class Listing {
       ...(!isDeep && { delimiter: '/' }),
       ...this.#next,
     };
+    // The stored objects are shown even if this call fails.
+    const naming =
+      this.#named || isDeep ? undefined : namedFolders(bucket, query.prefix, signal).catch(() => undefined);
     const page: Page<StoredObject | Version> = withDeleted
       ? await listVersions(bucket, query, signal)
       : await listObjects(bucket, query, signal);
+    const added = (await naming)?.prefixes ?? [];
+    const named = (this.#named ??= new Set(added));
+    const folders = [...added, ...page.folders.filter((key) => !named.has(key))].sort();
     const words = wanted.toLowerCase();
     const isWanted = (key: string): boolean => !isDeep || key.slice(prefix.length).toLowerCase().includes(words);
     this.looked += page.items.length;
     const add = (key: string, facts: Omit<Entry, 'key' | 'name'>): void =>
       void this.entries.push({ key, name: key.slice(prefix.length), ...facts });
-    for (const key of page.folders) add(key, { isFolder: true, size: 0, modifiedMs: 0, isDeleted: false });
+    for (const key of folders) add(key, { isFolder: true, size: 0, modifiedMs: 0, isDeleted: false });
     for (const item of page.items) {
       const isOld = 'isLatest' in item && !item.isLatest;
       // A folder may itself be an empty object.

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { expectUnchanged, readDocument, useDocument } from '../base/documents.js';
-import { fullTime } from '../base/format.js';
+import { fullTime, localTime } from '../base/format.js';
 import { onObject, usePermissions } from '../base/permissions.js';
 import { parse, pathOf, put } from '../base/s3.js';
 import { t } from '../base/text.js';
@@ -80,12 +80,6 @@ function explain({ mode, until }: Period): string {
         'Governance mode: until {time}, only users with s3:BypassGovernanceRetention can delete this version or shorten its retention.',
         values,
       );
-}
-
-/** The value of a datetime-local input. */
-function localTime(time: string): string {
-  const date = new Date(time);
-  return time === '' ? '' : new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
 }
 
 function Retention({ path }: { readonly path: string }): JSX.Element {

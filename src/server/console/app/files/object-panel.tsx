@@ -43,6 +43,7 @@ export function ObjectPanel(props: ObjectPanelProps): JSX.Element {
   } = useLoad(async (signal) => (await call(path, { method: 'HEAD', signal })).headers, `${path} ${round}`);
   const may = usePermissions({
     remove: [onObject('s3:DeleteObject', bucket, objectKey)],
+    getTags: [onObject('s3:GetObjectTagging', bucket, objectKey, versionId)],
     putTags: [onObject('s3:PutObjectTagging', bucket, objectKey, versionId)],
     deleteTags: [onObject('s3:DeleteObjectTagging', bucket, objectKey, versionId)],
     listVersions: [listing('s3:ListBucketVersions', bucket, objectKey, true)],
@@ -116,13 +117,15 @@ export function ObjectPanel(props: ObjectPanelProps): JSX.Element {
               />
             </Part>
           )}
-          <Part title={t('Tags')}>
-            <Tags
-              path={pathOf(bucket, objectKey, { tagging: '', versionId })}
-              mayPut={may.putTags}
-              mayDelete={may.deleteTags}
-            />
-          </Part>
+          {may.getTags === true && (
+            <Part title={t('Tags')}>
+              <Tags
+                path={pathOf(bucket, objectKey, { tagging: '', versionId })}
+                mayPut={may.putTags}
+                mayDelete={may.deleteTags}
+              />
+            </Part>
+          )}
         </>
       )}
       {isVersioned && may.listVersions === true && (

@@ -19,7 +19,11 @@ const HOUR = 3600;
 
 export function Share({ bucket, objectKey, versionId, onClose }: ShareProps): JSX.Element {
   const [seconds, setSeconds] = useState(24 * HOUR);
-  const [link, setLink] = useState<{ readonly url: string; readonly expires: string }>();
+  const [link, setLink] = useState<{
+    readonly url: string;
+    readonly expires: string;
+    readonly endsWithSession?: boolean;
+  }>();
   const [isCopied, setCopied] = useState(false);
   const field = useRef<HTMLInputElement>(null);
   const { isBusy, error, run } = useAction();
@@ -80,6 +84,7 @@ export function Share({ bucket, objectKey, versionId, onClose }: ShareProps): JS
           )}
         </Field>
       )}
+      {link?.endsWithSession === true && <p>{t('The URL stops working earlier if you log out.')}</p>}
     </Dialog>
   );
 }

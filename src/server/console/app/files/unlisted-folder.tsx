@@ -1,7 +1,7 @@
 /** In place of a listing that the user is denied: the folders below it in which the user can work. */
 import type { JSX } from 'preact';
 import { useLoad } from '../base/load.js';
-import { usableFolders } from '../base/permissions.js';
+import { namedFolders } from '../base/permissions.js';
 import { addressOf, Link } from '../base/route.js';
 import { t } from '../base/text.js';
 import { Empty } from '../ui/notes.js';
@@ -13,7 +13,10 @@ interface UnlistedFolderProps {
 }
 
 export function UnlistedFolder({ bucket, prefix, mayUpload }: UnlistedFolderProps): JSX.Element {
-  const { value: folders = [] } = useLoad((signal) => usableFolders(bucket, prefix, signal), `${bucket}/${prefix}`);
+  const { value: folders = [] } = useLoad(
+    async (signal) => (await namedFolders(bucket, prefix, signal)).folders,
+    `${bucket}/${prefix}`,
+  );
   return (
     <Empty title={t('You are not allowed to list this folder.')}>
       {mayUpload && <p>{t('Drag files or folders here to upload them.')}</p>}

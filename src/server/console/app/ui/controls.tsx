@@ -1,5 +1,6 @@
 /** The buttons and inputs that several views use. */
 import type { ComponentChildren, JSX } from 'preact';
+import { t } from '../base/text.js';
 import { Icon, type IconName } from './icon.js';
 
 interface ButtonProps {
@@ -20,6 +21,19 @@ type IconButtonProps = ButtonProps & { readonly icon: IconName; readonly title?:
 export const IconButton = ({ icon, label, ...rest }: IconButtonProps): JSX.Element => (
   <button type="button" class="quiet bare" aria-label={label} {...rest}>
     <Icon name={icon} />
+  </button>
+);
+
+interface StatusButtonProps {
+  readonly isEnabled: boolean;
+  readonly isBusy: boolean;
+  readonly onEnable: () => void;
+  readonly onDisable: () => void;
+}
+
+export const StatusButton = ({ isEnabled, isBusy, onEnable, onDisable }: StatusButtonProps): JSX.Element => (
+  <button type="button" class="quiet" disabled={isBusy} onClick={isEnabled ? onDisable : onEnable}>
+    {isEnabled ? t('Disable') : t('Enable')}
   </button>
 );
 

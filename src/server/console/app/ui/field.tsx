@@ -32,7 +32,7 @@ interface TextFieldProps {
   readonly value: string;
   readonly onChange: (value: string) => void;
   readonly hint?: ComponentChildren;
-  readonly type?: 'text' | 'password' | 'number' | 'date';
+  readonly type?: 'text' | 'password' | 'number' | 'date' | 'datetime-local';
   readonly isFirst?: boolean;
   readonly more?: JSX.InputHTMLAttributes<HTMLInputElement>;
 }

@@ -1,6 +1,7 @@
 /** Errors, empty states, loading indicators and notifications. */
 import type { ComponentChildren, JSX } from 'preact';
 import { Cell, useCell } from '../base/cell.js';
+import { isDenied } from '../base/http.js';
 import { lateError, type Loaded } from '../base/load.js';
 import { t } from '../base/text.js';
 import { Icon } from './icon.js';
@@ -43,7 +44,13 @@ export const Waiting = (): JSX.Element => (
 
 /** Stands in for a value that is loading or failed to load, so that an error never looks like an empty result. */
 export const Pending = ({ of: { error, reload } }: { readonly of: Loaded<unknown> }): JSX.Element =>
-  error === undefined ? <Waiting /> : <Problem error={error} onRetry={() => void reload()} />;
+  error === undefined ? (
+    <Waiting />
+  ) : isDenied(error) ? (
+    <p class="hint denied">{t('You are not allowed to view this.')}</p>
+  ) : (
+    <Problem error={error} onRetry={() => void reload()} />
+  );
 
 const news = new Cell<{ readonly text: string } | undefined>(undefined);
 let timer: ReturnType<typeof setTimeout> | undefined;

@@ -15,6 +15,8 @@ export const MESSAGES = {
   'All objects, all versions and the bucket settings are permanently deleted. This cannot be undone.':
     '所有对象、所有版本以及存储桶设置都将被永久删除，无法撤销。',
   'All requests are redirected to {name}.': '所有请求都将重定向到 {name}。',
+  'All requests of its {count|member|members} are denied until you enable the group again, even those that other policies allow.':
+    '在重新启用该用户组之前，其 {count} 名成员的所有请求都将被拒绝，即使其他策略允许也是如此。',
   'Allow anonymous access to part of the bucket. This edits the bucket policy.':
     '允许匿名访问存储桶的一部分。此操作会修改存储桶策略。',
   'Allows retention periods and legal holds. Requires versioning and cannot be disabled later.':
@@ -32,11 +34,15 @@ export const MESSAGES = {
   'Anyone with this URL can download the object until {time}.': '在 {time} 之前，任何获得此 URL 的人都可以下载该对象。',
   'Applications that use this access key lose access immediately. This cannot be undone.':
     '使用此访问密钥的应用将立即失去访问权限，无法撤销。',
+  'Applications that use this access key lose access until you enable it again.':
+    '在重新启用之前，使用此访问密钥的应用程序将无法访问。',
   'Apply server-side encryption to new objects by default. Requires a KMS.':
     '默认对新对象进行服务器端加密。需要配置 KMS。',
   'Ask an administrator to create a bucket or grant you access to one.': '请联系管理员创建存储桶或授予访问权限。',
   'At least 8 characters.': '至少 8 个字符。',
-  'BUCKET or BUCKET/KEY; empty for an action on the server.': 'BUCKET 或 BUCKET/KEY；针对服务器的操作请留空。',
+  'Behind a proxy, the protocol and port can differ.': '使用代理时，协议和端口可能不同。',
+  'BUCKET, BUCKET/KEY or its ARN; empty for an action on the server.':
+    'BUCKET、BUCKET/KEY 或其 ARN；针对服务器的操作请留空。',
   'Buckets whose policy you are not allowed to read are not marked as public.':
     '您无权读取其策略的存储桶不会被标记为公开。',
   'Can be stopped now.': '现在可以停止。',
@@ -75,7 +81,9 @@ export const MESSAGES = {
   'Delete {name}?': '删除 {name}？',
   'Deleted bucket {name}.': '已删除存储桶 {name}。',
   'Deleting a version is permanent and cannot be undone.': '删除版本是永久性的，无法撤销。',
+  'Disable access key {name}?': '禁用访问密钥 {name}？',
   'Disable default encryption?': '禁用默认加密？',
+  'Disable group {name}?': '禁用用户组 {name}？',
   'Disable the website?': '要停用网站吗？',
   'Disable user {name}?': '禁用用户 {name}？',
   'Drag files or folders here to upload them.': '将文件或文件夹拖到此处即可上传。',
@@ -97,8 +105,19 @@ export const MESSAGES = {
   'Healing is not available on a single drive, which has no parity.': '单磁盘部署没有校验数据，无法修复。',
   'The disk space has not been counted.': '尚未统计磁盘空间。',
   '{count|missed write is|missed writes are} queued for healing.': '{count} 次遗漏的写入等待修复。',
+  'In your time zone, between 15 minutes and 365 days from now.': '使用您所在的时区，须在 15 分钟至 365 天之后。',
+  'LDAP users and groups are listed only while a policy is attached to them.': '仅列出已附加策略的 LDAP 用户和用户组。',
+  'Limited access depends on the object or on a condition. The policy simulator decides a single request.':
+    '受限的访问权限取决于对象或条件。可使用策略模拟器判断单个请求。',
+  'No attached policy gives access to this bucket.': '没有任何已附加的策略允许访问此存储桶。',
   'No tags.': '没有标签。',
+  'Not shown: the root user, access keys, and policies named by OpenID claims or certificates. The rows of LDAP users omit their groups.':
+    '未显示：root 用户、访问密钥，以及由 OpenID 声明或证书指定的策略。LDAP 用户所在行不包含其用户组的策略。',
   'One for each line, such as aws:SourceIp=10.0.0.7.': '每行一个，例如 aws:SourceIp=10.0.0.7。',
+  'The new passwords do not match.': '两次输入的新密码不一致。',
+  'The URL stops working earlier if you log out.': '如果您退出登录，此 URL 将提前失效。',
+  'The users and groups whose policies apply to this bucket.': '其策略适用于此存储桶的用户和用户组。',
+  'This server does not serve websites.': '此服务器未提供网站服务。',
   'While the hold is on, no user can delete this version, whatever its retention.':
     '依法保留期间，无论保留设置如何，任何用户都无法删除此版本。',
   'Healing…': '正在修复…',
@@ -320,8 +339,10 @@ export const MESSAGES = {
     '还需 {count} 块磁盘上线才能写入。读取不受影响。',
   'Writes tolerate {writes|more drive failure|more drive failures}; reads tolerate {reads}.':
     '写入还可容忍 {writes} 块磁盘故障，读取还可容忍 {reads} 块。',
+  'You are a member, so you cannot enable it again yourself.': '您是该用户组的成员，因此无法自行重新启用它。',
   'You are not allowed to change this.': '您无权更改此项。',
   'You are not allowed to list this folder.': '您无权列出此文件夹。',
+  'You are not allowed to view this.': '您无权查看此项。',
   'You have access to these folders:': '您可以访问以下文件夹：',
   'You are not allowed to read the versioning configuration. Deletion may be permanent.':
     '您无权读取版本控制配置。删除可能是永久性的。',
@@ -342,4 +363,7 @@ export const MESSAGES = {
     '{name} 仍由环境变量定义。请在环境变量中将其移除。',
   '{count|drive is|drives are} offline.': '{count} 块磁盘离线。',
   '{count|object|objects} cannot be read.': '{count} 个对象无法读取。',
+  'Your password is your secret key. Clients that use it, your other sessions and your shared URLs stop working. Your access keys are not affected.':
+    '密码即您的私有密钥。使用它的客户端、您的其他会话以及您分享的 URL 都将失效。您创建的访问密钥不受影响。',
+  'Your password was changed.': '密码已修改。',
 } as const;
