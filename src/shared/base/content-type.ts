@@ -1,7 +1,7 @@
 /** The content type for a file name, from the table of the `mime` package. */
 import { createRequire } from 'node:module';
 import { extname } from 'node:path';
-import type * as Mime from 'mime';
+import type * as Types from 'mime/types/standard.js';
 
 /** For these common extensions, mc stores another type than the table has. */
 const AS_IN_MC: Readonly<Record<string, string>> = {
@@ -21,13 +21,20 @@ const AS_IN_MC: Readonly<Record<string, string>> = {
   woff: 'application/font-woff',
 };
 
-let loaded: typeof Mime | undefined;
+let table: readonly (readonly [type: string, extensions: readonly string[]])[] | undefined;
+
+/** Searches the package's data, because building its index would slow down the upload of a single file. */
+function listedType(extension: string): string | undefined {
+  table ??= [
+    createRequire(import.meta.url)('mime/types/standard.js') as typeof Types,
+    createRequire(import.meta.url)('mime/types/other.js') as typeof Types,
+  ].flatMap((types) => Object.entries(types.default));
+  return table.find((entry) => entry[1].includes(extension))?.[0];
+}
 
 /** `application/octet-stream` when the extension is unknown. */
 export function contentTypeOf(name: string): string {
   const extension = extname(name).slice(1).toLowerCase();
-  const type = Object.hasOwn(AS_IN_MC, extension)
-    ? AS_IN_MC[extension]
-    : extension && (loaded ??= createRequire(import.meta.url)('mime') as typeof Mime).default.getType(extension);
+  const type = Object.hasOwn(AS_IN_MC, extension) ? AS_IN_MC[extension] : extension && listedType(extension);
   return type || 'application/octet-stream';
 }
