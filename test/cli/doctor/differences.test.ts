@@ -83,6 +83,7 @@ it('names what each difference affects', () => {
     ['MINIO_IDENTITY_TLS_ENABLE'],
     providers,
     [variable],
+    ['identity_ldap'],
     providers,
     ['vault'],
   ]);

@@ -95,12 +95,13 @@ async function amend(
   ofCredentials: Document,
   ofDocument: Document = {},
 ): Promise<void> {
-  for (const { accessKey } of accounts) {
+  for (const { accessKey, parent } of accounts) {
     const isKey = draft.directory.accessKeys.has(accessKey);
     const path = isKey ? pathOf.accessKey(accessKey) : pathOf.temporary(accessKey);
     const document = await draft.read(path);
     const credentials = objectOf(document?.['credentials']);
-    if (credentials !== undefined)
+    // The access key may have been given to another user since the directory was searched.
+    if (credentials?.['parentUser'] === parent)
       await draft.write(path, { ...document, credentials: { ...credentials, ...ofCredentials }, ...ofDocument });
   }
 }

@@ -158,9 +158,11 @@ export class LdapSource implements IdentitySource<Login> {
     );
   }
 
-  /** The login names of a user, the canonical one first; none if they have left. @param typed the name in their credentials */
+  /** The login names of a user, the canonical one first; none if they have left. @param typed as stored */
   namesOf(typed: string | undefined, written: string): Promise<readonly string[]> {
-    return this.#ask(async (client) => (await entryAt(client, written)) ? loginNames(client, this.#users, written, typed) : []);
+    return this.#ask(async (client) =>
+      (await entryAt(client, written)) ? loginNames(client, this.#users, written, typed) : [],
+    );
   }
 
   isUser(name: string): boolean {

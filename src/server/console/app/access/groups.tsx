@@ -62,7 +62,14 @@ export function Groups(): JSX.Element {
         </Empty>
       )}
       {value !== undefined && value.length > 0 && (
-        <Table columns={[t('Group'), t('Policies'), { title: t('Members'), class: 'narrow-out' }, { title: t('Actions'), isHidden: true }]}>
+        <Table
+          columns={[
+            t('Group'),
+            t('Policies'),
+            { title: t('Members'), class: 'narrow-out' },
+            { title: t('Actions'), isHidden: true },
+          ]}
+        >
           {value.map((group) => (
             <tr key={group.name}>
               <th scope="row">
