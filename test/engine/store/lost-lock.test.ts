@@ -198,7 +198,7 @@ const WRITERS: Record<string, Record<string, Writer>> = {
 
 /** These take a lock but never check it: that of a bucket or an upload, or that of a key during recovery. */
 const UNCHECKED =
-  `buckets/remove-uploads.ts heal/heal-bucket.ts heal/journal.ts losses/verdict.ts multipart/abort.ts multipart/list-parts.ts
+  `buckets/remove-uploads.ts heal/heal-bucket.ts heal/journal.ts losses/diagnosis.ts multipart/abort.ts multipart/list-parts.ts
   multipart/list-uploads.ts multipart/resume.ts store.ts tier/journal-sweep.ts transfer/move-upload.ts
   transfer/old-upload.ts write/recovery.ts`.split(/\s+/);
 

@@ -32,6 +32,8 @@ export class Cluster {
   onEnd: (process: NodeProcess) => void = () => {};
   /** The setting of the STANDARD storage class for nodes that start, such as `EC:2`. */
   standardClass: string | undefined;
+  /** Nodes with several pools always run jobs. */
+  runsJobs = false;
   /** Why a node last failed to start. */
   startFailure = '';
   #incarnationCount = 0;

@@ -2,7 +2,8 @@
  * Changes of parity, and failures up to and beyond it. The oracle is a list of the acknowledged versions, and a search
  * for their ETags in the bytes on the disks.
  */
-import type { LostVersion } from '../../../src/shared/health/index.js';
+import { loadPoolJobs } from '../../../src/engine/store/pools/open-pools.js';
+import type { ClusterHealth, LostVersion } from '../../../src/shared/health/index.js';
 import type { Store } from '../../../src/engine/store/index.js';
 import { body, Clients } from './clients.js';
 import { Cluster, type ClusterShape } from './cluster.js';
@@ -39,8 +40,10 @@ interface Acknowledged extends Written {
 const nameOf = ({ bucket, key, versionId }: Acknowledged | LostVersion): string => `${bucket}/${key} ${versionId}`;
 
 /** Returns what went wrong. */
-export function lossDrill(world: World): Promise<string[]> {
+export async function lossDrill(world: World): Promise<string[]> {
+  await loadPoolJobs();
   const cluster = new Cluster(world, LAYOUTS[world.seed % LAYOUTS.length]!);
+  cluster.runsJobs = true;
   return runDrill(cluster, 8 * HEAL_LIMIT_MS, () => new LossDrill(cluster).run());
 }
 
@@ -66,6 +69,7 @@ class LossDrill {
         await this.#change();
         if (chance.is(0.15)) await this.#clients.sleep(70_000);
       }
+      if (chance.is(0.3)) await this.#upgradeParity();
       if (chance.is(0.6)) await this.#missChanges();
       await (isBeyond ? this.#failBeyondParity() : this.#failAsPromised());
       await this.#resolveLosses();
@@ -80,6 +84,24 @@ class LossDrill {
     if (cluster.world.chance.is(0.3)) return this.#restart(() => undefined);
     for (const process of cluster.serving) process.opened!.setClasses({ standard: cluster.standardClass });
     await Promise.all(cluster.serving.map((one) => this.#clients.ask(one, (store) => store.healing.recordParity())));
+  }
+
+  /** A power cut interrupts the job. Afterwards, the status must promise the current parity. */
+  async #upgradeParity(): Promise<void> {
+    const { cluster } = this;
+    const { id } = await this.#ask(async (store) => (await store.pools.moves()).upgradeParity({}, 'root'));
+    await this.#clients.sleep(cluster.world.chance.between(0, 500));
+    for (const name of cluster.names) cluster.kill(name, { losesPower: true });
+    await this.#restart(() => undefined);
+    await this.#until('the upgrade completes', () =>
+      this.#ask(async ({ jobs }) => (await jobs.status(id)).state === 'completed'),
+    );
+    await this.#until('the tolerance rises', async () => (await this.#status()).readFailuresLeft === this.#parity);
+  }
+
+  #status(): Promise<ClusterHealth> {
+    const process = this.cluster.world.chance.pick(this.cluster.serving);
+    return required(this.#clients.ask(process, () => process.status()));
   }
 
   async #change(): Promise<void> {
@@ -128,8 +150,7 @@ class LossDrill {
   }
 
   async #failAsPromised(): Promise<void> {
-    const process = this.cluster.world.chance.pick(this.cluster.serving);
-    const { readFailuresLeft } = await required(this.#clients.ask(process, () => process.status()));
+    const { readFailuresLeft } = await this.#status();
     const listed = await this.#damage(() => this.#someDisks(readFailuresLeft).forEach((disk) => disk.wipe()));
     for (const version of this.#versions.values())
       if (!version.isReduced && !(await this.#isReadable(version)))
@@ -221,9 +242,7 @@ class LossDrill {
 
   /** No rebuild and no missed write remains, so no loss blocks maintenance. */
   #healingEnds(): Promise<void> {
-    const [process] = this.cluster.serving;
-    const status = () => required(this.#clients.ask(process!, () => process!.status()));
-    return this.#until('healing ends', async () => (await status()).health === 'healthy');
+    return this.#until('healing ends', async () => (await this.#status()).health === 'healthy');
   }
 
   async #until(what: string, holds: () => Promise<boolean>): Promise<void> {

@@ -150,7 +150,7 @@ export class NodeProcess {
     }
     await store.recover();
     store.healing.start();
-    if (layout.pools.length > 1) store.jobs.open();
+    if (layout.pools.length > 1 || this.cluster.runsJobs) store.jobs.open();
     this.#stopHousekeeping = startHousekeeping(store, { staleUploadMs: () => 86_400_000, random, log });
     const announce = (what: string, payload: unknown): Promise<void> => this.#broadcast(what, payload);
     this.identities = await openIdentities({ store, service, isAlone, announce, locker, clock, random, log });

@@ -1,6 +1,13 @@
 /** The report of an object heal: an item for each version, with a drive for each slot. */
 import { errorMessage, StorageError, unlessStorageError, type StorageErrorCode } from '../../../shared/base/index.js';
-import { decodeObjectPath, decodeVersion, SYSTEM_VOLUME, type XlVersionEntry } from '../../../shared/format/index.js';
+import {
+  decodeObjectPath,
+  decodeVersion,
+  findName,
+  SYSTEM_VOLUME,
+  type XlVersionEntry,
+} from '../../../shared/format/index.js';
+import { REDUCED_REDUNDANCY } from '../write/shape.js';
 import { driveState, type MetaResponse } from './object-state.js';
 import type { HealSubject, Survey, SurveyedVersion } from './survey.js';
 import type { HealDrive, HealItem, HealOutcome } from './types.js';
@@ -68,7 +75,7 @@ export function storedAs(
   const version = unlessStorageError(() => decodeVersion(entry), 'metadata-corrupt');
   if (version?.kind !== 'object') return undefined;
   const { dataShards, parityShards } = version.erasure;
-  const isReduced = version.metaUser.get('x-amz-storage-class') === 'REDUCED_REDUNDANCY';
+  const isReduced = findName(version.metaUser, 'x-amz-storage-class') === REDUCED_REDUNDANCY;
   return { size: version.size, dataShards, parityShards, ...(isReduced && { isReduced }) };
 }
 

@@ -29,7 +29,7 @@ export interface ObjectHealOptions {
 
 export interface Loss {
   readonly reason: string;
-  /** `open`: it is on the list. `closed`: it was restored or acknowledged. `derived`: the server writes it anew. */
+  /** `open`: it is on the list. `closed`: it was restored or acknowledged. `derived`: the server writes it again. */
   readonly state: 'open' | 'closed' | 'unsaved' | 'derived';
 }
 

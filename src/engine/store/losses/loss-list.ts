@@ -13,7 +13,7 @@ import type { Outcome } from '../quorum.js';
 import type { SystemObjects } from '../system-objects.js';
 import { LossRecords, type LossRecord, type RecordState } from './records.js';
 import { contentOf, standingOf } from './standing.js';
-import { judge } from './verdict.js';
+import { diagnose } from './diagnosis.js';
 
 const CONCURRENCY = 8;
 /** Further losses are dropped until a heal finds them again. */
@@ -22,7 +22,7 @@ const SUMMARY_WAIT_MS = 1000;
 /** A list that takes longer than that wait is read again only after this multiple of its duration. */
 const REST_FACTOR = 5;
 
-/** The scanner writes these documents anew, and MinIO its caches, so their loss costs nothing. */
+/** The scanner writes these documents again, and MinIO its caches, so their loss costs nothing. */
 const DERIVED =
   /^(?:mts\/(?:(?:scanner|inventory|parity)\.json$|jobs\/scanner\/|losses\/closed\/)|buckets\/(?:.*\/)?\.(?:usage|bloomcycle|background-heal))/;
 
@@ -53,7 +53,7 @@ export class LossList implements Losses {
     const lost = new Map<string, Loss>();
     // Each has its record if that is not stored yet.
     const harmless = new Map<string, LossRecord | undefined>();
-    for (const { entry, isLost, reason } of await judge(subject, look)) {
+    for (const { entry, isLost, reason } of await diagnose(subject, look)) {
       const { versionId = '', modTimeNs = 0n } = entry?.header ?? {};
       const record: LossRecord = {
         id: hashOf(`${volume}/${path}\0${versionId}\0${modTimeNs}`),

@@ -11,7 +11,7 @@ import { halfOf } from '../../cluster/index.js';
 import { setsOf, type StoreContext } from '../context.js';
 import { survey, type HealSubject, type SurveyedVersion } from '../heal/survey.js';
 import type { LossRecord } from './records.js';
-import { isSilent } from './verdict.js';
+import { isSilent } from './diagnosis.js';
 
 /**
  * `repaired`: the version is readable again. `replaced`: it was overwritten, or its content was written again.

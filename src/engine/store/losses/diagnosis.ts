@@ -9,7 +9,7 @@ import type { HealSubject, Survey } from '../heal/survey.js';
 import { onEachDrive } from '../outcomes.js';
 import { identityOf } from '../same-version.js';
 
-export interface Verdict {
+export interface Diagnosis {
   /** Undefined if no drive has readable metadata. */
   readonly entry: XlVersionEntry | undefined;
   readonly isLost: boolean;
@@ -35,11 +35,11 @@ export function hasUnreadable({ versions, responses }: Survey): boolean {
 }
 
 /** Omits the versions whose fate depends on offline drives or on an interrupted write. The caller holds the key's lock. */
-export async function judge(subject: HealSubject, look: Survey): Promise<Verdict[]> {
+export async function diagnose(subject: HealSubject, look: Survey): Promise<Diagnosis[]> {
   const evidence = await evidenceOf(subject, look);
   if (evidence === undefined) return [];
-  const withoutQuorum = (entry: XlVersionEntry | undefined): Verdict | [] =>
-    judgeRemains(subject, look.responses, entry, evidence) ?? [];
+  const withoutQuorum = (entry: XlVersionEntry | undefined): Diagnosis | [] =>
+    diagnoseRemains(subject, look.responses, entry, evidence) ?? [];
   if (look.versions.length === 0) return [undefined].flatMap(withoutQuorum);
   return look.versions.flatMap((surveyed) => {
     const { state, data, intactCount } = surveyed;
@@ -54,12 +54,12 @@ export async function judge(subject: HealSubject, look: Survey): Promise<Verdict
   });
 }
 
-function judgeRemains(
+function diagnoseRemains(
   { set, volume }: HealSubject,
   responses: readonly MetaResponse[],
   entry: XlVersionEntry | undefined,
   { behind, blank }: Evidence,
-): Verdict | undefined {
+): Diagnosis | undefined {
   const slotsWhere = (test: (response: MetaResponse, slot: number) => boolean): number[] =>
     responses.flatMap((response, slot) => (test(response, slot) ? slot : []));
   const held = responses.map((response) => entry && entryOf(response, entry.header.versionId));
