@@ -43,6 +43,9 @@ it('logs in from its addition to its removal, is exported, and ends with its use
   await session.closed;
   expect(await logsIn(server)).toBe(false);
   for (const [line, isAccepted] of [
+    [`admin cluster iam export t --output ${archive}.revoked`, false],
+    [`admin cluster iam import t ${archive}`, true],
+    [`admin cluster iam import t ${archive}.revoked`, false],
     [`admin cluster iam import t ${archive}`, true],
     ['admin user add t ada another-secret', true],
     ['admin user disable t ada', false],

@@ -96,7 +96,7 @@ export class AccessServer {
     keys: Keys,
     method: string,
     target: string,
-    more: { readonly headers?: Record<string, string>; readonly body?: string } = {},
+    more: { readonly headers?: Record<string, string>; readonly body?: string | Buffer } = {},
   ): Promise<number> {
     return (await request(this.port, { method, target, ...more, ...keys, timeMs: Date.now() })).status;
   }

@@ -30,7 +30,7 @@ import {
 } from '../sealed.js';
 import { wireTime } from '../drive-json.js';
 import { grantorOf } from './grantor.js';
-import { ldapName } from './ldap-names.js';
+import { ldapName, sessionOwners } from './ldap-names.js';
 
 /** Means "never expires" in fields where clients expect a time. */
 const NEVER = '1970-01-01T00:00:00Z';
@@ -256,27 +256,25 @@ export function keyListOptions(request: AdminRequest, parameter: string): KeyLis
 }
 
 /** Revokes a user's temporary credentials: all of them, or those of one token type. */
-export async function revokeTokens(
-  { authority, changes }: AdminContext,
-  request: AdminRequest,
-): Promise<AdminResponse> {
+export async function revokeTokens(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const { changes } = context;
   const { query, who, rest } = request;
   const isFull = query.get('fullRevoke') === 'true';
   const named = query.get('user') ?? '';
-  const ldap = rest === 'ldap' && named !== '' ? authority.sources().ldap : undefined;
-  const user = (await ldap?.userNamed(named)) ?? named;
+  const users = named === '' ? [who.user] : await sessionOwners(context, named, rest === 'ldap');
   // An access key has the claims of the session that created it, but is not a session itself.
   const isAccessKey = 'sa-policy' in who.claims;
-  const own = user === '' && !isFull && !isAccessKey ? who.claims['tokenRevokeType'] : undefined;
+  const own = named === '' && !isFull && !isAccessKey ? who.claims['tokenRevokeType'] : undefined;
   const kind = query.get('tokenRevokeType') || (typeof own === 'string' ? own : '');
   if (rest !== 'builtin' && rest !== 'ldap' && rest !== 'openid')
     throw invalidArgument('The provider must be builtin, ldap or openid.');
   if (isFull === (kind !== '')) throw invalidArgument('Specify either a token type or a full revocation.');
   // Temporary credentials may always end their own kind of session, however narrow their policy.
-  if (own === undefined || own !== kind) request.demandForKeysOf(user || who.user, 'RemoveServiceAccount');
+  if (own === undefined || own !== kind)
+    for (const user of users) request.demandForKeysOf(user, 'RemoveServiceAccount');
   await changes.latest();
   const [unreadable] = changes.unreadableTemporary();
-  await changes.make((draft) => revokeTemporary(draft, user || who.user, kind));
+  for (const user of users) await changes.make((draft) => revokeTemporary(draft, user, kind));
   if (unreadable !== undefined)
     throw new StorageError(
       'read-quorum',

@@ -6,6 +6,7 @@ import {
   exportIdentities,
   importIdentities,
   readArchiveFile,
+  syncLdapNames,
   type ArchiveKind,
   type IdentityArchive,
   type Imported,
@@ -84,7 +85,13 @@ const failureOf = ({ kind, name, policies, outcome }: Imported): unknown => ({
 
 async function take({ changes, authority }: AdminContext, request: AdminRequest): Promise<readonly Imported[]> {
   const archive = await readArchive(await readArchiveBody(request));
-  return changes.make((draft) => importIdentities(draft, archive, grantorOf(authority, request, draft)));
+  const imported = await changes.make((draft) =>
+    importIdentities(draft, archive, grantorOf(authority, request, draft)),
+  );
+  const { ldap } = authority.sources();
+  // MinIO exports login names as they were typed. If the directory is unreachable, the hourly update corrects them.
+  if (ldap !== undefined) await syncLdapNames(changes, ldap, request.signal).catch(() => undefined);
+  return imported;
 }
 
 /** Validates every file, before anything is changed. */

@@ -1,5 +1,5 @@
 /** Resolves the ways to name an LDAP user or group to the DN under which their policies and credentials are stored. */
-import { normalName, readableName, type Attachment } from '../../iam/index.js';
+import { ldapNamesIn, normalName, readableName, tokenClaims, type Attachment } from '../../iam/index.js';
 import type { AdminContext } from '../context.js';
 
 type Kind = 'user' | 'group';
@@ -29,6 +29,26 @@ export async function ldapName(context: AdminContext, kind: Kind, name: string):
   const spellings = [name, readableName(normal ?? name)].map((one) => one.toLowerCase());
   const stored = [...attachments.keys()].filter((one) => spellings.includes(readableName(one).toLowerCase()));
   return stored.length === 1 ? stored[0] : undefined;
+}
+
+/** The users whose temporary credentials a name stands for. These identify one who has left the directory. */
+export async function sessionOwners(
+  { changes, authority }: AdminContext,
+  name: string,
+  isLdap: boolean,
+): Promise<readonly string[]> {
+  const directory = await changes.latest();
+  if (!isLdap && (name === changes.root || directory.users.has(name) || directory.derivedFrom(name).length > 0))
+    return [name];
+  const current = await authority.sources().ldap?.userNamed(name);
+  if (current !== undefined) return [current];
+  const wanted = [name.trim(), readableName(normalName(name) ?? name)].map((one) => one.toLowerCase());
+  const owners = [...directory.temporary.values()].flatMap(({ parent, ldapNames = [], sessionToken }) => {
+    const claims = parent.includes('=') ? tokenClaims(sessionToken) : {};
+    const names = 'ldapUser' in claims ? [readableName(parent), ...ldapNames, ...ldapNamesIn(claims)] : [];
+    return names.some((one) => wanted.includes(one.toLowerCase())) ? parent : [];
+  });
+  return owners.length === 0 ? [name] : [...new Set(owners)];
 }
 
 async function attachmentsOf({ changes }: AdminContext, kind: Kind): Promise<ReadonlyMap<string, Attachment>> {

@@ -22,7 +22,7 @@ export interface Account {
   /** The display name and description of an access key. */
   readonly name: string;
   readonly description: string;
-  /** The lines of a user's SSH public keys, if there are any. Only mts stores them. */
+  /** The lines of a user's SSH public keys; absent if the user never had one. Only mts stores them. */
   readonly sshKeys?: readonly string[];
   /** Distinguishes a user from earlier ones with the same name. Only mts stores it. */
   readonly createdAt?: string | undefined;
@@ -114,7 +114,7 @@ export function accountOf(document: Document, name: string): Account | undefined
     ...('mtsLdapNames' in credentials && { ldapNames: textsOf(credentials['mtsLdapNames']) }),
     name: textOf(credentials['name']),
     description: textOf(credentials['description']) || textOf(credentials['comment']),
-    ...(sshKeys.length > 0 && { sshKeys }),
+    ...('sshKeys' in document && { sshKeys }),
     createdAt: textOf(document['createdAt']) || undefined,
     updatedAt: timeOf(document['updatedAt']),
   };

@@ -2,7 +2,7 @@
 import { StorageError } from '../../../shared/base/index.js';
 import type { Directory } from '../accounts/directory.js';
 import { namesIn, SITE_ACCESS_KEY, type Account, type Attachment, type Document } from '../accounts/documents.js';
-import { sessionPolicyIn, sessionPolicyOf, tokenClaims } from '../accounts/session-token.js';
+import { ldapNameClaims, sessionPolicyIn, sessionPolicyOf, tokenClaims } from '../accounts/session-token.js';
 import { importAccessKey, type NewAccessKey } from './access-keys.js';
 import type { ArchivedKey, ArchiveKind, IdentityArchive } from './archive-schema.js';
 import type { Draft } from './draft.js';
@@ -121,7 +121,7 @@ function plainKey(account: Account): object {
     accessKey,
     secretKey,
     groups,
-    claims,
+    claims: { ...claims, ...(account.ldapNames && ldapNameClaims(account.ldapNames)) },
     sessionPolicy: sessionPolicyOf(sessionToken) ?? null,
     status: isEnabled ? 'on' : 'off',
     name,

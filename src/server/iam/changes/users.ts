@@ -37,7 +37,8 @@ export async function putUser(
   await draft.write(pathOf.user(name), {
     version: 1,
     credentials: { accessKey: name, secretKey, expiration: '1970-01-01T00:00:00Z', status: statusOf(isEnabled) },
-    sshKeys: sshKeys ?? existing?.sshKeys,
+    // An empty list is exported, so that an import revokes the last key too. Release 0.4 cannot import the field.
+    sshKeys: sshKeys?.length === 0 ? existing?.sshKeys && [] : (sshKeys ?? existing?.sshKeys),
     createdAt: existing === undefined ? draft.updatedAt : existing.createdAt,
     updatedAt: draft.updatedAt,
   });

@@ -28,7 +28,7 @@ export async function keepingDisabled(
   const isConfigured = subsystem.settings.some(
     (one) => one.isRequired === true && !['', one.default].includes(valueOf(one.key)),
   );
-  if (!isConfigured || valueOf('enable') !== 'off') return settings;
+  if (!isConfigured || !/^(?:off|false|f|0|disabled)$/i.test(valueOf('enable'))) return settings;
   onKept?.(named ? name : key);
   return `${settings} enable=off`;
 }

@@ -172,4 +172,18 @@ it('credentials that were stored with a typed name get the canonical one after a
       (await server.status(keys, 'GET', `/homes/${key}`, { headers })) === 200;
     await expect.poll(() => decisions(isAllowed), { timeout: WAIT_MS }).toEqual(EXPECTED);
   }
+
+  const archive = Buffer.from(await (await server.admin('GET', 'export-iam')).arrayBuffer());
+  expect(await server.status(ROOT, 'PUT', '/minio/admin/v3/import-iam', { body: archive })).toBe(200);
+  expect(
+    await decisions(async (key) => (await server.status(keysOf('old-key'), 'GET', `/homes/${key}`)) === 200),
+  ).toEqual(EXPECTED);
+
+  // The user has left the directory.
+  using __ = vi.spyOn(LdapSource.prototype, 'userNamed').mockResolvedValue(undefined);
+  await server.admin('POST', 'revoke-tokens/builtin?user=JSMITH&fullRevoke=true');
+  const headers = { 'x-amz-security-token': field('SessionToken') };
+  expect(
+    await decisions(async (key) => (await server.status(temporary, 'GET', `/homes/${key}`, { headers })) === 200),
+  ).not.toEqual(EXPECTED);
 });
