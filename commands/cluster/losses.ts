@@ -9,6 +9,10 @@ const NO_LIST =
   'has lost cannot be known. `mts rescue scan DRIVE...` finds what is incomplete on the drives now; compare with a ' +
   'backup for the rest.';
 
+const DOCUMENTS_WARNING =
+  'Entries below .minio.sys are users, policies or all settings of a bucket. Once acknowledged, they count as deleted: ' +
+  'their Deny rules, versioning and encryption end. Stop clients first, and import them from a backup afterwards.';
+
 const nameOf = ({ bucket, key }: LostVersion): string => `${bucket}/${key}`;
 const isDocument = ({ bucket }: LostVersion): boolean => bucket === '.minio.sys';
 
@@ -86,6 +90,7 @@ export default class ClusterLosses extends AdminCommand<typeof ClusterLosses> {
 
   /** Sends the IDs that were shown, so that a loss found meanwhile stays on the list. */
   async #acknowledge(admin: Admin, lost: readonly LostVersion[]): Promise<void> {
+    if (lost.some(isDocument) && !this.flags.json) this.print(DOCUMENTS_WARNING);
     if (!this.flags.yes) {
       if (!this.canPrompt) throw new UsageError('Nothing was acknowledged.', 'Use --yes to confirm without a prompt.');
       this.flushOutput();
@@ -144,7 +149,7 @@ function adviceOn(lost: readonly LostVersion[], alias: string, target: string): 
     ...(lost.some(({ isDeleteMarker }) => isDeleteMarker)
       ? ['Delete the objects again whose delete markers are lost.']
       : []),
-    ...(lost.some(isDocument) ? ['Repeat the changes to the users and settings that are named below .minio.sys.'] : []),
+    ...(lost.some(isDocument) ? [DOCUMENTS_WARNING] : []),
     'Accept the loss of what cannot be restored:',
     shell`  mts cluster losses --acknowledge ${target}`,
   ].join('\n');

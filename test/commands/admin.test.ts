@@ -85,6 +85,9 @@ describe('heal', () => {
     expect(code).toBe(1);
     expect(stdout).toContain('photos/b');
     expect(stdout).toContain('Failed:\t1 item');
+    expect((await run('heal', 'loc')).code).toBe(1);
+    expect((await run('cluster', 'losses', '--acknowledge', '--yes', 'loc')).code).toBe(0);
+    expect((await run('admin', 'quarantine', 'empty', '--yes', 'loc')).stdout).toContain('1 version');
   });
 
   it('without a path lists the drives that are being healed', async () => {

@@ -8,9 +8,11 @@ import { removeStale } from '../../../src/engine/store/heal/remove-stale.js';
 import type { Store } from '../../../src/engine/store/index.js';
 import { findUpload } from '../../../src/engine/store/multipart/upload.js';
 import { updatePoolList, updateRebalance } from '../../../src/engine/store/pools/pool-list.js';
+import { Reclaim } from '../../../src/engine/store/space/reclaim.js';
 import { RemoteReferences, removeFreeVersion } from '../../../src/engine/store/tier/remote-deletion.js';
 import { dropRestore, requestRestore } from '../../../src/engine/store/tier/restore.js';
 import { moveKey } from '../../../src/engine/store/transfer/move-key.js';
+import { upgradeVersion } from '../../../src/engine/store/transfer/upgrade-parity.js';
 import { exportVersion } from '../../../src/engine/store/transfer/version-source.js';
 import { BUCKET, content, leftovers, md5 } from '../../support/drives/test-set.js';
 import { sourcesMatching } from '../../support/source-search.js';
@@ -55,6 +57,13 @@ const record =
     store.records.update(BUCKET, KEY, 'null', change);
 const move: Step = (scene) => moveKey(scene.context, REF, scene.sets[scene.files(/d1.bucket.key/).length > 0 ? 0 : 1]!);
 const losePart: Step = (scene) => Promise.resolve(scene.files(/^.d1\b.*part\.1/).forEach((path) => rmSync(path)));
+
+const orphan: Step = (scene) => Promise.resolve(scene.files(/bucket.key.xl\.meta/).forEach((path) => rmSync(path)));
+const reclaim: Step = async ({ context }) => {
+  // A file's time can be slightly ahead of the clock.
+  const options = { isDryRun: false, withOrphans: true, olderThanMs: -60_000 };
+  return new Reclaim(context, options, signal).run();
+};
 
 /** By the file in `src/engine/store` that takes the lock. */
 const WRITERS: Record<string, Record<string, Writer>> = {
@@ -182,6 +191,25 @@ const WRITERS: Record<string, Record<string, Writer>> = {
       given: [put, transition, remove],
       write: async ({ context }) =>
         removeFreeVersion(context, REF, (await RemoteReferences.read(context, REF, signal)).freeVersions[0]!),
+    },
+  },
+  'space/reclaim.ts': {
+    'a quarantine of orphaned data': { given: [(scene) => scene.put(SHARDED), orphan], write: reclaim, isLost: always },
+  },
+  'heal/quarantine-orphans.ts': {
+    'a restore of orphaned data': {
+      given: [(scene) => scene.put(SHARDED), orphan, reclaim],
+      write: async ({ store: { healing } }) => healing.quarantine.restore((await healing.quarantine.list())[0]!.id),
+      isLost: always,
+    },
+  },
+  'transfer/upgrade-parity.ts': {
+    'a parity upgrade': {
+      given: [({ sets }) => Promise.resolve(Object.assign(sets[0]!, { defaultParity: 1 })), put],
+      write: ({ context, sets }) =>
+        upgradeVersion(context, { ref: REF, set: { ...sets[0]!, defaultParity: 2 } }, 'null', {}),
+      isLost: only(`${BUCKET}/${KEY}`),
+      files: /bucket.key/,
     },
   },
   'pools/pool-list.ts': {

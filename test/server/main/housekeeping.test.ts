@@ -3,7 +3,7 @@ import { systemRandom } from '../../../src/shared/base/index.js';
 import { startHousekeeping } from '../../../src/server/main/upkeep/housekeeping.js';
 
 const LOOK_MS = 10_000;
-const ABANDONED = [{ abandonedMs: 60_000 }];
+const ABANDONED = [{ abandonedMs: 60_000, signal: expect.any(AbortSignal) as AbortSignal }];
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

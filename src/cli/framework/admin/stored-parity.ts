@@ -25,7 +25,7 @@ export function paritySentences(state: ClusterState, nowMs: number): string[] {
       : `${countedSets} of ${plural(sets, 'set')} counted ${formatRoughDuration(Math.max(0, nowMs - countedMs))} ago`;
   const isSeen = parities.some(({ parity, isReduced }) => parity === lowestParity && !isReduced);
   const limit =
-    `The tolerance is that of EC:${lowestParity}${isSeen ? '' : ', which was set after the last count'}. ` +
+    `The tolerance is that of EC:${lowestParity}${isSeen ? '' : ', an earlier setting that open uploads or uncounted versions may have'}. ` +
     `\`mts admin heal --upgrade-parity\` rewrites such versions to EC:${state.parity}.`;
   return [
     ...rows,

@@ -78,6 +78,8 @@ export class DriveHeal {
   readonly failures: HealFailure[] = [];
   #tracker: HealingTracker | undefined;
   #task: TaskRun | undefined;
+  /** Users or settings are on the list of lost versions. */
+  #lacksDocuments = false;
 
   constructor(
     private readonly options: DriveHealOptions,
@@ -262,6 +264,12 @@ export class DriveHeal {
           commit: (_, result) => this.#count(task, result),
         },
       );
+      // A finished rebuild would prove them absent, although the missing drives may still return.
+      if (sources.shortage !== undefined && this.#lacksDocuments)
+        throw new StorageError(
+          'read-quorum',
+          `${sources.shortage.message}, and users or settings are lost: put the original drives back, or run "mts cluster losses --acknowledge"`,
+        );
     }
   }
 
@@ -304,10 +312,10 @@ export class DriveHeal {
     if (drive.state !== 'online') throw new StorageError('drive-not-found', `the drive is ${drive.state}`);
     // No later object would fit either. The rebuild is retried when there is free space.
     if (!('reason' in items)) this.#stopIfBlocked(items);
-    // Without its users and bucket settings, the set must not count as complete.
-    const stops = ({ outcome, isLost, type }: HealItem): boolean =>
-      outcome === 'failed' && (isLost !== true || type === 'metadata');
-    if (shortage !== undefined && ('reason' in items || items.some(stops))) throw shortage;
+    const hasFailed = ({ outcome, isLost }: HealItem): boolean => outcome === 'failed' && isLost !== true;
+    if (shortage !== undefined && ('reason' in items || items.some(hasFailed))) throw shortage;
+    if (!('reason' in items))
+      this.#lacksDocuments ||= items.some((item) => item.type === 'metadata' && item.isAccepted === false);
     const result = tally(items, slot);
     // The journal retries a failed object, so a few failures never restart the rebuild.
     if (result.failures.length > 0) await onEachDrive(set, (each) => each.noteMissed([slot], name));

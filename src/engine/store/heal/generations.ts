@@ -63,10 +63,10 @@ export class Generations {
     }
   }
 
-  /** Sets a rebuilt drive's generation to the one that the other drives recorded. */
+  /** Gives a rebuilt drive a new generation, so that the drive it replaced is recognized if it is put back. */
   async catchUp(set: ErasureSet, slot: number, drive: Drive): Promise<void> {
     const { highest } = await this.#recordedByOthers(set, slot, drive);
-    if (highest > 0) await write(drive, slot, highest);
+    await this.#record(set, slot, drive, highest + 1);
   }
 
   /** Returns the drive's own generation. */
@@ -101,7 +101,10 @@ export class Generations {
       this.#known.set(drive, highest);
       return;
     }
-    const next = own + 1;
+    await this.#record(set, slot, drive, own + 1);
+  }
+
+  async #record(set: ErasureSet, slot: number, drive: Drive, next: number): Promise<void> {
     // The drive's own copy first: a crash in between leaves it ahead of the others' records, which is harmless.
     await write(drive, slot, next);
     this.#known.set(drive, next);

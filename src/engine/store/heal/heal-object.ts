@@ -65,13 +65,11 @@ function withLosses(items: readonly HealItem[], assessment: Assessment | undefin
   return items.map((item) => {
     const loss = assessment?.lost.get(item.versionId);
     if (loss === undefined || loss.state === 'derived') return item;
-    if (item.outcome === 'quarantined') return { ...item, isLost: true };
-    const reason = item.outcome === 'failed' ? loss.reason : item.reason;
-    const remedy = item.outcome === 'failed' ? 'delete this version' : 'heal with --remove';
+    const lost = { ...item, isLost: true, isAccepted: loss.state === 'closed' };
+    if (item.outcome !== 'failed') return lost;
     return {
-      ...item,
-      isLost: true,
-      reason: loss.state === 'closed' ? `${reason}; it was restored or acknowledged: ${remedy}` : reason,
+      ...lost,
+      reason: `${loss.reason}${lost.isAccepted ? '; it was restored or acknowledged, so delete this version' : ''}`,
     };
   });
 }

@@ -4,7 +4,7 @@
  */
 import { allSets, halfOf, type ErasureSet } from '../../cluster/index.js';
 import type { ChangedName } from '../../drive/index.js';
-import { encodeObjectPath } from '../../../shared/format/index.js';
+import { encodeObjectPath, SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { StoreContext } from '../context.js';
 import type { LossList } from '../losses/loss-list.js';
 import { uploadsOfSet, type FoundUpload } from '../multipart/list-uploads.js';
@@ -137,8 +137,10 @@ export class Healer {
         onDangling: async (dangling) => {
           const { loss, result } = dangling;
           if (loss?.state === 'derived') return removeStale(dangling);
-          // Remains without a quorum of either kind make the listing of their prefix fail.
-          if (loss?.state === 'closed' && result.outcome === 'failed') return quarantine.put(dangling);
+          // Remains can make the listing of their prefix fail.
+          if (loss?.state === 'closed') return quarantine.put(dangling);
+          // Without its remains, a lost document would read as deleted.
+          if (loss !== undefined && location.volume === SYSTEM_VOLUME) return result;
           return onDangling?.(dangling) ?? result;
         },
         onRemnant: async (remnant) =>

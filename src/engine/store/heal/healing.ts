@@ -1,5 +1,5 @@
 /** The store's healing: requested heals and background healing. */
-import { errorStack, orUndefined, StorageError, type Schedule } from '../../../shared/base/index.js';
+import { errorStack, StorageError, type Schedule } from '../../../shared/base/index.js';
 import { encodeObjectPath } from '../../../shared/format/index.js';
 import type { StoredParity } from '../../../shared/health/index.js';
 import { allSets, type Deployment, type ErasureSet } from '../../cluster/index.js';
@@ -321,11 +321,8 @@ export class StoreHealing implements Healing {
 
   /** Heals the keys on which the drives disagree. False if the bucket has no settings, as after its deletion. */
   async #healDiffering(set: ErasureSet, volume: string, signal: AbortSignal): Promise<boolean> {
-    const settings = await orUndefined(
-      this.options.objects.readDated(`buckets/${volume}/.metadata.bin`),
-      'read-quorum',
-    );
-    if (settings === undefined) return false;
+    const settings = await outcomeOf(this.options.objects.readDated(`buckets/${volume}/.metadata.bin`));
+    if (settings.ok && settings.value === undefined) return false;
     for await (const { key, isSame } of keysOfSet(set, volume, { prefix: '', from: '', signal }))
       if (!isSame)
         await this.#healer.inBackground({ set, volume, path: encodeObjectPath(key) }, { scan: 'normal', signal });

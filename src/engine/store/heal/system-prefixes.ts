@@ -4,6 +4,7 @@ import { halfOf, type ErasureSet } from '../../cluster/index.js';
 import { MULTIPART_FOLDER, SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { SHORT_GRACE, decideInTime, offlineError, outcomeOf } from '../outcomes.js';
 import type { Drive } from '../../drive/index.js';
+import { LOSS_MARKS } from '../read/missed-by.js';
 
 export const TIER_JOURNAL_PREFIX = 'mts/tier-journal/';
 /** The files of event queues and dead letters, on one drive of each node. */
@@ -15,6 +16,7 @@ export const WITHOUT_OBJECTS = [
   'tmp-old',
   MULTIPART_FOLDER,
   QUEUES_DIRECTORY,
+  LOSS_MARKS,
   'mts/generation',
   'mts/missed',
   'mts/quarantine',

@@ -89,6 +89,8 @@ export interface HealItem {
   readonly isReduced?: boolean;
   /** No heal can bring it back, and it is or was on the list of lost versions. */
   readonly isLost?: boolean;
+  /** It has left that list, because it was restored or its loss was acknowledged. */
+  readonly isAccepted?: boolean;
   /** It is unreadable, and whether it is lost depends on offline drives or on an interrupted write. */
   readonly isUndecided?: boolean;
   /** By slot; for a bucket, the drives of all sets. */

@@ -1,6 +1,7 @@
 /** Decides which unreadable versions of a key are lost, and which are the remains of a deletion or a failed write. */
+import { isStorageError } from '../../../shared/base/index.js';
 import { isHidden, SYSTEM_VOLUME, type XlVersionEntry } from '../../../shared/format/index.js';
-import { deleteQuorum, halfOf, majorityOf, writeQuorum } from '../../cluster/index.js';
+import { deleteQuorum, halfOf, majorityOf, writeQuorum, type ErasureSet } from '../../cluster/index.js';
 import { withLock } from '../context.js';
 import { unrecoverableReason } from '../heal/classify.js';
 import { storedAs } from '../heal/heal-items.js';
@@ -22,6 +23,8 @@ interface Evidence {
   readonly behind: ReadonlySet<number>;
   /** Their rebuild has not covered the key, so what they lack proves nothing. */
   readonly blank: ReadonlySet<number>;
+  /** It is a document of the server that nothing needs any more. */
+  readonly isObsolete: boolean;
 }
 
 export const isSilent = (response: MetaResponse): boolean =>
@@ -55,10 +58,10 @@ export async function diagnose(subject: HealSubject, look: Survey): Promise<Diag
 }
 
 function diagnoseRemains(
-  { set, volume }: HealSubject,
+  { set }: HealSubject,
   responses: readonly MetaResponse[],
   entry: XlVersionEntry | undefined,
-  { behind, blank }: Evidence,
+  { behind, blank, isObsolete }: Evidence,
 ): Diagnosis | undefined {
   const slotsWhere = (test: (response: MetaResponse, slot: number) => boolean): number[] =>
     responses.flatMap((response, slot) => (test(response, slot) ? slot : []));
@@ -75,9 +78,7 @@ function diagnoseRemains(
   if (silent > 0 && lacking.length < halfOf(set.size)) return undefined;
 
   const isStale = holders.every((slot) => behind.has(slot) || blank.has(slot));
-  // MinIO leaves remains of its own documents, such as expired credentials, and records no missed deletions.
-  const isExplained = isStale || volume === SYSTEM_VOLUME;
-  if (witnesses > 0 && holders.length < halfOf(set.size) && isExplained && !hasCorruptMajority(responses))
+  if (witnesses > 0 && holders.length < halfOf(set.size) && (isStale || isObsolete) && !hasCorruptMajority(responses))
     return { entry, isLost: false, reason: 'the drives that still have it missed its deletion' };
   if (set.size - (lacking.length - witnesses) < quorum && lacking.length >= halfOf(set.size))
     return { entry, isLost: false, reason: 'its write did not reach a quorum' };
@@ -116,6 +117,7 @@ async function evidenceOf(
   });
   if (responses.some((response, slot) => !isSilent(response) && outcomes[slot]?.value === undefined)) return undefined;
   return {
+    isObsolete: volume === SYSTEM_VOLUME && (await isObsoleteDocument(set, path)),
     behind: new Set(outcomes.flatMap(({ value }) => (value === undefined ? [] : [...value.ofKey, ...value.ofBucket]))),
     blank: new Set(
       outcomes.flatMap(({ drive, value }, slot) =>
@@ -123,4 +125,12 @@ async function evidenceOf(
       ),
     ),
   };
+}
+
+/** MinIO records no missed deletions, so it leaves remains of short-lived documents and of deleted buckets' settings. */
+async function isObsoleteDocument(set: ErasureSet, path: string): Promise<boolean> {
+  const [, bucket] = /^buckets\/([^/]+)\//.exec(path) ?? [];
+  if (bucket === undefined) return !/^(?:config\/(?!iam\/sts\/|history\/)|mts\/losses\/open\/)/.test(path);
+  const looks = await onEachDrive(set, (drive) => drive.statVolume(bucket));
+  return looks.filter(({ error }) => isStorageError(error, 'volume-not-found')).length >= majorityOf(set.size);
 }

@@ -8,8 +8,9 @@ import type { Assessment, Loss, ObjectHealOptions } from '../heal/heal-options.j
 import { hashOf } from '../heal/quarantine-entry.js';
 import type { HealSubject, Survey } from '../heal/survey.js';
 import type { Losses } from '../heal/types.js';
-import { outcomeOf } from '../outcomes.js';
+import { onEachDrive, outcomeOf } from '../outcomes.js';
 import type { Outcome } from '../quorum.js';
+import { lossMarkOf } from '../read/missed-by.js';
 import type { SystemObjects } from '../system-objects.js';
 import { LossRecords, type LossRecord, type RecordState } from './records.js';
 import { contentOf, standingOf } from './standing.js';
@@ -72,10 +73,15 @@ export class LossList implements Losses {
       if (known === 'harmless') harmless.set(versionId, undefined);
       else if (known === undefined && !isLost) harmless.set(versionId, record);
       else lost.set(versionId, { reason, state: known ?? (isDerived ? 'derived' : await this.#add(record, isDryRun)) });
+      const [mark, state] = [entry && lossMarkOf(subject, modTimeNs), lost.get(versionId)?.state];
+      if (mark === undefined || state === undefined || isDryRun) continue;
+      await onEachDrive(subject.set, (drive) =>
+        state === 'closed' ? drive.remove(SYSTEM_VOLUME, mark) : drive.writeFile(SYSTEM_VOLUME, mark, new Uint8Array()),
+      );
     }
     // The journal entry or the rebuild that explains the remains ends before they are quarantined.
     const keep = async (versionIds: ReadonlySet<string>): Promise<void> => {
-      for (const record of volume === SYSTEM_VOLUME ? [] : harmless.values())
+      for (const record of isDerived ? [] : harmless.values())
         if (record !== undefined && versionIds.has(record.versionId))
           await this.#records.write('closed', { ...record, isHarmless: true });
     };

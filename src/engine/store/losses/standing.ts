@@ -5,6 +5,7 @@ import {
   encodeObjectPath,
   isHidden,
   nsToMs,
+  NULL_VERSION_ID,
   type XlVersionEntry,
 } from '../../../shared/format/index.js';
 import { halfOf } from '../../cluster/index.js';
@@ -66,7 +67,7 @@ const isIntact = ({ state, intactCount }: SurveyedVersion): boolean =>
 
 /** A new version with other content leaves the lost one on the list, because the bucket would have kept both. */
 function replaces(entry: XlVersionEntry, lost: LossRecord): boolean {
-  if (lost.versionId === '' || entry.header.versionId === lost.versionId) return true;
+  if (entry.header.versionId === (lost.versionId || NULL_VERSION_ID)) return true;
   const { size, etag, isDeleteMarker } = contentOf(entry);
   if (isDeleteMarker !== lost.isDeleteMarker || size !== lost.size) return false;
   return nsToMs(entry.header.modTimeNs) >= lost.foundMs && (etag === lost.etag || etag === '' || lost.etag === '');

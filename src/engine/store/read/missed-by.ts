@@ -1,5 +1,7 @@
 /** Drives that are known to lack changes, so that a missing version on them proves nothing. */
+import { createHash } from 'node:crypto';
 import { StorageError } from '../../../shared/base/index.js';
+import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { halfOf } from '../../cluster/index.js';
 import type { ChangedName, Drive } from '../../drive/index.js';
 import { SHORT_GRACE, gather, outcomeOf } from '../outcomes.js';
@@ -18,9 +20,21 @@ export function setBehind(drive: Drive, lacksChanges: boolean): void {
   else behind.delete(drive);
 }
 
+export const LOSS_MARKS = 'mts/unreadable';
+
+/**
+ * The file with which each drive marks a lost identity, policy or bucket setting. Its absence would grant access or end
+ * versioning, so its reads fail until it is rewritten or its loss is acknowledged. Undefined for other objects.
+ */
+export function lossMarkOf({ volume, path }: ChangedName, modTimeNs: bigint): string | undefined {
+  if (volume !== SYSTEM_VOLUME || !/^config\/iam\/(?!sts\/)|^buckets\/[^/]+\/\.metadata\.bin$/.test(path))
+    return undefined;
+  return `${LOSS_MARKS}/${createHash('sha256').update(`${path}\0${modTimeNs}`).digest('hex')}`;
+}
+
 /**
  * The drives' responses, with `unknown` for rebuilt drives on which this object could not be healed: they may have lost
- * a version. A drive that merely missed a change never had it.
+ * a version. A drive that merely missed a change never had it. A mark of its loss also gives `unknown`.
  */
 export async function withoutUnhealed(
   reports: readonly DriveVersions[],
@@ -28,12 +42,20 @@ export async function withoutUnhealed(
   name: ChangedName,
 ): Promise<DriveVersions[]> {
   const offline = new StorageError('drive-not-found', 'The drive is offline');
-  const notes = drives.map((drive) =>
-    outcomeOf(drive?.state === 'online' ? drive.missedBy(name) : Promise.reject(offline)),
+  const times = reports.flatMap((report) => (typeof report === 'string' ? [] : (report[0]?.header.modTimeNs ?? [])));
+  const mark = lossMarkOf(
+    name,
+    times.reduce((newest, time) => (time > newest ? time : newest), 0n),
+  );
+  const mayHaveLost = async (drive: Drive, slot: number): Promise<boolean> =>
+    (await drive.missedBy(name)).includes(slot) ||
+    (mark !== undefined && (await outcomeOf(drive.readFile(SYSTEM_VOLUME, mark))).ok);
+  const notes = drives.map((drive, slot) =>
+    outcomeOf(drive?.state === 'online' ? mayHaveLost(drive, slot) : Promise.reject(offline)),
   );
   const outcomes = await gather(notes, halfOf(drives.length), { ...SHORT_GRACE, isWaitedFor: () => true });
   return reports.map((report, slot) => {
     const noted = outcomes[slot];
-    return noted?.ok === true && noted.value.includes(slot) ? 'unknown' : report;
+    return noted?.ok === true && noted.value ? 'unknown' : report;
   });
 }

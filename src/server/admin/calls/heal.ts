@@ -153,7 +153,11 @@ function wireItem({ id, item }: NumberedItem): object {
     before: side('before'),
     after: side('after'),
     objectSize: item.size,
-    mts: { outcome: item.outcome, isDeleteMarker: item.isDeleteMarker, ...(item.isLost === true && { isLost: true }) },
+    mts: {
+      outcome: item.outcome,
+      isDeleteMarker: item.isDeleteMarker,
+      ...(item.isLost === true && item.isAccepted !== true && { isLost: true }),
+    },
   };
 }
 

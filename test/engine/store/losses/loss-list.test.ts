@@ -2,6 +2,7 @@ import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
+import { healWholeDrive } from '../../../../src/engine/store/heal/tracker-file.js';
 import { createStore, type Store } from '../../../../src/engine/store/index.js';
 import { fastPause } from '../../../support/drives/healing-setup.js';
 import { body, content, TestSet } from '../../../support/drives/test-set.js';
@@ -116,4 +117,33 @@ it('counts the parity of an open upload from an earlier setting until the upload
   await store.abortUpload('data', 'open', uploadId);
   await store.delete('data', 'key', {});
   await expect.poll(() => healing.storedParity(set).lowest).toBe(2);
+});
+
+it('fails the requests to a bucket whose settings are lost, until that is acknowledged', async () => {
+  await using setup = await begin();
+  setup.remove('.minio.sys/buckets/data');
+  setup.store.healing.start();
+  await expect.poll(() => listed(setup.store)).toEqual(['buckets/data/.metadata.bin']);
+  const { store } = setup;
+  const settings = (): Promise<unknown> => (
+    store.forgetBucket('data'),
+    store.bucketSettings('data').catch((error: unknown) => error)
+  );
+  await expect.poll(settings).toMatchObject({ code: 'read-quorum' });
+  await store.healing.losses.acknowledge((await store.healing.losses.list('')).versions.map(({ id }) => id));
+  expect(await settings()).toMatchObject({ versioning: 'unversioned' });
+});
+
+it('finishes the rebuild of most drives once the loss of the settings is acknowledged', async () => {
+  await using setup = await begin();
+  const { set, store, testSet } = setup;
+  for (const path of ['.minio.sys/buckets/data', 'data']) setup.remove(path);
+  for (const slot of [1, 2, 3]) await healWholeDrive(set, slot, testSet.context.clock);
+  const rebuilding = (): number => set.drives.filter((drive) => set.isHealing(drive!)).length;
+  store.healing.start();
+  await expect.poll(async () => (await listed(store)).sort()).toEqual(['buckets/data/.metadata.bin', 'key']);
+  await expect.poll(() => JSON.stringify(store.healing.driveHeals())).toContain('--acknowledge');
+  expect(rebuilding()).toBe(3);
+  await store.healing.losses.acknowledge((await store.healing.losses.list('')).versions.map(({ id }) => id));
+  await expect.poll(rebuilding).toBe(0);
 });
