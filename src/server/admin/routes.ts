@@ -87,7 +87,7 @@ import {
 import { traffic } from './calls/traffic.js';
 import { listUndecryptable } from './calls/undecryptable.js';
 import { groupInfo, listGroups, setStatusOfGroup, updateMembers } from './calls/groups.js';
-import { deleteSshKey, listSshKeys, putSshKey } from './calls/ssh-keys.js';
+import { SSH_KEY_CALLS } from './calls/ssh-keys.js';
 import { addUser, deleteUser, listUsers, setStatusOfUser, userInfo } from './calls/users.js';
 
 interface Row {
@@ -390,9 +390,7 @@ export const ADMIN_CALLS: readonly Row[] = [
   { method: 'GET', path: 'mts/bucket-access', name: 'BucketAccess', needs: ['GetPolicy'], call: bucketAccess },
   { method: 'POST', path: 'mts/permissions', name: 'OwnPermissions', needs: [], call: ownPermissions },
   { method: 'GET', path: 'mts/folders', name: 'OwnFolders', needs: [], call: ownFolders },
-  { method: 'GET', path: 'mts/ssh-keys', name: 'ListSSHKeys', needs: ['GetUser'], call: listSshKeys },
-  { method: 'PUT', path: 'mts/ssh-keys', name: 'AddSSHKey', needs: ['CreateUser'], call: putSshKey },
-  { method: 'DELETE', path: 'mts/ssh-keys', name: 'RemoveSSHKey', needs: ['CreateUser'], call: deleteSshKey },
+  ...SSH_KEY_CALLS,
   { method: 'POST', path: 'mts/restart-node', name: 'RestartNode', needs: ['ServiceRestart'], call: restartNode },
   { method: 'GET', path: 'mts/traffic', name: 'Traffic', needs: ['ServerInfo'], call: traffic },
   { method: 'POST', path: 'mts/former-root', name: 'AdoptFormerRoot', needs: ['ConfigUpdate'], call: adoptFormerRoot },

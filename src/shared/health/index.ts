@@ -8,4 +8,3 @@ export * from './maintenance.js';
 export * from './tolerance.js';
 export * from './stored-parity.js';
 export * from '../client/admin/data-types.js';
-export * from './status/stored-data.js';

@@ -1,6 +1,6 @@
 /** The summary lines at the top of every cluster view. */
 import { plural } from '../../../shared/base/index.js';
-import { storedData } from '../../../shared/health/index.js';
+import { storedData } from '../../../shared/health/status/stored-data.js';
 import type { ClusterState, SetHealth } from '../../operations/index.js';
 import { formatRoughDuration } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';

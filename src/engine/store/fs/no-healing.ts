@@ -26,7 +26,6 @@ export const NO_HEALING: Healing = {
   scannerJob: () => Promise.resolve(undefined),
   wakeScanner: () => undefined,
   usage: () => ({ lastUpdateMs: undefined, buckets: new Map() }),
-  inventory: () => undefined,
   storedParity: () => ({ lowest: 0 }),
   recordParity: () => Promise.resolve(),
   journal: () => Promise.resolve([]),

@@ -8,7 +8,7 @@ import { isComplete, type StoreContext } from '../context.js';
 import { keysOfSet } from '../list/set-keys.js';
 import { LossList } from '../losses/loss-list.js';
 import { outcomeOf } from '../outcomes.js';
-import { Inventory, type SetInventory } from '../scan/inventory.js';
+import { Inventory } from '../scan/inventory.js';
 import { ParityHistory } from '../scan/parity-history.js';
 import { Scanner, totalOf, type ScannerOptions } from '../scan/scanner.js';
 import { storeSpace } from '../space/space.js';
@@ -249,10 +249,6 @@ export class StoreHealing implements Healing {
 
   usage(): DataUsage {
     return this.#scanner.usage();
-  }
-
-  inventory(set: ErasureSet): SetInventory | undefined {
-    return this.#inventory.of(set);
   }
 
   storedParity(set: ErasureSet): StoredParity {

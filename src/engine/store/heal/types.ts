@@ -8,7 +8,6 @@ import type { BucketUsage, HealingTracker } from '../../../shared/format/index.j
 import type { LossPage, LossSummary, LostVersion, StoredParity } from '../../../shared/health/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 import type { JobStatus } from '../../jobs/index.js';
-import type { SetInventory } from '../scan/inventory.js';
 import type { ScanTotals } from '../scan/totals.js';
 import type { Space } from '../space/types.js';
 
@@ -274,8 +273,6 @@ export interface Healing {
   /** Another node has started or finished a scan cycle, or its part of one. */
   wakeScanner(options?: { readonly rescans: boolean }): void;
   usage(): DataUsage;
-  /** What the scanner last counted in a set; undefined until then. */
-  inventory(set: ErasureSet): SetInventory | undefined;
   storedParity(set: ErasureSet): StoredParity;
   /** Records the parity of new objects after its setting has changed. Never rejects. */
   recordParity(): Promise<void>;

@@ -5,14 +5,20 @@ import { readPlain, requiredParameter, textIn } from '../sealed.js';
 import { grantorOf } from './grantor.js';
 import { refuseParentsCredentials } from './users.js';
 
-export async function listSshKeys({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export const SSH_KEY_CALLS = [
+  { method: 'GET', path: 'mts/ssh-keys', name: 'ListSSHKeys', needs: ['GetUser'], call: listSshKeys },
+  { method: 'PUT', path: 'mts/ssh-keys', name: 'AddSSHKey', needs: ['CreateUser'], call: putSshKey },
+  { method: 'DELETE', path: 'mts/ssh-keys', name: 'RemoveSSHKey', needs: ['CreateUser'], call: deleteSshKey },
+];
+
+async function listSshKeys({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const name = requiredParameter(request, 'accessKey');
   const { sshKeys = [] } = userOf({ directory: await changes.directory(), root: changes.root }, name);
   return { json: { keys: sshKeys.map(wireKey) } };
 }
 
 /** A key logs in as the user, so adding one has the limits of setting the user's secret key. */
-export async function putSshKey({ changes, authority }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+async function putSshKey({ changes, authority }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const name = requiredParameter(request, 'accessKey');
   refuseParentsCredentials(request, name, 'SSH keys');
   const line = (textIn(await readPlain(request), 'publicKey') ?? '').trim();
@@ -23,7 +29,7 @@ export async function putSshKey({ changes, authority }: AdminContext, request: A
   return { json: wireKey(line) };
 }
 
-export async function deleteSshKey({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+async function deleteSshKey({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const [name, fingerprint] = [requiredParameter(request, 'accessKey'), requiredParameter(request, 'fingerprint')];
   await changes.make((draft) => removeSshKey(draft, name, fingerprint));
   return { empty: 204 };
