@@ -206,7 +206,7 @@ export class StoreHealing implements Healing {
         },
       ),
       rounds(DRIVES_PAUSE_MS, (signal) => this.#findLostBuckets(signal)),
-      rounds(DRIVES_PAUSE_MS, async () => void (await outcomeOf(losses.saveRemaining()))),
+      rounds(DRIVES_PAUSE_MS, () => losses.refresh()),
       rounds(
         PRUNE_PAUSE_MS,
         async (signal) => void (scanner.status().isLeader && (await outcomeOf(losses.prune(signal)))),

@@ -15,6 +15,8 @@ export interface Diagnosis {
   readonly entry: XlVersionEntry | undefined;
   readonly isLost: boolean;
   readonly reason: string;
+  /** It looks the same as a deletion by MinIO that some drives missed. */
+  readonly mayBeDeleted?: boolean;
 }
 
 /** What the drives have recorded about a key, by slot. */
@@ -90,10 +92,12 @@ function diagnoseRemains(
   // An interrupted parity upgrade leaves two layouts of one version, and its job restores it from a safety copy.
   const inAnyLayout = held.filter((own) => own?.header.modTimeNs === entry.header.modTimeNs).length;
   if (inAnyLayout > count && inAnyLayout >= halfOf(set.size)) return undefined;
-  const doubt = witnesses >= majorityOf(set.size) ? '; unless the others lost it, MinIO deleted it without these' : '';
+  const mayBeDeleted = witnesses > 0 && holders.length < halfOf(set.size);
+  const doubt = mayBeDeleted ? ' (or MinIO deleted it while those were offline)' : '';
   return {
     entry,
     isLost: true,
+    mayBeDeleted,
     reason: `it is on only ${count} of ${set.size} drives, ${needed} are required${doubt}`,
   };
 }

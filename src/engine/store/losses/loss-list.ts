@@ -19,6 +19,8 @@ import { diagnose } from './diagnosis.js';
 const CONCURRENCY = 8;
 /** Further losses are dropped until a heal finds them again. */
 const UNSAVED_MAX = 1000;
+const UNKNOWN: LossSummary = { count: 0, first: [] };
+const EMPTY_AGE_MAX_MS = 60_000;
 const SUMMARY_WAIT_MS = 1000;
 /** A list that takes longer than that wait is read again only after this multiple of its duration. */
 const REST_FACTOR = 5;
@@ -31,7 +33,7 @@ export class LossList implements Losses {
   readonly #records: LossRecords;
   /** They were found by a dry run, or while nothing could be written. */
   readonly #unsaved = new Map<string, LossRecord>();
-  #summary: LossSummary = { count: 0, first: [] };
+  #summary = UNKNOWN;
   #counting: Promise<unknown> | undefined;
   #restsUntilMs = 0;
   #isClosed = false;
@@ -54,7 +56,7 @@ export class LossList implements Losses {
     const lost = new Map<string, Loss>();
     // Each has its record if that is not stored yet.
     const harmless = new Map<string, LossRecord | undefined>();
-    for (const { entry, isLost, reason } of await diagnose(subject, look)) {
+    for (const { entry, isLost, reason, mayBeDeleted } of await diagnose(subject, look)) {
       const { versionId = '', modTimeNs = 0n } = entry?.header ?? {};
       const record: LossRecord = {
         id: hashOf(`${volume}/${path}\0${versionId}\0${modTimeNs}`),
@@ -75,6 +77,8 @@ export class LossList implements Losses {
       else lost.set(versionId, { reason, state: known ?? (isDerived ? 'derived' : await this.#add(record, isDryRun)) });
       const [mark, state] = [entry && lossMarkOf(subject, modTimeNs), lost.get(versionId)?.state];
       if (mark === undefined || state === undefined || isDryRun) continue;
+      // The remains of a user whom MinIO deleted must not lock out all others.
+      if (mayBeDeleted === true && state !== 'closed' && path.startsWith('config/')) continue;
       await onEachDrive(subject.set, (drive) =>
         state === 'closed' ? drive.remove(SYSTEM_VOLUME, mark) : drive.writeFile(SYSTEM_VOLUME, mark, new Uint8Array()),
       );
@@ -93,9 +97,10 @@ export class LossList implements Losses {
   }
 
   async list(after: string): Promise<LossPage> {
-    if (after === '') await this.saveRemaining();
+    if (after === '') await this.#saveRemaining();
     const ids: string[] = [];
     for await (const id of this.#records.ids('open', after)) if (ids.push(id) === LOSS_PAGE_SIZE) break;
+    if (ids.length > 0 && this.#summary.count === 0) this.#summary = UNKNOWN;
     const versions: LostVersion[] = [];
     for await (const version of mapInOrder(ids, CONCURRENCY, (id) => this.#review(id)))
       if (version) versions.push(version);
@@ -106,7 +111,15 @@ export class LossList implements Losses {
   async summary(): Promise<LossSummary> {
     if (this.context.clock.monotonicMs() >= this.#restsUntilMs)
       await withLimit((this.#counting ??= this.#count().finally(() => (this.#counting = undefined))), SUMMARY_WAIT_MS);
-    return this.#summary;
+    const { count, countedMs = 0 } = this.#summary;
+    return count === 0 && this.context.clock.now() - countedMs > EMPTY_AGE_MAX_MS ? UNKNOWN : this.#summary;
+  }
+
+  /** Keeps the count of an empty list recent, so that a status on busy drives does not depend on reading it in time. */
+  async refresh(): Promise<void> {
+    await outcomeOf(this.#saveRemaining());
+    const { count, countedMs = 0 } = this.#summary;
+    if (count === 0 && this.context.clock.now() - countedMs > EMPTY_AGE_MAX_MS / 2) await this.summary();
   }
 
   async acknowledge(ids: readonly string[]): Promise<number> {
@@ -124,7 +137,7 @@ export class LossList implements Losses {
   }
 
   /** Tries again to store the records that only this process has. */
-  async saveRemaining(): Promise<void> {
+  async #saveRemaining(): Promise<void> {
     for (const record of this.#unsaved.values()) {
       const isKnown = (await this.#stateOf(record.id)) !== undefined;
       if (!isKnown && !(await outcomeOf(this.#records.write('open', record))).ok) return;
@@ -143,7 +156,7 @@ export class LossList implements Losses {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#counting;
+    await withLimit(Promise.resolve(this.#counting), SUMMARY_WAIT_MS);
   }
 
   async #pruneOne(record: LossRecord): Promise<void> {
@@ -200,8 +213,7 @@ export class LossList implements Losses {
   async #count(): Promise<void> {
     const { clock } = this.context;
     const startedMs = clock.monotonicMs();
-    let counted: LossSummary = { count: 0, first: [] };
-    if (this.#summary.count === 0) this.#summary = counted;
+    let counted = UNKNOWN;
     for (let after: string | undefined = ''; after !== undefined;) {
       const page: Outcome<LossPage> = await outcomeOf(this.list(after));
       if (!page.ok || this.#isClosed) return;

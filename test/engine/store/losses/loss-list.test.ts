@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 
 import { healWholeDrive } from '../../../../src/engine/store/heal/tracker-file.js';
 import { createStore, type Store } from '../../../../src/engine/store/index.js';
+import { systemObjects } from '../../../../src/engine/store/system-objects.js';
 import { fastPause } from '../../../support/drives/healing-setup.js';
 import { body, content, TestSet } from '../../../support/drives/test-set.js';
 
@@ -146,4 +147,22 @@ it('finishes the rebuild of most drives once the loss of the settings is acknowl
   expect(rebuilding()).toBe(3);
   await store.healing.losses.acknowledge((await store.healing.losses.list('')).versions.map(({ id }) => id));
   await expect.poll(rebuilding).toBe(0);
+});
+
+it.each([
+  ['fails the read of a policy that rebuilt drives have lost', [1, 2, 3], 'read-quorum'],
+  ['lists a policy whose deletion by MinIO one drive missed, but reads it as deleted', [], 'object-not-found'],
+])('%s', async (_, rebuilt, code) => {
+  await using setup = await begin();
+  const { set, store, testSet } = setup;
+  const [objects, path] = [systemObjects(testSet.context), 'config/iam/policies/deny/policy.json'];
+  await objects.write(path, Buffer.from('{}'));
+  await testSet.idle();
+  setup.remove(`.minio.sys/${path}`);
+  for (const isHealing of [true, false]) {
+    for (const slot of rebuilt) set.setHealing(set.drives[slot]!, isHealing);
+    await store.reported.healNow(set, '.minio.sys', path);
+  }
+  expect(await listed(store)).toEqual([path]);
+  await expect(objects.read(path)).rejects.toMatchObject({ code });
 });
