@@ -11,7 +11,7 @@ const NO_LIST =
 
 const DOCUMENTS_WARNING =
   'Entries below .minio.sys are users, policies or all settings of a bucket. Once acknowledged, they count as deleted: ' +
-  'their Deny rules, versioning and encryption end. Stop clients first, and import them from a backup afterwards.';
+  'their Deny rules, versioning and encryption end. Stop clients first, then restore those that were not deleted on purpose.';
 
 const nameOf = ({ bucket, key }: LostVersion): string => `${bucket}/${key}`;
 const isDocument = ({ bucket }: LostVersion): boolean => bucket === '.minio.sys';

@@ -128,6 +128,9 @@ export class NodeProcess {
       log,
       lifecycleDayMs: LIFECYCLE_DAY_MS,
       ...(layout.pools.length > 1 && { scannerCycleMs: () => 10_000 }),
+      ...(this.cluster.runsJobs && {
+        cluster: { node: self, announce: (what: string) => this.#broadcast(`${what}.changed`, undefined) },
+      }),
       ...(!isAlone && {
         announceBucket: (bucket: string) => this.#broadcast('bucket.changed', bucket),
         announceDrives: () => this.#broadcast('drives.changed', undefined),
@@ -138,6 +141,9 @@ export class NodeProcess {
       service.handle('bucket.changed', ({ payload }) => {
         if (typeof payload === 'string') store.forgetBucket(payload);
       });
+      service.handle('jobs.changed', () => store.jobs.wake());
+      service.handle('scanner.changed', () => store.healing.wakeScanner());
+      service.handle('usage.changed', () => store.healing.wakeScanner({ rescans: true }));
       service.handle('pools.changed', () => store.pools.refresh());
       service.handle('drives.changed', () => this.opened?.checkDrives());
       for (const peer of this.#peers.values())
