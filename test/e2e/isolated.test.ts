@@ -60,11 +60,16 @@ async function checkIsolation(workers: number, isThorough: boolean): Promise<voi
   toPeer.isDown = true;
   await site.put('data', 'pending');
   await original.end();
-  // The last requests of the original may still be in the sockets, and must not count as those of the isolated server.
-  for (const link of [toPeer, hooks]) await fetch(link.address.url).then((response) => response.text(), String);
 
+  const peerSite = new Site(peer);
+  onTestFinished(() => peerSite.close());
+  const { deploymentID: peerId } = await new Admin(peerSite.s3).info();
   const received: string[] = [];
-  toPeer.disposition = ({ url = '' }) => (received.push(url), 'pass');
+  toPeer.disposition = ({ url = '', headers }) => {
+    // The peer periodically calls its own address, to check that it is no copy.
+    if (!String(headers['x-mts-sender']).startsWith(`${peerId}/`)) received.push(url);
+    return 'pass';
+  };
   hooks.disposition = ({ url = '' }) => (received.push(url), 200);
   toTier.passed.length = 0;
   const queued = (): unknown[] => readdirSync(at('queue'), { recursive: true });
