@@ -22,7 +22,7 @@ export class TwoPools implements AsyncDisposable {
   readonly faulty = this.#fresh.map(({ drives }, pool) =>
     drives.map((drive) => {
       const faulty = new FaultyDrive(drive);
-      faulty.info = async () => ({ ...(await drive.info()), ...this.space[pool] });
+      faulty.info = async () => ({ ...(await drive.info()), ...withUsed(this.space[pool]) });
       return faulty;
     }),
   );
@@ -137,4 +137,8 @@ export async function snapshot(store: Store): Promise<object[]> {
     }
   }
   return described;
+}
+
+function withUsed(space: { totalBytes: number; freeBytes: number } | undefined): object | undefined {
+  return space && { ...space, usedBytes: space.totalBytes - space.freeBytes };
 }
