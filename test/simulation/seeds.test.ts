@@ -19,6 +19,7 @@ const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 /** Seeds that once failed. */
 const FIXED = sampled([93, 124, 554, 654, 9151024], [33, 83, 149, 170, 7708833, 9022992]);
 const FIXED_DRILLS = [3961902];
+const FIXED_LOSS_DRILLS = IS_SOAK ? [52076, 52084, 52102] : [];
 /** CI runs every second layout, which includes the one with two pools. */
 const GENERATED = Array.from({ length: scaled(1, 20) * LAYOUT_COUNT }, (_, index) => FIRST_SEED + index).filter(
   (seed) => IS_SOAK || seed % 2 === 0,
@@ -42,7 +43,7 @@ it.each([...Array.from({ length: scaled(2, 10 * DRILL_SEEDS) }, (_, index) => FI
   async (seed) => expect(await drill(seed)).toEqual([]),
 );
 
-it.each(Array.from({ length: scaled(2, 200) }, (_, index) => FIRST_SEED + index))(
+it.each([...Array.from({ length: scaled(2, 200) }, (_, index) => FIRST_SEED + index), ...FIXED_LOSS_DRILLS])(
   'the promised drive failures lose nothing, and every version lost to further ones is listed (seed %i)',
   { timeout: 900_000 },
   async (seed) => expect(await lossDrill(new World(seed))).toEqual([]),

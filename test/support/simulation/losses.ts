@@ -214,7 +214,11 @@ class LossDrill {
     const { chance } = this.cluster.world;
     const backup = new Map(this.#versions);
     for (const [name, version] of backup) if (!(await this.#isReadable(version))) this.#versions.delete(name);
-    for (const lost of await this.#losses()) {
+    const listed = await this.#losses();
+    // A bucket refuses writes until the loss of its settings is acknowledged.
+    const documents = listed.flatMap(({ bucket, id }) => (bucket === '.minio.sys' ? id : []));
+    if (documents.length > 0) await this.#ask((store) => store.healing.losses.acknowledge(documents));
+    for (const lost of listed) {
       const version = backup.get(nameOf(lost));
       if (version === undefined || chance.is(0.5)) continue;
       await this.#put(version);
