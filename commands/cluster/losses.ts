@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { plural, shell, UsageError } from '../../src/shared/base/index.js';
-import { isS3Error, type Admin } from '../../src/shared/client/index.js';
+import { isUnknownAdminCall, type Admin } from '../../src/shared/client/index.js';
 import { LOSS_PAGE_SIZE, type LostVersion } from '../../src/shared/health/index.js';
 import { argument, AdminCommand, EXIT, Failure, formatSize, printable } from '../../src/cli/framework/index.js';
 
@@ -119,8 +119,7 @@ async function readLosses(admin: Admin): Promise<LostVersion[]> {
       if (page.next === undefined) break;
     }
   } catch (error) {
-    const isUnsupported = isS3Error(error) && (error.status === 426 || error.status === 501);
-    throw new Failure('Unable to list the lost versions.', isUnsupported ? new Error(NO_LIST) : error);
+    throw new Failure('Unable to list the lost versions.', isUnknownAdminCall(error) ? new Error(NO_LIST) : error);
   }
   return [...byId.values()].sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
 }

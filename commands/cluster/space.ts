@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { monotonicMs, parseDurationMs, shell, UsageError } from '../../src/shared/base/index.js';
-import { isS3Error } from '../../src/shared/client/index.js';
+import { isUnknownAdminCall } from '../../src/shared/client/index.js';
 import type { ReclaimOptions, ReclaimResult, SpaceReport } from '../../src/shared/space/index.js';
 import {
   argument,
@@ -108,7 +108,7 @@ export default class ClusterSpace extends AdminCommand<typeof ClusterSpace> {
 
 function failing({ alias }: AdminTarget, what: string): (error: unknown) => never {
   return (error) => {
-    if (!isS3Error(error) || (error.status !== 426 && error.status !== 501)) throw new Failure(what, error);
+    if (!isUnknownAdminCall(error)) throw new Failure(what, error);
     throw new UsageError(
       `\`${alias}\` runs MinIO or an older mts. Its API does not report block overhead, leftovers, caches, orphaned ` +
         'data or all open uploads, and cannot reclaim them.',

@@ -1,7 +1,7 @@
 /** Requests that the checks share. */
 import { TLSSocket } from 'node:tls';
 import { errorMessage, mapParallel } from '../../shared/base/index.js';
-import { isS3Error, readText, type S3 } from '../../shared/client/index.js';
+import { isS3Error, isUnknownAdminCall, readText, type S3 } from '../../shared/client/index.js';
 import type { Finding } from './finding.js';
 
 const REQUESTS_AT_ONCE = 16;
@@ -85,7 +85,7 @@ export async function probe({ alias, transport }: S3, signal: AbortSignal): Prom
 /** A release that lacks the call lacks the feature. */
 export function orNone<T>(response: Promise<T>): Promise<T | null> {
   return response.catch((error: unknown) => {
-    if (isS3Error(error) && (error.status === 426 || error.status === 501)) return null;
+    if (isUnknownAdminCall(error)) return null;
     throw error;
   });
 }

@@ -68,6 +68,10 @@ export const isUnsupported = (error: unknown): boolean =>
       error.status === 405 ||
       /^X?(?:NotImplemented|NotSupported|Unsupported(?:Operation)?|MethodNotAllowed)$/.test(error.code)));
 
+/** True if the server lacks the admin call, as MinIO lacks those of mts and older releases lack newer ones. */
+export const isUnknownAdminCall = (error: unknown): boolean =>
+  isS3Error(error) && (error.status === 426 || error.status === 501);
+
 /** For responses without a body (HEAD) or with a non-XML body. */
 const STATUS_WORDS: Readonly<Record<number, readonly [code: string, message: string]>> = {
   301: ['PermanentRedirect', 'The bucket is in another region.'],

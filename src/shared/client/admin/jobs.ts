@@ -1,5 +1,5 @@
 /** Background jobs: the calls of mts, and the same view of what a MinIO server reports through its own calls. */
-import { isS3Error } from '../errors.js';
+import { isUnknownAdminCall } from '../errors.js';
 import type { S3 } from '../s3.js';
 import { responseBytes } from './response.js';
 import type { JobDetails, JobSummary, ScannerSample } from './job-types.js';
@@ -91,7 +91,7 @@ export class JobsClient {
     try {
       return await this.#caller(signal)<T>(method, path, query);
     } catch (error) {
-      if (!isS3Error(error) || (error.status !== 426 && error.status !== 501)) throw error;
+      if (!isUnknownAdminCall(error)) throw error;
       this.#isMinio = true;
       return undefined;
     }

@@ -4,7 +4,7 @@ import { errorMessage, UsageError } from '../../base/index.js';
 import { readZip } from '../../encoding/index.js';
 import { Admin } from '../admin/admin.js';
 import type { ServerInfo } from '../admin/types.js';
-import { isS3Error } from '../errors.js';
+import { isUnknownAdminCall } from '../errors.js';
 import { ReplicationAdmin } from '../replication/index.js';
 import type { S3 } from '../s3.js';
 import { TierCalls } from '../tiers/index.js';
@@ -252,7 +252,7 @@ function isDegraded({ backend, servers = [] }: ServerInfo): boolean {
 async function tiersOf(s3: S3): Promise<Identity[]> {
   const tiers = await new TierCalls(s3).list().catch((error: unknown) => {
     // A release that lacks the call has no tiers.
-    if (isS3Error(error) && [426, 501].includes(error.status)) return [];
+    if (isUnknownAdminCall(error)) return [];
     throw error;
   });
   return tiers.map(({ Name: name }) => ({ kind: 'tier', name, isLocal: true, fields: {} }));
