@@ -19,6 +19,7 @@ export * from './in-flight-map.js';
 export * from './key-order.js';
 export * from './limits.js';
 export * from './log.js';
+export * from './memory-budget.js';
 export * from './most-frequent.js';
 export * from './parallel.js';
 export * from './pause.js';

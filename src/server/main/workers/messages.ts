@@ -20,6 +20,7 @@ export interface WorkerSettings extends S3Settings {
   readonly number: number;
   /** Workers of this node. */
   readonly count: number;
+  readonly memoryBudgetBytes: number;
   readonly node: NodeAddress;
   /** The node's address, on which its main process listens. */
   readonly address: ListenAddress;

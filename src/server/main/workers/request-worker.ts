@@ -10,11 +10,12 @@ import { isAdminPath, loadCpuProfile, processReport, type WorkerReport } from '.
 import {
   assert,
   pause,
+  setMemoryBudget,
   silentLog,
-  withLimit,
   SystemClock,
   systemRandom,
   Tracer,
+  withLimit,
   type Log,
   type TraceKind,
 } from '../../../shared/base/index.js';
@@ -110,6 +111,7 @@ export class RequestWorker implements WorkerCalls {
   configure(settings: WorkerSettings): void {
     const { node, certificate, clientAuthorities, isClustered, number } = settings;
     this.#settings = settings;
+    setMemoryBudget(settings.memoryBudgetBytes);
     // A killed main process cannot clean up. This listener runs first, because another one exits the process.
     process.prependListener('disconnect', () => removeSocket(node));
     this.#node = connectPeer({

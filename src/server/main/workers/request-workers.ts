@@ -3,6 +3,7 @@ import type { ProcessProfile, WorkerReport } from '../../admin/index.js';
 import {
   assert,
   errorMessage,
+  memoryBudget,
   pause,
   scheduleByTimers,
   withLimit,
@@ -36,7 +37,7 @@ export interface RequestWorkersOptions extends DispatcherOptions {
   readonly tracer: Tracer;
 }
 
-type CommonSettings = Omit<WorkerSettings, 'number' | 'count' | 'node' | 'isClustered'>;
+type CommonSettings = Omit<WorkerSettings, 'number' | 'count' | 'memoryBudgetBytes' | 'node' | 'isClustered'>;
 
 /** The timeout for quick calls, so that a slow worker does not hold up the others. */
 const RESPONSE_TIMEOUT_MS = 1000;
@@ -201,7 +202,14 @@ export class RequestWorkers implements Listener {
     assert(deployment !== undefined, 'workers start when the drives are open');
     const node = this.endpoint.address;
     await Promise.all([
-      link.call('configure', { ...this.#settings, number, count, node, isClustered: peers !== undefined }),
+      link.call('configure', {
+        ...this.#settings,
+        number,
+        count,
+        memoryBudgetBytes: memoryBudget(),
+        node,
+        isClustered: peers !== undefined,
+      }),
       link.call('freeze', !gate.isOpen),
       link.call('trace', tracer.wanted),
       link.call('serve', deployment),

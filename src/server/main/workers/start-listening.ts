@@ -1,10 +1,12 @@
 /** Opens the node's port, with or without request workers. */
 import type { ClusterLayout } from '../../../engine/cluster/index.js';
+import { setMemoryBudget } from '../../../shared/base/index.js';
 import { listen, type Listener } from '../../../shared/net/index.js';
 import type { RequestRouter } from '../endpoints/request-router.js';
 import { ownFolders } from '../node/layout.js';
 import type { Peers } from '../node/peers.js';
 import { availableResources } from '../process/resources.js';
+import { processBudget } from '../settings/memory.js';
 import { NoSocketError } from './node-endpoint.js';
 import { RequestWorkers, type RequestWorkersOptions } from './request-workers.js';
 import { defaultWorkerCount } from './worker-count.js';
@@ -22,7 +24,9 @@ export async function startListening(
   { layout, front, peers, ...tools }: ListeningTools,
 ): Promise<{ readonly workers: RequestWorkers | undefined; readonly listener: Listener }> {
   const handler = front.answer;
-  const count = wanted === 'auto' ? defaultWorkerCount(availableResources(), ownFolders(layout).length) : wanted;
+  const resources = availableResources();
+  const count = wanted === 'auto' ? defaultWorkerCount(resources, ownFolders(layout).length) : wanted;
+  setMemoryBudget(processBudget(settings.environment, resources.memoryBytes, count));
   if (count > 1) {
     try {
       const workers = await RequestWorkers.start({

@@ -1,0 +1,17 @@
+/** The memory that this process may use for the object data of its transfers. */
+const MIB = 1024 * 1024;
+export const MEMORY_BUDGET_BYTES_MIN = 16 * MIB;
+/** One event loop cannot keep more data moving, and these pages stay resident once they were used. */
+const WORKING_BYTES_MAX = 128 * MIB;
+
+/** A server replaces this default, which commands that open drives themselves keep. */
+let budgetBytes = 256 * MIB;
+
+export const memoryBudget = (): number => budgetBytes;
+
+/** The part of the budget for blocks that are being transferred. The rest holds blocks for slow clients. */
+export const workingMemory = (): number => Math.min(budgetBytes / 2, WORKING_BYTES_MAX);
+
+export function setMemoryBudget(bytes: number): void {
+  budgetBytes = Math.max(bytes, MEMORY_BUDGET_BYTES_MIN);
+}
