@@ -19,34 +19,36 @@ import { UNSIGNED_PAYLOAD, signHeaders } from '../../../src/shared/client/sign.j
 import { ACCESS_KEY, SECRET_KEY } from '../servers/server-process.js';
 import type { TestNode } from './harness.js';
 
+type Node = Pick<TestNode, 'client'>;
+
 /** Larger than what is kept inside metadata. */
 export const LARGE = randomBytes(1_500_000);
 
-export const makeBucket = (node: TestNode, name: string) => node.client.send(new CreateBucketCommand({ Bucket: name }));
-export const put = (node: TestNode, key: string, body: Buffer | string, bucket = 'test1') =>
+export const makeBucket = (node: Node, name: string) => node.client.send(new CreateBucketCommand({ Bucket: name }));
+export const put = (node: Node, key: string, body: Buffer | string, bucket = 'test1') =>
   node.client.send(new PutObjectCommand({ Bucket: bucket, Key: key, Body: body }));
-export const remove = (node: TestNode, key: string, bucket = 'test1') =>
+export const remove = (node: Node, key: string, bucket = 'test1') =>
   node.client.send(new DeleteObjectCommand({ Bucket: bucket, Key: key }));
-export const removeAll = (node: TestNode, names: readonly string[], bucket = 'test1') =>
+export const removeAll = (node: Node, names: readonly string[], bucket = 'test1') =>
   node.client.send(new DeleteObjectsCommand({ Bucket: bucket, Delete: { Objects: names.map((Key) => ({ Key })) } }));
-export const head = (node: TestNode, key: string, bucket = 'test1') =>
+export const head = (node: Node, key: string, bucket = 'test1') =>
   node.client.send(new HeadObjectCommand({ Bucket: bucket, Key: key }));
-export async function get(node: TestNode, key: string, bucket = 'test1'): Promise<Buffer> {
+export async function get(node: Node, key: string, bucket = 'test1'): Promise<Buffer> {
   const { Body } = await node.client.send(new GetObjectCommand({ Bucket: bucket, Key: key }));
   return Buffer.from(await Body!.transformToByteArray());
 }
-export async function text(node: TestNode, key: string, bucket = 'test1'): Promise<string> {
+export async function text(node: Node, key: string, bucket = 'test1'): Promise<string> {
   return (await get(node, key, bucket)).toString();
 }
-export async function buckets(node: TestNode): Promise<string[]> {
+export async function buckets(node: Node): Promise<string[]> {
   return ((await node.client.send(new ListBucketsCommand({}))).Buckets ?? []).map(({ Name }) => Name!);
 }
-export async function keys(node: TestNode, bucket = 'test1'): Promise<string[]> {
+export async function keys(node: Node, bucket = 'test1'): Promise<string[]> {
   return ((await node.client.send(new ListObjectsV2Command({ Bucket: bucket }))).Contents ?? []).map(({ Key }) => Key!);
 }
 
 /** An upload in parts that is there but for its completion, which any node can be asked for. */
-export async function beginUpload(node: TestNode, key: string, bodies: readonly Buffer[], bucket = 'test1') {
+export async function beginUpload(node: Node, key: string, bodies: readonly Buffer[], bucket = 'test1') {
   const { UploadId } = await node.client.send(new CreateMultipartUploadCommand({ Bucket: bucket, Key: key }));
   const Parts = await Promise.all(
     bodies.map(async (Body, index) => {
@@ -57,7 +59,7 @@ export async function beginUpload(node: TestNode, key: string, bodies: readonly 
     }),
   );
   return {
-    complete: (by: TestNode) =>
+    complete: (by: Node) =>
       by.client.send(
         new CompleteMultipartUploadCommand({ Bucket: bucket, Key: key, UploadId, MultipartUpload: { Parts } }),
       ),
