@@ -26,8 +26,9 @@ const isolated = [
   'test/engine/store/large-transfers.test.ts',
   'test/engine/store/read/runs.test.ts',
   'test/engine/store/read/shard-race.test.ts',
-  'test/engine/store/write/stripe-pool-waits.test.ts',
-  'test/engine/store/write/stripe-pool.test.ts',
+  'test/engine/store/transfer-memory.test.ts',
+  'test/engine/store/transfer-round-trips.test.ts',
+  'test/engine/store/write/concurrent-uploads.test.ts',
 ];
 
 /** Tests against a real MinIO: `npm run test:minio`. */

@@ -157,6 +157,7 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
   const { workers, listener } = await startListening(count, workerSettings, {
     layout,
     front,
+    environment,
     peers,
     clock,
     log,

@@ -3,9 +3,8 @@
  * is saved, and would be freed only when every thread that saw it has collected its garbage.
  */
 import { IdleRelease } from './free-memory.js';
+import { workingMemory } from './memory-budget.js';
 
-/** Limit on unused memory in the pool. */
-const KEPT_BYTES_MAX = 64 * 1024 * 1024;
 const SMALLEST_BYTES = 4096;
 
 export class SharedMemory {
@@ -34,7 +33,8 @@ export class SharedMemory {
     this.#free.delete(size);
     this.#free.set(size, free);
     this.#freeBytes += size;
-    if (this.#freeBytes > KEPT_BYTES_MAX) this.#trim(KEPT_BYTES_MAX);
+    const keptBytes = workingMemory() / 2;
+    if (this.#freeBytes > keptBytes) this.#trim(keptBytes);
     this.#idle.touch();
   }
 

@@ -3,7 +3,7 @@
  * MTS_ERASURE (simd, wasm, reference), else SIMD if WebAssembly supports it, else the wasm package.
  */
 import { assert, SET_DRIVES_MAX, UsageError } from '../base/index.js';
-import { Arena, type Slab } from './arena.js';
+import { Arena } from './arena.js';
 import type { BodyName, Codec, ErasureBackend } from './kernel.js';
 import { openPackageBody } from './package-body.js';
 import { openReferenceBody } from './reference-body.js';
@@ -33,29 +33,6 @@ export function erasureBodyName(): BodyName {
   return processBody().name;
 }
 
-/**
- * Waits for a slab of the process's arena; see Arena.acquire. The holder of a slab must not wait for another, but use
- * `trySpareSlab`.
- */
-export function acquireSlab(size: number, signal?: AbortSignal): Promise<Slab> {
-  return processArena().acquire(size, signal);
-}
-
-/** A slab of the process's arena if one is free and there are no waiters. */
-export function tryAcquireSlab(size: number): Slab | undefined {
-  return processArena().tryAcquire(size);
-}
-
-/** A further slab of the process's arena for the holder of one, if there is one to spare. */
-export function trySpareSlab(size: number): Slab | undefined {
-  return processArena().trySpare(size);
-}
-
-/** A slab of the process's arena that a reader keeps for as long as its client takes, if few others do so. */
-export function tryLeaseSlab(size: number): Slab | undefined {
-  return processArena().tryLease(size);
-}
-
 /** The memory of the process's arena. Once it is sent to a thread, messages can refer to offsets in it. */
 export function arenaMemory(): SharedArrayBuffer {
   return processArena().memory.buffer;
@@ -73,7 +50,7 @@ export function openBody(name: BodyName, memory: WebAssembly.Memory): ErasureBac
   }
 }
 
-function processArena(): Arena {
+export function processArena(): Arena {
   return (arena ??= new Arena({ reservedBytes: KERNEL_RESERVED_SIZE }));
 }
 

@@ -8,6 +8,7 @@ import { ByteFeed, SharedMemory } from '../../../src/shared/base/index.js';
 import { SealedStream } from '../../../src/engine/content/write/sealed-stream.js';
 import { scribbleOnFreeMemory } from '../../support/doubles/scribbler.js';
 import { watchSlabs } from '../../support/doubles/slab-watch.js';
+import { withBudget } from '../../support/drives/slabs.js';
 import { scaled } from '../../support/soak.js';
 import { streamOf } from './sealing.js';
 
@@ -55,6 +56,7 @@ it.each([
   '$name waiting uploads hold at most 16 slabs and no pooled memory, and store the right bytes',
   async ({ count, long, runs }) => {
     using _scribbler = scribbleOnFreeMemory();
+    using _budget = withBudget(130);
     using slabs = watchSlabs();
     using take = vi.spyOn(SharedMemory.prototype, 'take');
     const give = vi.spyOn(SharedMemory.prototype, 'give');
@@ -92,7 +94,8 @@ it.each([
           if (round > 0) expect(aheadCount, 'only holders of large blocks read ahead').toBeLessThanOrEqual(16);
           await expect.poll(pooledCount, { timeout: 10_000 }).toBe(0);
         }
-        expect(slabs.peak).toBeLessThanOrEqual(16);
+        // A slab that cannot be pinned is released at once.
+        expect(slabs.peak).toBeLessThanOrEqual(16 + 1);
         expect(slabs.peak).toBeGreaterThanOrEqual(Math.min(long.length, 16));
         await expect.poll(() => slabs.held, { timeout: 10_000 }).toBe(0);
         for (const { bytes, ending, sealed, blocks, error } of uploads) {

@@ -11,16 +11,16 @@ import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 
 import { LocalDrive, RemoteDrive, serveDrives, type Drive } from '../../../src/engine/drive/index.js';
-import { tryAcquireSlab, tryLeaseSlab, trySpareSlab } from '../../../src/shared/erasure/index.js';
 import { highwayHash256 } from '../../../src/shared/hash/index.js';
 import type { StoreContext } from '../../../src/engine/store/context.js';
 import { openObject } from '../../../src/engine/store/read/get.js';
 import { putObject } from '../../../src/engine/store/write/put.js';
 import { scribbleOnFreeMemory, scribbleWhileReading } from '../../support/doubles/scribbler.js';
+import { watchSlabs } from '../../support/doubles/slab-watch.js';
 import { connectionTo, listeningNode, stateOf } from '../../support/servers/peers.js';
 import { scaled } from '../../support/soak.js';
 import { poolOf } from '../../support/drives/deployment.js';
-import { countSlabs, takeSlabs } from '../../support/drives/slabs.js';
+import { memoryUsage, NO_USAGE, pinAll, withBudget } from '../../support/drives/slabs.js';
 import { BUCKET, content, contextOver, finalizeWithMd5, hex, md5, TestSet } from '../../support/drives/test-set.js';
 
 const MIB = 1024 * 1024;
@@ -41,8 +41,8 @@ type Client = typeof client extends fc.Arbitrary<infer T> ? T : never;
 
 const cases = fc.record({
   clients: fc.array(client, { minLength: 3, maxLength: 8 }),
-  spares: fc.constantFrom(0, 3, Infinity, Infinity),
-  leases: fc.constantFrom(0, 2, Infinity, Infinity),
+  budget: fc.constantFrom(16, 16, 40, 1024),
+  isPinned: fc.boolean(),
   drive: fc.nat(3),
   /** 2.5 s exceeds the grace period of writes, and 150 ms that of reads. */
   faults: fc.array(
@@ -122,14 +122,13 @@ it('every transfer ends with the right bytes, leaves intact shards, and frees it
   await using testSet = await TestSet.begin(4);
   testSet.faulty.forEach(scribbleWhileReading);
   const context = await acrossNodes(testSet);
-  const freeSlabs = (): number[] => [tryAcquireSlab, tryLeaseSlab, trySpareSlab].map(countSlabs);
-  const slabsBefore = freeSlabs();
+  using slabs = watchSlabs();
   let count = 0;
   await fc.assert(
-    fc.asyncProperty(cases, async ({ clients, spares, leases, drive, faults }) => {
+    fc.asyncProperty(cases, async ({ clients, budget, isPinned, drive, faults }) => {
       using _scribbler = scribbleOnFreeMemory();
-      using _spares = takeSlabs(trySpareSlab, spares);
-      using _leases = takeSlabs(tryLeaseSlab, leases);
+      using _budget = withBudget(budget);
+      using _pins = isPinned ? pinAll() : undefined;
       for (const { call, nth, fault } of faults) testSet.faulty[drive]!.misbehave(call, fault, nth);
       const plans = clients.map((plan) => ({ ...plan, key: `key-${++count}`, bytes: content(plan.size, count) }));
       await Promise.all(plans.map((plan) => transfer(context, plan.key, plan.bytes, plan)));
@@ -149,5 +148,6 @@ it('every transfer ends with the right bytes, leaves intact shards, and frees it
     }),
     { numRuns: scaled(4, 100), endOnFailure: true, unbiased: true },
   );
-  await expect.poll(() => freeSlabs().every((free, at) => free >= slabsBefore[at]!)).toBe(true);
+  await expect.poll(memoryUsage).toEqual(NO_USAGE);
+  await expect.poll(() => slabs.held).toBe(0);
 });

@@ -1,15 +1,6 @@
 import fc from 'fast-check';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import {
-  Arena,
-  LARGE_SLAB_SIZE,
-  SMALL_SLAB_SIZE,
-  SPARE_THRESHOLD_SLOTS,
-  acquireSlab,
-  tryAcquireSlab,
-  type Slab,
-} from '../../../src/shared/erasure/index.js';
-import { countSlabs } from '../../support/drives/slabs.js';
+import { describe, expect, it } from 'vitest';
+import { Arena, LARGE_SLAB_SIZE, SMALL_SLAB_SIZE, type Slab } from '../../../src/shared/erasure/index.js';
 
 /** An arena with room for so many large slabs. */
 const arenaOf = (slots: number) => new Arena({ sizeBytes: slots * LARGE_SLAB_SIZE });
@@ -22,9 +13,9 @@ describe('an arena', () => {
     }
   });
 
-  it('allocates slabs of the requested size in its shared memory', async () => {
+  it('allocates slabs of the requested size in its shared memory', () => {
     const arena = arenaOf(2);
-    const slab = await arena.acquire(1000);
+    const slab = arena.tryAcquire(1000)!;
     expect(slab.bytes.length).toBe(1000);
     expect(slab.bytes.buffer).toBe(arena.memory.buffer);
     expect(slab.bytes.buffer).toBeInstanceOf(SharedArrayBuffer);
@@ -70,108 +61,8 @@ describe('an arena', () => {
     next.release();
   });
 
-  it('serves waiters in order, a large request before later small ones', async () => {
-    const arena = arenaOf(1);
-    const held = Array.from({ length: 7 }, () => arena.tryAcquire(1)!);
-    const served: string[] = [];
-    const large = arena.acquire(LARGE_SLAB_SIZE).then((slab) => (served.push('large'), slab));
-    const small = arena.acquire(1).then((slab) => (served.push('small'), slab));
-    for (const slab of held) slab.release();
-    (await large).release();
-    (await small).release();
-    expect(served).toEqual(['large', 'small']);
-  });
-
-  it('does not let new requests overtake waiters', async () => {
-    const arena = arenaOf(1);
-    const held = arena.tryAcquire(1)!;
-    const large = arena.acquire(LARGE_SLAB_SIZE);
-    expect(arena.tryAcquire(1)).toBeUndefined();
-    held.release();
-    (await large).release();
-    expect(arena.tryAcquire(1)).toBeDefined();
-  });
-
-  it('rejects an aborted wait with its reason, and serves later waiters', async () => {
-    const arena = arenaOf(1);
-    const held = arena.tryAcquire(1)!;
-    const impatient = new AbortController();
-    const large = arena.acquire(LARGE_SLAB_SIZE, impatient.signal);
-    const small = arena.acquire(1);
-    impatient.abort(new Error('client went away'));
-    await expect(large).rejects.toThrow('client went away');
-    (await small).release();
-    held.release();
-    await expect(arena.acquire(1, impatient.signal)).rejects.toThrow('client went away');
-    expect(arena.tryAcquire(LARGE_SLAB_SIZE)).toBeDefined();
-  });
-
-  it('limits the number of second slabs', () => {
-    const arena = arenaOf(SPARE_THRESHOLD_SLOTS + 2);
-    for (let count = 1; count < SPARE_THRESHOLD_SLOTS; count++) expect(arena.trySpare(LARGE_SLAB_SIZE)).toBeDefined();
-    const spare = arena.trySpare(LARGE_SLAB_SIZE)!;
-    expect(arena.trySpare(1)).toBeUndefined();
-    spare.release();
-    spare.release();
-    const next = arena.trySpare(1);
-    expect(next).toBeDefined();
-    expect(arena.trySpare(1)).toBeUndefined();
-  });
-
-  it('leaves some leases when all spare slabs are taken, and slabs when all leases are', () => {
-    const arena = new Arena();
-    const countOf = (take: (size: number) => Slab | undefined): number =>
-      Array.from({ length: 100 }, () => take(LARGE_SLAB_SIZE)).filter(Boolean).length;
-    expect(countOf((size) => arena.trySpare(size))).toBe(32);
-    expect(countOf((size) => arena.tryLease(size))).toBe(4);
-    expect(countOf((size) => arena.tryAcquire(size))).toBe(35);
-  });
-
-  it('leases 32 slabs when there are no spare slabs', () => {
-    const arena = new Arena();
-    expect(countSlabs(() => arena.tryLease(LARGE_SLAB_SIZE))).toBe(32);
-  });
-
-  it.each([
-    [8, 32],
-    [20, 24],
-    [32, 12],
-    [50, 12],
-  ])('has, for some seconds after %i concurrent transfers, %i slabs to spare', (transfers, spares) => {
-    vi.useFakeTimers({ toFake: ['performance'] });
-    onTestFinished(() => void vi.useRealTimers());
-    const arena = new Arena();
-    const countSpares = (): number => countSlabs(() => arena.trySpare(LARGE_SLAB_SIZE));
-    const own = Array.from({ length: transfers }, () => arena.tryAcquire(LARGE_SLAB_SIZE)!);
-    expect(countSpares()).toBe(Math.max(0, 32 - transfers));
-    for (const slab of own) slab.release();
-    for (let second = 0; second < 5; second++) {
-      expect(countSpares()).toBe(spares);
-      vi.advanceTimersByTime(1000);
-    }
-    vi.advanceTimersByTime(5000);
-    expect(countSpares()).toBe(32);
-  });
-
-  it('also counts transfers that never asked for a spare slab', () => {
-    vi.useFakeTimers({ toFake: ['performance'] });
-    onTestFinished(() => void vi.useRealTimers());
-    const arena = new Arena();
-    for (let burst = 0; burst < 2; burst++) {
-      for (const slab of Array.from({ length: 40 }, () => arena.tryAcquire(LARGE_SLAB_SIZE)!)) slab.release();
-      expect(countSlabs(() => arena.trySpare(LARGE_SLAB_SIZE))).toBe(12);
-      vi.advanceTimersByTime(10_000);
-    }
-  });
-
-  it('allocates separate memory for requests above the large size', async () => {
-    const arena = arenaOf(1);
-    const held = arena.tryAcquire(LARGE_SLAB_SIZE)!;
-    const slab = await arena.acquire(20 * 1024 * 1024);
-    expect(slab.bytes.length).toBe(20 * 1024 * 1024);
-    expect(slab.bytes.buffer).not.toBe(arena.memory.buffer);
-    slab.release();
-    held.release();
+  it('has no slab above the large size', () => {
+    expect(arenaOf(2).tryAcquire(LARGE_SLAB_SIZE + 1)).toBeUndefined();
   });
 
   it('never allocates the same bytes twice, and leaks none', () => {
@@ -215,15 +106,5 @@ describe('an arena', () => {
       slab.release();
     }
     expect(process.memoryUsage.rss() - before).toBeLessThan(32 * 1024 * 1024);
-  });
-});
-
-describe('the arena of the process', () => {
-  it('supports waiting and non-waiting allocation', async () => {
-    const first = await acquireSlab(100);
-    const second = tryAcquireSlab(100);
-    expect(second?.bytes.buffer).toBe(first.bytes.buffer);
-    second?.release();
-    first.release();
   });
 });

@@ -48,8 +48,9 @@ export async function startInProcessCluster(): Promise<InProcessCluster> {
  * is idle. Two deliveries are one round trip. TCP's own flow control is not counted.
  *
  * An expired cache adds round trips, so a test takes the lowest count of a few requests.
+ * @param delayMs holds each delivery for this much longer
  */
-export async function countRoundTrips(request: () => Promise<unknown>): Promise<number> {
+export async function countRoundTrips(request: () => Promise<unknown>, delayMs = 0): Promise<number> {
   await idle();
   const { prototype } = Channel;
   // eslint-disable-next-line @typescript-eslint/unbound-method -- they are called on their channel
@@ -70,6 +71,7 @@ export async function countRoundTrips(request: () => Promise<unknown>): Promise<
     let deliveries = 0;
     while (!(await Promise.race([finished, idle().then(() => false)]))) {
       if (held.length > 0) deliveries++;
+      if (delayMs > 0) await sleep(delayMs);
       deliver();
     }
     return Math.ceil(deliveries / 2);

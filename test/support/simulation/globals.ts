@@ -6,6 +6,7 @@ import { Decoder } from '@msgpack/msgpack';
 
 import { IdleRelease } from '../../../src/shared/base/index.js';
 import { Arena } from '../../../src/shared/erasure/arena.js';
+import { TransferMemory } from '../../../src/shared/erasure/transfer-memory.js';
 import { fileCalls } from './file-calls.js';
 import type { FileSystems } from './file-systems.js';
 import { watchSlabs } from './slabs.js';
@@ -31,7 +32,8 @@ export function installGlobals(world: World, files: FileSystems): () => void {
   };
   const slabs = watchSlabs(world);
   const restores = [
-    replace(Arena.prototype, slabs.methods),
+    replace(Arena.prototype, slabs.arena),
+    replace(TransferMemory.prototype, slabs.memory),
     // Pools outlive a run, so their timers would depend on the run before.
     replace(IdleRelease.prototype, { touch: () => undefined }),
     replace(globalThis, {

@@ -1,15 +1,26 @@
-/** The arena is the process's; in a simulation, what a node's process holds of it goes with that process. */
+/** Each simulated process has its own transfer memory. They share the arena, and a killed process returns its slabs. */
+import { getOrInsert } from '../../../src/shared/base/index.js';
 import { Arena, type Slab } from '../../../src/shared/erasure/arena.js';
+import { TransferMemory } from '../../../src/shared/erasure/transfer-memory.js';
 import type { SimulatedProcess, World } from './world.js';
 
-/** Replacements for the arena's methods, and what gives back all that is still held. */
+/** Replacements for the methods of both classes, and a function that releases all slabs that are still held. */
 export function watchSlabs(world: World): {
-  readonly methods: Pick<Arena, 'tryAcquire' | 'trySpare' | 'tryLease' | 'acquire'>;
+  readonly arena: Pick<Arena, 'tryAcquire'>;
+  readonly memory: Partial<TransferMemory>;
   readonly giveBack: () => void;
 } {
   const held = new Map<Slab, SimulatedProcess | undefined>();
+  const memories = new Map<SimulatedProcess | undefined, TransferMemory>();
+  const ownMemory = (): TransferMemory => getOrInsert(memories, world.current, () => new TransferMemory());
+  const methods = Object.entries(Object.getOwnPropertyDescriptors(TransferMemory.prototype))
+    .filter(([name]) => name !== 'constructor')
+    .map(
+      ([name, { value }]) =>
+        [name, (...args: unknown[]): unknown => Reflect.apply(value as () => unknown, ownMemory(), args)] as const,
+    );
   // eslint-disable-next-line @typescript-eslint/unbound-method -- called on the arena below
-  const { tryAcquire, trySpare, tryLease, acquire } = Arena.prototype;
+  const { tryAcquire } = Arena.prototype;
   const watched = (slab: Slab): Slab => {
     held.set(slab, world.current);
     return {
@@ -24,23 +35,13 @@ export function watchSlabs(world: World): {
     for (const [slab, holder] of held) if (holder === incarnation) slab.release();
   });
   return {
-    methods: {
+    arena: {
       tryAcquire(this: Arena, size: number) {
         const slab = tryAcquire.call(this, size);
         return slab && watched(slab);
       },
-      trySpare(this: Arena, size: number) {
-        const slab = trySpare.call(this, size);
-        return slab && watched(slab);
-      },
-      tryLease(this: Arena, size: number) {
-        const slab = tryLease.call(this, size);
-        return slab && watched(slab);
-      },
-      async acquire(this: Arena, size: number, signal?: AbortSignal) {
-        return watched(await acquire.call(this, size, signal));
-      },
     },
+    memory: Object.fromEntries(methods),
     giveBack: () => {
       for (const slab of held.keys()) slab.release();
     },

@@ -3,16 +3,13 @@
  * reuse their pages.
  */
 import { sharedMemory } from '../../../shared/base/index.js';
-import { tryAcquireSlab } from '../../../shared/erasure/index.js';
+import { transferMemory } from '../../../shared/erasure/index.js';
 import { PAYLOAD_BYTES, sealedSize } from '../dare.js';
 
 const LARGE_BYTES = 8 * PAYLOAD_BYTES;
 /** With the packages' overhead, it fits 256 KiB of the general pool. */
 const SMALL_BYTES = 3 * PAYLOAD_BYTES;
 const SLAB_BYTES = LARGE_BYTES + sealedSize(LARGE_BYTES);
-const LARGE_COUNT_MAX = 16;
-
-let largeCount = 0;
 
 export class Block {
   /** Resolves when no thread works on it. */
@@ -26,15 +23,11 @@ export class Block {
     readonly isInPlace = false,
   ) {}
 
-  /** Undefined if a small block holds the whole body, or all large ones are in use. */
+  /** Undefined if a small block holds the whole body, or there is no slab to keep for as long as the client takes. */
   static tryLarge(bodySize = Infinity): Block | undefined {
-    const slab = bodySize > SMALL_BYTES && largeCount < LARGE_COUNT_MAX ? tryAcquireSlab(SLAB_BYTES) : undefined;
-    if (slab === undefined) return undefined;
-    largeCount++;
-    return new Block(slab.bytes.subarray(0, LARGE_BYTES), slab.bytes.subarray(LARGE_BYTES), () => {
-      largeCount--;
-      slab.release();
-    });
+    const slab = bodySize > SMALL_BYTES ? transferMemory.trySpare('encryption', SLAB_BYTES, 1) : undefined;
+    if (slab?.tryPin() !== true) return void slab?.release();
+    return new Block(slab.bytes.subarray(0, LARGE_BYTES), slab.bytes.subarray(LARGE_BYTES), () => slab.release());
   }
 
   static small(bodySize: number): Block {

@@ -4,13 +4,13 @@
  */
 import { StorageError } from '../../../shared/base/index.js';
 import type { Drive, ShardWriter } from '../../drive/index.js';
-import { FRAME_HASH_SIZE, blocksOf, erasureCodec, shardSize as shardSizeOf } from '../../../shared/erasure/index.js';
+import { blocksOf, erasureCodec, FRAME_HASH_SIZE, transferMemory } from '../../../shared/erasure/index.js';
 import type { ObjectVersion } from '../../../shared/format/index.js';
 import { highwayHash256Into } from '../../../shared/hash/index.js';
+import { BlockMemory } from '../read/block-memory.js';
 import { distinctShards } from '../read/drive-shard.js';
 import { readShards } from '../read/good-shards.js';
 import type { Latency } from '../read/latency.js';
-import { ReadMemory } from '../read/read-memory.js';
 import { ShardReader, type PartBlock } from '../read/shard-reader.js';
 import { ShardSource } from '../read/shard-source.js';
 import type { CheckedShard } from './shard-check.js';
@@ -84,33 +84,23 @@ async function rebuildPart(
   shardOf: (slot: number) => number,
 ): Promise<void> {
   const { erasure } = job.version;
-  const { dataShards, blockSizeBytes } = erasure;
-  const memory = await ReadMemory.open(
-    [...Array(dataShards).keys()],
-    shardSizeOf(Math.min(part.size, blockSizeBytes), dataShards),
-    2,
-  );
   const wanted = [...job.targets.keys()].map(shardOf);
-  try {
-    const blocks = blocksOf(part.size, 0, part.size, erasure);
-    const readNext = (): Promise<Frames> | undefined => {
-      const step = blocks.next();
-      if (step.done === true) return undefined;
-      const stripe = rebuildStripe(job, { ...step.value, partNumber: part.number }, readers, memory, wanted);
-      // Awaited below; until then a rejection must not count as unhandled.
-      stripe.catch(() => undefined);
-      return stripe;
-    };
-    let next = readNext();
-    while (next !== undefined) {
-      if (job.signal?.aborted === true) throw new StorageError('aborted', 'The heal was stopped');
-      const frames = await next;
-      next = readNext();
-      await writers.write((slot) => frames.get(shardOf(slot)) ?? new Uint8Array());
-      if (writers.isEmpty) return;
-    }
-  } finally {
-    memory.release();
+  const blocks = blocksOf(part.size, 0, part.size, erasure);
+  const readNext = (): Promise<Frames> | undefined => {
+    const step = blocks.next();
+    if (step.done === true) return undefined;
+    const stripe = rebuildStripe(job, { ...step.value, partNumber: part.number }, readers, wanted);
+    // Awaited below; until then a rejection must not count as unhandled.
+    stripe.catch(() => undefined);
+    return stripe;
+  };
+  let next = readNext();
+  while (next !== undefined) {
+    if (job.signal?.aborted === true) throw new StorageError('aborted', 'The heal was stopped');
+    const frames = await next;
+    next = readNext();
+    await writers.write((slot) => frames.get(shardOf(slot)) ?? new Uint8Array());
+    if (writers.isEmpty) return;
   }
 }
 
@@ -118,10 +108,13 @@ async function rebuildStripe(
   { version: { erasure }, latency }: RebuildJob,
   block: PartBlock,
   readers: readonly ShardSource[],
-  memory: ReadMemory,
   wanted: readonly number[],
 ): Promise<Frames> {
-  const buffer = memory.block(block.shardSize);
+  const shape = { share: 'heal', dataShards: [...Array(erasure.dataShards).keys()], shardSize: block.shardSize };
+  const buffer = new BlockMemory(
+    await transferMemory.acquire(shape.share, erasure.dataShards * block.shardSize),
+    shape,
+  );
   try {
     const [shards = []] = await readShards(block, erasure, readers, [buffer], latency);
     const frames = new Map<number, Uint8Array>();

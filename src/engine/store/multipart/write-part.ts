@@ -49,7 +49,7 @@ export async function writePart(
   let isDone = false;
   try {
     const target = { set, layout: erasure, writers };
-    const { size, digests } = await writeStripes(context.uploads.stripes, reader, body, target);
+    const { size, digests } = await writeStripes(reader, body, target);
     const bodyMetadata = options.finalize(digests, size);
     await writers.close();
     const meta: PartMeta = {

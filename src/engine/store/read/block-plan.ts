@@ -37,17 +37,10 @@ export class BlockQueue {
 
   constructor(version: Pick<ObjectVersion, 'size' | 'parts' | 'erasure'>, range: ByteRange) {
     this.#plan = planBlocks(version, range);
-    this.#advance();
+    this.advance();
   }
 
-  /** Removes up to `count` blocks. */
-  take(count: number): BlockRead[] {
-    const taken: BlockRead[] = [];
-    for (; taken.length < count && this.next !== undefined; this.#advance()) taken.push(this.next);
-    return taken;
-  }
-
-  #advance(): void {
+  advance(): void {
     const step = this.#plan.next();
     this.next = step.done === true ? undefined : step.value;
   }

@@ -38,7 +38,9 @@ export async function openObject(
   options: OpenOptions,
 ): Promise<OpenedObject> {
   const ref = objectRef(bucket, key, options.versionId);
+  const startedMs = performance.now();
   let found = await requireLocated(context, ref, { inline: true });
+  const lookupMs = performance.now() - startedMs;
   // Only each drive's own record has the hash of its legacy part file.
   if (isLegacy(found)) found = await requireLocated(context, ref, { inline: true, queryAll: true });
   for (let tries = 1; ; tries++) {
@@ -47,7 +49,7 @@ export async function openObject(
     const stored = await storedVersionOf(found, info, ref.bucket, ref.path);
     const opened =
       openInline(context, found.set, stored, info, options.signal) ??
-      (await openStriped(context, found.set, stored, info, options));
+      (await openStriped(context, found.set, stored, info, options, lookupMs));
     if (opened !== undefined) return opened;
     // Shards are missing or corrupted on the queried drives, or the version was just replaced: query all drives.
     const next = await locate(context, ref, { inline: true, queryAll: true });
@@ -126,10 +128,12 @@ async function openStriped(
   stored: StoredVersion,
   info: ObjectInfo,
   { signal, readsAll = false }: OpenOptions,
+  lookupMs: number,
 ): Promise<OpenedObject | undefined> {
   const reader = new StripeReader(stored, context.dataLatency, {
     onDamage: (scan) => context.notices.damaged(set, stored.volume, stored.path, scan),
-    isHealing: (drive) => set.isHealing(drive),
+    set,
+    lookupMs,
   });
   try {
     await reader.check(readsAll);

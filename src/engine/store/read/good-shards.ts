@@ -2,7 +2,7 @@
 import { erasureCodec } from '../../../shared/erasure/index.js';
 import type { ErasureLayout } from '../../../shared/format/index.js';
 import type { Latency } from './latency.js';
-import type { BlockMemory } from './read-memory.js';
+import type { BlockMemory } from './block-memory.js';
 import { raceShards } from './shard-race.js';
 import type { PartBlock } from './shard-reader.js';
 import type { ShardSource } from './shard-source.js';

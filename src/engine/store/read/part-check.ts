@@ -2,7 +2,7 @@
  * MinIO and earlier releases of mts could complete an upload with the shard of a replaced part on some drives. Its
  * bitrot hashes are valid. Before a part is used, a sample of every shard is therefore compared with the parity.
  */
-import { StorageError } from '../../../shared/base/index.js';
+import { getOrInsert, StorageError } from '../../../shared/base/index.js';
 import { readQuorum } from '../../cluster/index.js';
 import { SHORT_GRACE, gather, outcomeOf } from '../outcomes.js';
 import { planBlocks, type BlockRead } from './block-plan.js';
@@ -19,7 +19,7 @@ type Sampled = Pick<ShardSource, 'drive' | 'shard' | 'isSlow' | 'sample'>;
 
 /** Selects the sources of one read, part by part. */
 export class PartCheck {
-  readonly #checks = new Map<number, Promise<readonly ShardSource[]>>();
+  readonly #checks = new Map<number, readonly ShardSource[] | Promise<readonly ShardSource[]>>();
   #comparison: Promise<ShardComparison> | undefined;
 
   constructor(
@@ -28,11 +28,16 @@ export class PartCheck {
     private readonly onMismatch: () => void,
   ) {}
 
-  /** The sources that hold this block's part of the object. Throws read-quorum if they cannot be identified. */
-  sourcesOf(block: BlockRead): Promise<readonly ShardSource[]> {
-    const check = this.#checks.get(block.partNumber) ?? this.#check(block);
-    this.#checks.set(block.partNumber, check);
-    return check;
+  /**
+   * The sources that hold this block's part of the object, or a promise while the part is being checked. That rejects with
+   * read-quorum if they cannot be identified.
+   */
+  sourcesOf(block: BlockRead): readonly ShardSource[] | Promise<readonly ShardSource[]> {
+    return getOrInsert(this.#checks, block.partNumber, async () => {
+      const sources = await this.#check(block);
+      this.#checks.set(block.partNumber, sources);
+      return sources;
+    });
   }
 
   async #check(block: BlockRead): Promise<readonly ShardSource[]> {

@@ -3,9 +3,14 @@ import { StorageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { isLate, markLate } from './late-drives.js';
 import type { Latency } from './latency.js';
+import { readDelayMs, trackRead } from './read-delays.js';
 
 /** The longest that a large read waits for drives that are all late. */
 const OVERLOADED_MS_MAX = 500;
+/** A spare drive must be this many times as fast. If all are equally busy, further reads would only slow them down. */
+const SPARE_SPEEDUP_MIN = 2;
+/** After this time any spare drive is tried, because one that looks busy may have only a single stuck read. */
+const STUCK_MS = 10_000;
 
 export interface RaceParticipant {
   readonly drive: Drive;
@@ -18,8 +23,8 @@ export interface RaceParticipant {
 /**
  * Runs `attempt` on participants in order until `needed` have succeeded, and returns their results. Attempts still in
  * progress continue and keep their memory. Throws read-quorum, with each failure, when too few are left.
- * @param isLarge each attempt takes much memory. A burst of requests delays all drives alike, and hedging every read would
- * double that memory. So once a drive is late, further reads of it are late only in relation to the first result.
+ * @param isLarge each attempt takes much memory. A burst of requests for one object delays its drives alike, and hedging
+ * every read would double that memory. So an attempt is late only in relation to the first result.
  */
 export function raceShards<Entrant extends RaceParticipant, Result>(
   needed: number,
@@ -33,7 +38,10 @@ export function raceShards<Entrant extends RaceParticipant, Result>(
   const queue = [...usable.filter((participant) => !isSlow(participant)), ...usable.filter(isSlow)];
   const good: Result[] = [];
   const failures = participants.flatMap(({ failure }): unknown[] => (failure === undefined ? [] : [failure]));
-  const running = new Map<Entrant, Promise<Result>>();
+  const running = new Map<
+    Entrant,
+    { readonly piece: Promise<Result>; readonly startedMs: number; isHedged: boolean }
+  >();
   const begunMs = performance.now();
   let firstResultMs = Infinity;
   let timer: NodeJS.Timeout | undefined;
@@ -44,12 +52,13 @@ export function raceShards<Entrant extends RaceParticipant, Result>(
       clearTimeout(timer);
       act();
     };
-    const start = (): boolean => {
-      const participant = queue.shift();
+    const start = (at = 0): boolean => {
+      const [participant] = queue.splice(at, 1);
       if (participant === undefined) return false;
       const startedMs = performance.now();
       const piece = attempt(participant);
-      running.set(participant, piece);
+      running.set(participant, { piece, startedMs, isHedged: false });
+      trackRead(participant.drive, piece);
       piece.then(
         (result) => {
           running.delete(participant);
@@ -72,13 +81,17 @@ export function raceShards<Entrant extends RaceParticipant, Result>(
         const { lateMs } = latency;
         const dueMs = Math.min(firstResultMs + lateMs, begunMs + OVERLOADED_MS_MAX);
         const leftMs = Math.ceil(dueMs - performance.now());
-        const mayWait = isLarge && needed > 1 && [...running.keys()].every(({ drive }) => isLate(drive));
-        if (mayWait && leftMs > 0) return watch(Math.min(leftMs, lateMs));
-        for (const [participant, piece] of running) {
-          participant.isSlow = true;
-          markLate(participant.drive, piece);
+        if (isLarge && needed > 1 && leftMs > 0) return watch(Math.min(leftMs, lateMs));
+        for (const [participant, read] of [...running].filter(([, { isHedged }]) => !isHedged)) {
+          const elapsedMs = performance.now() - read.startedMs;
+          const spare = queue.findIndex(
+            ({ drive }) => Math.min(SPARE_SPEEDUP_MIN * readDelayMs(drive), STUCK_MS) <= elapsedMs,
+          );
+          if (spare < 0 && queue.length > 0) continue;
+          participant.isSlow = read.isHedged = true;
+          markLate(participant.drive, read.piece);
+          start(spare);
         }
-        for (let late = running.size; late > 0 && start(); late--);
         if (queue.length > 0) watch();
       }, waitMs);
     };

@@ -1,7 +1,7 @@
 /** One drive's shard of a version, and the failures seen while reading it. */
 import { isStorageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
-import type { BlockMemory } from './read-memory.js';
+import type { BlockMemory } from './block-memory.js';
 import type { RaceParticipant } from './shard-race.js';
 import type { PartBlock, ShardReader } from './shard-reader.js';
 
@@ -108,6 +108,8 @@ export class ShardSource implements RaceParticipant {
 
   /** A corrupted piece or a missing part does not rule out the others; any other failure disables the source. */
   #note(error: unknown, partNumber: number): void {
+    // Reads that start after the close fail as if the file were missing.
+    if (this.#isClosed && isStorageError(error, 'file-not-found')) return;
     if (isStorageError(error, 'frame-corrupt')) this.isSlow = true;
     else if (isStorageError(error, 'file-not-found')) (this.#lacks ??= new Set()).add(partNumber);
     else this.failure = error;

@@ -53,7 +53,7 @@ export async function stagePart(
   const options = { bucket, key, drives: set.drives, quorum, transaction, dataDir, partNumber: part.number };
   const writers = new ShardWriters(context.driveQueues, options);
   try {
-    await writeStripes(context.uploads.stripes, reader, body, { set, layout: erasure, writers });
+    await writeStripes(reader, body, { set, layout: erasure, writers });
     await writers.close();
     return await verifyPart(context, staging, part, writers.failures);
   } catch (error) {

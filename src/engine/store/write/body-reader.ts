@@ -14,7 +14,9 @@ export class BodyReader {
   readonly #signal: AbortSignal | undefined;
   #rest: Uint8Array = NO_BYTES;
   #target: Uint8Array = NO_BYTES;
-  #filledBytes = 0;
+  /** The bytes of the latest `fill`. It is kept after the end, because `moveTo` can precede the caller's continuation. */
+  #copiedBytes = 0;
+  #receivedBytes = 0;
   #size = 0;
   #isDone = false;
 
@@ -32,7 +34,7 @@ export class BodyReader {
 
   /** Bytes taken from the client so far. Encryption and compression read ahead of `fill`. */
   get receivedBytes(): number {
-    return this.#body.input?.()?.receivedBytes ?? this.#size + this.#filledBytes;
+    return this.#body.input?.()?.receivedBytes ?? this.#receivedBytes;
   }
 
   /** True while the body waits for encryption or compression, and not for its client. */
@@ -42,7 +44,7 @@ export class BodyReader {
 
   /** Continues the current `fill` in a copy of its target, which must have the same length. */
   moveTo(target: Uint8Array): void {
-    copyBytes(this.#target, target.subarray(0, this.#filledBytes));
+    copyBytes(this.#target, target.subarray(0, this.#copiedBytes));
     this.#target = target;
   }
 
@@ -60,14 +62,14 @@ export class BodyReader {
         this.#rest = this.#rest.subarray(taken);
         filled += taken;
       }
-      this.#filledBytes = filled;
+      this.#copiedBytes = filled;
+      this.#receivedBytes = this.#size + filled;
       // Read past the last byte: a trailer or an excess byte can still invalidate the body.
       const isComplete = this.#size + filled === this.#body.size;
       if (this.#isDone || (filled === target.length && !isComplete)) break;
       await this.#next(filled);
     }
     this.#size += filled;
-    this.#filledBytes = 0;
     return filled;
   }
 

@@ -116,7 +116,7 @@ async function putStriped(put: Put, reader: BodyReader, body: Body): Promise<Obj
   let isStaging = false;
   try {
     const target = { set, layout: shape.erasure, writers };
-    const { size, digests } = await writeStripes(context.uploads.stripes, reader, body, target);
+    const { size, digests } = await writeStripes(reader, body, target);
     const bodyMetadata = options.finalize(digests, size);
     if (size === 0) return await commitInline(put, new Uint8Array(), bodyMetadata);
     await writers.close();

@@ -1,10 +1,8 @@
 /** The uploads whose bodies are arriving. A drive that one of them lacks cannot join it later, even if it is back online. */
 import type { ErasureSet } from '../../cluster/index.js';
 import type { ShardWriters } from './shard-writers.js';
-import { StripePool } from './stripe-pool.js';
 
 export class RunningUploads {
-  readonly stripes = new StripePool();
   readonly #sets = new Map<ShardWriters, ErasureSet>();
 
   add(writers: ShardWriters, set: ErasureSet): void {

@@ -58,7 +58,7 @@ export async function spoolBody(
   }
 
   try {
-    const { size } = await writeStripes(context.uploads.stripes, reader, body, { set, layout: erasure, writers });
+    const { size } = await writeStripes(reader, body, { set, layout: erasure, writers });
     await writers.close();
     return { read: () => decrypted(size), discard };
   } catch (error) {

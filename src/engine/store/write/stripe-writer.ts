@@ -3,13 +3,14 @@
  * the drives write one run of blocks, the next is filled from the socket, as far as there are slabs to spare.
  */
 import { BLOCK_SIZE_BYTES } from '../../../shared/base/index.js';
-import { erasureCodec, type Slab } from '../../../shared/erasure/index.js';
+import { erasureCodec, transferMemory, type Slab } from '../../../shared/erasure/index.js';
 import type { ErasureLayout } from '../../../shared/format/index.js';
 import { HIGHWAY_HASH_SIZE, createDigest, highwayHash256Into, type DigestValues } from '../../../shared/hash/index.js';
+import type { ErasureSet } from '../../cluster/index.js';
 import type { Body } from '../types.js';
 import type { BodyReader } from './body-reader.js';
+import { receiveBlock, type BlockSource, type ReceivedBlock } from './receive-block.js';
 import type { ShardWriters } from './shard-writers.js';
-import type { BlockSource, ReceivedBlock, StripePool } from './stripe-pool.js';
 
 /** Bodies up to this size are digested on the calling thread: another thread costs more than it saves. */
 export const UNTHREADED_DIGEST_BYTES_MAX = 256 * 1024;
@@ -20,7 +21,7 @@ const RUN_BLOCKS_MAX = 5;
 const RUN_MS_MAX = 500;
 
 interface StripeTarget {
-  readonly set: BlockSource['set'];
+  readonly set: Pick<ErasureSet, 'poolIndex' | 'setIndex'>;
   readonly layout: ErasureLayout;
   readonly writers: ShardWriters;
 }
@@ -61,7 +62,6 @@ function cut(bytes: Uint8Array, count: number, size: number): Uint8Array[] {
  * BodyReader and ShardWriters throw; the caller then aborts the writers.
  */
 export async function writeStripes(
-  pool: StripePool,
   reader: BodyReader,
   body: Body,
   { set, layout, writers }: StripeTarget,
@@ -72,8 +72,9 @@ export async function writeStripes(
     waitMs: (body.size ?? 0) > RUN_BLOCKS_MAX * BLOCK_SIZE_BYTES ? RUN_MS_MAX : 0,
   });
   const blockSize = Math.min(Math.max(body.size ?? BLOCK_SIZE_BYTES, 1), BLOCK_SIZE_BYTES);
-  const source = { reader, set, blockSize, slabSize: stripeSize(blockSize, layout) };
-  const runs = new Runs(pool, layout, writers, (blockCount) => digest.hurry?.(blockCount));
+  const share = `write ${set.poolIndex}/${set.setIndex}`;
+  const source = { reader, share, blockSize, slabSize: stripeSize(blockSize, layout) };
+  const runs = new Runs(layout, writers, (blockCount) => digest.hurry?.(blockCount));
   try {
     for (;;) {
       const block = await runs.receive(source);
@@ -97,8 +98,6 @@ class Run {
   readonly frames: Frames[] = [];
   /** The digest updates and the write, which read the slabs. */
   readonly uses: Promise<void>[] = [];
-  /** It has the one slab for which the upload may wait. */
-  hasOwnSlab = false;
 
   use(call: Promise<void>): void {
     // Awaited before the next run but one; until then a rejection must not count as unhandled.
@@ -112,11 +111,9 @@ class Runs {
   #filling = new Run();
   #sentBlocks = 0;
   #writing: Promise<unknown> = Promise.resolve();
-  /** Resolves when the upload's own slab is free; undefined if it is. */
-  #ownInUse: Promise<void> | undefined;
+  #slabCount = 0;
 
   constructor(
-    private readonly pool: StripePool,
     private readonly layout: ErasureLayout,
     private readonly writers: ShardWriters,
     private readonly onWritten: (blockCount: number) => void,
@@ -126,20 +123,19 @@ class Runs {
   async receive(source: BlockSource): Promise<ReceivedBlock> {
     const { frames, startedMs } = this.#filling;
     if (frames.length === RUN_BLOCKS_MAX || performance.now() - startedMs > RUN_MS_MAX) await this.#send();
-    const isOwnFree = this.#ownInUse === undefined && !this.#filling.hasOwnSlab;
-    // Waiting for a further slab while holding one could deadlock the writers.
-    const spare = isOwnFree ? undefined : this.pool.tryReceive(source);
-    if (!isOwnFree && spare === undefined) {
+    let slab = transferMemory.trySpare(source.share, source.slabSize, this.#slabCount);
+    if (slab === undefined) {
+      // Waiting while holding blocks that are not being written could deadlock the uploads.
       await this.#send();
-      await this.#ownInUse;
+      slab = await transferMemory.acquire(source.share, source.slabSize);
     }
     // If the client pauses within a block, the blocks before it are written, which frees their slabs.
     let previous: Promise<unknown> | undefined;
     const flush = (): void => void (previous = this.#send());
     const timer = this.#filling.frames.length > 0 ? setTimeout(flush, RUN_MS_MAX) : undefined;
-    const block = await (spare ?? this.pool.receive(source)).finally(() => clearTimeout(timer));
+    const block = await receiveBlock(slab, source).finally(() => clearTimeout(timer));
     this.#filling.slabs.push(block.slab);
-    this.#filling.hasOwnSlab ||= spare === undefined;
+    this.#slabCount++;
     await previous;
     return block;
   }
@@ -177,11 +173,10 @@ class Runs {
     return previous;
   }
 
-  #retire({ slabs, uses, hasOwnSlab }: Run): void {
-    const freed = Promise.allSettled(uses).then(() => {
+  #retire({ slabs, uses }: Run): void {
+    void Promise.allSettled(uses).then(() => {
+      this.#slabCount -= slabs.length;
       for (const slab of slabs) slab.release();
-      if (hasOwnSlab) this.#ownInUse = undefined;
     });
-    if (hasOwnSlab) this.#ownInUse = freed;
   }
 }

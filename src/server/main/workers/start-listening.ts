@@ -14,6 +14,7 @@ import { defaultWorkerCount } from './worker-count.js';
 interface ListeningTools extends Pick<RequestWorkersOptions, 'clock' | 'log' | 'tracer'> {
   readonly layout: ClusterLayout;
   readonly front: RequestRouter;
+  readonly environment: NodeJS.ProcessEnv;
   readonly peers: Peers | undefined;
 }
 
@@ -21,12 +22,12 @@ interface ListeningTools extends Pick<RequestWorkersOptions, 'clock' | 'log' | '
 export async function startListening(
   wanted: number | 'auto',
   settings: RequestWorkersOptions['settings'],
-  { layout, front, peers, ...tools }: ListeningTools,
+  { layout, front, peers, environment, ...tools }: ListeningTools,
 ): Promise<{ readonly workers: RequestWorkers | undefined; readonly listener: Listener }> {
   const handler = front.answer;
   const resources = availableResources();
   const count = wanted === 'auto' ? defaultWorkerCount(resources, ownFolders(layout).length) : wanted;
-  setMemoryBudget(processBudget(settings.environment, resources.memoryBytes, count));
+  setMemoryBudget(processBudget(environment, resources.memoryBytes, count));
   if (count > 1) {
     try {
       const workers = await RequestWorkers.start({

@@ -2,31 +2,19 @@
 /** Objects of many blocks, which are read and written in runs as far as there are spare slabs. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 
-import { sharedMemory } from '../../../../src/shared/base/index.js';
+import { BlockMemory } from '../../../../src/engine/store/read/block-memory.js';
 import { HungCallError } from '../../../../src/engine/drive/index.js';
-import { tryAcquireSlab, tryLeaseSlab, trySpareSlab } from '../../../../src/shared/erasure/index.js';
-import { BUFFER_COUNT, FULL_COPIES_MAX } from '../../../../src/engine/store/read/block-copier.js';
+import { transferMemory } from '../../../../src/shared/erasure/index.js';
 import { openObject } from '../../../../src/engine/store/read/get.js';
-import { ReadMemory } from '../../../../src/engine/store/read/read-memory.js';
+import { watchSlabs } from '../../../support/doubles/slab-watch.js';
 import { scaled } from '../../../support/soak.js';
-import { countSlabs, takeSlabs } from '../../../support/drives/slabs.js';
+import { fillArena, memoryUsage, NO_USAGE, pinAll, withBudget } from '../../../support/drives/slabs.js';
 import { BUCKET, TestSet, content } from '../../../support/drives/test-set.js';
 
 const MIB = 1024 * 1024;
-
-const AS_ENCRYPTED = {
-  finalize: () => ({
-    etag: 'sealed',
-    metaSys: new Map([['X-Minio-Internal-Server-Side-Encryption-Iv', Buffer.from('iv')]]),
-  }),
-};
-
-const spareCount = (): number => countSlabs(trySpareSlab);
-const leaseCount = (): number => countSlabs(tryLeaseSlab);
 
 function corrupt(drive: string, key: string, offset: number): void {
   const directory = join(drive, BUCKET, key);
@@ -38,8 +26,8 @@ function corrupt(drive: string, key: string, offset: number): void {
 
 const cases = fc.record({
   size: fc.integer({ min: MIB, max: 14 * MIB }),
-  spares: fc.constantFrom(0, 1, 2, 4, Infinity),
-  leases: fc.constantFrom(0, Infinity, Infinity),
+  budget: fc.constantFrom(16, 24, 1024),
+  isPinned: fc.boolean(),
   isArenaFull: fc.constantFrom(false, false, true),
   /** For each block, the drives on which it is corrupted. */
   damage: fc.array(fc.subarray([0, 1, 2, 3], { maxLength: 2 }), { maxLength: 14 }),
@@ -50,12 +38,11 @@ const cases = fc.record({
 it.each([4, 5])('returns the bytes that were written while each block has enough shards (%i drives)', async (count) => {
   await using testSet = await TestSet.begin(count);
   const frameSize = 32 + Math.ceil(MIB / (count - 2));
-  const sparesBefore = spareCount();
   await fc.assert(
-    fc.asyncProperty(cases, async ({ size, spares, leases, isArenaFull, damage, bounds, readsAll }) => {
-      using _spares = takeSlabs(trySpareSlab, spares);
-      using _leases = takeSlabs(tryLeaseSlab, leases);
-      using _all = takeSlabs(tryAcquireSlab, isArenaFull ? 0 : Infinity);
+    fc.asyncProperty(cases, async ({ size, budget, isPinned, isArenaFull, damage, bounds, readsAll }) => {
+      using _budget = withBudget(budget);
+      using _pins = isPinned ? pinAll() : undefined;
+      using _all = isArenaFull ? fillArena() : undefined;
       const bytes = content(size, size);
       await testSet.put('key', bytes);
       await testSet.idle();
@@ -69,18 +56,17 @@ it.each([4, 5])('returns the bytes that were written while each block has enough
     }),
     { numRuns: scaled(5, 300) },
   );
-  await expect.poll(spareCount).toBeGreaterThanOrEqual(sparesBefore);
+  await expect.poll(memoryUsage).toEqual(NO_USAGE);
 });
 
 it('frees its spare slabs after a failed upload and an abandoned download', async () => {
   await using testSet = await TestSet.begin(4);
-  const sparesBefore = spareCount();
   await testSet.put('key', content(14 * MIB));
   const opened = await openObject(testSet.context, BUCKET, 'key', { readsAll: true });
   for await (const _ of opened.read(undefined)) break;
   for (const drive of testSet.faulty) drive.misbehave('writePart', { fail: 'drive-faulty' }, 2);
   await expect(testSet.put('other', content(24 * MIB))).rejects.toThrow('only 0 of 4');
-  await expect.poll(spareCount).toBeGreaterThanOrEqual(sparesBefore);
+  await expect.poll(memoryUsage).toEqual(NO_USAGE);
 });
 
 it('keeps the slabs of a hung read until it ends, and frees those of other timeouts at once', async () => {
@@ -88,13 +74,13 @@ it('keeps the slabs of a hung read until it ends, and frees those of other timeo
   const bytes = content(5 * MIB);
   await testSet.put('key', bytes);
   await testSet.idle();
-  const leasesBefore = leaseCount();
+  using slabs = watchSlabs();
   const open = (): Promise<unknown> => openObject(testSet.context, BUCKET, 'key', { readsAll: true });
   let end = (): void => undefined;
   const hung = new HungCallError('hung', 'drive', new Promise((resolve) => (end = resolve)));
   for (const drive of testSet.faulty.slice(1)) drive.misbehave('readData', { fail: 'drive-timeout' });
   await expect(open()).rejects.toMatchObject({ code: 'read-quorum' });
-  await expect.poll(leaseCount).toBe(leasesBefore);
+  await expect.poll(() => slabs.held).toBe(0);
   for (const drive of testSet.faulty) drive.behave();
   const fail = (): Promise<never> => Promise.reject(hung);
   const spies = testSet.faulty
@@ -103,87 +89,10 @@ it('keeps the slabs of a hung read until it ends, and frees those of other timeo
   await expect(open()).rejects.toMatchObject({ code: 'read-quorum' });
   for (const spy of spies) spy.mockRestore();
   expect((await testSet.get('key')).equals(bytes)).toBe(true);
-  expect(leaseCount()).toBeLessThan(leasesBefore);
+  expect(slabs.held).toBeGreaterThan(0);
+  expect(memoryUsage(), 'the budget is free for other drives').toEqual(NO_USAGE);
   end();
-  await expect.poll(leaseCount).toBe(leasesBefore);
-});
-
-it('bounds the memory of stalled readers, serves others meanwhile, and lets them continue', async () => {
-  await using testSet = await TestSet.begin(4);
-  const bytes = content(2 * MIB + 12_345);
-  await testSet.put('key', bytes);
-  await testSet.idle();
-  const leasesBefore = leaseCount();
-  const slabsBefore = countSlabs(tryAcquireSlab);
-  const begin = async (start: number): Promise<{ readonly held: number; readonly finish: () => Promise<void> }> => {
-    const opened = await openObject(testSet.context, BUCKET, 'key', { readsAll: start === 0 });
-    const chunks = opened.read({ start, length: bytes.length - start })[Symbol.asyncIterator]();
-    let step = await chunks.next();
-    const finish = async (): Promise<void> => {
-      let at = start;
-      for (let count = 1; step.done !== true; step = await chunks.next()) {
-        if (count++ % 7 === 0) await sleep(15);
-        expect(bytes.subarray(at, (at += step.value.length)).equals(step.value)).toBe(true);
-      }
-      expect(at).toBe(bytes.length);
-    };
-    return { held: (step.value as Uint8Array).length, finish };
-  };
-  const starts = Array.from({ length: leasesBefore + 3 * BUFFER_COUNT }, (_, index) => (index % 2) * index * 1001);
-  const readers = await Promise.all(starts.map(begin));
-  expect(readers.filter(({ held }) => held > 128 * 1024).length).toBeLessThanOrEqual(leasesBefore);
-  await (await begin(0)).finish();
-  // The count is of small slabs, seven to a slot.
-  expect(slabsBefore - countSlabs(tryAcquireSlab)).toBeLessThanOrEqual(7 * (leasesBefore + BUFFER_COUNT));
-  await Promise.all(readers.map(({ finish }) => finish()));
-  await expect.poll(leaseCount).toBeGreaterThanOrEqual(leasesBefore);
-});
-
-it('makes smaller copies only while there are very many readers', async () => {
-  await using testSet = await TestSet.begin(4);
-  await testSet.put('key', content(2 * MIB));
-  await testSet.put('encrypted', content(MIB), AS_ENCRYPTED);
-  using _leases = takeSlabs(tryLeaseSlab);
-  await testSet.get('encrypted');
-  const begin = async (): Promise<{ readonly kib: number; readonly end: () => unknown }> => {
-    const opened = await openObject(testSet.context, BUCKET, 'key', { readsAll: true });
-    const chunks = opened.read(undefined)[Symbol.asyncIterator]();
-    return { kib: ((await chunks.next()).value as Uint8Array).length / 1024, end: () => chunks.return?.() };
-  };
-  for (let round = 0; round < 2; round++) {
-    const readers = await Promise.all(Array.from({ length: FULL_COPIES_MAX + 2 }, begin));
-    expect([96, 32].map((size) => readers.filter(({ kib }) => kib === size).length)).toEqual([FULL_COPIES_MAX, 2]);
-    await Promise.all(readers.map(({ end }) => end()));
-  }
-});
-
-it('reads an encrypted object into slabs of one block, or else in copies of 16 KiB', async () => {
-  await using testSet = await TestSet.begin(4);
-  const bytes = content(9 * MIB + 5);
-  await testSet.put('key', bytes, AS_ENCRYPTED);
-  const largestChunk = async (): Promise<number> => {
-    const opened = await openObject(testSet.context, BUCKET, 'key', { readsAll: true });
-    const chunks: Buffer[] = [];
-    for await (const chunk of opened.read(undefined)) chunks.push(Buffer.from(chunk));
-    expect(Buffer.concat(chunks).equals(bytes)).toBe(true);
-    return Math.max(...chunks.map(({ length }) => length));
-  };
-  expect(await largestChunk()).toBe(MIB);
-  using _leases = takeSlabs(tryLeaseSlab);
-  expect(await largestChunk()).toBe(16 * 1024);
-});
-
-it('gives the buffer of a stalled reader to the first reader that finds none', async () => {
-  await using testSet = await TestSet.begin(4);
-  const bytes = content(2 * MIB);
-  await testSet.put('key', bytes);
-  using _leases = takeSlabs(tryLeaseSlab);
-  const stalled = [];
-  while (stalled.length < BUFFER_COUNT)
-    stalled.push(await openObject(testSet.context, BUCKET, 'key', { readsAll: true }));
-  await sleep(50);
-  expect((await testSet.get('key')).equals(bytes)).toBe(true);
-  for (const opened of stalled) for await (const _ of opened.read(undefined)) break;
+  await expect.poll(() => slabs.held).toBe(0);
 });
 
 it('returns ranges that end at the edge of a shard, whichever drives fail', async () => {
@@ -204,52 +113,27 @@ it('returns ranges that end at the edge of a shard, whichever drives fail', asyn
   }
 });
 
-it('frees the shared buffer of a read that fails', async () => {
-  await using testSet = await TestSet.begin(4);
-  await testSet.put('key', content(2 * MIB));
-  await testSet.idle();
-  using _leases = takeSlabs(tryLeaseSlab);
-  const before = countSlabs(tryAcquireSlab);
-  for (const drive of testSet.faulty) drive.misbehave('readData', { fail: 'drive-faulty' });
-  await expect(openObject(testSet.context, BUCKET, 'key', { readsAll: true })).rejects.toThrow('Fewer than 2 drives');
-  await expect.poll(() => countSlabs(tryAcquireSlab)).toBeGreaterThanOrEqual(before);
-});
+const blockMemory = (): BlockMemory =>
+  new BlockMemory(transferMemory.take('test', 200), { share: 'test', dataShards: [0, 1], shardSize: 100 });
 
-it('reuses the buffer of a block only after its late read has ended', async () => {
-  const memory = await ReadMemory.open([0, 1], 100, 1);
-  const block = memory.block(100);
-  block.lend(0);
-  block.release();
-  expect(memory.block(100).buffer).toBeUndefined();
-  block.readEnded(undefined);
-  expect(memory.block(100).buffer).toBe(block.buffer);
-  memory.release();
-});
-
-it('does not reconstruct a shard in memory that a late read still has', async () => {
-  const memory = await ReadMemory.open([0, 1], 100, 1);
-  const block = memory.block(100);
+it('does not reconstruct a shard in memory that a late read still has', () => {
+  const block = blockMemory();
   const [late, second, parity] = [0, 1, 2].map((shard) => block.lend(shard));
   const rebuilt = block.rebuilt(0, [undefined, second, parity]).fill(1);
   late!.fill(2);
   expect(rebuilt).toEqual(new Uint8Array(100).fill(1));
   for (let count = 0; count < 3; count++) block.readEnded(undefined);
-  memory.release();
+  block.release();
 });
 
-it.each(['block', 'reader'])(
-  'pools the memory of a hedged read when its %s and all reads have ended',
-  async (ended) => {
-    const memory = await ReadMemory.open([0, 1], 100, 1);
-    const block = memory.block(100);
-    const [, , extra] = [0, 1, 2].map((shard) => block.lend(shard));
-    (ended === 'block' ? block : memory).release();
-    for (let count = 0; count < 3; count++) {
-      expect(sharedMemory.take(100).buffer).not.toBe(extra!.buffer);
-      block.readEnded(undefined);
-    }
-    expect(sharedMemory.take(100).buffer).toBe(extra!.buffer);
-    memory.release();
-    expect(sharedMemory.take(100).buffer).not.toBe(extra!.buffer);
-  },
-);
+it('frees the slabs of a hedged block only when all its reads have ended', () => {
+  using slabs = watchSlabs();
+  const block = blockMemory();
+  for (const shard of [0, 1, 2]) block.lend(shard);
+  block.release();
+  for (let count = 0; count < 3; count++) {
+    expect(slabs.held).toBe(2);
+    block.readEnded(undefined);
+  }
+  expect(slabs.held).toBe(0);
+});

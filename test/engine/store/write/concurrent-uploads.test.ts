@@ -7,6 +7,7 @@ import { expect, it, vi } from 'vitest';
 
 import type { StoreContext } from '../../../../src/engine/store/context.js';
 import { putObject } from '../../../../src/engine/store/write/put.js';
+import { setMemoryBudget } from '../../../../src/shared/base/index.js';
 import { scribbleOnFreeMemory } from '../../../support/doubles/scribbler.js';
 import { watchSlabs } from '../../../support/doubles/slab-watch.js';
 import { scaled } from '../../../support/soak.js';
@@ -14,8 +15,9 @@ import { BUCKET, content, finalizeWithMd5, md5, TestSet } from '../../../support
 
 const MIB = 1024 * 1024;
 const CHUNK_BYTES = 100_000;
-/** With spare slabs. */
+/** The working memory holds 32 large slabs, of which one share gets 22. The smaller bodies take medium ones. */
 const SLABS_MAX = 40;
+setMemoryBudget(128 * MIB);
 const source = content(8 * MIB);
 
 /** Uploads bytes that depend on `id`, awaiting `before` for each chunk. */
@@ -97,9 +99,9 @@ it('hung drives of one set neither block the uploads to another nor collect more
   const waiting = Array.from({ length: 60 }, (_, id) =>
     upload(hung.context, { id, size: MIB }, (chunk) => (chunk === 0 ? started() : Promise.resolve())),
   );
-  await expect.poll(() => started.mock.calls.length).toBeGreaterThanOrEqual(24);
+  await expect.poll(() => started.mock.calls.length).toBeGreaterThanOrEqual(20);
   Object.assign(healthy.context.deployment.pools[0]!.sets[0]!, { setIndex: 1 });
-  await upload({ ...healthy.context, uploads: hung.context.uploads }, { id: 0, size: 3 * MIB });
+  await upload(healthy.context, { id: 0, size: 3 * MIB });
   expect(started.mock.calls.length).toBeLessThanOrEqual(SLABS_MAX);
   for (const drive of hung.faulty) drive.behave();
   await Promise.all(waiting);

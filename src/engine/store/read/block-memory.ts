@@ -1,0 +1,88 @@
+/** The memory that one block is read into, with its data shards contiguous. */
+import { transferMemory, type Lease } from '../../../shared/erasure/index.js';
+import { HungCallError } from '../../drive/index.js';
+
+export interface BlockShape {
+  /** The share of the transfer memory. */
+  readonly share: string;
+  /** All data shard indexes (from 0) in read order; parity is read into the places of the last ones. */
+  readonly dataShards: readonly number[];
+  readonly shardSize: number;
+}
+
+export class BlockMemory {
+  readonly #buffer: Uint8Array;
+  /** The block's slab, and one for each piece that did not fit into it. */
+  readonly #leases: Lease[];
+  /** Data shards whose place is unclaimed. */
+  readonly #unused: number[];
+  #pending = 0;
+  #isReleased = false;
+
+  constructor(
+    lease: Lease,
+    private readonly shape: BlockShape,
+  ) {
+    this.#buffer = lease.bytes;
+    this.#leases = [lease];
+    this.#unused = [...shape.dataShards];
+  }
+
+  /**
+   * The buffer to read a shard's piece into: a data shard's own, or for a parity shard that of a data shard it
+   * replaces. Takes an extra one if it is taken or released. The drive has it until `readEnded`.
+   */
+  lend(shard: number): Uint8Array {
+    const { share, dataShards, shardSize } = this.shape;
+    this.#pending++;
+    const at = shard < dataShards.length ? this.#unused.indexOf(shard) : this.#unused.length - 1;
+    const [taken] = at < 0 ? [] : this.#unused.splice(at, 1);
+    if (taken !== undefined) return this.#placeOf(taken);
+    const extra = transferMemory.take(share, shardSize);
+    if (this.#isReleased) extra.abandon();
+    this.#leases.push(extra);
+    return extra.bytes;
+  }
+
+  /** The buffer to reconstruct a data shard in: its own, which may hold one of the input pieces. */
+  rebuilt(shard: number, pieces: readonly (Uint8Array | undefined)[]): Uint8Array {
+    const own = this.#placeOf(shard);
+    const at = this.#unused.indexOf(shard);
+    if (at >= 0) this.#unused.splice(at, 1);
+    const isFree =
+      at >= 0 || pieces.some((piece) => piece?.buffer === own.buffer && piece.byteOffset === own.byteOffset);
+    return isFree ? own : new Uint8Array(own.length);
+  }
+
+  readEnded(failure: unknown): void {
+    // A hung call may still write into the memory.
+    if (failure instanceof HungCallError) return void failure.ended.then(() => this.readEnded(undefined));
+    if (--this.#pending === 0 && this.#isReleased) this.release();
+  }
+
+  /** See `Lease.tryPin`. */
+  tryPin(): boolean {
+    return this.#leases.every((lease) => lease.tryPin());
+  }
+
+  /** Releases this memory, and returns another for a second attempt. */
+  renew(): BlockMemory {
+    this.release();
+    return new BlockMemory(transferMemory.take(this.shape.share, this.#buffer.length), this.shape);
+  }
+
+  /** Frees the memory as soon as no drive writes into it. */
+  release(): void {
+    this.#isReleased = true;
+    this.#unused.length = 0;
+    for (const lease of this.#leases) {
+      if (this.#pending === 0) lease.release();
+      else lease.abandon();
+    }
+  }
+
+  #placeOf(shard: number): Uint8Array {
+    const { shardSize } = this.shape;
+    return this.#buffer.subarray(shard * shardSize, (shard + 1) * shardSize);
+  }
+}

@@ -1,0 +1,228 @@
+/**
+ * Divides the memory budget among transfers. Blocks that are moving use the *working memory*, in the arena. A transfer
+ * whose client has stalled gives its slabs back when others need them, and *parks* its incomplete block in the rest of the
+ * budget.
+ *
+ * Transfers belong to *shares*, such as the uploads to one erasure set. A share, and a transfer that works ahead, can grow
+ * only in proportion to the memory that is still free. So whatever is slow, it leaves memory for the others.
+ */
+import {
+  freeMemory,
+  getOrInsert,
+  InFlightMap,
+  memoryBudget,
+  ResizableBuffer,
+  sharedMemory,
+  workingMemory,
+} from '../base/index.js';
+import { footprintOf, slabOf, SMALL_SLAB_SIZE, type Slab } from './arena.js';
+import { processArena } from './codec.js';
+
+/** A share grows until it has this many times the free memory. */
+const SHARE_FACTOR = 2;
+/** The part of the working memory that can be pinned. */
+const PINNED_PART = 1 / 4;
+/** A client that takes longer for one block loses its slabs to any other transfer. */
+const STALL_MS = 200;
+/** While others of its share wait, a client must make progress in every step, after a grace period. */
+const GRACE_STEPS = 12;
+/** A step also lasts one turn of the event loop, so a busy server does not make its clients look slow. */
+const STEP_MS = 1;
+
+/** A slab of the working memory. */
+export interface Lease extends Slab {
+  /** True if the holder may keep the slab for as long as its client takes, for example in a socket write. */
+  tryPin(): boolean;
+  /** Stops counting a slab that only a late drive still uses, so that a hung disk takes no memory from the others. */
+  abandon(): void;
+}
+
+/** A transfer that holds slabs while it waits for its client to send or take a block. */
+interface Holder {
+  /** True if the client has made enough progress for this number of steps. */
+  keepsUp(stepCount: number): boolean;
+  /** Releases the slabs that are not pinned, at once or when their drive calls end. */
+  giveBack(): void;
+}
+
+interface Share {
+  heldBytes: number;
+  readonly waiters: { readonly size: number; readonly resolve: (lease: Lease) => void }[];
+}
+
+interface ClientWait {
+  readonly id: number;
+  readonly holder: Holder;
+  readonly share: Share;
+  readonly sinceMs: number;
+  stepCount: number;
+}
+
+export class TransferMemory {
+  readonly #shares = new Map<string, Share>();
+  /** The shares that have waiters. */
+  readonly #starved = new Set<Share>();
+  /** The longest wait comes first. */
+  readonly #clientWaits = new InFlightMap<number, ClientWait>();
+  #lastId = 0;
+  #workingBytes = 0;
+  #pinnedBytes = 0;
+  #parkedBytes = 0;
+  #readerCount = 0;
+  #isStepping = false;
+
+  usage(): { readonly workingBytes: number; readonly parkedBytes: number; readonly readerCount: number } {
+    return { workingBytes: this.#workingBytes, parkedBytes: this.#parkedBytes, readerCount: this.#readerCount };
+  }
+
+  /**
+   * Waits for a slab. Any other slabs of the caller must become free without its help, or transfers could deadlock.
+   * @param isUrgent goes before the other waiters of the share
+   */
+  acquire(name: string, size: number, isUrgent = false): Promise<Lease> {
+    const share = this.#share(name, size);
+    if (this.#makeRoom(share, 0)) return Promise.resolve(this.#lease(share, size));
+    return new Promise((resolve) => {
+      if (isUrgent) share.waiters.unshift({ size, resolve });
+      else share.waiters.push({ size, resolve });
+      this.#starved.add(share);
+      this.#scheduleStep();
+    });
+  }
+
+  /** A further slab for a transfer that has `heldCount` of them, if there is one to spare. */
+  trySpare(name: string, size: number, heldCount: number): Lease | undefined {
+    const share = this.#share(name, size);
+    return this.#makeRoom(share, heldCount * footprintOf(size)) ? this.#lease(share, size) : undefined;
+  }
+
+  /** A slab beyond the limits, for a drive call that replaces a late or failed one. */
+  take(name: string, size: number): Lease {
+    return this.#lease(this.#share(name, size), size);
+  }
+
+  /** Lets other transfers take the holder's slabs, of `size` bytes each, until the returned function is called. */
+  awaitClient(name: string, size: number, holder: Holder): () => void {
+    const share = this.#share(name, size);
+    const id = ++this.#lastId;
+    this.#clientWaits.set(id, { id, holder, share, sinceMs: performance.now(), stepCount: -GRACE_STEPS });
+    this.#scheduleStep();
+    return () => this.#clientWaits.delete(id);
+  }
+
+  /** Counts a download until the returned function is called, which must happen once. */
+  addReader(): () => void {
+    this.#readerCount++;
+    return () => void this.#readerCount--;
+  }
+
+  /** The bytes that a download may park: an equal part for each, as far as there is room. */
+  parkingAllowance(): number {
+    const total = memoryBudget() - workingMemory();
+    return Math.max(0, Math.floor(Math.min(total / this.#readerCount, total - this.#parkedBytes)));
+  }
+
+  /** Memory whose pages are mapped as they are filled, and return to the system with its release. */
+  park(size: number): Slab {
+    const bytes = new Uint8Array(new ResizableBuffer(size, { maxByteLength: size }), 0, size);
+    this.#parkedBytes += size;
+    return slabOf(bytes, () => {
+      this.#parkedBytes -= size;
+      freeMemory(bytes);
+    });
+  }
+
+  /** Small slabs have a share of their own, so that small objects do not wait behind large ones. */
+  #share(name: string, size: number): Share {
+    const key = size <= SMALL_SLAB_SIZE ? `small ${name}` : name;
+    return getOrInsert(this.#shares, key, () => ({ heldBytes: 0, waiters: [] }));
+  }
+
+  /** An empty share always gets one slab, so that it progresses even if all others hang. */
+  #hasRoom({ heldBytes }: Share, ownBytes: number): boolean {
+    const freeBytes = workingMemory() - this.#workingBytes;
+    return (heldBytes === 0 && ownBytes === 0) || (heldBytes < SHARE_FACTOR * freeBytes && ownBytes < freeBytes);
+  }
+
+  /** Takes slabs back from stalled clients until a transfer that has `ownBytes` may get another. */
+  #makeRoom(share: Share, ownBytes: number): boolean {
+    if (share.waiters.length > 0) return false;
+    if (this.#hasRoom(share, ownBytes)) return true;
+    const stalledMs = performance.now() - STALL_MS;
+    for (const wait of this.#clientWaits.values()) {
+      if (wait.sinceMs > stalledMs) break;
+      if (!this.#starved.has(wait.share)) this.#takeBack(wait);
+      if (this.#hasRoom(share, ownBytes)) return true;
+    }
+    return false;
+  }
+
+  #scheduleStep(): void {
+    if (this.#isStepping || this.#starved.size === 0 || this.#clientWaits.size === 0) return;
+    this.#isStepping = true;
+    setTimeout(() => this.#step(), STEP_MS);
+  }
+
+  #step(): void {
+    const stalledMs = performance.now() - STALL_MS;
+    for (const wait of [...this.#clientWaits.values()]) {
+      if (this.#starved.size === 0) break;
+      const isSlow = this.#starved.has(wait.share) ? !wait.holder.keepsUp(++wait.stepCount) : wait.sinceMs <= stalledMs;
+      if (isSlow) this.#takeBack(wait);
+    }
+    this.#isStepping = false;
+    this.#scheduleStep();
+  }
+
+  #takeBack({ id, holder }: ClientWait): void {
+    this.#clientWaits.delete(id);
+    holder.giveBack();
+  }
+
+  #serve(): void {
+    for (const share of this.#starved) {
+      const { waiters } = share;
+      for (let [next] = waiters; next !== undefined && this.#hasRoom(share, 0); [next] = waiters)
+        waiters.shift()?.resolve(this.#lease(share, next.size));
+      if (waiters.length === 0) this.#starved.delete(share);
+    }
+  }
+
+  #lease(share: Share, size: number): Lease {
+    const slab = processArena().tryAcquire(size) ?? pooledSlab(size);
+    const footprint = footprintOf(size);
+    let state: 'held' | 'pinned' | 'uncounted' = 'held';
+    share.heldBytes += footprint;
+    this.#workingBytes += footprint;
+    const abandon = (): void => {
+      if (state === 'uncounted') return;
+      if (state === 'held') share.heldBytes -= footprint;
+      else this.#pinnedBytes -= footprint;
+      this.#workingBytes -= footprint;
+      state = 'uncounted';
+      this.#serve();
+    };
+    const tryPin = (): boolean => {
+      if (state === 'held' && this.#pinnedBytes + footprint <= PINNED_PART * workingMemory()) {
+        share.heldBytes -= footprint;
+        this.#pinnedBytes += footprint;
+        state = 'pinned';
+        this.#serve();
+      }
+      return state === 'pinned';
+    };
+    const release = (): void => {
+      slab.release();
+      abandon();
+    };
+    return { bytes: slab.bytes, tryPin, abandon, release };
+  }
+}
+
+/** The blocks of old releases exceed the arena's slabs, and hung drives can keep it full. */
+function pooledSlab(size: number): Slab {
+  const bytes = sharedMemory.take(size);
+  return slabOf(bytes, () => sharedMemory.give(bytes));
+}
+
+export const transferMemory = new TransferMemory();

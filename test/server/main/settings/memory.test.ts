@@ -1,0 +1,31 @@
+import { expect, it } from 'vitest';
+import { processBudget } from '../../../../src/server/main/settings/memory.js';
+import { memoryBudget } from '../../../../src/shared/base/index.js';
+import { withBudget } from '../../../support/drives/slabs.js';
+import { AccessServer } from '../../../support/servers/access-fixture.js';
+
+const MIB = 1024 * 1024;
+
+it.each([
+  [undefined, 1, 100],
+  ['auto', 3, 25],
+  ['64MiB', 1, 64],
+  ['300MiB', 2, 100],
+])('a budget of %s with %i workers in 600 MiB gives each process %i MiB', (text, workerCount, expected) => {
+  expect(processBudget({ MTS_MEMORY_BUDGET: text }, 600 * MIB, workerCount)).toBe(expected * MIB);
+});
+
+it.each([
+  ['512', 1, 'each server process needs 16 MiB'],
+  ['40MiB', 2, 'each server process needs 16 MiB'],
+  ['1GiB', 1, 'has only 600 MiB'],
+  ['much', 1, 'MTS_MEMORY_BUDGET'],
+])('a budget of %s with %i workers is refused', (text, workerCount, message) => {
+  expect(() => processBudget({ MTS_MEMORY_BUDGET: text }, 600 * MIB, workerCount)).toThrow(message);
+});
+
+it('a server applies the budget of its environment', async () => {
+  using _restored = withBudget(256);
+  await using _server = await AccessServer.start({ MTS_MEMORY_BUDGET: '48MiB' });
+  expect(memoryBudget()).toBe(48 * MIB);
+});
