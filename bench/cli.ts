@@ -1,49 +1,59 @@
 /**
  * Everyday commands of mts beside mc, rclone and s5cmd (MTS_MC, MTS_RCLONE, MTS_S5CMD), each with its defaults. The
  * server is MinIO (MTS_MINIO), or else mts, with one drive. All files are on tmpfs, so syncs cost nothing.
+ * MTS_BENCH_ONLY selects rows.
  */
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { MTS } from '../test/support/servers/server-process.js';
+import { writeCertificate } from './certificate.js';
 import { BenchServer, KEYS, MIB } from './server.js';
-import { median } from './throughput/table.js';
+import { median, selectRows } from './throughput/table.js';
 
 const ROUNDS = 3;
 const ROUND_TRIP_MS = 50;
 
 type Verb = 'cp' | 'ls' | 'mirror';
 
+/** How a client reaches its server. */
+type Route = 'near' | 'distant' | 'tls';
+
 interface Row {
+  readonly id: string;
   readonly name: string;
   readonly verb: Verb;
   /** Paths that begin with `bucket/` are on the server, the others in the benchmark's directory. */
   readonly paths: readonly string[];
-  readonly isDistant?: boolean;
+  /** Default: `near`. */
+  readonly route?: Route;
   /** Compared with `node -e 0` instead of mc. */
   readonly isStartUp?: boolean;
 }
 
 const TREES = { one: [1, 4096], few: [600, 4096], small: [3000, 4096], medium: [20, 10 * MIB], large: [1, 512 * MIB] };
 
-const mirrors = (tree: string, what: string, isDistant = false): Row[] => [
-  { name: `\`mirror\` up, ${what}`, verb: 'mirror', paths: [tree, 'bucket/out'], isDistant },
-  { name: `\`mirror\` down, ${what}`, verb: 'mirror', paths: [`bucket/${tree}`, 'out'], isDistant },
+const mirrors = (tree: string, what: string, route: Route = 'near'): [up: Row, down: Row] => [
+  { id: `up-${tree}`, name: `\`mirror\` up, ${what}`, verb: 'mirror', paths: [tree, 'bucket/out'], route },
+  { id: `down-${tree}`, name: `\`mirror\` down, ${what}`, verb: 'mirror', paths: [`bucket/${tree}`, 'out'], route },
 ];
+const [MEDIUM_UP, MEDIUM_DOWN] = mirrors('medium', '20 x 10 MiB');
+const alsoWithTls = (row: Row): Row[] => [row, { ...row, id: `tls-${row.id}`, name: `${row.name}, TLS`, route: 'tls' }];
 
 const ROWS: readonly Row[] = [
-  { name: '`ls`, one object', verb: 'ls', paths: ['bucket/one'], isStartUp: true },
-  { name: '`cp` up, 4 KiB', verb: 'cp', paths: ['one/0/0', 'bucket/out/0'], isStartUp: true },
-  { name: '`ls -r`, 3,000 objects', verb: 'ls', paths: ['bucket/small'] },
+  { id: 'ls-one', name: '`ls`, one object', verb: 'ls', paths: ['bucket/one'], isStartUp: true },
+  { id: 'up-one', name: '`cp` up, 4 KiB', verb: 'cp', paths: ['one/0/0', 'bucket/out/0'], isStartUp: true },
+  { id: 'ls-small', name: '`ls -r`, 3,000 objects', verb: 'ls', paths: ['bucket/small'] },
   ...mirrors('small', '3,000 x 4 KiB'),
-  { name: '`mirror`, 3,000 unchanged files', verb: 'mirror', paths: ['small', 'bucket/small'] },
-  ...mirrors('medium', '20 x 10 MiB'),
-  { name: '`cp` up, 512 MiB', verb: 'cp', paths: ['large/0/0', 'bucket/out/0'] },
-  { name: '`cp` down, 512 MiB', verb: 'cp', paths: ['bucket/large/0/0', 'out/0'] },
-  ...mirrors('few', `600 x 4 KiB, ${ROUND_TRIP_MS} ms round trip`, true),
+  { id: 'unchanged-small', name: '`mirror`, 3,000 unchanged files', verb: 'mirror', paths: ['small', 'bucket/small'] },
+  MEDIUM_UP,
+  ...alsoWithTls(MEDIUM_DOWN),
+  { id: 'up-large', name: '`cp` up, 512 MiB', verb: 'cp', paths: ['large/0/0', 'bucket/out/0'] },
+  ...alsoWithTls({ id: 'down-large', name: '`cp` down, 512 MiB', verb: 'cp', paths: ['bucket/large/0/0', 'out/0'] }),
+  ...mirrors('few', `600 x 4 KiB, ${ROUND_TRIP_MS} ms round trip`, 'distant'),
 ];
 
 interface Client {
@@ -55,14 +65,8 @@ interface Client {
 }
 
 const mcArgs: Client['args'] = (verb, paths) => [verb, verb === 'ls' ? '-r' : '-q', ...paths];
-const MTS_CLIENT: Client = {
-  name: 'mts',
-  program: process.env['MTS_EXECUTABLE'] ?? MTS,
-  remote: 'bench/',
-  args: mcArgs,
-};
 const CLIENTS: readonly Client[] = [
-  MTS_CLIENT,
+  { name: 'mts', program: process.env['MTS_EXECUTABLE'] ?? MTS, remote: 'bench/', args: mcArgs },
   { name: 'mc', program: process.env['MTS_MC'], remote: 'bench/', args: mcArgs },
   {
     name: 'rclone',
@@ -85,18 +89,18 @@ const CLIENTS: readonly Client[] = [
   },
 ];
 
-function environment(home: string, port: number): NodeJS.ProcessEnv {
-  const host = `127.0.0.1:${port}`;
+function environment(home: string, { protocol, host, origin }: URL): NodeJS.ProcessEnv {
   return {
     PATH: process.env['PATH'],
     HOME: home,
-    MC_HOST_bench: `http://${KEYS.accessKey}:${KEYS.secretKey}@${host}`,
+    MC_HOST_bench: `${protocol}//${KEYS.accessKey}:${KEYS.secretKey}@${host}`,
     AWS_ACCESS_KEY_ID: KEYS.accessKey,
     AWS_SECRET_ACCESS_KEY: KEYS.secretKey,
     AWS_REGION: 'us-east-1',
     AWS_EC2_METADATA_DISABLED: 'true',
-    RCLONE_S3_ENDPOINT: `http://${host}`,
-    S3_ENDPOINT_URL: `http://${host}`,
+    RCLONE_S3_ENDPOINT: origin,
+    S3_ENDPOINT_URL: origin,
+    ...(protocol === 'https:' && { SSL_CERT_FILE: join(home, 'certificates', 'public.crt') }),
   };
 }
 
@@ -146,36 +150,56 @@ function writeTree(folder: string, count: number, sizeBytes: number): void {
 }
 
 export async function run(): Promise<void> {
+  const ids = ROWS.map(({ id }) => id);
+  const selected = selectRows(ids, process.env['MTS_BENCH_ONLY']);
+  const rows = ROWS.filter(({ id }) => selected.has(id));
+  const minio = process.env['MTS_MINIO'];
   const folder = mkdtempSync('/dev/shm/mts-bench-');
   try {
-    await using server = await BenchServer.start(folder, process.env['MTS_MINIO'], {}, [join(folder, 'drive')]);
-    const port = Number(server.endpoint.url.port);
-    using proxy = await delayingProxy(port);
-    await compare(folder, environment(folder, port), environment(folder, proxy.port));
+    const certificates = join(folder, 'certificates');
+    writeCertificate(certificates, ['127.0.0.1']);
+    await using server = await BenchServer.start(folder, minio, {}, [join(folder, 'drive')]);
+    await using tlsServer = await BenchServer.start(folder, minio, {}, [join(folder, 'tls-drive')], certificates);
+    using proxy = await delayingProxy(Number(server.endpoint.url.port));
+    await compare(folder, rows, {
+      near: environment(folder, server.endpoint.url),
+      distant: environment(folder, new URL(`http://127.0.0.1:${proxy.port}`)),
+      tls: environment(folder, tlsServer.endpoint.url),
+    });
   } finally {
     rmSync(folder, { recursive: true });
   }
 }
 
-async function compare(folder: string, near: NodeJS.ProcessEnv, distant: NodeJS.ProcessEnv): Promise<void> {
-  const measure = async ({ program = '', remote, args }: Client, { verb, paths, isDistant }: Row): Promise<Cost> => {
+/** Writes the trees that the rows read, and uploads them. */
+async function seed(folder: string, rows: readonly Row[], env: NodeJS.ProcessEnv): Promise<void> {
+  await timed(MTS, ['mb', 'bench/bucket'], env);
+  for (const [name, [count = 0, sizeBytes = 0]] of Object.entries(TREES)) {
+    if (!rows.some(({ paths }) => paths[0]?.split('/').includes(name))) continue;
+    const tree = join(folder, name);
+    if (!existsSync(tree)) writeTree(tree, count, sizeBytes);
+    await timed(MTS, ['mirror', '-q', tree, `bench/bucket/${name}`], env);
+  }
+}
+
+async function compare(folder: string, rows: readonly Row[], routes: Record<Route, NodeJS.ProcessEnv>): Promise<void> {
+  const { near } = routes;
+  const measure = async ({ program = '', remote, args }: Client, { verb, paths, route }: Row): Promise<Cost> => {
     const full = paths.map((path) => (path.startsWith('bucket/') ? remote + path : join(folder, path)));
     mkdirSync(join(folder, 'out'));
-    const cost = await timed(program, args(verb, full), isDistant === true ? distant : near);
+    const cost = await timed(program, args(verb, full), routes[route ?? 'near']);
     rmSync(join(folder, 'out'), { recursive: true });
     if (paths[1]?.startsWith('bucket/out') === true)
       await timed(MTS, ['rm', '-r', '--force', 'bench/bucket/out'], near);
     return cost;
   };
-  await timed(MTS, ['mb', 'bench/bucket'], near);
-  for (const [name, [count = 0, sizeBytes = 0]] of Object.entries(TREES)) {
-    writeTree(join(folder, name), count, sizeBytes);
-    await measure(MTS_CLIENT, { name, verb: 'mirror', paths: [name, `bucket/${name}`] });
-  }
+  const tlsRows = rows.filter(({ route }) => route === 'tls');
+  await seed(folder, rows, near);
+  await seed(folder, tlsRows, routes.tls);
   const clients = CLIENTS.filter(({ program }) => program !== undefined);
   console.log(`| Workload | ${clients.map(({ name }) => name).join(' | ')} | Ratio | Peak memory of mts |`);
   console.log(`${'|---'.repeat(clients.length + 3)}|`);
-  for (const row of ROWS) {
+  for (const row of rows) {
     const costs = clients.map((): Cost[] => []);
     const nodeSeconds: number[] = [];
     for (let round = 0; round < (row.isStartUp === true ? 3 * ROUNDS : ROUNDS); round++) {

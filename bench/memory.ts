@@ -1,14 +1,13 @@
 /** Peak memory of one server process under many large transfers, with and without encryption. MTS_BENCH_ONLY selects rows. */
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PerfEndpoint } from '../src/cli/operations/index.js';
 import { LightClient, makePayload } from '../src/cli/operations/perf/light-client.js';
-import { EMPTY_SHA256, LightSigner } from '../src/cli/operations/perf/light-signer.js';
 import { BenchServer, encryptionSettings, MIB } from './server.js';
+import { SlowClients } from './slow-clients.js';
 
 const BUCKET = 'memory';
 const LOAD_MS = 10_000;
@@ -41,27 +40,12 @@ function transfers(op: 'put' | 'get', concurrency: number): Step {
   };
 }
 
-/** Resolves to the number of bytes received. */
-async function readSlowly(endpoint: PerfEndpoint, path: string): Promise<number> {
-  const endMs = performance.now() + SLOW_READ_MS;
-  const socket = connect(Number(endpoint.url.port), endpoint.url.hostname);
-  socket.write(new LightSigner(endpoint).head('GET', path, '', EMPTY_SHA256, 0));
-  let size = 0;
-  for await (const chunk of socket as AsyncIterable<Buffer>) {
-    if (size === 0 && chunk.indexOf('HTTP/1.1 200') !== 0) throw new Error(`GET ${path} failed: ${chunk.toString()}`);
-    size += chunk.length;
-    if (performance.now() > endMs) return size;
-    await sleep((1000 * chunk.length) / SLOW_BYTES_PER_SECOND);
-  }
-  throw new Error(`GET ${path} ended after ${size} bytes`);
-}
-
 async function slowReaders(endpoint: PerfEndpoint): Promise<number> {
-  await withClient(endpoint, (client) => client.put(BUCKET, 'object', makePayload(randomBytes(30 * MIB))));
-  const sizes = await Promise.all(
-    Array.from({ length: SLOW_READER_COUNT }, () => readSlowly(endpoint, `/${BUCKET}/object`)),
-  );
-  return (1000 * sizes.reduce((sum, size) => sum + size)) / SLOW_READ_MS;
+  using clients = await SlowClients.prepare(endpoint);
+  void clients.download(SLOW_READER_COUNT, SLOW_BYTES_PER_SECOND);
+  await sleep(SLOW_READ_MS);
+  if (clients.error !== undefined) throw new Error(clients.error);
+  return (1000 * clients.receivedBytes) / SLOW_READ_MS;
 }
 
 const ROWS: Readonly<Record<string, readonly Step[]>> = {

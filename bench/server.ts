@@ -6,6 +6,8 @@
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { get as httpGet } from 'node:http';
+import { get as httpsGet } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -54,16 +56,25 @@ export class BenchServer {
     this.#child = child;
   }
 
-  /** @param minio path of a MinIO binary to run instead of mts */
+  /**
+   * @param minio path of a MinIO binary to run instead of mts
+   * @param certificates directory of a certificate, with which it serves TLS
+   */
   static async start(
     folder: string,
     minio?: string,
     settings: NodeJS.ProcessEnv = {},
     drives = [1, 2, 3, 4].map((n) => join(folder, `d${n}`)),
+    certificates?: string,
   ): Promise<BenchServer> {
     const port = await reservePort();
     const program = minio === undefined ? MTS_COMMAND : [minio];
-    const [command = '', ...args] = [...program, 'server', '--quiet', '--address', `127.0.0.1:${port}`, ...drives];
+    const flags = [
+      '--address',
+      `127.0.0.1:${port}`,
+      ...(certificates === undefined ? [] : ['--certs-dir', certificates]),
+    ];
+    const [command = '', ...args] = [...program, 'server', '--quiet', ...flags, ...drives];
     const child = spawn(command, args, {
       // A real MinIO refuses drives of the root device without MINIO_CI_CD.
       env: {
@@ -75,11 +86,8 @@ export class BenchServer {
       },
       stdio: ['ignore', 'ignore', 'inherit'],
     });
-    const url = `http://127.0.0.1:${port}`;
-    for (let i = 0; i < 200; i++) {
-      if ((await fetch(`${url}/minio/health/cluster`).catch(() => undefined))?.ok) break;
-      await sleep(50);
-    }
+    const url = `${certificates === undefined ? 'http' : 'https'}://127.0.0.1:${port}`;
+    for (let i = 0; i < 200 && !(await isHealthy(url)); i++) await sleep(50);
     return new BenchServer(child, endpointOf(minio === undefined ? 'mts' : 'MinIO', new URL(url), KEYS));
   }
 
@@ -92,11 +100,8 @@ export class BenchServer {
     return processesOf(this.pid).reduce((sum, pid) => sum + cpuMs(`/proc/${pid}/stat`), 0);
   }
 
-  /** Highest resident memory so far, summed over its processes, MB. */
   get peakMb(): number {
-    const peakKb = (pid: number): number =>
-      Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0);
-    return Math.round(processesOf(this.pid).reduce((sum, pid) => sum + peakKb(pid), 0) / 1024);
+    return peakMb(this.pid);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -109,6 +114,15 @@ export class BenchServer {
     this.#child.kill('SIGTERM');
     await gone;
   }
+}
+
+function isHealthy(url: string): Promise<boolean> {
+  const get = url.startsWith('https:') ? httpsGet : httpGet;
+  return new Promise((resolve) => {
+    get(`${url}/minio/health/cluster`, { agent: false, rejectUnauthorized: false })
+      .on('response', (response) => resolve(response.resume().statusCode === 200))
+      .on('error', () => resolve(false));
+  });
 }
 
 export function endpointOf(name: string, url: URL, keys: typeof KEYS): PerfEndpoint {
@@ -181,6 +195,17 @@ class ProcessorTime {
 function processesOf(pid: number): number[] {
   return [pid, ...(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? []).map(Number)];
 }
+
+function sumOverProcesses(pid: number, file: string, field: RegExp): number {
+  const read = (one: number): number => Number(field.exec(readFileSync(`/proc/${one}/${file}`, 'utf8'))?.[1] ?? 0);
+  return processesOf(pid).reduce((sum, one) => sum + read(one), 0);
+}
+
+/** The highest resident memory of a server so far, summed over its processes. */
+export const peakMb = (pid: number): number => Math.round(sumOverProcesses(pid, 'status', /VmHWM:\s+(\d+)/) / 1024);
+
+/** The bytes that a server has read so far, from files and sockets. */
+export const readBytes = (pid: number): number => sumOverProcesses(pid, 'io', /rchar: (\d+)/);
 
 /** User and system time. */
 function cpuMs(statFile: string): number {

@@ -5,6 +5,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { crowdedNode, realCluster, slowReads } from './conditions.js';
 import { flatBucket } from './flat-bucket.js';
 import { encrypted, fourNodes, oneNode, withTls, workers } from './loads.js';
 import { mirror } from './mirror.js';
@@ -29,6 +30,9 @@ export async function run(durationMs: number): Promise<void> {
   await inFolder(fourNodes);
   await inFolder(withTls);
   await inFolder(encrypted);
+  await inFolder(realCluster);
+  await inFolder(crowdedNode);
+  await inFolder(slowReads);
   const projection = await inFolder(workers);
   await inFolder(mirror);
   await inFolder(flatBucket);

@@ -3,8 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { PerfEndpoint, PerfOp } from '../../src/cli/operations/index.js';
-import { TestCluster, type ClusterOptions } from '../../test/support/cluster/harness.js';
+import { TestCluster, type ClusterOptions, type TestNode } from '../../test/support/cluster/harness.js';
 import { ACCESS_KEY, SECRET_KEY } from '../../test/support/servers/server-process.js';
+import { writeCertificate } from '../certificate.js';
 import {
   BenchServer,
   encryptionSettings,
@@ -20,16 +21,21 @@ import type { BenchContext, Measurement, RowId } from './table.js';
 const PROJECTED_CORES = 16;
 
 const large = (op: PerfOp, sizeBytes: number, objects = 0): Load => ({ op, sizeBytes, concurrency: 8, objects });
-const small = (op: PerfOp, objects = 0, concurrency = 16): Load => ({ op, sizeBytes: 4096, concurrency, objects });
-const GET_10M = large('get', 10 * MIB, 24);
-const PUT_10M = large('put', 10 * MIB);
+export const small = (op: PerfOp, objects = 0, concurrency = 16): Load => ({
+  op,
+  sizeBytes: 4096,
+  concurrency,
+  objects,
+});
+export const GET_10M = large('get', 10 * MIB, 24);
+export const PUT_10M = large('put', 10 * MIB);
 
-interface Subject {
+export interface Subject {
   readonly endpoint: PerfEndpoint;
   readonly pid?: number;
 }
 
-async function compare(subjects: readonly Subject[], load: Load, durationMs: number): Promise<ServerRow> {
+export async function compare(subjects: readonly Subject[], load: Load, durationMs: number): Promise<ServerRow> {
   // The writes and deletions of the previous row must not slow this one down.
   execFileSync('sync');
   const endpoints = subjects.map(({ endpoint }) => endpoint);
@@ -44,7 +50,7 @@ async function compare(subjects: readonly Subject[], load: Load, durationMs: num
  * JIT compilation takes many seconds of CPU time in each process, which a server in production has behind it. All
  * subjects get the same load, because it also changes their directories: ext4 is slow where files were just deleted.
  */
-async function warmUp(subjects: readonly Subject[], { warmUpMs }: BenchContext): Promise<void> {
+export async function warmUp(subjects: readonly Subject[], { warmUpMs }: BenchContext): Promise<void> {
   if (warmUpMs === 0) return;
   await compare(subjects, small('mixed', 100), warmUpMs / 3);
   await compare(subjects, large('mixed', 2 * MIB, 16), warmUpMs / 3);
@@ -57,7 +63,7 @@ async function compareWarm(subjects: readonly Subject[], load: Load, context: Be
   return compare(subjects, { ...load, warmUpMs }, durationMs);
 }
 
-function measurementOf({ load, result, processor }: ServerRow): Measurement {
+export function measurementOf({ load, result, processor }: ServerRow): Measurement {
   const [mts = '', other] = result.rows.map(({ bytesPerSecond, opsPerSecond }, index) => {
     const rate =
       load.sizeBytes >= MIB
@@ -114,17 +120,16 @@ async function addLarge(context: BenchContext, name: LargeRows, subjects: readon
 }
 
 /** MinIO's nodes verify each other, so the certificate must name all their addresses. */
-async function startCluster(options: ClusterOptions): Promise<TestCluster> {
+export async function startCluster(
+  options: ClusterOptions,
+  launch = (node: TestNode): void => node.launch(),
+): Promise<TestCluster> {
   const cluster = await TestCluster.prepare(options);
   try {
-    if (options.isTls === true) {
-      const names = `subjectAltName=${cluster.nodes.map(({ host }) => `IP:${host}`).join()}`;
-      const request =
-        'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout private.key -out public.crt';
-      const args = [...request.split(' '), '-subj', '/CN=bench', '-addext', names];
-      execFileSync('openssl', args, { cwd: cluster.certificates, stdio: 'pipe' });
-    }
-    await cluster.startAll();
+    const addresses = cluster.nodes.map(({ host }) => host);
+    if (options.isTls === true) writeCertificate(cluster.certificates, addresses);
+    for (const node of cluster.nodes) launch(node);
+    await Promise.all(cluster.nodes.map((node) => node.ready()));
     return cluster;
   } catch (error) {
     await cluster[Symbol.asyncDispose]();
@@ -132,22 +137,25 @@ async function startCluster(options: ClusterOptions): Promise<TestCluster> {
   }
 }
 
-/** Four drives in all, and all nodes on this machine. The load enters through the first node. */
+/** The load enters through the first node. */
+export async function entryOf(cluster: TestCluster): Promise<Subject> {
+  if (cluster.nodes.length > 1) await Promise.all(cluster.nodes.map((node) => node.seesOthers()));
+  const name = cluster.options.minio === undefined ? 'mts' : 'MinIO';
+  const endpoint = endpointOf(name, new URL(cluster.node(1).url), { accessKey: ACCESS_KEY, secretKey: SECRET_KEY });
+  return { endpoint: { ...endpoint, tls: () => ({ rejectUnauthorized: false }) } };
+}
+
+/** Four drives in all, and all nodes on this machine. */
 async function nodes(context: BenchContext, name: LargeRows, count: 1 | 4, isTls: boolean): Promise<void> {
   const { minio } = context;
   if (!wantsLarge(context, name)) return;
   // In some containers, MinIO waits forever for peers on loopback addresses.
   const network = process.getuid?.() === 0 ? 'namespaces' : 'loopback';
   const layout = { nodes: count, drivesPerNode: 4 / count, network, isTls } as const;
-  const entryOf = async (title: string, cluster: TestCluster): Promise<Subject> => {
-    if (count > 1) await Promise.all(cluster.nodes.map((node) => node.seesOthers()));
-    const endpoint = endpointOf(title, new URL(cluster.node(1).url), { accessKey: ACCESS_KEY, secretKey: SECRET_KEY });
-    return { endpoint: { ...endpoint, tls: () => ({ rejectUnauthorized: false }) } };
-  };
   await using cluster = await startCluster(layout);
   await using other = minio === undefined ? undefined : await startCluster({ ...layout, minio });
-  const mts = await entryOf('mts', cluster);
-  await addLarge(context, name, other ? [mts, await entryOf('MinIO', other)] : [mts]);
+  const mts = await entryOf(cluster);
+  await addLarge(context, name, other ? [mts, await entryOf(other)] : [mts]);
 }
 
 export const fourNodes = (context: BenchContext): Promise<void> => nodes(context, 'cluster', 4, false);

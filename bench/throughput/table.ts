@@ -24,6 +24,14 @@ const ROWS = {
   'tls-cluster-put-10m': { workload: 'Four nodes with TLS, PUT 10 MiB x8' },
   'sse-get-10m': { workload: 'One node with SSE-S3, GET 10 MiB x8' },
   'sse-put-10m': { workload: 'One node with SSE-S3, PUT 10 MiB x8' },
+  'real-get-4k': { workload: 'Four nodes under real conditions, GET 4 KiB x16' },
+  'real-get-10m': { workload: 'Four nodes under real conditions, GET 10 MiB x8' },
+  'real-put-4k': { workload: 'Four nodes under real conditions, PUT 4 KiB x16' },
+  'real-put-10m': { workload: 'Four nodes under real conditions, PUT 10 MiB x8' },
+  'crowd-get-10m': { workload: 'GET 10 MiB x8 beside 400 slow clients, against alone' },
+  'crowd-put-10m': { workload: 'PUT 10 MiB x8 beside 400 slow clients, against alone' },
+  'crowd-memory': { workload: 'Peak memory with those clients' },
+  'slow-reads': { workload: 'Bytes read per byte sent, 100 slow downloads' },
   'workers-get-10m': { workload: 'Two workers against one, GET 10 MiB x8' },
   'workers-get-4k': { workload: 'Two workers against one, GET 4 KiB x16' },
   'workers-put-4k': { workload: 'Two workers against one, PUT 4 KiB x16' },
@@ -47,26 +55,22 @@ export interface Measurement {
   readonly error?: string | undefined;
 }
 
+/** @param selection comma-separated row IDs or parts of them, such as `node`, `put` or `get-10m`; default all */
+export function selectRows(ids: readonly string[], selection: string | undefined): Set<string> {
+  const matching = (part: string): string[] => {
+    const found = ids.filter((id) => (ids.includes(part) ? id === part : `-${id}-`.includes(`-${part}-`)));
+    if (found.length === 0) throw new Error(`MTS_BENCH_ONLY: no row matches "${part}". Rows: ${ids.join(', ')}`);
+    return found;
+  };
+  return new Set(selection ? selection.split(',').flatMap((part) => matching(part.trim())) : ids);
+}
+
 export class Table {
   readonly #selected: ReadonlySet<string>;
   readonly #uncompared: RowId[] = [];
 
-  /** @param selection comma-separated row IDs or parts of them, such as `node`, `put` or `get-10m`; default all */
   constructor(selection: string | undefined) {
-    const ids = Object.keys(ROWS);
-    const matching = (part: string): string[] => {
-      const found = ids.filter((id) => (ids.includes(part) ? id === part : `-${id}-`.includes(`-${part}-`)));
-      if (found.length === 0) throw new Error(`MTS_BENCH_ONLY: no row matches "${part}". Rows: ${ids.join(', ')}`);
-      return found;
-    };
-    this.#selected = new Set(
-      selection
-        ? selection
-            .trim()
-            .split(/\s*,\s*/)
-            .flatMap(matching)
-        : ids,
-    );
+    this.#selected = selectRows(Object.keys(ROWS), selection);
     console.log('| Row | Workload | mts | Compared with | Result |\n|---|---|---|---|---|');
   }
 
