@@ -13,7 +13,7 @@
  * The cipher's nonce is bytes 4-15, in 2.0 with the package's number (u32 LE) XORed into the last four; bytes 0-3 are
  * the additional authenticated data.
  */
-import { createDecipheriv, type Cipher } from 'node:crypto';
+import { createDecipheriv, createSecretKey, type Cipher, type CipherKey } from 'node:crypto';
 import { copyBytes, freeMemory, isStorageError, StorageError } from '../../shared/base/index.js';
 
 export const PAYLOAD_BYTES = 64 * 1024;
@@ -87,12 +87,17 @@ export interface Opened {
 
 /** Decrypts in place: each package's plaintext is written, from offset 0 on, once its tag is verified. */
 export function openInPlace(packages: Uint8Array, { key, streamNonce, number, isEnd }: PackagePosition): Opened {
+  const cipherKey = keyFor(packages, key);
   let length = 0;
   try {
     for (let at = 0, i = number; at < packages.length; at += PACKAGE_BYTES, i++) {
       const end = Math.min(at + PACKAGE_BYTES, packages.length);
       const sealed = Buffer.from(packages.buffer, packages.byteOffset + at, end - at);
-      for (const opened of openOne(sealed, key, { streamNonce, number: i, isEnd: isEnd && end === packages.length })) {
+      for (const opened of openOne(sealed, cipherKey, {
+        streamNonce,
+        number: i,
+        isEnd: isEnd && end === packages.length,
+      })) {
         copyBytes(opened, packages.subarray(length, length + opened.length));
         length += opened.length;
         // Lets the next piece reuse this memory while it is still in the CPU cache.
@@ -106,8 +111,13 @@ export function openInPlace(packages: Uint8Array, { key, streamNonce, number, is
   }
 }
 
+/** A cipher converts raw bytes to a key object each time, so a run of packages does that once. */
+export function keyFor(run: Uint8Array, key: Uint8Array): CipherKey {
+  return run.length > PACKAGE_BYTES ? createSecretKey(key) : key;
+}
+
 /** Decrypts one package and returns its plaintext in pieces. */
-function openOne(sealed: Buffer, key: Uint8Array, position: Omit<PackagePosition, 'key'>): readonly Uint8Array[] {
+function openOne(sealed: Buffer, key: CipherKey, position: Omit<PackagePosition, 'key'>): readonly Uint8Array[] {
   const { number } = position;
   const version = sealed[0];
   if (version !== 0x20 && version !== 0x10) throw damaged(`package ${number} has an unknown format`);
@@ -155,7 +165,7 @@ function nonce1(sealed: Buffer, number: number): Buffer {
   return sealed.subarray(4, HEADER_BYTES);
 }
 
-function decipherOf(cipher: number | undefined, key: Uint8Array, nonce: Uint8Array) {
+function decipherOf(cipher: number | undefined, key: CipherKey, nonce: Uint8Array) {
   if (cipher === 0) return createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES });
   if (cipher === 1) return createDecipheriv('chacha20-poly1305', key, nonce, { authTagLength: TAG_BYTES });
   throw damaged(`unknown cipher ${cipher ?? '?'}`);

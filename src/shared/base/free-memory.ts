@@ -16,7 +16,9 @@ function createClosedPort(): MessagePort {
 export function freeMemory(bytes: Uint8Array): void {
   const { buffer } = bytes;
   if (bytes.byteLength === 0 || bytes.byteLength !== buffer.byteLength || !(buffer instanceof ArrayBuffer)) return;
-  // A buffer transferred to a closed port is dropped.
+  const detachable = buffer as { transferToFixedLength?(byteLength: number): ArrayBuffer };
+  if (detachable.transferToFixedLength !== undefined) return void detachable.transferToFixedLength(0);
+  // Node.js 20 lacks that method. A buffer transferred to a closed port is dropped too, but more slowly.
   (closedPort ??= createClosedPort()).postMessage(undefined, [buffer]);
 }
 

@@ -63,7 +63,9 @@ class PackageCutter {
       this.left -= whole;
       const packages = rest.subarray(0, whole);
       // Unshared memory may be read again by its owner: a small object stored inline with its metadata.
-      yield packages.buffer instanceof SharedArrayBuffer ? packages : copyOf(packages);
+      const copy = packages.buffer instanceof SharedArrayBuffer ? undefined : copyOf(packages);
+      yield copy ?? packages;
+      if (copy !== undefined) freeMemory(copy);
     }
     if (whole === rest.length) return;
     this.#begun = (this.#buffer ??= new Uint8Array(PACKAGE_BYTES)).subarray(0, this.left);
@@ -79,7 +81,7 @@ class PackageCutter {
   /** Appends to the partial package and returns the rest of the piece. */
   #append(begun: Uint8Array, piece: Uint8Array): Uint8Array {
     const taken = piece.subarray(0, begun.length - this.#begunLength);
-    begun.set(taken, this.#begunLength);
+    copyBytes(taken, begun.subarray(this.#begunLength, this.#begunLength + taken.length));
     this.#begunLength += taken.length;
     return piece.subarray(taken.length);
   }

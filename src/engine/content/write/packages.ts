@@ -1,8 +1,9 @@
 /** Writes DARE 2.0 (layout in `../dare.ts`) with AES-256-GCM, which all current CPUs support in hardware. */
-import { createCipheriv, createHmac, randomBytes } from 'node:crypto';
+import { createCipheriv, createHmac, randomBytes, type CipherKey } from 'node:crypto';
 import { copyBytes, freeMemory } from '../../../shared/base/index.js';
 import {
   HEADER_BYTES,
+  keyFor,
   PACKAGE_BYTES,
   PAYLOAD_BYTES,
   sealedSize,
@@ -26,16 +27,22 @@ export function sealInto(
   payload: Uint8Array,
   { key, streamNonce, number, isEnd }: PackagePosition,
 ): void {
+  const cipherKey = keyFor(payload, key);
   for (let i = 0; i * PAYLOAD_BYTES < payload.length; i++) {
     const one = payload.subarray(i * PAYLOAD_BYTES, (i + 1) * PAYLOAD_BYTES);
     const isLast = isEnd && (i + 1) * PAYLOAD_BYTES >= payload.length;
     const at = i * PACKAGE_BYTES;
     const sealed = Buffer.from(target.buffer, target.byteOffset + at, HEADER_BYTES + one.length + TAG_BYTES);
-    sealOne(sealed, one, { key, streamNonce, number: number + i, isEnd: isLast });
+    sealOne(sealed, one, cipherKey, { streamNonce, number: number + i, isEnd: isLast });
   }
 }
 
-function sealOne(sealed: Buffer, payload: Uint8Array, { key, streamNonce, number, isEnd }: PackagePosition): void {
+function sealOne(
+  sealed: Buffer,
+  payload: Uint8Array,
+  key: CipherKey,
+  { streamNonce, number, isEnd }: Omit<PackagePosition, 'key'>,
+): void {
   sealed[0] = 0x20;
   sealed[1] = 0;
   sealed.writeUInt16LE(payload.length - 1, 2);
