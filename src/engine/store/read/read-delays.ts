@@ -31,3 +31,5 @@ export function readDelayMs(drive: Drive): number {
   const [oldest] = reads.running;
   return Math.max(nowMs - (oldest?.startedMs ?? nowMs), reads.lastMs - (nowMs - reads.lastEndMs));
 }
+
+export const runningReadCount = (drive: Drive): number => drives.get(drive)?.running.size ?? 0;

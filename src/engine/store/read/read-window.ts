@@ -35,7 +35,7 @@ export interface PlacedBlock {
 
 export interface WindowSource extends Omit<BlockShape, 'shardSize'> {
   readonly version: Pick<ObjectVersion, 'size' | 'parts' | 'erasure'>;
-  /** Zero if all shards are local. */
+  /** The part of a round trip to other nodes that this download has to cover; zero if all shards are local. */
   readonly roundTripMs: number;
   /** The wanted bytes of each of some consecutive blocks of one part. It does not use their memory after it has settled. */
   readRun(run: readonly PlacedBlock[]): Promise<Uint8Array[][]>;

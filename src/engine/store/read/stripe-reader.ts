@@ -14,6 +14,7 @@ import { completeData, readShards, type Shards } from './good-shards.js';
 import { identifyShards } from './identify-shards.js';
 import type { Latency } from './latency.js';
 import { PartCheck } from './part-check.js';
+import { runningReadCount } from './read-delays.js';
 import { ReadWindow, type PlacedBlock } from './read-window.js';
 import { raceShards } from './shard-race.js';
 import { ShardReader } from './shard-reader.js';
@@ -68,12 +69,13 @@ export class StripeReader {
           }),
       );
     if (isMultipart(version)) this.#partCheck = new PartCheck(stored, this.#sources, () => onDamage?.('deep'));
-    const isLocal = this.#sources.slice(0, version.erasure.dataShards).every(({ drive }) => drive.isLocal);
+    const remote = this.#sources.slice(0, version.erasure.dataShards).find(({ drive }) => !drive.isLocal);
     this.#window = new ReadWindow({
       version,
       share: set === undefined ? 'read' : `read ${set.poolIndex}/${set.setIndex}`,
       dataShards: this.#dataShards(),
-      roundTripMs: isLocal ? 0 : lookupMs,
+      // Other reads fill the link too, and have delayed the lookup. A larger window would only lengthen their queue.
+      roundTripMs: remote === undefined ? 0 : lookupMs / (1 + runningReadCount(remote.drive)),
       readRun: (run) => this.#readRun(run),
     });
   }
