@@ -64,7 +64,7 @@ export function collectGarbage(type: 'full' | 'minor'): void {
 let uncollectedBytes = 0;
 
 /**
- * ssh2 and the HTTP client leave dead buffers behind for each packet, out of the reach of `freeMemory`. V8 responds with
+ * Sockets and ssh2 leave dead buffers behind for each packet, out of the reach of `freeMemory`. V8 responds with
  * frequent full collections, after the buffers have piled up. A minor collection in time frees them cheaply.
  */
 export function collectAfter(transferredBytes: number, bytesPerCollection: number): void {

@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net';
 
-import { BULK_BYTES_MIN, freeMemory, scheduleAligned, type Clock } from '../../../base/index.js';
+import { BULK_BYTES_MIN, collectAfter, freeMemory, scheduleAligned, type Clock } from '../../../base/index.js';
 import type { PeerTimeouts } from '../timeouts.js';
 import { KIND, OUTGOING_BYTES_MAX, ProtocolError } from './frames.js';
 import { Inbox, type InboxEvents } from './inbox.js';
@@ -13,6 +13,8 @@ import { RecordReader, RecordWriter, type SealKey } from './records.js';
 
 /** Smaller buffers are not worth the call that frees them. */
 const FREED_BYTES_MIN = 16 * 1024;
+/** V8 would start a full collection after about twice as many bytes of dead buffers. */
+const BYTES_PER_COLLECTION = 4 * 1024 * 1024;
 /** Handed to the kernel, or waiting for it: what a ping may have to wait behind, besides the kernel's own buffer. */
 const WRITING_BYTES_MAX = 1024 * 1024;
 
@@ -176,6 +178,8 @@ export class Channel {
       this.#reader.push(bytes);
       // All that is needed of it was copied out.
       if (bytes.length >= FREED_BYTES_MIN) freeMemory(bytes);
+      // Newer releases of Node.js deliver views of larger buffers, which only a collection frees.
+      collectAfter(bytes.length, BYTES_PER_COLLECTION);
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
       this.close(`protocol error: ${error.message}`);
