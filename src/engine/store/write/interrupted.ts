@@ -4,6 +4,7 @@ import { majorityOf, type ErasureSet } from '../../cluster/index.js';
 import type { ChangedName, Drive, StagedTransaction } from '../../drive/index.js';
 import { parseXlMeta, type XlVersionEntry } from '../../../shared/format/index.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
+import { decideVersion } from '../quorum.js';
 import { sameBytes, sameVersions } from '../same-version.js';
 
 export interface Leftover {
@@ -42,9 +43,9 @@ export async function completeInterrupted(set: ErasureSet, { volume, path }: Cha
  * show its result. One drive with the new version is enough, because the version it replaced may exist nowhere else.
  * Absence has other causes too, so for a removal those drives and the ones that staged it must form a majority.
  *
- * It is dropped if no offline drive can have committed it, or if a majority of the set agrees on a state without it.
- * Otherwise it stays open: it may have replaced the previous version on an offline drive, leaving too few shards of
- * either version.
+ * It is dropped if no offline drive can have committed it, or if a majority of the set agrees on a state without it
+ * and the version that it replaces is readable there. Otherwise it stays open: it may have replaced that version on the
+ * offline drives, leaving too few shards of either version.
  */
 export async function decideOutcome(set: ErasureSet, leftovers: Leftovers): Promise<'done' | 'dropped' | 'open'> {
   if (leftovers.some(({ transaction }) => transaction.state === 'committed')) return 'done';
@@ -66,10 +67,14 @@ export async function decideOutcome(set: ErasureSet, leftovers: Leftovers): Prom
   ).length;
   if (showing > 0 && (added.length > 0 || showing + leftovers.length >= majorityOf(set.size))) return 'done';
   const known = looks.filter((current) => current !== undefined);
-  const isSettled =
-    known.length === set.size ||
-    known.some((one) => known.filter((other) => sameVersions(one, other)).length >= majorityOf(set.size));
-  return isSettled ? 'dropped' : 'open';
+  if (known.length === set.size) return 'dropped';
+  const agreed = known.find((one) => known.filter((other) => sameVersions(one, other)).length >= majorityOf(set.size));
+  if (agreed === undefined) return 'open';
+  // A version with little parity needs more drives than a majority.
+  const responses = looks.map((current) => current ?? 'unknown');
+  const isAtRisk = (entry: XlVersionEntry): boolean =>
+    !contains(target, entry) && decideVersion(responses, entry.header.versionId).kind === 'unknown';
+  return agreed.some(isAtRisk) ? 'open' : 'dropped';
 }
 
 /**

@@ -166,6 +166,25 @@ describe('after a crash', () => {
     expect((await testSet.get('key')).equals(NEW)).toBe(true);
   });
 
+  it.each(['an overwrite', 'a removal'])(
+    'keeps %s that more offline drives have committed than the previous version has parity',
+    async (change) => {
+      await using testSet = await TestSet.begin(6);
+      const before = await testSet.put('key', OLD, { storageClass: 'REDUCED_REDUNDANCY' });
+      expect(before.erasure.parityShards).toBe(1);
+      const reached = ['staged', 'staged', 'staged', 'staged', 'committed', 'committed'] as const;
+      await interrupt(testSet, before, reached, change === 'a removal');
+      await testSet.restart();
+      for (const slot of [4, 5]) testSet.faulty[slot]!.pretend('offline');
+      await recover(testSet.context);
+      for (const slot of [4, 5]) testSet.faulty[slot]!.behave();
+      await recover(testSet.context);
+      if (change === 'a removal') await expect(testSet.get('key')).rejects.toMatchObject({ code: 'object-not-found' });
+      else expect(await testSet.get('key')).toEqual(NEW);
+      expect(leftovers(testSet)).toEqual([]);
+    },
+  );
+
   it('drops a change despite an offline drive if most drives have the previous state', async () => {
     await using testSet = await TestSet.begin(4);
     await interrupt(testSet, await testSet.put('key', OLD), ['staged', 'nothing', 'staged', 'committed'], false);
