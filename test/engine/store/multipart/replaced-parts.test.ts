@@ -101,6 +101,18 @@ async function completed(testSet: TestSet, metaSys?: Map<string, Buffer>, size =
   return upload;
 }
 
+it('treats a part whose metadata a power failure left empty as missing, and takes it again', async () => {
+  await using testSet = await TestSet.begin(4);
+  const upload = await Upload.begin(testSet);
+  for (const number of [1, 2]) await upload.put(number, content(SIZE, number));
+  for (const path of testSet.paths)
+    for (const name of filesBelow(path).keys()) if (name.endsWith('part.2.meta')) writeFileSync(join(path, name), '');
+  await expect(upload.complete()).rejects.toMatchObject({ code: 'part-invalid', partNumber: 2 });
+  await upload.put(2, content(SIZE, 3));
+  await upload.complete();
+  expect(md5(await testSet.get(KEY))).toBe(md5(upload.bytes));
+});
+
 describe('completing an upload with a replaced part', () => {
   it.each([
     { drives: 4, first: [0], second: [1] },

@@ -6,7 +6,7 @@ import { StorageError } from '../../../../shared/base/index.js';
 import { LEGACY_DATA_DIR, SYSTEM_VOLUME } from '../../../../shared/format/index.js';
 import { renameSync } from '../../../../shared/platform/index.js';
 import { isErrno } from '../../failures.js';
-import { createDurable, unlinkIfThere } from '../files/file-steps.js';
+import { createDurable, createFile, pathExists, syncAndClose, unlinkIfThere } from '../files/file-steps.js';
 import { checkName } from '../files/names.js';
 import { makeFolder, removeEmptyFolder, renameInto } from '../files/object-folder.js';
 import type { SpareFiles } from '../files/spare-files.js';
@@ -19,6 +19,20 @@ interface PartTools extends MoveTools {
   readonly spares: SpareFiles;
 }
 
+interface NewPart {
+  readonly transaction: string;
+  /** The directory of the part file in the work area. */
+  readonly from: string;
+  readonly upload: string;
+  /** The upload's data directory. */
+  readonly folder: string;
+  readonly name: string;
+  readonly partMeta: Uint8Array;
+}
+
+/** A power failure leaves all of a sector or none of it. */
+const SECTOR_BYTES = 512;
+
 export class PartMoves {
   constructor(private readonly tools: PartTools) {}
 
@@ -30,22 +44,15 @@ export class PartMoves {
     partNumber: number,
     partMeta: Uint8Array,
   ): Promise<void> {
-    const { root, area, syncs, removals, writers } = this.tools;
+    const { root, area, removals } = this.tools;
     // Another disk in its place would keep this drive's shard as its own.
     root.check();
     const upload = root.resolve(SYSTEM_VOLUME, uploadPath);
     const from = area.path(transaction, dataDir);
-    const folder = `${upload}/${dataDir}`;
-    const name = `part.${partNumber}`;
+    const part = { transaction, from, upload, folder: `${upload}/${dataDir}`, name: `part.${partNumber}`, partMeta };
     try {
       this.tools.spares.refill();
-      await Promise.all([this.#writePartMeta(`${from}/${name}.meta`, partMeta), writers.sync(transaction)]);
-      makeFolder(folder, upload);
-      // The meta of an earlier upload of this part must never stand beside the new data.
-      unlinkIfThere(`${folder}/${name}.meta`);
-      renameSync(`${from}/${name}`, `${folder}/${name}`);
-      renameSync(`${from}/${name}.meta`, `${folder}/${name}.meta`);
-      await syncs.withParents(folder);
+      if (!(await this.#addWithTwoSyncs(part))) await this.#addOrReplace(part);
       await removals.tree(from);
       area.forget(transaction);
     } catch (error) {
@@ -73,6 +80,43 @@ export class PartMoves {
     } catch (error) {
       throw root.failureIn(volume, `move ${volume}/${path}/${dataDir}`, error);
     }
+  }
+
+  /**
+   * Creates the metadata beside the renamed part file, so that its sync also commits the rename, which is earlier in the
+   * journal. A power failure before that can leave the metadata empty, which counts as a missing part. Returns false, with
+   * the upload unchanged, where that is not certain or would cost an earlier upload of the part.
+   */
+  async #addWithTwoSyncs({ transaction, from, upload, folder, name, partMeta }: NewPart): Promise<boolean> {
+    const { root, syncs, writers } = this.tools;
+    if (root.fileSystem.keepsOrder !== true || partMeta.length > SECTOR_BYTES) return false;
+    await writers.sync(transaction);
+    const [source, file, meta] = [`${from}/${name}`, `${folder}/${name}`, `${folder}/${name}.meta`];
+    if (!pathExists(source) || pathExists(file) || pathExists(meta)) return false;
+    makeFolder(folder, upload);
+    renameSync(source, file);
+    let fd: number;
+    try {
+      fd = createFile(meta, partMeta);
+    } catch (error) {
+      // A full drive gets its space back.
+      for (const path of [meta, file]) unlinkIfThere(path);
+      throw error;
+    }
+    await syncAndClose(fd, syncs);
+    return true;
+  }
+
+  /** Both files are durable before either is renamed. */
+  async #addOrReplace({ transaction, from, upload, folder, name, partMeta }: NewPart): Promise<void> {
+    const { syncs, writers } = this.tools;
+    await Promise.all([this.#writePartMeta(`${from}/${name}.meta`, partMeta), writers.sync(transaction)]);
+    makeFolder(folder, upload);
+    // The meta of an earlier upload of this part must never stand beside the new data.
+    unlinkIfThere(`${folder}/${name}.meta`);
+    renameSync(`${from}/${name}`, `${folder}/${name}`);
+    renameSync(`${from}/${name}.meta`, `${folder}/${name}.meta`);
+    await syncs.withParents(folder);
   }
 
   async #writePartMeta(file: string, partMeta: Uint8Array): Promise<void> {
