@@ -84,6 +84,12 @@ export interface CommitOptions {
   readonly leavesTrace?: boolean;
 }
 
+export interface ListStagedOptions {
+  readonly abandonedMs?: number;
+  /** The ID of the one transaction that the caller needs. Nodes of version 0.4 list the others too. */
+  readonly only?: string;
+}
+
 /** A transaction found by `listStaged`: what a crash left between stage and settle. */
 export interface StagedTransaction {
   readonly id: string;
@@ -268,7 +274,7 @@ export interface Drive {
    * Transactions left by an earlier process, and those of this one that failed to settle; the call removes those
    * without a staged change. With `abandonedMs`, also those staged in this process that have been idle that long.
    */
-  listStaged(options?: { readonly abandonedMs?: number }): Promise<StagedTransaction[]>;
+  listStaged(options?: ListStagedOptions): Promise<StagedTransaction[]>;
 
   /**
    * Moves a transaction's part file into an upload's directory with its `part.N.meta`. A missing upload is

@@ -79,7 +79,7 @@ export interface Calls {
   /** True if nothing is left to settle. */
   commit: { args: readonly [transaction: string, leavesTrace: boolean]; result: boolean };
   settle: { args: readonly [transaction: string]; result: void };
-  listStaged: { args: readonly [abandoned: readonly string[]]; result: StagedTransaction[] };
+  listStaged: { args: readonly [abandoned: readonly string[], only?: string | undefined]; result: StagedTransaction[] };
   commitPart: {
     args: readonly [transaction: string, uploadPath: string, dataDir: string, partNumber: number, partMeta: BytesRef];
     result: void;

@@ -11,6 +11,7 @@ import type {
   DriveInfo,
   DriveState,
   FrameRun,
+  ListStagedOptions,
   MissedChanges,
   ShardWriter,
   StagedTransaction,
@@ -184,7 +185,7 @@ export class FaultyDrive implements Drive {
   settle(transaction: string): Promise<void> {
     return this.#do('settle', () => this.inner.settle(transaction));
   }
-  listStaged(options?: { readonly abandonedMs?: number }): Promise<StagedTransaction[]> {
+  listStaged(options?: ListStagedOptions): Promise<StagedTransaction[]> {
     return this.#do('listStaged', () => this.inner.listStaged(options));
   }
   commitPart(

@@ -2,7 +2,7 @@
  * A drive in a local directory. The calls run in a thread; this side packs the calls of one turn of the event loop into
  * one message, enforces their deadlines, and tracks the drive's state.
  */
-import type { Tracer } from '../../../shared/base/index.js';
+import { Slots, type Tracer } from '../../../shared/base/index.js';
 import { arenaMemory } from '../../../shared/erasure/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { DriveCalls } from '../call-meter.js';
@@ -14,6 +14,7 @@ import type {
   DriveInfo,
   DriveState,
   FrameRun,
+  ListStagedOptions,
   MissedChanges,
   ShardWriter,
   StagedTransaction,
@@ -47,6 +48,11 @@ interface LocalDriveOptions {
 export const DEADLINE_MS = 30_000;
 /** Bounds `#settled`, where transactions that are never settled stay in memory. */
 const SETTLED_MAX = 10_000;
+/**
+ * Bulk deletes arrive by the hundred. Other calls wait in the thread behind those that are being staged, and each delete
+ * marker has a file open meanwhile.
+ */
+const STAGING_DELETES_MAX = 32;
 
 /** With less free space, a small write that succeeds proves nothing about uploads. */
 const RETRY_FREE_BYTES = 4 * 1024 ** 2;
@@ -60,6 +66,7 @@ export class LocalDrive implements Drive {
   readonly #order: StagedOrder;
   /** Committed transactions that left nothing in the thread: settling them needs no message. */
   readonly #settled = new Set<string>();
+  readonly #stagingDeletes = new Slots(STAGING_DELETES_MAX);
   readonly #isReadOnly: boolean;
   #retrying: Promise<void> | undefined;
   #lastNumber = 0;
@@ -166,7 +173,20 @@ export class LocalDrive implements Drive {
     return this.#link.call('reserveData', [transaction, dataDir]);
   }
 
-  async stage(
+  stage(
+    transaction: string,
+    volume: string,
+    path: string,
+    change: VersionChange,
+    inPlaceOf?: string,
+  ): Promise<StageResult> {
+    const stage = (): Promise<StageResult> => this.#stage(transaction, volume, path, change, inPlaceOf);
+    const isDelete = change.kind === 'remove' || change.entry.header.type === 'delete-marker';
+    // The wait comes before the change is ordered, because the thread must receive changes in that order.
+    return isDelete ? this.#stagingDeletes.run(stage) : stage();
+  }
+
+  async #stage(
     transaction: string,
     volume: string,
     path: string,
@@ -208,9 +228,9 @@ export class LocalDrive implements Drive {
     this.#order.leave(transaction);
   }
 
-  async listStaged({ abandonedMs }: { readonly abandonedMs?: number } = {}): Promise<StagedTransaction[]> {
+  async listStaged({ abandonedMs, only }: ListStagedOptions = {}): Promise<StagedTransaction[]> {
     const abandoned = this.#order.abandoned(abandonedMs);
-    const staged = await this.#link.call('listStaged', [abandoned]);
+    const staged = await this.#link.call('listStaged', [abandoned, only]);
     this.#order.acknowledge(abandoned);
     return staged;
   }

@@ -14,6 +14,7 @@ import type {
   DriveInfo,
   DriveState,
   FrameRun,
+  ListStagedOptions,
   MissedChanges,
   ShardWriter,
   StagedTransaction,
@@ -181,7 +182,7 @@ export class RemoteDrive implements Drive {
     peer.call('drive.abandon', [path, this.#id ?? null, transaction]).catch(() => undefined);
   }
 
-  listStaged(options: { readonly abandonedMs?: number } = {}): Promise<StagedTransaction[]> {
+  listStaged(options: ListStagedOptions = {}): Promise<StagedTransaction[]> {
     return this.#plain('listStaged', options);
   }
 

@@ -257,13 +257,13 @@ export class ThreadCalls {
     });
   }
 
-  #listStaged(abandoned: readonly string[]): StagedTransaction[] {
+  #listStaged(abandoned: readonly string[], only?: string): StagedTransaction[] {
     for (const transaction of abandoned) {
       this.#writers.drop(transaction);
       this.#area.forget(transaction);
     }
     this.#root.check();
-    return listStaged(this.#root, this.#area, this.#removals);
+    return listStaged(this.#root, this.#area, this.#removals, only);
   }
 
   /** Checks that calls return, including a sync. Only an I/O error fails it: any other error is still a response. */

@@ -9,7 +9,7 @@
  */
 import { errorMessage, isStorageError, StorageError } from '../../../shared/base/index.js';
 import { allSets, type ErasureSet } from '../../cluster/index.js';
-import type { Drive } from '../../drive/index.js';
+import type { Drive, ListStagedOptions } from '../../drive/index.js';
 import { withLock, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
 import { decideOutcome, isStillNext, type Leftover, type Leftovers } from './interrupted.js';
@@ -73,7 +73,7 @@ export async function recover(
 /** A set's transactions with leftovers on this server's drives, by ID, each with its leftovers on all drives. */
 async function leftoversOf(
   set: ErasureSet,
-  options: RecoverOptions,
+  options: ListStagedOptions,
   unread: string[],
 ): Promise<Map<string, Leftovers>> {
   const online = set.drives.filter((drive): drive is Drive => drive?.state === 'online');
@@ -108,7 +108,7 @@ async function recoverOne(
 ): Promise<boolean | undefined> {
   // At startup with only local drives, no other server can have changed anything.
   const mayHaveChanged = options.abandonedMs !== undefined || set.drives.some((drive) => drive?.isLocal === false);
-  const leftovers = mayHaveChanged ? (await leftoversOf(set, options, [])).get(id) : before;
+  const leftovers = mayHaveChanged ? (await leftoversOf(set, { ...options, only: id }, [])).get(id) : before;
   if (leftovers === undefined) return undefined;
   const decision = await decideOutcome(set, leftovers);
   if (decision === 'open') return undefined;

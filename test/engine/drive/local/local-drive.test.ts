@@ -98,6 +98,19 @@ describe('LocalDrive', () => {
     expect(stamps()).toEqual(before);
   });
 
+  it('queues only 32 deletions in its thread, where other calls would wait behind them', async () => {
+    const removal = { kind: 'remove', versionId: 'null' } as const;
+    const stages = Array.from({ length: 500 }, (_, index) => drive.stage(`t${index}`, 'bucket', `k${index}`, removal));
+    expect(drive.calls.waiting).toBe(32);
+    await Promise.all(stages);
+  });
+
+  it('lists one interrupted transaction without the others', async () => {
+    for (const id of ['t1', 't12']) await drive.stage(id, 'bucket', id, putOf({}, 'x'));
+    expect(await drive.listStaged({ abandonedMs: 0, only: 't1' })).toMatchObject([{ id: 't1' }]);
+    expect(await drive.listStaged()).toHaveLength(2);
+  });
+
   describe('identity', () => {
     it('accepts calls while its ID matches', async () => {
       await change(drive, 'bucket', 'key', putOf({}, 'x'));

@@ -139,10 +139,10 @@ function linkOf(path: (member: string) => string, metaMember: string): string | 
 }
 
 /** Implements `Drive.listStaged`. Removes the work area's other files, including MinIO's, in the background. */
-export function listStaged(root: DriveRoot, area: WorkArea, removals: Removals): StagedTransaction[] {
+export function listStaged(root: DriveRoot, area: WorkArea, removals: Removals, only?: string): StagedTransaction[] {
   const staged: StagedTransaction[] = [];
   for (const [id, members] of root.inVolume(SYSTEM_VOLUME, 'list transactions', () =>
-    byTransaction(namesIn(root.tmp)),
+    byTransaction(namesIn(root.tmp).filter((name) => only === undefined || name.startsWith(`${only}.`))),
   )) {
     if (area.isLive(id)) continue;
     const state =
