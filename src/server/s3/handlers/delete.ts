@@ -1,7 +1,14 @@
 /** DeleteObject and DeleteObjects. */
 import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
-import { isStorageError, KEY_BYTES_MAX, LIST_KEYS_MAX, mapParallel, shortened } from '../../../shared/base/index.js';
+import {
+  forEachParallel,
+  groupBy,
+  isStorageError,
+  KEY_BYTES_MAX,
+  LIST_KEYS_MAX,
+  shortened,
+} from '../../../shared/base/index.js';
 import { removalEvent } from '../../../shared/bucket/index.js';
 import type { DeleteResult, VersionInfo } from '../../../engine/store/index.js';
 import {
@@ -36,8 +43,12 @@ import { receiveMarker, receiveVersionDeletion } from './replica-delete.js';
 const DELETE_DOCUMENT_BYTES_MAX = 8 * 1024 * 1024;
 /** Valid ones have 36 characters. An invalid one is repeated in the response. */
 const VERSION_ID_LENGTH_MAX = 256;
-/** Concurrent deletions per request. */
-const CONCURRENT_DELETES = 64;
+/** A request starts this many keys in one turn of the event loop, and may always have as many in progress. */
+const BATCH_KEYS = 64;
+/** It starts further keys while all requests of the process have fewer than this in progress. */
+const SHARED_KEYS_MAX = 512;
+
+let keysInProgress = 0;
 
 interface Target {
   readonly key: string;
@@ -72,12 +83,7 @@ export const deleteObjects: Handler<DeleteObjectsParameters> = async (context, r
   verifyIntegrity(body, claims, bytes);
   const { targets, isQuiet } = parseDelete(bytes);
   await context.store.bucketSettings(bucket);
-  const results = await mapParallel(targets, CONCURRENT_DELETES, async (target) => {
-    const result = await resultOf(context, request, target, bypass);
-    // A refusal needs no I/O, so nothing else would let other requests run.
-    if (result.errorCode !== undefined) await setImmediate();
-    return result;
-  });
+  const results = await deleteAll(targets, (target) => resultOf(context, request, target, bypass));
   // Escaping the keys of a large request costs as much as parsing them.
   if (bytes.length > DOCUMENT_BYTES_MAX) await ownTurn();
   return {
@@ -93,6 +99,38 @@ interface Result extends Deletion {
   readonly message?: string;
   /** The version ID of a delete marker that was created. */
   readonly markerId?: string | undefined;
+}
+
+/**
+ * Deletes different keys concurrently, so that the calls of each step reach a drive in shared messages. The entries of one
+ * key run in their order, where they cannot time out waiting for each other's lock.
+ */
+async function deleteAll(targets: readonly Target[], remove: (target: Target) => Promise<Result>): Promise<Result[]> {
+  const byKey = groupBy([...targets.entries()], ([, { key }]) => key);
+  const limit = (): number => (keysInProgress < SHARED_KEYS_MAX ? Infinity : BATCH_KEYS);
+  const results: Result[] = [];
+  await forEachParallel(inBatches(byKey.values()), limit, async (entries) => {
+    keysInProgress++;
+    try {
+      for (const [index, target] of entries) {
+        const result = await remove(target);
+        results[index] = result;
+        // A refusal needs no I/O, so nothing else would let other requests run.
+        if (result.errorCode !== undefined) await setImmediate();
+      }
+    } finally {
+      keysInProgress--;
+    }
+  });
+  return results;
+}
+
+async function* inBatches<T>(items: Iterable<T>): AsyncGenerator<T, void> {
+  let count = 0;
+  for (const item of items) {
+    yield item;
+    if (++count % BATCH_KEYS === 0) await setImmediate();
+  }
 }
 
 async function resultOf(context: S3Context, request: S3Request, target: Target, bypass: boolean): Promise<Result> {
