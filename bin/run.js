@@ -3,9 +3,7 @@
 // CommonJS on purpose: an ES module would use the thread pool before its size is set.
 if (process.argv[2] === 'server') {
   refuseFewFiles();
-  // libuv reads this at the pool's first use. The drives share the pool for their concurrent fdatasync calls; four
-  // threads would make drives wait for each other.
-  process.env.UV_THREADPOOL_SIZE ??= '32';
+  process.env.UV_THREADPOOL_SIZE ||= require('./thread-pool.js').threadPoolSize(process.argv.slice(3), process.env);
 }
 
 // Otherwise libraries run development checks: React does three times the work, and with `test`, which test suites that

@@ -160,6 +160,8 @@ export interface ThreadData {
   readonly isReadOnly: boolean;
   /** Exception to `isReadOnly`: part files can be written into directories that the drive's owner has reserved. */
   readonly writesParts?: boolean;
+  /** The threads of libuv's pool that the drive may occupy. With 0, it waits for the device in its own thread. */
+  readonly poolShare?: number;
 }
 
 const PACKED_START_BYTES = 16 * 1024;

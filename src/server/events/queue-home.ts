@@ -4,10 +4,14 @@
  */
 import { copyFile, mkdir, open, readdir, unlink } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
-import { isErrno } from '../../shared/base/index.js';
+import { isErrno, Slots } from '../../shared/base/index.js';
 import { syncPath } from '../../shared/platform/index.js';
 
+/** If their disk hangs, the queues occupy only this many threads of libuv's pool. */
+const FILE_CALLS_MAX = 4;
+
 export class QueueHome {
+  readonly #calls = new Slots(FILE_CALLS_MAX);
   /** Where files can be, in the order in which they move. New files go into the last. */
   #roots: readonly string[];
   readonly #writes = new Set<Promise<unknown>>();
@@ -25,7 +29,7 @@ export class QueueHome {
   }
 
   write<T>(path: string, write: (filePath: string) => Promise<T>): Promise<T> {
-    const writing = write(this.candidatePaths(path).at(-1) ?? path);
+    const writing = this.#calls.run(() => write(this.candidatePaths(path).at(-1) ?? path));
     this.#writes.add(writing);
     return writing.finally(() => this.#writes.delete(writing));
   }
@@ -35,7 +39,7 @@ export class QueueHome {
     for (let index = 0; ; index++) {
       const filePath = this.candidatePaths(path)[index] ?? path;
       try {
-        return await read(filePath);
+        return await this.#calls.run(() => read(filePath));
       } catch (error) {
         const paths = this.candidatePaths(path);
         if (!isErrno(error, 'ENOENT') || paths.at(-1) === filePath) throw error;
@@ -45,7 +49,7 @@ export class QueueHome {
   }
 
   async remove(path: string, remove: (filePath: string) => Promise<void>): Promise<void> {
-    for (const filePath of this.candidatePaths(path)) await remove(filePath);
+    for (const filePath of this.candidatePaths(path)) await this.#calls.run(() => remove(filePath));
   }
 
   /** Continues in another directory and moves all files there. After an error, they stay usable where they are. */

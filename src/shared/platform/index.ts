@@ -2,6 +2,7 @@
 export * from './file-names.js';
 export * from './file-systems.js';
 export * from './heap-limits.js';
+export * from './libuv-pool.js';
 export * from './node-internals.js';
 export * from './paths.js';
 export * from './rename.js';

@@ -1,12 +1,14 @@
 /**
  * The threads of a server's drives. Each disk has its own, so a hung disk blocks no other. Drives that are directories
  * on one disk share threads: one wakeup for a set's four drives costs a quarter, and a thread takes about 18 MB.
+ * Each drive also has a fixed share of libuv's pool, in which it waits for syncs and direct writes.
  */
 import { stat } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { dirname } from 'node:path';
 
 import { pause } from '../../../shared/base/index.js';
+import { libuvPoolSize } from '../../../shared/platform/index.js';
 import { isErrno } from '../failures.js';
 import type { ThreadData } from '../messages.js';
 import { DriveThreads } from './drive-threads.js';
@@ -19,6 +21,8 @@ const threadsPerDisk = (processes: number): number =>
   Math.min(Math.max(2, Math.floor(availableParallelism() / 2 / processes)), THREADS_PER_DISK_MAX);
 /** More would mostly add to the memory and the wakeups of an idle server. */
 const THREADS_PER_DISK_MAX = 4;
+/** The threads of libuv's pool that remain for DNS, zlib, crypto and other files, at most a quarter of it. */
+const POOL_RESERVE = 8;
 
 export class DiskThreads {
   readonly #threads = new Map<number, DriveThreads>();
@@ -27,6 +31,7 @@ export class DiskThreads {
   private constructor(
     private readonly disks: ReadonlyMap<string, number>,
     private readonly perDisk: number,
+    private readonly poolShare: number,
   ) {}
 
   /**
@@ -37,11 +42,16 @@ export class DiskThreads {
     const disks = new Map<string, number>();
     const looks = directories.map(async (directory) => disks.set(directory, await diskOf(directory)));
     await Promise.race([Promise.allSettled(looks), pause(STAT_TIMEOUT_MS, undefined)]);
-    return new DiskThreads(new Map(disks), threadsPerDisk(processes));
+    const poolSize = libuvPoolSize();
+    const poolShare = Math.floor((poolSize - Math.min(POOL_RESERVE, poolSize / 4)) / directories.length);
+    return new DiskThreads(new Map(disks), threadsPerDisk(processes), poolShare);
   }
 
-  start(data: ThreadData): DriveThread {
-    const disk = this.disks.get(data.root);
+  start(drive: ThreadData): DriveThread {
+    const disk = this.disks.get(drive.root);
+    // If all drives are on one disk, there is no other to protect, and a sync in their threads would delay all reads.
+    const isOnlyDisk = disk !== undefined && new Set(this.disks.values()).size === 1;
+    const data = { poolShare: Math.max(this.poolShare, isOnlyDisk ? 1 : 0), ...drive };
     if (disk === undefined) return new DriveThreads(1).start(data);
     let threads = this.#threads.get(disk);
     if (threads === undefined) this.#threads.set(disk, (threads = new DriveThreads(this.perDisk)));

@@ -31,11 +31,11 @@ export class Responder {
   /** @param schedule schedules sending the responses, at the latest at the end of the turn */
   constructor(
     private readonly schedule: (write: () => OutgoingBatch<ResponseBatch>) => void,
-    { root, arena, isReadOnly, writesParts }: ThreadData,
+    { root, arena, isReadOnly, writesParts, poolShare }: ThreadData,
     memory: AlignedMemory,
   ) {
     this.#root = root;
-    this.#calls = new ThreadCalls(root, arena, isReadOnly, writesParts, memory);
+    this.#calls = new ThreadCalls(root, arena, isReadOnly, writesParts, memory, poolShare);
     // Reports that the thread is ready: call deadlines start now.
     this.#announce();
   }

@@ -84,6 +84,7 @@ export class ThreadCalls {
    * @param arena shared memory that calls from another thread can refer to by offset
    * @param isReadOnly rejects calls that write
    * @param writesParts see `ThreadData`
+   * @param poolShare see `ThreadData`
    */
   constructor(
     root: string,
@@ -91,9 +92,10 @@ export class ThreadCalls {
     private readonly isReadOnly = false,
     private readonly writesParts = false,
     memory = new AlignedMemory(),
+    poolShare?: number,
   ) {
     this.#root = new DriveRoot(root);
-    this.#syncs = new Syncs(this.#root);
+    this.#syncs = new Syncs(this.#root, poolShare);
     this.#readers = new DataReaders(this.#root);
     this.#spares = new SpareFiles(this.#root);
     this.#area = new WorkArea(this.#root, this.#spares);

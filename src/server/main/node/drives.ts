@@ -21,7 +21,7 @@ export class NodeDrives {
     if (options.peers !== undefined)
       serveDrives(options.peers.server, {
         find: (path) => this.#own.get(path),
-        openUnattached: (path) => this.#openLocal(path, path),
+        openUnattached: (path) => this.#openLocal(path, path, true),
       });
   }
 
@@ -30,7 +30,7 @@ export class NodeDrives {
     const { peers } = this.options;
     if (peers !== undefined && node?.isThisNode === false)
       return new RemoteDrive({ peer: peers.peer(node), endpoint: name, path });
-    const drive = this.#openLocal(path, name);
+    const drive = this.#openLocal(path, name, isGuest);
     if (!isGuest) this.#own.set(path, drive);
     return drive;
   }
@@ -43,8 +43,15 @@ export class NodeDrives {
     return this.open(endpoint, { isGuest: true });
   }
 
-  #openLocal(path: string, name: string): LocalDrive {
+  #openLocal(path: string, name: string, isGuest: boolean): LocalDrive {
     const { threads, tracer, isReadOnly } = this.options;
-    return new LocalDrive(path, { tracer, name, isReadOnly, startThread: (data) => threads.start(data) });
+    // Each guest of a hung disk would otherwise leave more threads of libuv's pool occupied.
+    const share = isGuest && { poolShare: 0 };
+    return new LocalDrive(path, {
+      tracer,
+      name,
+      isReadOnly,
+      startThread: (data) => threads.start({ ...data, ...share }),
+    });
   }
 }

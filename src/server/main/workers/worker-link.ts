@@ -6,6 +6,7 @@ import { UsageError, type Log, type Tracer } from '../../../shared/base/index.js
 import { handleOf } from '../../../shared/platform/index.js';
 import { WORKER_SCRIPT } from './installation.js';
 import type { WorkerCall, WorkerCalls, WorkerMessage } from './messages.js';
+import { workerPoolSize } from './worker-count.js';
 
 interface Pending {
   readonly resolve: (value: never) => void;
@@ -31,7 +32,8 @@ export class WorkerLink {
   constructor(private readonly options: { readonly log: Log; readonly tracer: Tracer }) {
     this.ended = new Promise((resolve) => (this.#onEnded = resolve));
     this.loaded = Promise.race([this.ended, new Promise<void>((resolve) => (this.#onLoaded = resolve))]);
-    const child = fork(WORKER_SCRIPT, [], { serialization: 'advanced' });
+    const env = { ...process.env, UV_THREADPOOL_SIZE: String(workerPoolSize()) };
+    const child = fork(WORKER_SCRIPT, [], { serialization: 'advanced', env });
     this.#child = child;
     child.on('message', (message: WorkerMessage) => this.#receive(message));
     // It could not be started, or its channel is broken because it is exiting.

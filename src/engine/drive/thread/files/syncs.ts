@@ -1,8 +1,8 @@
 /**
  * The only asynchronous file calls: those that wait for the device. They run concurrently so that the file system can
- * commit many at once, but with a limit so that a hung drive does not occupy all of libuv's pool.
+ * commit many at once, but only in the drive's share of libuv's pool, which is all that a hung drive can occupy.
  */
-import { close, closeSync, fdatasync, fsync, openSync, writev } from 'node:fs';
+import { close, closeSync, fdatasync, fdatasyncSync, fsync, fsyncSync, openSync, writev, writevSync } from 'node:fs';
 import { dirname } from 'node:path';
 
 import { skipBytes, toError, totalLength } from '../../../../shared/base/index.js';
@@ -10,22 +10,66 @@ import { IS_WINDOWS } from '../../../../shared/platform/index.js';
 import { isErrno } from '../../failures.js';
 import type { DriveRoot } from './root.js';
 
-/** Above the default size of libuv's pool, so that a process with a larger pool is not limited here. */
+/** The limit for a drive with a larger share, and for one that a command opens without a server. */
 const RUNNING_MAX = 16;
 
-type Start = (done: (error: Error | null) => void) => void;
+type Done = (error: Error | null, writtenBytes?: number) => void;
+type Start = (done: Done) => void;
+
+interface DeviceCalls {
+  close(fd: number, done: Done): void;
+  fdatasync(fd: number, done: Done): void;
+  fsync(fd: number, done: Done): void;
+  writev(fd: number, buffers: readonly Uint8Array[], position: number, done: Done): void;
+}
+
+const IN_POOL: DeviceCalls = {
+  close: (fd, done) => close(fd, done),
+  fdatasync: (fd, done) => fdatasync(fd, done),
+  fsync: (fd, done) => fsync(fd, done),
+  writev: (fd, buffers, position, done) => writev(fd, buffers, position, done),
+};
+
+/** For a drive without a share. */
+const IN_THREAD: DeviceCalls = {
+  close: (fd, done) => blocking(() => closeSync(fd), done),
+  fdatasync: (fd, done) => blocking(() => fdatasyncSync(fd), done),
+  fsync: (fd, done) => blocking(() => fsyncSync(fd), done),
+  writev: (fd, buffers, position, done) => blocking(() => writevSync(fd, buffers, position), done),
+};
+
+/** Makes the call in a turn of its own, so that the thread serves reads between two syncs. */
+function blocking(call: () => number | void, done: Done): void {
+  setImmediate(() => {
+    let writtenBytes: number;
+    try {
+      writtenBytes = call() ?? 0;
+    } catch (error) {
+      return done(toError(error));
+    }
+    done(null, writtenBytes);
+  });
+}
 
 export class Syncs {
+  readonly #calls: DeviceCalls;
+  readonly #runningMax: number;
   #running = 0;
   readonly #waiting: (() => void)[] = [];
   /** Directories with an fsync in progress: the running one, and the queued one after it. */
   readonly #directories = new Map<string, { last: Promise<void>; next: Promise<void> | undefined }>();
 
-  constructor(private readonly root: DriveRoot) {}
+  constructor(
+    private readonly root: DriveRoot,
+    poolShare = RUNNING_MAX,
+  ) {
+    this.#calls = poolShare === 0 ? IN_THREAD : IN_POOL;
+    this.#runningMax = Math.min(Math.max(poolShare, 1), RUNNING_MAX);
+  }
 
   /** Contents of an open file. */
   data(fd: number): Promise<void> {
-    return this.#run((done) => fdatasync(fd, done));
+    return this.#run((done) => this.#calls.fdatasync(fd, done));
   }
 
   /**
@@ -47,14 +91,14 @@ export class Syncs {
 
   /** Closes a file that was removed, which frees its blocks. */
   close(fd: number): Promise<void> {
-    return this.#run((done) => close(fd, done));
+    return this.#run((done) => this.#calls.close(fd, done));
   }
 
   /** Writes all buffers at a position of a file opened for direct I/O, which waits for the device. */
   async direct(fd: number, buffers: readonly Uint8Array[], position: number): Promise<void> {
     for (let written = 0; written < totalLength(buffers);) {
       await this.#run((done) =>
-        writev(fd, skipBytes(buffers, written), position + written, (error, count) => {
+        this.#calls.writev(fd, skipBytes(buffers, written), position + written, (error, count = 0) => {
           written += error === null ? count : 0;
           done(error);
         }),
@@ -69,7 +113,7 @@ export class Syncs {
   folder(path: string): Promise<void> {
     const known = this.#directories.get(path);
     if (known?.next !== undefined) return known.next;
-    const start = (): Promise<void> => this.#run((done) => syncDirectory(path, done));
+    const start = (): Promise<void> => this.#run((done) => syncDirectory(this.#calls, path, done));
     if (known === undefined) {
       const directory = { last: start(), next: undefined };
       this.#directories.set(path, directory);
@@ -110,17 +154,17 @@ export class Syncs {
           done(toError(error));
         }
       };
-      if (this.#running < RUNNING_MAX) begin();
+      if (this.#running < this.#runningMax) begin();
       else this.#waiting.push(begin);
     });
   }
 }
 
-function syncDirectory(path: string, done: (error: Error | null) => void): void {
+function syncDirectory(calls: DeviceCalls, path: string, done: Done): void {
   // On Windows, an open directory would make the rename or removal of its parents fail.
   if (IS_WINDOWS) return process.nextTick(done, null);
   const fd = openSync(path, 'r');
-  fsync(fd, (error) => {
+  calls.fsync(fd, (error) => {
     closeSync(fd);
     // Some network and FUSE file systems refuse to sync directories: they have no call that would make a rename durable.
     done(error !== null && isErrno(error, 'EINVAL', 'ENOTSUP') ? null : error);

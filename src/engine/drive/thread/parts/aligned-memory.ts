@@ -9,11 +9,15 @@ const CHUNKS_MAX = 24;
 const SPARE_BELOW = 20;
 /** Short, because downloads that follow cannot reuse these pages. */
 const IDLE_MS = 3000;
+/** A file that has waited this long for its client loses its chunk to a new file. */
+const PAUSED_MS = 250;
 
 export class AlignedMemory {
   readonly #free: Uint8Array[] = [];
   #memory: ResizableBuffer | undefined;
   #count = 0;
+  /** The functions that make waiting files return their chunks, with the start of each wait; the longest is first. */
+  readonly #waiting = new Map<() => void, number>();
   readonly #idle = new IdleRelease(
     () => this.#free.length < this.#count,
     () => {
@@ -29,6 +33,7 @@ export class AlignedMemory {
   /** A chunk with arbitrary contents; undefined if too many are in use. */
   take(): Uint8Array | undefined {
     this.#idle.touch();
+    if (this.#free.length === 0 && this.#count === CHUNKS_MAX) this.#reclaim();
     const free = this.#free.pop();
     if (free !== undefined || this.#count === CHUNKS_MAX) return free;
     this.#memory ??= new ResizableBuffer(0, { maxByteLength: this.chunkSize * CHUNKS_MAX });
@@ -43,5 +48,19 @@ export class AlignedMemory {
 
   give(chunk: Uint8Array): void {
     this.#free.push(chunk);
+  }
+
+  /** Until `withdraw`, `giveBack` may be called to return a chunk whose file waits for more bytes. */
+  offer(giveBack: () => void): void {
+    this.#waiting.set(giveBack, performance.now());
+  }
+
+  withdraw(giveBack: () => void): void {
+    this.#waiting.delete(giveBack);
+  }
+
+  #reclaim(): void {
+    const [[giveBack, sinceMs] = [undefined, 0]] = this.#waiting;
+    if (performance.now() - sinceMs >= PAUSED_MS) giveBack?.();
   }
 }

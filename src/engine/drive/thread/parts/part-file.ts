@@ -4,7 +4,7 @@
  */
 import { closeSync, constants, openSync } from 'node:fs';
 
-import { assert, copyBytes, totalLength } from '../../../../shared/base/index.js';
+import { assert, copyBytes, toError, totalLength } from '../../../../shared/base/index.js';
 import { isErrno } from '../../failures.js';
 import { writeAll } from '../files/file-steps.js';
 import type { Syncs } from '../files/syncs.js';
@@ -72,7 +72,10 @@ export class PartFile {
   #inTurn(work: () => void | Promise<void>): Promise<void> {
     assert(!this.#isClosed, 'a closed part file gets no calls');
     this.#callCount++;
-    this.#last = this.#last.then(work).finally(() => this.#callCount--);
+    this.memory.withdraw(this.#giveBack);
+    this.#last = this.#last.then(work).finally(() => {
+      if (--this.#callCount === 0 && this.#chunk !== undefined) this.memory.offer(this.#giveBack);
+    });
     // The caller receives the error, and so does the next queued call.
     this.#last.catch(() => undefined);
     return this.#last;
@@ -141,7 +144,18 @@ export class PartFile {
     this.#direct = 'refused';
   }
 
+  /** The rest of the file goes through the page cache. If the chunk cannot be written, the next call fails. */
+  readonly #giveBack = (): void => {
+    try {
+      this.#writeRest();
+    } catch (error) {
+      void this.#inTurn(() => Promise.reject(toError(error)));
+    }
+    this.#release();
+  };
+
   #release(): void {
+    this.memory.withdraw(this.#giveBack);
     this.#closeDirect();
     if (this.#chunk !== undefined) this.memory.give(this.#chunk);
     this.#chunk = undefined;

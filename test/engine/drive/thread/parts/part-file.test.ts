@@ -63,3 +63,28 @@ it('concurrent files get their own bytes, with or without spare chunks, and retu
     { numRuns: 10 },
   );
 });
+
+it.each([16, 0])('a new file takes the chunk of a paused one, with a pool share of %i', async (poolShare) => {
+  using folder = temporaryFolder('part-file');
+  const syncs = new Syncs(new DriveRoot(folder.toString()), poolShare);
+  const memory = new AlignedMemory(CHUNK_BYTES);
+  const create = (name: number): PartFile => new PartFile(join(folder.toString(), `part.${name}`), memory, syncs, true);
+  const bytes = randomBytes(CHUNK_BYTES + 5);
+  const paused = Array.from({ length: 30 }, (_, index) => create(index));
+  for (const file of paused) await file.append([bytes]);
+
+  const laterMs = performance.now() + 1000;
+  const now = vi.spyOn(performance, 'now').mockReturnValue(laterMs);
+  const fast = create(30);
+  now.mockRestore();
+  const direct = vi.spyOn(syncs, 'direct');
+  await fast.append([bytes]);
+  expect(direct).toHaveBeenCalledOnce();
+
+  for (const file of [...paused, fast]) {
+    await file.append([bytes]);
+    await file.finish();
+    await file.sync();
+    expect(readFileSync(file.path)).toEqual(Buffer.concat([bytes, bytes]));
+  }
+});
