@@ -21,6 +21,9 @@ const CODES: Readonly<Record<string, DriveErrorCode>> = {
   EILSEQ: 'file-name-invalid',
   ELOOP: 'file-name-invalid',
   EXDEV: 'file-cross-device',
+  EMFILE: 'out-of-files',
+  ENFILE: 'out-of-files',
+  ENOMEM: 'out-of-memory',
 };
 
 const HINTS: Partial<Record<DriveErrorCode, string>> = {
@@ -30,6 +33,8 @@ const HINTS: Partial<Record<DriveErrorCode, string>> = {
     'a drive must be one file system, because files are renamed between .minio.sys and the buckets: move the data of ' +
     'any mount, subvolume, dataset or project quota below the drive into an ordinary directory; with mergerfs, set ' +
     'ignorepponrename=true',
+  'out-of-files': 'the server has too many open files: raise the open file limit (ulimit -n, LimitNOFILE, fs.file-max)',
+  'out-of-memory': 'the server is out of memory: add memory, or lower `api requests_max`',
   'drive-faulty': 'look for I/O errors in the kernel log and check the drive',
 };
 

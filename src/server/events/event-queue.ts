@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
-import { errorCode, mapParallel } from '../../shared/base/index.js';
+import { mapParallel, shortageOf } from '../../shared/base/index.js';
 import { QueueHome } from './queue-home.js';
 
 /** These use a third less CPU time than those of fs/promises. */
@@ -19,8 +19,6 @@ const ENDING = '.event';
 /** Events that are also cached in memory, so a target that keeps up causes no disk reads. */
 const AT_HAND_MAX = 1000;
 const READ_AT_ONCE = 64;
-/** Read errors that say nothing about the file. */
-const TRANSIENT: readonly unknown[] = ['EMFILE', 'ENFILE', 'ENOMEM'];
 const TRANSIENT_RETRY_MS = 250;
 
 /** An entry of a queue. */
@@ -145,7 +143,7 @@ export class EventQueue<E extends QueueRecord> {
       try {
         return this.parse(await this.home.read(join(this.folder, name), (filePath) => readFile(filePath, 'utf8')));
       } catch (error) {
-        if (!TRANSIENT.includes(errorCode(error))) return undefined;
+        if (shortageOf(error) === undefined) return undefined;
       }
       await sleep(TRANSIENT_RETRY_MS, undefined, { ref: false });
     }

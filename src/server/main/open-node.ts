@@ -17,9 +17,10 @@ import {
   type ListenAddress,
   type Listener,
 } from '../../shared/net/index.js';
-import { Traffic } from '../s3/index.js';
+import { Traffic, type Admission } from '../s3/index.js';
 import { findFsDrive, type FsDrive } from '../../engine/store/index.js';
 import type { Closing } from './closing.js';
+import { openRequestQueue } from './endpoints/request-limits.js';
 import type { RequestRouter } from './endpoints/request-router.js';
 import type { S3Settings } from './endpoints/s3.js';
 import { openNodeDeployment, type DeploymentSettings } from './node/deployment.js';
@@ -99,6 +100,7 @@ export interface OpenNode {
   readonly log: RecentLog;
   readonly tracer: Tracer;
   readonly traffic: Traffic;
+  readonly admission: Admission;
 }
 
 function s3Settings(config: ServerConfig): S3Settings {
@@ -200,5 +202,6 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
     log,
     tracer,
     traffic,
+    admission: openRequestQueue(served, layout),
   };
 }

@@ -248,7 +248,7 @@ async function openServices(
   // Workers release the requests that they hold, so the event and audit targets must be open by now.
   await workers?.serve(
     { layout, standardClass, reducedClass, allowRootDrive, endpoint, storedSettings: served.atStart.stored },
-    { opened, drives, locker, store, announceBucket, targets, replication, sites },
+    { opened, drives, locker, store, announceBucket, targets, replication, sites, admission: node.admission },
   );
 
   const { asked, admin } = openAdminApi(config, node, front, {
@@ -337,6 +337,7 @@ async function openEndpoints(
     events,
     replication,
     proxy: replication.proxy,
+    admission: node.admission,
     sites,
     deploymentId: deployment.id,
     defer: (close) => services.defer(close),

@@ -1,5 +1,5 @@
 /** S3Error, and the conversion of every other failure to one. */
-import { StorageError, type StorageErrorCode } from '../../shared/base/index.js';
+import { shortageOf, StorageError, type StorageErrorCode } from '../../shared/base/index.js';
 import { ReplicationError } from '../replication/index.js';
 import { isNewBucketName } from '../../engine/store/index.js';
 import { S3_ERRORS, type S3ErrorCode } from './error-table.js';
@@ -23,6 +23,8 @@ const storageRows: Record<StorageErrorCode, S3ErrorCode> = {
   'file-cross-device': 'InternalError',
   'frame-corrupt': 'InternalError',
   'metadata-corrupt': 'InternalError',
+  'out-of-files': 'SlowDown',
+  'out-of-memory': 'SlowDown',
   'bucket-not-found': 'NoSuchBucket',
   'bucket-exists': 'BucketAlreadyOwnedByYou',
   'bucket-not-empty': 'BucketNotEmpty',
@@ -135,6 +137,25 @@ export class S3Error extends Error {
   }
 }
 
+/** What an overloaded server has run out of, and the remedy for its log. */
+export const OVERLOADS = {
+  requests_max: 'the limit `api requests_max` is reached; raise it, or set it to 0 to derive it from the machine',
+  memory: 'too little memory for more requests; add memory, or raise MTS_MEMORY_BUDGET if the machine has enough',
+  files: 'too many open files; raise the open file limit (ulimit -n, LimitNOFILE)',
+} as const;
+export type Resource = keyof typeof OVERLOADS;
+
+export class OverloadError extends S3Error {
+  constructor(
+    readonly resource: Resource,
+    cause?: unknown,
+  ) {
+    // An idle connection would keep its file descriptor.
+    const headers = { 'Retry-After': '1', ...(resource === 'files' && { Connection: 'close' }) };
+    super('SlowDown', undefined, { cause, headers, reason: `The server is overloaded: ${OVERLOADS[resource]}.` });
+  }
+}
+
 /** @param reason one sentence for traces and the audit log */
 export const accessDenied = (reason: string): S3Error => new S3Error('AccessDenied', undefined, { reason });
 
@@ -159,6 +180,9 @@ export function toS3Error(error: unknown): S3Error {
     cause = cause.cause;
   }
   if (error instanceof ReplicationError) return new S3Error(error.code, error.message);
+  const isServerError = !(error instanceof StorageError) || [500, 503].includes(S3_ERRORS[codeOf(error)].status);
+  const shortage = isServerError ? shortageOf(error) : undefined;
+  if (shortage !== undefined) return new OverloadError(shortage, error);
   if (!(error instanceof StorageError)) return new S3Error('InternalError', undefined, { cause: error });
   return new S3Error(codeOf(error), messageOf(error), {
     cause: error,

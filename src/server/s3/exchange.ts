@@ -5,7 +5,8 @@ import type { CorsRule } from '../../shared/bucket/index.js';
 import { auditRecord } from '../events/index.js';
 import type { Requester } from '../iam/index.js';
 import { clientOf } from '../../shared/net/index.js';
-import { recordedText, S3Error } from './errors.js';
+import type { Ticket } from './admission.js';
+import { OverloadError, recordedText, S3Error } from './errors.js';
 import type { Deletion, S3Response } from './handler.js';
 import type { OperationName } from './operations.js';
 import { fileTransferOf } from './request/file-transfer.js';
@@ -25,6 +26,8 @@ export class Exchange {
   requester: (Pick<Requester, 'accessKey' | 'user'> & Partial<Requester>) | undefined;
   /** The results of a multi-object delete. */
   deletions: readonly Deletion[] = [];
+  /** Set once the request has asked for admission. */
+  ticket: Ticket | undefined;
   /** What went wrong, if anything did. */
   error: unknown;
   /** The bucket's CORS rules, if it has any and the request has an Origin header. */
@@ -66,6 +69,7 @@ export class Exchange {
         isCanceled: this.sent === undefined && !(this.error instanceof S3Error),
       });
     } else if (this.error instanceof S3Error) traffic.reject(rejectionOf(this.error));
+    if (this.error instanceof OverloadError) traffic.overload(this.error.resource);
     if (tracer.wants('http')) this.#trace(operation, target, clock, tracer);
     if (tracer.wants('request')) this.#record(operation, target, clock, tracer);
   }

@@ -7,7 +7,7 @@ import { isStorageError, type Tracer } from '../../shared/base/index.js';
 import type { CompressionRules } from '../../engine/content/index.js';
 import type { EventSource, EventDispatcher } from '../events/index.js';
 import { SITE_ACCESS_KEY, type Authority, type Requester } from '../iam/index.js';
-import { clientOf } from '../../shared/net/index.js';
+import { ClientDisconnected, clientOf } from '../../shared/net/index.js';
 import { AccessLog } from './access-log/access-log.js';
 import { Access } from './access/access.js';
 import { bucketPolicyFor } from './access/bucket-policies.js';
@@ -15,12 +15,13 @@ import { neededFor } from './access/needed-actions.js';
 import { requirePermissions, type Permission } from './access/permission.js';
 import { RevocationWatch, type WatchedRequest } from './access/revocation.js';
 import { requireMemberSite } from './access/site-sender.js';
+import type { Admission, Ticket } from './admission.js';
 import { corsRulesOf, isPreflight, preflight } from './response/cors.js';
 import { publishEvent } from './response/events.js';
 import type { S3Context, S3Response } from './handler.js';
 import { Responder, type ResponderOptions } from './response/responder.js';
 import { HandlerRequest, type Publisher } from './handler-request.js';
-import { accessDenied, S3Error } from './errors.js';
+import { accessDenied, OverloadError, S3Error } from './errors.js';
 import { Exchange } from './exchange.js';
 import { readForm } from './form/reader.js';
 import { acceptForm, isForm } from './form/upload.js';
@@ -30,6 +31,7 @@ import { actionsOf, type OperationName } from './operations.js';
 import { checkBucketName, checkKey } from './parameters/values.js';
 import { formParameters } from './parameters/write.js';
 import { payloadKind, RequestBody } from './request/body.js';
+import { fileTransferOf } from './request/file-transfer.js';
 import { refuseRepeatedHeaders, restoreHoistedHeaders } from './request/headers.js';
 import { parseTarget, Query, type RequestTarget } from './request/query.js';
 import { header, type Identity, type RawRequest } from './request/request.js';
@@ -55,6 +57,8 @@ interface S3HandlerOptions extends ResponderOptions, Omit<S3Context, 'encryptsAl
   readonly authority: Authority;
   /** Base domains for virtual-hosted-style requests: MINIO_DOMAIN. */
   readonly domains?: readonly string[] | undefined;
+  /** Default: no limit on concurrent requests. */
+  readonly admission?: Admission | undefined;
   /** Request counters. */
   readonly traffic: Traffic;
   /** Receives every request while it has subscribers. */
@@ -152,8 +156,11 @@ class S3Handler {
         : await (exchange.isWebsite ? this.#handleWebsite(request, exchange) : this.#handle(request, exchange));
       await this.#responder.send(exchange, answer);
     } catch (error) {
+      // A refused client must not keep its place while its body is discarded.
+      exchange.ticket?.leave();
       await this.#responder.fail(request, exchange, error);
     } finally {
+      exchange.ticket?.leave();
       exchange.end(request.target, clock, traffic, tracer);
       this.#accessLog.note(exchange, request.target);
     }
@@ -177,7 +184,7 @@ class S3Handler {
 
   #handle(raw: RawRequest, exchange: Exchange): Promise<S3Response> | S3Response {
     const { target } = raw;
-    const { message, response } = exchange;
+    const { message } = exchange;
     refuseRepeatedHeaders(raw);
     if (isForm(raw)) return this.#receiveForm(raw, exchange);
     if (isStsRequest(raw)) return this.#receiveSts(raw, exchange);
@@ -194,6 +201,43 @@ class S3Handler {
     const operation = route(raw.method, target, message.headers);
     exchange.begin(operation, raw.target.bucket, this.#options.traffic);
     if (target.bucket !== '') checkBucketName(target.bucket);
+    const admitted = this.#admit(exchange);
+    return admitted === undefined
+      ? this.#run(raw, exchange, operation, verified)
+      : admitted.then(() => this.#run(raw, exchange, operation, verified));
+  }
+
+  /**
+   * Returns a promise if the request must wait. Event listeners would keep their places forever. SFTP has its own limits,
+   * and a session with open files would wait for itself. A website request keeps one place for all of its reads.
+   */
+  #admit(exchange: Exchange): Promise<void> | undefined {
+    const { operation, message, response } = exchange;
+    const isListener = operation === 'ListenNotification' || operation === 'ListenBucketNotification';
+    if (isListener || fileTransferOf(message) !== undefined) return undefined;
+    const ticket = (exchange.ticket ??= this.#options.admission?.enter());
+    return ticket?.refusal === undefined ? undefined : this.#wait(ticket, response);
+  }
+
+  async #wait({ refusal, leave }: Ticket, response: ServerResponse): Promise<void> {
+    const { traffic } = this.#options;
+    traffic.queued++;
+    response.once('close', leave);
+    const resource = await refusal;
+    response.off('close', leave);
+    traffic.queued--;
+    if (response.destroyed) throw new ClientDisconnected('The client disconnected while its request was queued');
+    if (resource !== undefined) throw new OverloadError(resource);
+  }
+
+  #run(
+    raw: RawRequest,
+    exchange: Exchange,
+    operation: OperationName,
+    verified: Verified | undefined,
+  ): Promise<S3Response> | S3Response {
+    const { target } = raw;
+    const { message, response } = exchange;
     const who = this.#requesterOf(raw, verified?.identity);
     exchange.requester = who;
     const permission = this.#access.of(raw, operation, who);
@@ -296,6 +340,7 @@ class S3Handler {
     try {
       const upload = await withSignerLookup(this.#options.authority, () => acceptForm(raw, form, this.#authContext()));
       exchange.begin('PostObject', raw.target.bucket, this.#options.traffic);
+      await this.#admit(exchange);
       const who = this.#requesterOf(upload.raw, upload.identity);
       exchange.requester = who;
       const permission = this.#access.of(upload.raw, 'PostObject', who);

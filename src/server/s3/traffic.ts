@@ -3,6 +3,7 @@
  * request takes a few additions; reports are computed on demand.
  */
 import { getOrInsert } from '../../shared/base/index.js';
+import type { Resource } from './errors.js';
 import type { OperationName } from './operations.js';
 
 /**
@@ -35,7 +36,9 @@ export interface TrafficReport {
   readonly operations: Readonly<Record<string, OperationCounts>>;
   readonly buckets: Readonly<Record<string, Readonly<Record<string, OperationCounts>>>>;
   readonly rejected: Readonly<Record<Rejection, number>>;
-  /** Requests that wait while the service is frozen. */
+  /** Requests refused for lack of each resource. Nodes of 0.4 do not report them. */
+  readonly overloaded?: Readonly<Record<Resource, number>> | undefined;
+  /** Requests that wait for admission, or while the service is frozen. */
   readonly waiting: number;
 }
 
@@ -80,7 +83,12 @@ interface Served {
   readonly isCanceled: boolean;
 }
 
+const noOverloads = (): Record<Resource, number> => ({ requests_max: 0, memory: 0, files: 0 });
+
 export class Traffic {
+  /** Requests that wait for admission. */
+  queued = 0;
+  readonly #overloaded = noOverloads();
   readonly #operations = new Map<OperationName, OperationCounts>();
   readonly #buckets = new Map<string, Map<OperationName, OperationCounts>>();
   readonly #rejected: Record<Rejection, number> = { auth: 0, header: 0, timestamp: 0, invalid: 0 };
@@ -112,7 +120,11 @@ export class Traffic {
     this.#rejected[reason]++;
   }
 
-  report(waiting = 0): TrafficReport {
+  overload(resource: Resource): void {
+    this.#overloaded[resource]++;
+  }
+
+  report(frozen = 0): TrafficReport {
     const buckets = new Map([...this.#buckets].map(([bucket, operations]) => [bucket, named(operations)]));
     for (const { operation, bucket } of this.#inflight) {
       if (bucket === '') continue;
@@ -124,7 +136,8 @@ export class Traffic {
       operations: named(this.#operations),
       buckets: Object.fromEntries(buckets),
       rejected: { ...this.#rejected },
-      waiting,
+      overloaded: { ...this.#overloaded },
+      waiting: frozen + this.queued,
     };
   }
 }
@@ -133,14 +146,18 @@ export class Traffic {
 export function sumTraffic(reports: readonly TrafficReport[]): TrafficReport {
   const buckets = new Set(reports.flatMap((report) => Object.keys(report.buckets)));
   const rejected = { auth: 0, header: 0, timestamp: 0, invalid: 0 };
-  for (const report of reports)
+  const overloaded = noOverloads();
+  for (const report of reports) {
     for (const reason of Object.keys(rejected) as Rejection[]) rejected[reason] += report.rejected[reason];
+    for (const name of Object.keys(overloaded) as Resource[]) overloaded[name] += report.overloaded?.[name] ?? 0;
+  }
   return {
     operations: sumOperations(reports.map(({ operations }) => operations)),
     buckets: Object.fromEntries(
       [...buckets].map((bucket) => [bucket, sumOperations(reports.map((report) => report.buckets[bucket] ?? {}))]),
     ),
     rejected,
+    overloaded,
     waiting: reports.reduce((sum, { waiting }) => sum + waiting, 0),
   };
 }
@@ -172,13 +189,14 @@ function noCounts(): OperationCounts {
 }
 
 /** The report of a process that has exited, with no requests in flight. */
-export function endedTraffic({ operations, buckets, rejected }: TrafficReport): TrafficReport {
+export function endedTraffic({ operations, buckets, rejected, overloaded }: TrafficReport): TrafficReport {
   const idle = (all: TrafficReport['operations']): TrafficReport['operations'] =>
     Object.fromEntries(Object.entries(all).map(([name, counts]) => [name, { ...counts, inflight: 0 }]));
   return {
     operations: idle(operations),
     buckets: Object.fromEntries(Object.entries(buckets).map(([bucket, all]) => [bucket, idle(all)])),
     rejected,
+    overloaded,
     waiting: 0,
   };
 }

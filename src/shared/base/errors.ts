@@ -22,6 +22,8 @@ const DRIVE_ERROR_CODES = [
   'file-cross-device',
   'frame-corrupt',
   'metadata-corrupt',
+  'out-of-files',
+  'out-of-memory',
 ] as const;
 export type DriveErrorCode = (typeof DRIVE_ERROR_CODES)[number];
 

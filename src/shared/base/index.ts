@@ -30,6 +30,7 @@ export * from './revalidated.js';
 export * from './sanitize.js';
 export * from './shared-memory.js';
 export * from './shared-ranges.js';
+export * from './shortage.js';
 export * from './signing-key.js';
 export * from './sizes.js';
 export * from './slots.js';

@@ -17,7 +17,7 @@ export interface Edit {
   readonly stored: StoredSettings;
   /** The edited targets. */
   readonly targets: readonly ConfigTarget[];
-  /** Settings that were set but that this server does not apply, such as `api requests_max`. */
+  /** Settings that were set but that this server does not apply, such as `api list_quorum`. */
   readonly idle: readonly string[];
 }
 

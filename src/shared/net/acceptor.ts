@@ -17,7 +17,5 @@ export async function acceptConnections(address: ListenAddress, take: (socket: S
     take(socket);
   });
   await bind(server, address);
-  // A failed accept, as without a free file descriptor, concerns one connection.
-  server.on('error', () => undefined);
   return { port: (server.address() as AddressInfo).port, close: () => void server.close() };
 }

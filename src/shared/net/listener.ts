@@ -87,7 +87,8 @@ export function bind(server: NetServer, { host, port, flag = '--address ' }: Lis
     const onError = (error: NodeJS.ErrnoException): void => reject(listenFailure(error, host, port, flag));
     server.once('error', onError);
     server.listen({ port, ...(host !== undefined && { host }), backlog: 1024 }, () => {
-      server.off('error', onError);
+      // A failed accept, as without a free file descriptor, concerns one connection.
+      server.off('error', onError).on('error', () => undefined);
       resolve();
     });
   });

@@ -36,9 +36,9 @@ const originFor = async (origin: string): Promise<string | null> =>
 it('take effect immediately and persist across a restart', async () => {
   const allowed = 'https://app.example.com';
   expect(await originFor('https://other.example.com')).toBe('https://other.example.com');
-  expect(await configuration.set(`api cors_allow_origin=${allowed} requests_max=50`)).toEqual({
+  expect(await configuration.set(`api cors_allow_origin=${allowed} requests_max=50 list_quorum=auto`)).toEqual({
     isApplied: true,
-    idle: ['api requests_max'],
+    idle: ['api list_quorum'],
   });
   const origins = (): Promise<(string | null)[]> =>
     Promise.all([originFor(allowed), originFor('https://other.example.com')]);

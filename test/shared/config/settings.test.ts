@@ -93,8 +93,8 @@ describe('a configuration line', () => {
   });
 
   it('is reported if this server ignores it', () => {
-    expect(setLines({}, 'api requests_max=5 root_access=on').idle).toEqual(['api requests_max']);
-    expect(setLines({}, 'api requests_max=0').idle).toEqual([]);
+    expect(setLines({}, 'api list_quorum=auto root_access=on').idle).toEqual(['api list_quorum']);
+    expect(setLines({}, 'api list_quorum=strict').idle).toEqual([]);
   });
 });
 

@@ -2,7 +2,7 @@
  * A drive in a local directory. The calls run in a thread; this side packs the calls of one turn of the event loop into
  * one message, enforces their deadlines, and tracks the drive's state.
  */
-import { Slots, type Tracer } from '../../../shared/base/index.js';
+import { shortageOf, Slots, type Tracer } from '../../../shared/base/index.js';
 import { arenaMemory } from '../../../shared/erasure/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { DriveCalls } from '../call-meter.js';
@@ -69,6 +69,7 @@ export class LocalDrive implements Drive {
   readonly #stagingDeletes = new Slots(STAGING_DELETES_MAX);
   readonly #isReadOnly: boolean;
   #retrying: Promise<void> | undefined;
+  #lastInfo: DriveInfo | undefined;
   #lastNumber = 0;
 
   /** Starts the drive's thread. Until the directory exists, calls fail with `drive-not-found`. */
@@ -102,12 +103,22 @@ export class LocalDrive implements Drive {
   }
 
   async info(): Promise<DriveInfo> {
-    const { refusesWrites: found, ...info } = await this.#link.call('info', []);
+    const { refusesWrites: found, ...info } = await this.#readInfo();
     if (this.#isReadOnly) return info;
     if (found === undefined && this.#link.writeRejection !== undefined && info.freeBytes >= RETRY_FREE_BYTES)
       await (this.#retrying ??= this.#retryWrite().finally(() => (this.#retrying = undefined)));
     const refusesWrites = found ?? this.#link.writeRejection;
     return refusesWrites === undefined ? info : { ...info, refusesWrites };
+  }
+
+  /** Health checks take a failure of this call for an offline drive, so an overloaded process repeats the last result. */
+  async #readInfo(): Promise<DriveInfo> {
+    try {
+      return (this.#lastInfo = await this.#link.call('info', []));
+    } catch (error) {
+      if (shortageOf(error) === undefined || this.#lastInfo === undefined || this.state !== 'online') throw error;
+      return this.#lastInfo;
+    }
   }
 
   /** Only a write shows that a drive takes writes again, and requests avoid a drive that refuses them. */

@@ -5,7 +5,13 @@ import { useDirectIo } from '../../../engine/drive/index.js';
 import type { EventDispatcher } from '../../events/index.js';
 import { policyWarnings, type Authority, type PolicyListener } from '../../iam/index.js';
 import type { TargetProxy, Replication } from '../../replication/index.js';
-import { createS3Handler, type S3RequestHandler, type SiteChecks, type Traffic } from '../../s3/index.js';
+import {
+  createS3Handler,
+  type Admission,
+  type S3RequestHandler,
+  type SiteChecks,
+  type Traffic,
+} from '../../s3/index.js';
 import type { Store } from '../../../engine/store/index.js';
 import type { CacheSync } from '../node/cache-sync.js';
 import type { IdentitySettings } from '../node/identities.js';
@@ -37,6 +43,8 @@ interface Tools {
   readonly onPolicy?: PolicyListener | undefined;
   readonly events: EventDispatcher;
   readonly replication?: Replication;
+  /** Absent for the server's own requests. */
+  readonly admission?: Admission;
   readonly sites?: SiteChecks;
   readonly proxy?: TargetProxy;
   readonly deploymentId: string;

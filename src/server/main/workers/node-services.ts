@@ -4,9 +4,11 @@ import { serveDrives } from '../../../engine/drive/index.js';
 import type { EventTargets } from '../../events/index.js';
 import type { PeerService } from '../../../shared/net/index.js';
 import type { Replication } from '../../replication/index.js';
+import type { Admission } from '../../s3/index.js';
 import type { Sites } from '../../sites/index.js';
 import type { RecordedChange, Store } from '../../../engine/store/index.js';
 import type { NodeDrives } from '../node/drives.js';
+import { serveAdmission } from './node-admission.js';
 import { serveNotices } from './node-notices.js';
 import { serveQuotas } from './node-quotas.js';
 
@@ -20,15 +22,17 @@ export interface NodeContext {
   readonly targets: EventTargets;
   readonly replication: Replication;
   readonly sites: Sites;
+  readonly admission: Admission;
 }
 
 export function serveWorkers(
   service: PeerService,
-  { opened, drives, locker, store, announceBucket, targets, replication, sites }: NodeContext,
+  { opened, drives, locker, store, announceBucket, targets, replication, sites, admission }: NodeContext,
 ): void {
   // Serves the drives of all nodes. Workers name them as on the command line.
   serveDrives(service, { find: opened.findDrive, openUnattached: (name) => drives.openUnattached(name) });
   serveNodeLocks(service, locker, () => store.reported.changed());
+  serveAdmission(service, admission);
   serveQuotas(service, store.quotas);
   service.handle('bucket.changed', async ({ payload }) => {
     store.forgetBucket(payload as string);

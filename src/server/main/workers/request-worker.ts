@@ -44,6 +44,7 @@ import { Closing } from '../closing.js';
 import { FreezeGate } from '../endpoints/gate.js';
 import { isHealthPath } from '../endpoints/health.js';
 import { openEventDispatcher } from '../endpoints/events.js';
+import { openRequestQueue } from '../endpoints/request-limits.js';
 import { openS3 } from '../endpoints/s3.js';
 import { regionIn } from '../settings/index.js';
 import { CacheSync } from '../node/cache-sync.js';
@@ -62,6 +63,7 @@ import type {
   WorkerSettings,
   WorkerStatus,
 } from './messages.js';
+import { nodeAdmission } from './node-admission.js';
 import { NODE_NAME, removeSocket } from './node-endpoint.js';
 import { nodeNotices } from './node-notices.js';
 import { nodeQuotas } from './node-quotas.js';
@@ -227,6 +229,7 @@ export class RequestWorker implements WorkerCalls {
         deploymentId: this.#opened.deployment.id,
         instanceId: settings.instanceId,
       }),
+      admission: nodeAdmission(node, openRequestQueue(served, deployment.layout)),
       sites: workerSites(node),
       deploymentId: this.#opened.deployment.id,
       events,

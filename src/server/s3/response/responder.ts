@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { Clock, Log, Random } from '../../../shared/base/index.js';
 import { ClientDisconnected } from '../../../shared/net/index.js';
-import { reasonsOf, toS3Error } from '../errors.js';
+import { OverloadError, OVERLOADS, reasonsOf, toS3Error } from '../errors.js';
 import type { Exchange } from '../exchange.js';
 import type { S3Response } from '../handler.js';
 import { drain, hasUnreadBody } from '../request/drain.js';
@@ -81,7 +81,15 @@ export class Responder {
     const s3Error = toS3Error(error);
     exchange.error = s3Error;
     const { bucket, key, rawPath } = request.target;
-    if (s3Error.status >= 500 && s3Error.status !== 501) {
+    if (s3Error instanceof OverloadError) {
+      const { resource, cause } = s3Error;
+      // The message is the same for all requests, so that the log limits its rate.
+      this.#options.log.warn(`the server is overloaded and refuses requests: ${OVERLOADS[resource]}`, {
+        resource,
+        requestId,
+        ...(cause instanceof Error && { cause: reasonsOf(cause) }),
+      });
+    } else if (s3Error.status >= 500 && s3Error.status !== 501) {
       const { cause: error } = s3Error;
       // Expected errors are explained by their messages; unexpected ones need a stack trace.
       const cause =

@@ -22,7 +22,7 @@ export interface SettingsHelp {
 export interface Applied {
   /** False if the server needs a restart. */
   readonly isApplied: boolean;
-  /** Settings that were stored but have no effect: `api requests_max`. */
+  /** Settings that were stored but have no effect: `api list_quorum`. */
   readonly idle: readonly string[];
 }
 

@@ -13,11 +13,22 @@ export const REGION = subsystem('region', 'region (MinIO until 2021)', { isForme
 ]);
 
 export const API = subsystem('api', 'S3 API', { isLive: true }, [
-  idle('requests_max', 'number', '0', 'maximum number of concurrent requests; 0 derives it from memory'),
-  idle('requests_deadline', 'duration', '10s', 'timeout for queued requests (MinIO until 2024)', {
-    isFormer: true,
-    isHiddenIfDefault: true,
-  }),
+  setting(
+    'requests_max',
+    'number',
+    '0',
+    'maximum number of concurrent S3 requests, divided among the nodes; 0 derives it from memory and the open file limit',
+  ),
+  setting(
+    'requests_deadline',
+    'duration',
+    '10s',
+    'longest wait of a request beyond `requests_max`, up to 10m (MinIO until 2024)',
+    {
+      isFormer: true,
+      isHiddenIfDefault: true,
+    },
+  ),
   idle('cluster_deadline', 'duration', '10s', 'timeout for cluster health checks'),
   setting('cors_allow_origin', 'csv', '*', 'comma-separated origins allowed by CORS'),
   idle('remote_transport_deadline', 'duration', '2h', 'timeout for requests to other deployments'),

@@ -5,7 +5,7 @@
 import { closeSync, openSync, readFileSync, readSync, statSync, type Stats } from 'node:fs';
 import { constants } from 'node:os';
 
-import { StorageError } from '../../../../shared/base/index.js';
+import { shortageOf, StorageError } from '../../../../shared/base/index.js';
 import { encodeOldFolder, SYSTEM_VOLUME } from '../../../../shared/format/index.js';
 import { fileSystemAt, UNKNOWN_FILE_SYSTEM, type FileSystem } from '../../../../shared/platform/index.js';
 import type { DriveState } from '../../drive.js';
@@ -283,7 +283,7 @@ export class DriveRoot {
 
   #unreadable(error: unknown, action: string): Identity {
     const failure = driveFailure(error, action, this.path);
-    if (!(failure instanceof StorageError)) throw failure;
+    if (!(failure instanceof StorageError) || shortageOf(failure) !== undefined) throw failure;
     return { state: 'faulty', error: new StorageError('drive-faulty', failure.message, { drive: this.path }) };
   }
 }

@@ -8,6 +8,7 @@ import {
   compareKeys,
   keyAfter,
   keyAfterPrefix,
+  shortageOf,
   StorageError,
   unlessStorageError,
 } from '../../../../shared/base/index.js';
@@ -362,6 +363,7 @@ export class Walk {
         ? readObjectMeta(this.root, directory, WHOLE_FILE_BYTES)
         : readObjectMeta(this.root, directory, INDEX_PIECE_BYTES, indexLength);
     } catch (error) {
+      if (shortageOf(error) !== undefined) throw error;
       if (isErrno(error, 'ENOTDIR')) return 'no directory';
       return isErrno(error, 'ENOENT', 'EISDIR', 'ENAMETOOLONG') ? undefined : UNREADABLE;
     }
@@ -381,7 +383,8 @@ export class Walk {
   #resolve(path: string): string | undefined {
     try {
       return this.root.resolve(this.volume, path);
-    } catch {
+    } catch (error) {
+      if (shortageOf(error) !== undefined) throw error;
       return undefined;
     }
   }

@@ -114,7 +114,7 @@ const admission = metricGroup(ofNodes)({
   v2: { endpoints: NODE_ENDPOINTS, prefix: 'minio_s3_requests_', labels: NODE_LABEL },
   v3: { path: '/api/requests', labels: { ...NODE_LABEL, ...S3_TYPE } },
   metrics: [
-    gauge('waiting_total', 'Requests that wait while the service is frozen', (s) => s.waiting),
+    gauge('waiting_total', 'Requests that wait for admission, or while the service is frozen', (s) => s.waiting),
     gauge('incoming_total', 'Requests in flight', (s) => total(s, 'inflight')),
     ...(['auth', 'header', 'timestamp', 'invalid'] as const).map((reason) =>
       counter(`rejected_${reason}_total`, REJECTIONS[reason], (s: TrafficReport) => s.rejected[reason]),
@@ -122,8 +122,25 @@ const admission = metricGroup(ofNodes)({
   ],
 });
 
+const ofResources = perNode(({ traffic }) =>
+  Object.entries(traffic?.overloaded ?? {}).map(([resource, count]) => ({ resource, count })),
+);
+
+const overload = metricGroup(ofResources)({
+  v2: { endpoints: NODE_ENDPOINTS, prefix: 'mts_s3_requests_', labels: { ...NODE_LABEL, resource: (s) => s.resource } },
+  v3: { path: '/api/requests', prefix: 'mts_s3_requests_', labels: { ...NODE_LABEL, resource: (s) => s.resource } },
+  metrics: [
+    counter(
+      'overloaded_total',
+      'Requests refused for lack of a resource: requests_max, memory or files',
+      (s) => s.count,
+    ),
+  ],
+});
+
 export const REQUEST_METRICS = [
   admission,
+  overload,
   ...requestGroups(ofNodes, NODE_LABEL, { endpoints: NODE_ENDPOINTS, prefix: 'minio_s3_' }, '/api/requests'),
   ...requestGroups(
     ofBuckets,

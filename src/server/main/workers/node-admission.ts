@@ -1,0 +1,47 @@
+/**
+ * Admission control with request workers. Memory and file descriptors belong to a process, so each has its own queue.
+ * `requests_max` is the node's, so while it is set, workers use the queue of the main process.
+ */
+import { getOrInsert } from '../../../shared/base/index.js';
+import { PEER_TIMEOUTS, type Caller, type Peer, type PeerService } from '../../../shared/net/index.js';
+import type { Admission, RequestQueue, Ticket } from '../../s3/index.js';
+
+/** The worker's side. Its calls share one connection, so the node handles them in order. */
+export function nodeAdmission(node: Peer, own: RequestQueue): Admission {
+  let lastId = 0;
+  return {
+    enter(): Ticket {
+      const { resource, waitMs } = own.limits;
+      if (resource !== 'requests_max') return own.enter();
+      const id = ++lastId;
+      let left: Promise<unknown> | undefined;
+      return {
+        refusal: node.call('request.enter', id, { deadlineMs: waitMs + PEER_TIMEOUTS.callMs }).then(
+          (isAdmitted) => (isAdmitted === true ? undefined : resource),
+          () => resource,
+        ),
+        leave: () => void (left ??= node.call('request.leave', id).catch(() => undefined)),
+      };
+    },
+  };
+}
+
+/** The node's side. A worker's requests leave when its connection closes. */
+export function serveAdmission(service: PeerService, admission: Admission): void {
+  const held = new WeakMap<Caller, Map<unknown, Ticket>>();
+  const ticketsOf = (caller: Caller): Map<unknown, Ticket> =>
+    getOrInsert(held, caller, () => {
+      const tickets = new Map<unknown, Ticket>();
+      caller.closed.addEventListener('abort', () => tickets.forEach(({ leave }) => leave()));
+      return tickets;
+    });
+  service.handle('request.enter', async ({ caller, payload: id }) => {
+    const ticket = admission.enter();
+    ticketsOf(caller).set(id, ticket);
+    return (await ticket.refusal) === undefined;
+  });
+  service.handle('request.leave', ({ caller, payload: id }) => {
+    ticketsOf(caller).get(id)?.leave();
+    ticketsOf(caller).delete(id);
+  });
+}
