@@ -20,6 +20,8 @@ const ENDING = '.event';
 const AT_HAND_MAX = 1000;
 const READ_AT_ONCE = 64;
 const TRANSIENT_RETRY_MS = 250;
+/** After this time, the queue's disk counts as hung. */
+const WRITE_WAIT_MS = 10_000;
 
 /** An entry of a queue. */
 export interface QueueRecord {
@@ -44,6 +46,7 @@ export class EventQueue<E extends QueueRecord> {
   #count = 0;
   #lastMs = 0;
   #isFailing = false;
+  #isHung = false;
   /** Includes events that were taken but not removed. */
   #kept = 0;
 
@@ -85,7 +88,7 @@ export class EventQueue<E extends QueueRecord> {
     return this.#kept;
   }
 
-  /** Resolves when the event is persisted; false if the queue is full. */
+  /** Resolves when the event is persisted, unless the disk hangs; false if the queue is full. */
   async add(event: E, nowMs: number): Promise<boolean> {
     if (this.#kept >= this.limit) return false;
     this.#kept++;
@@ -96,8 +99,25 @@ export class EventQueue<E extends QueueRecord> {
       this.folder === undefined ? Promise.resolve(false) : this.#write(join(this.folder, name), event.record);
     const queued = { name, event, written };
     if (this.#waiting.push(queued) - this.#taken > AT_HAND_MAX) this.evict(queued);
-    await written;
+    if (!this.#isHung) await this.#unlessHung(written);
     return true;
+  }
+
+  /** One hung disk must not stop the requests that publish events. The writes continue when it responds. */
+  #unlessHung(written: Promise<boolean>): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(() => {
+        resolve();
+        if (this.#isHung) return;
+        this.#isHung = true;
+        this.onStoreFailure(new Error(`the disk did not respond within ${WRITE_WAIT_MS} ms`));
+      }, WRITE_WAIT_MS);
+      void written.then(() => {
+        clearTimeout(timer);
+        this.#isHung = false;
+        resolve();
+      });
+    });
   }
 
   async #write(path: string, text: string): Promise<boolean> {
