@@ -2,7 +2,7 @@
 import { mkdirSync, rmdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 
-import { toError } from '../../../../shared/base/index.js';
+import { shortageOf, toError } from '../../../../shared/base/index.js';
 import { renameSync } from '../../../../shared/platform/index.js';
 import { isErrno, unlessErrno } from '../../failures.js';
 import { pathExists } from './file-steps.js';
@@ -90,7 +90,8 @@ export function linkTarget(
   try {
     root.resolve(volume, path);
     return { volume, path };
-  } catch {
+  } catch (error) {
+    if (shortageOf(error) !== undefined) throw error;
     return undefined;
   }
 }
