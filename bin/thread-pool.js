@@ -17,7 +17,7 @@ function threadPoolSize(args, environment, tasksMax = taskLimit()) {
     (name) => new RegExp(`^\\s*(?:export\\s+)?${name}=(.*)`, 'm').exec(config)?.[1] ?? environment[name] ?? '',
   );
   const drives = driveCount([...args, ...values.join(' ').split(/[\s"']+/)]);
-  const wanted = RESERVED + Math.max(Math.min(16 * drives, 256), 4 * drives);
+  const wanted = RESERVED + Math.max(Math.min(16 * drives, 128), 4 * drives);
   // libuv aborts the process if it cannot start a thread.
   return Math.max(THREADS_MIN, Math.min(wanted, THREADS_MAX, Math.floor(tasksMax / 4)));
 }
