@@ -1,8 +1,11 @@
 /** Admission control: limits the S3 requests that run at once. Further ones wait in order, for a limited time. */
+import type { IncomingMessage } from 'node:http';
 import type { Resource } from './errors.js';
 
 export interface RequestLimits {
   readonly runningMax: number;
+  /** A large upload counts as this many running requests. Default 1. */
+  readonly uploadWeight?: number;
   readonly waitingMax: number;
   readonly waitMs: number;
   /** The resource that `runningMax` follows from. */
@@ -18,8 +21,13 @@ export interface Ticket {
 }
 
 export interface Admission {
-  enter(): Ticket;
+  enter(isLargeUpload?: boolean): Ticket;
 }
+
+const SMALL_BODY_BYTES_MAX = 256 * 1024;
+
+export const hasLargeBody = ({ headers }: IncomingMessage): boolean =>
+  Number(headers['content-length']) > SMALL_BODY_BYTES_MAX || headers['transfer-encoding'] !== undefined;
 
 export class RequestQueue implements Admission {
   #limits: RequestLimits = { runningMax: Infinity, waitingMax: 0, waitMs: 0, resource: 'requests_max' };
@@ -37,9 +45,9 @@ export class RequestQueue implements Admission {
     this.#startWaiting();
   }
 
-  enter(): Ticket {
+  enter(isLargeUpload = false): Ticket {
     const { runningMax, waitingMax, waitMs, resource } = this.#limits;
-    if (this.#runningCount < runningMax) return { leave: this.#occupy() };
+    if (this.#runningCount < runningMax) return { leave: this.#occupy(isLargeUpload) };
     let leave = (): void => undefined;
     const refusal = new Promise<Resource | undefined>((resolve) => {
       if (this.#waiting.size >= waitingMax) return resolve(resource);
@@ -49,7 +57,7 @@ export class RequestQueue implements Admission {
         resolve(outcome);
       };
       const start = (): void => {
-        leave = this.#occupy();
+        leave = this.#occupy(isLargeUpload);
         endWait(undefined);
       };
       leave = () => endWait(this.#limits.resource);
@@ -59,13 +67,14 @@ export class RequestQueue implements Admission {
     return { refusal, leave: () => leave() };
   }
 
-  #occupy(): () => void {
+  #occupy(isLargeUpload: boolean): () => void {
+    const weight = isLargeUpload ? (this.#limits.uploadWeight ?? 1) : 1;
     let isRunning = true;
-    this.#runningCount++;
+    this.#runningCount += weight;
     return () => {
       if (!isRunning) return;
       isRunning = false;
-      this.#runningCount--;
+      this.#runningCount -= weight;
       this.#startWaiting();
     };
   }

@@ -15,7 +15,7 @@ import { neededFor } from './access/needed-actions.js';
 import { requirePermissions, type Permission } from './access/permission.js';
 import { RevocationWatch, type WatchedRequest } from './access/revocation.js';
 import { requireMemberSite } from './access/site-sender.js';
-import type { Admission, Ticket } from './admission.js';
+import { hasLargeBody, type Admission, type Ticket } from './admission.js';
 import { corsRulesOf, isPreflight, preflight } from './response/cors.js';
 import { publishEvent } from './response/events.js';
 import type { S3Context, S3Response } from './handler.js';
@@ -215,7 +215,7 @@ class S3Handler {
     const { operation, message, response } = exchange;
     const isListener = operation === 'ListenNotification' || operation === 'ListenBucketNotification';
     if (isListener || fileTransferOf(message) !== undefined) return undefined;
-    const ticket = (exchange.ticket ??= this.#options.admission?.enter());
+    const ticket = (exchange.ticket ??= this.#options.admission?.enter(hasLargeBody(message)));
     return ticket?.refusal === undefined ? undefined : this.#wait(ticket, response);
   }
 

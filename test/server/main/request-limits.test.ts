@@ -26,6 +26,16 @@ it.each([256, 1024, 20_000])('keeps running and waiting requests within %i open 
   }
 });
 
+it.each([4096, 1_048_576])('admits 200 large uploads in a 512 MB container with %i files, but not 250', (filesMax) => {
+  const queue = new RequestQueue();
+  queue.setLimits(limitsOf({ budgetBytes: 512e6 / 6, filesMax }));
+  for (let round = 0; round < 2; round++) {
+    const tickets = Array.from({ length: 250 }, () => queue.enter(true));
+    expect(tickets.findIndex(({ refusal }) => refusal !== undefined)).toBeGreaterThanOrEqual(200);
+    for (const { leave } of tickets) leave();
+  }
+});
+
 it('starts waiting requests in order, and refuses those beyond the queue at once', async () => {
   const queue = new RequestQueue();
   queue.setLimits({ runningMax: 1, waitingMax: 2, waitMs: 600_000, resource: 'memory' });

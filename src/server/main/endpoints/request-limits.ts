@@ -9,6 +9,8 @@ import { openFilesMax } from '../process/resources.js';
 
 /** A paused transfer takes about 0.2 MB outside the budget, so all of them take about 1.5 times the budget. */
 const BUDGET_BYTES_PER_REQUEST = 128 * 1024;
+/** A slow upload also holds a block, even if the budget is exhausted. */
+const UPLOAD_WEIGHT = 3;
 /** Descriptors for threads, peers, background work, probes and admin calls. */
 const RESERVED_FILES = 48;
 const RESERVED_FILES_PER_DRIVE_OR_NODE = 8;
@@ -58,5 +60,7 @@ export function requestLimits(settings: Settings, capacity: Capacity): RequestLi
   const configured = Number(settings.text('api.requests_max'));
   if (configured > 0)
     return { ...waiting, runningMax: Math.max(1, Math.floor(configured / nodeCount)), resource: 'requests_max' };
-  return { ...waiting, runningMax: Math.min(byMemory, byFiles), resource: byFiles < byMemory ? 'files' : 'memory' };
+  const runningMax = Math.min(byMemory, byFiles);
+  const uploadWeight = Math.ceil((UPLOAD_WEIGHT * runningMax) / byMemory);
+  return { ...waiting, runningMax, uploadWeight, resource: byFiles < byMemory ? 'files' : 'memory' };
 }

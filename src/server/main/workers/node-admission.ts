@@ -10,9 +10,9 @@ import type { Admission, RequestQueue, Ticket } from '../../s3/index.js';
 export function nodeAdmission(node: Peer, own: RequestQueue): Admission {
   let lastId = 0;
   return {
-    enter(): Ticket {
+    enter(isLargeUpload): Ticket {
       const { resource, waitMs } = own.limits;
-      if (resource !== 'requests_max') return own.enter();
+      if (resource !== 'requests_max') return own.enter(isLargeUpload);
       const id = ++lastId;
       let left: Promise<unknown> | undefined;
       return {
