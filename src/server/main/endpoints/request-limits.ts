@@ -61,6 +61,7 @@ export function requestLimits(settings: Settings, capacity: Capacity): RequestLi
   if (configured > 0)
     return { ...waiting, runningMax: Math.max(1, Math.floor(configured / nodeCount)), resource: 'requests_max' };
   const runningMax = Math.min(byMemory, byFiles);
-  const uploadWeight = Math.ceil((UPLOAD_WEIGHT * runningMax) / byMemory);
+  // Quarters add up without rounding errors.
+  const uploadWeight = Math.max(1, Math.ceil((4 * UPLOAD_WEIGHT * runningMax) / byMemory) / 4);
   return { ...waiting, runningMax, uploadWeight, resource: byFiles < byMemory ? 'files' : 'memory' };
 }
