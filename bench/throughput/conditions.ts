@@ -136,7 +136,9 @@ export async function realCluster(context: BenchContext): Promise<void> {
     minio === undefined ? undefined : await startCluster({ ...layout, minio, env: MINIO_TIMEOUTS }, delays.launch);
   const subjects = await Promise.all((other ? [mts, other] : [mts]).map(entryOf));
   await warmUp(subjects, context);
-  const crowd = { uploads: 10, downloads: 10, paused: 40 };
+  // MinIO's nodes fill some 30 MB of socket buffers for each download. Above net.ipv4.tcp_mem, the kernel that all nodes
+  // share would throttle the connections of both servers.
+  const crowd = { uploads: 10, downloads: 5, paused: 15 };
   for (const [id, load] of loads) {
     if (!table.wants(id)) continue;
     const { row, error } = await compareInCrowd(subjects, crowd, { ...load, warmUpMs: warmUpMs / 5 }, durationMs);
