@@ -7,6 +7,7 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { Agent, request, type ClientRequest, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { S3 as Sdk } from '@aws-sdk/client-s3';
 import { expect, it, onTestFinished } from 'vitest';
 
 import { Configuration } from '../../src/shared/client/configuration/index.js';
@@ -166,6 +167,21 @@ it.each(['1', '2'])('limits a node with %s serving processes to requests_max', a
   await until(() => !workersOf(server).some((pid) => killed.includes(pid)));
   await until(() => send('GET', 'bkt').catch(() => undefined));
   await Promise.all(times(4, hold));
+});
+
+it('refuses a request whose secret key was replaced while it waited', async () => {
+  const { server, hold, set, untilWaiting } = await open(1, {});
+  await server.mts('admin', 'user', 'add', 'srv', 'reader', 'first-secret');
+  await server.mts('admin', 'policy', 'attach', 'srv', 'readwrite', '--user', 'reader');
+  await set('api requests_max=1 requests_deadline=10m');
+  const held = await hold(0);
+  const credentials = { accessKeyId: 'reader', secretAccessKey: 'first-secret' };
+  const sdk = new Sdk({ endpoint: server.url, region: 'us-east-1', forcePathStyle: true, credentials });
+  const listed = sdk.listObjectsV2({ Bucket: 'bkt' });
+  await untilWaiting(1);
+  await server.mts('admin', 'user', 'add', 'srv', 'reader', 'second-secret');
+  held.destroy();
+  await expect(listed).rejects.toMatchObject({ $metadata: { httpStatusCode: 403 } });
 });
 
 it('admits 500 transfers with the budget of a 512 MB container', async () => {

@@ -202,9 +202,13 @@ class S3Handler {
     exchange.begin(operation, raw.target.bucket, this.#options.traffic);
     if (target.bucket !== '') checkBucketName(target.bucket);
     const admitted = this.#admit(exchange);
-    return admitted === undefined
-      ? this.#run(raw, exchange, operation, verified)
-      : admitted.then(() => this.#run(raw, exchange, operation, verified));
+    if (admitted === undefined) return this.#run(raw, exchange, operation, verified);
+    return admitted.then(() => {
+      // The secret key may have been replaced during the wait.
+      const who = this.#requesterOf(raw, verified?.identity);
+      if (who && verified) this.#options.authority.confirm(who, verified.identity.secretKey, sessionToken(raw));
+      return this.#run(raw, exchange, operation, verified);
+    });
   }
 
   /**

@@ -26,6 +26,6 @@ it.each([
 
 it('a server applies the budget of its environment', async () => {
   using _restored = withBudget(256);
-  await using _server = await AccessServer.start({ MTS_MEMORY_BUDGET: '48MiB' });
+  await AccessServer.start({ MTS_MEMORY_BUDGET: '48MiB' });
   expect(memoryBudget()).toBe(48 * MIB);
 });
