@@ -1,19 +1,25 @@
 /** Reads the bodies of S3 responses. */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
+import { collectAfter } from '../base/index.js';
 import { MessageReader } from '../http/index.js';
+import { Download } from './downloads.js';
+import { interruption } from './errors.js';
 
 /** Larger than any S3 document: a page of 1,000 keys of 1,024 bytes, all escaped, stays below 8 MiB. */
 const DOCUMENT_BYTES_MAX = 32 * 1024 * 1024;
 /** Admin responses include archives and profiles. */
 const ADMIN_BYTES_MAX = 2 * 1024 * 1024 * 1024;
+const BYTES_PER_COLLECTION = 4 * 1024 * 1024;
 
-const interruptionOf = (body: Readable): Error =>
-  body.errored ?? Object.assign(new Error('aborted'), { code: 'ECONNRESET' });
+const interruptionOf = (body: Readable): Error => body.errored ?? interruption();
 
 /** The chunks of a large response. Each is valid until the next is requested. */
-export const chunksOf = (body: IncomingMessage): AsyncIterable<Uint8Array> =>
-  new MessageReader(body, () => interruptionOf(body));
+export function chunksOf(body: IncomingMessage): AsyncIterable<Uint8Array> {
+  if (body.socket instanceof Download && body.socket.chunks !== undefined) return body.socket.chunks;
+  body.on('data', ({ length }: Buffer) => collectAfter(length, BYTES_PER_COLLECTION));
+  return new MessageReader(body, () => interruptionOf(body));
+}
 
 /** Reads a stream to its end. If it is longer than `limitBytes`, destroys it and resolves to undefined. */
 export function readBytes(body: Readable, limitBytes: number): Promise<Buffer | undefined> {

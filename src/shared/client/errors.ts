@@ -255,3 +255,6 @@ export function connectionError(error: unknown, what: string, isFromSource = fal
       : NETWORK_WORDS[known]) ?? (error instanceof Error && error.message !== '' ? error.message : known);
   return new ConnectionError(`${what}: ${text}`, known, error, isFromSource);
 }
+
+/** The error of `node:http` for a body that ends early. */
+export const interruption = (): Error => Object.assign(new Error('aborted'), { code: 'ECONNRESET' });

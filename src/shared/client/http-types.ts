@@ -45,6 +45,8 @@ export interface HttpRequest {
   readonly signal?: AbortSignal | undefined;
   /** The server may take a long time to respond. */
   readonly isSlow?: boolean | undefined;
+  /** Saves CPU time, but may take a new connection. Only `chunksOf` can read the body of a successful response. */
+  readonly isLargeDownload?: boolean | undefined;
   /** Lets the server refuse the request before the body is sent. */
   readonly expectsContinue?: boolean;
 }

@@ -333,6 +333,7 @@ export class S3Connection {
         headers,
         signal: request.signal,
         isSlow: request.isSlow,
+        isLargeDownload: request.isLargeDownload,
         expectsContinue: this.#expectsContinue && isLarge(body),
         body: isStream ? signed || chunks : body,
       });

@@ -35,6 +35,8 @@ export interface S3Request {
   readonly attempts?: number | undefined;
   /** The server copies data before it responds, so a long silence is not a failure. */
   readonly isSlow?: boolean | undefined;
+  /** See `HttpRequest`. */
+  readonly isLargeDownload?: boolean | undefined;
 }
 
 export interface S3ClientResponse<Body extends Readable = Readable> {

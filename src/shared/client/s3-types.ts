@@ -106,6 +106,8 @@ export interface GetOptions extends VersionChoice {
   readonly partNumber?: number | undefined;
   /** If the server ignores the range, the whole object is returned instead of an error. */
   readonly acceptsWholeObject?: boolean | undefined;
+  /** See `HttpRequest`. */
+  readonly isLargeDownload?: boolean | undefined;
 }
 
 export interface WriteOptions {

@@ -138,7 +138,8 @@ export class S3 extends S3Listings {
 
   /** GetObject. Throws UsageError if the response is not the requested bytes as they are stored. */
   async get(bucket: string, key: string, options: GetOptions = {}): Promise<ObjectBody> {
-    const answer = await this.stream(objectRequest('GET', bucket, key, options));
+    const { isLargeDownload } = options;
+    const answer = await this.stream({ isLargeDownload, ...objectRequest('GET', bucket, key, options) });
     const { headers, body } = answer;
     try {
       const name = `\`${bucket}/${key}\``;

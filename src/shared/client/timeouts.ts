@@ -1,6 +1,8 @@
 /** Ends a request whose server is silent. Time that the client itself takes does not count. */
 import type { ClientRequest, IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
+import type { Writable } from 'node:stream';
+import type { Download } from './downloads.js';
 
 /** The operating system would try for two minutes. */
 const CONNECT_TIMEOUT_MS = 30_000;
@@ -21,34 +23,43 @@ const isClientBusy = ({ isAwaitingSource, response }: Activity): boolean =>
   isAwaitingSource ||
   (response !== undefined && (response.complete || response.readableLength > 0 || response.socket.isPaused()));
 
-export function limitConnecting(outgoing: ClientRequest, socket: Socket, limitMs = CONNECT_TIMEOUT_MS): void {
+export function limitConnecting(exchange: Writable, socket: Socket, limitMs = CONNECT_TIMEOUT_MS): void {
   if (limitMs === 0) return;
-  const timer = setTimeout(() => outgoing.destroy(timedOut('connect')), limitMs);
+  const timer = setTimeout(() => exchange.destroy(timedOut('connect')), limitMs);
   const cancel = (): void => clearTimeout(timer);
   socket.once('encrypted' in socket ? 'secureConnect' : 'connect', cancel).once('close', cancel);
 }
 
 export function limitSilence(outgoing: ClientRequest, limitMs: number, activity: Activity): void {
+  // A request reports only the first timeout of its socket.
   outgoing.setTimeout(limitMs, () => {
-    const { socket } = outgoing;
-    if (socket === null) return;
-    let timer: NodeJS.Timeout | undefined;
-    const onTimeout = (): void => {
-      const traffic = trafficOf(socket);
-      const wasBusy = isClientBusy(activity);
-      const recheck = (): void => {
-        if (wasBusy || isClientBusy(activity) || trafficOf(socket) > traffic) socket.setTimeout(limitMs);
-        else outgoing.destroy(timedOut('read'));
-      };
-      clearTimeout(timer);
-      timer = setTimeout(recheck, Math.min(limitMs / 2, RECHECK_MS_MAX));
-    };
-    // A request reports only the first timeout of its socket.
-    socket.on('timeout', onTimeout);
-    outgoing.once('close', () => {
-      clearTimeout(timer);
-      socket.off('timeout', onTimeout);
-    });
-    onTimeout();
+    if (outgoing.socket !== null) handleTimeouts(outgoing, outgoing.socket, limitMs, () => isClientBusy(activity))();
   });
+}
+
+export function limitDownloadSilence(download: Download, limitMs: number): void {
+  const { connection } = download;
+  const isBusy = (): boolean => connection.socket.connecting || !connection.isWaiting;
+  handleTimeouts(download, connection.socket.setTimeout(limitMs), limitMs, isBusy);
+}
+
+/** Listens to the socket's timeouts until the exchange closes. Returns the listener. */
+function handleTimeouts(exchange: Writable, socket: Socket, limitMs: number, isBusy: () => boolean): () => void {
+  let timer: NodeJS.Timeout | undefined;
+  const onTimeout = (): void => {
+    const traffic = trafficOf(socket);
+    const wasBusy = isBusy();
+    const recheck = (): void => {
+      if (wasBusy || isBusy() || trafficOf(socket) > traffic) socket.setTimeout(limitMs);
+      else exchange.destroy(timedOut('read'));
+    };
+    clearTimeout(timer);
+    timer = setTimeout(recheck, Math.min(limitMs / 2, RECHECK_MS_MAX));
+  };
+  socket.on('timeout', onTimeout);
+  exchange.once('close', () => {
+    clearTimeout(timer);
+    socket.off('timeout', onTimeout);
+  });
+  return onTimeout;
 }

@@ -3,11 +3,11 @@
  * It knows nothing of S3 and retries nothing.
  */
 import * as http from 'node:http';
-import { isIP, type LookupFunction } from 'node:net';
+import { connect, isIP, type LookupFunction, type OnReadOpts, type Socket } from 'node:net';
 import { once, setMaxListeners } from 'node:events';
 import type { SecureContext } from 'node:tls';
 import type { Duplex } from 'node:stream';
-import { InFlightMap, monotonicMs } from '../base/index.js';
+import { getOrInsert, InFlightMap, monotonicMs } from '../base/index.js';
 import {
   addressOptions,
   bareHost,
@@ -20,11 +20,12 @@ import {
   type AddressOptions,
   type Proxy,
 } from '../http/index.js';
+import { Downloads, type Download } from './downloads.js';
 import { ConnectionError, connectionError } from './errors.js';
 import { isAscii, toHeader } from './header-text.js';
 import type { ConnectionOptions, HttpRequest, HttpResponse } from './http-types.js';
 import { dropRepeatedValues, HEAD_BYTES_MAX, isFramingError, repairFraming } from './response-head.js';
-import { limitConnecting, limitSilence, type Activity } from './timeouts.js';
+import { limitConnecting, limitDownloadSilence, limitSilence, type Activity } from './timeouts.js';
 import { describeAnswer, describeRequest } from './trace.js';
 
 /** Connections kept to one server at most; transfers run fewer requests than this at once. */
@@ -71,6 +72,8 @@ export class Transport {
   readonly #links = new WeakMap<URL, Link>();
   /** One for each protocol, and one for each origin behind a proxy. */
   readonly #agents = new Map<string, http.Agent>();
+  /** By origin. */
+  readonly #downloads = new Map<string, Downloads>();
   /** Cancels connections that a proxy has not yet established. */
   #closing: AbortController | undefined;
   #tlsSettings: TlsOptions | undefined;
@@ -116,6 +119,7 @@ export class Transport {
     this.#closing?.abort();
     this.#closing = undefined;
     for (const agent of this.#agents.values()) agent.destroy();
+    for (const downloads of this.#downloads.values()) downloads.close();
   }
 
   #exchange(request: HttpRequest, texts: HttpRequest['headers']): Promise<HttpResponse> {
@@ -140,11 +144,12 @@ export class Transport {
     if (link.agent === undefined)
       Object.assign(options, { createConnection: this.#options.createConnection, defaultPort: 80 });
     return new Promise<HttpResponse>((resolve, reject) => {
-      const outgoing = link.request(options);
+      const isDownload = request.isLargeDownload === true && this.#readsItself(link);
+      const outgoing = isDownload ? this.#download(target.origin, options) : link.request(options);
       outgoing.maxHeadersCount = 0;
       const activity: Activity = { isAwaitingSource: false, response: undefined };
       const { idleTimeoutMs = IDLE_TIMEOUT_MS, slowTimeoutMs = SLOW_TIMEOUT_MS, connectTimeoutMs } = this.#options;
-      limitSilence(outgoing, request.isSlow === true ? slowTimeoutMs : idleTimeoutMs, activity);
+      if (!isDownload) limitSilence(outgoing, request.isSlow === true ? slowTimeoutMs : idleTimeoutMs, activity);
       const isRepaired = link.repeatsFraming;
       outgoing.on('socket', (socket) => {
         if (socket.connecting) limitConnecting(outgoing, socket, connectTimeoutMs);
@@ -185,6 +190,38 @@ export class Transport {
       if (waits) afterContinue(outgoing, write);
       else write();
     });
+  }
+
+  /** Only the agents know proxies, repair headers, and take the name for TLS from a custom `Host` header. */
+  #readsItself({ agent, proxy, repeatsFraming }: Link): boolean {
+    const hasCustomHost = Object.keys(this.#options.customHeaders ?? {}).some((name) => /^host$/i.test(name));
+    return agent !== undefined && proxy === undefined && !repeatsFraming && !hasCustomHost;
+  }
+
+  #download(url: URL, options: RequestOptions): http.ClientRequest {
+    const create = (): Downloads => new Downloads((onread) => this.#connect(url, onread));
+    let download: Download | undefined;
+    const createConnection = (): Duplex => {
+      download = getOrInsert(this.#downloads, url.origin, create).open();
+      const { socket } = download.connection;
+      if (socket.connecting) limitConnecting(download, socket, this.#options.connectTimeoutMs);
+      limitDownloadSilence(download, this.#options.idleTimeoutMs ?? IDLE_TIMEOUT_MS);
+      return download;
+    };
+    const defaultPort = url.protocol === 'https:' ? 443 : 80;
+    const outgoing = http.request({ ...options, agent: undefined, createConnection, defaultPort });
+    if (!outgoing.hasHeader('connection')) outgoing.setHeader('Connection', 'keep-alive');
+    return outgoing.on('close', () => download?.destroy());
+  }
+
+  #connect(url: URL, onread: OnReadOpts): Socket {
+    const { host, port, addressing } = this.#linkTo(url);
+    const options = { host, port, onread, ...addressing, ...(isIP(host) === 0 && { servername: host }) };
+    const socket =
+      url.protocol === 'https:'
+        ? process.getBuiltinModule('node:tls').connect({ ...options, ...this.tlsOptions() })
+        : connect(options);
+    return socket.setNoDelay().setKeepAlive(true, PROBE_AFTER_MS);
   }
 
   #linkTo(url: URL): Link {

@@ -7,3 +7,4 @@ export { secureContextOf, trustedCaCertificates } from './authorities.js';
 export { discardBody, MessageReader } from './message-reader.js';
 export { bareHost, isForwarded, portOf, proxyFor, type Proxy } from './proxy.js';
 export { connectThrough } from './tunnel.js';
+export { ReadingSocket } from './reading-socket.js';

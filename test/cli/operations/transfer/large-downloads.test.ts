@@ -26,6 +26,7 @@ interface Download {
   readonly writeDelaysMs: readonly number[];
   readonly fault: 'none' | 'aborted' | 'disk full' | 'interrupted';
   readonly faultShare: number;
+  readonly isLargeDownload: boolean;
 }
 
 const share = fc.oneof(fc.constant(100), fc.noBias(fc.nat(100))).map((percent) => percent / 100);
@@ -36,6 +37,7 @@ const download = fc.record<Download>({
   writeDelaysMs: fc.array(fc.constantFrom(0, 0, 2, 40), { minLength: 1, maxLength: 5 }),
   fault: fc.noBias(fc.constantFrom('none', 'none', 'none', 'aborted', 'disk full', 'interrupted')),
   faultShare: share,
+  isLargeDownload: fc.boolean(),
 });
 
 const bytesOf = ({ first, size }: Download): Buffer => DATA.subarray(first, first + size);
@@ -62,11 +64,11 @@ beforeAll(() => once(server.listen(0, '127.0.0.1'), 'listening'));
 afterAll(() => server.close().closeAllConnections());
 
 async function check(transport: Transport, wanted: Download): Promise<void> {
-  const { first, size, fault, writeDelaysMs } = wanted;
+  const { first, size, fault, writeDelaysMs, isLargeDownload } = wanted;
   async function* open(): AsyncGenerator<Uint8Array> {
     const origin = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
     const path = `/${encodeURIComponent(JSON.stringify(wanted))}`;
-    const { body } = await transport.send({ method: 'GET', target: { origin, path }, headers: {} });
+    const { body } = await transport.send({ method: 'GET', target: { origin, path }, headers: {}, isLargeDownload });
     try {
       yield* chunksOf(body);
     } finally {

@@ -2,7 +2,7 @@
  * A snapshot of an object: its version or ETag. Every request is conditional, and every response is compared with the
  * snapshot, because not every server honors the condition.
  */
-import { assert, collectAfter } from '../../../../shared/base/index.js';
+import { assert } from '../../../../shared/base/index.js';
 import {
   chunksOf,
   isS3Error,
@@ -23,7 +23,8 @@ import { isSameEtag, listedInstead, stateOfEntry, type ObjectLocation, type Obje
 import { collect, type Source } from './source.js';
 import { storedDigests, type StoredDigest } from './stored-digests.js';
 
-const BYTES_PER_COLLECTION = 4 * 1024 * 1024;
+/** A smaller object saves less time than a new connection can take. */
+const LARGE_BYTES_MIN = 8 * 1024 * 1024;
 
 /** The request that fetches the headers. The body of a GET is kept for the first read of the whole object. */
 export type FirstRequest = 'GET' | 'HEAD';
@@ -111,7 +112,7 @@ export class ObjectSource implements Source {
 
   async read(): Promise<Buffer> {
     const { sizeBytes } = this;
-    assert(sizeBytes !== undefined, 'only a source of known size is read into memory');
+    assert(sizeBytes !== undefined && sizeBytes < LARGE_BYTES_MIN, 'only a small source is read into memory');
     const held = this.#takeHeld();
     if (held !== undefined) {
       try {
@@ -170,9 +171,10 @@ export class ObjectSource implements Source {
   ): Promise<T> {
     const [versionId, { signal }] = [this.#versionId, this.context];
     const headers = isConditional ? { 'if-match': `"${this.state}"` } : {};
+    const isLargeDownload = (this.sizeBytes ?? 0) >= LARGE_BYTES_MIN;
     let answer: T;
     try {
-      answer = await send({ versionId, headers, signal });
+      answer = await send({ versionId, headers, signal, isLargeDownload });
     } catch (error) {
       const isFallback = versionId !== this.location.versionId;
       if (!isS3Error(error) || !(error.status === 412 || (isFallback && !isTransient(error)))) throw error;
@@ -259,7 +261,6 @@ export class ObjectSource implements Source {
     let position = answer.firstByte;
     let final: Uint8Array | undefined;
     for await (const chunk of chunksOf(answer.body)) {
-      collectAfter(chunk.length, BYTES_PER_COLLECTION);
       const start = position;
       position += chunk.length;
       if (position > last + 1 && !endsLater) throw this.#wrongLength();
