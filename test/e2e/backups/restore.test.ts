@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { startServer, type RunningServer } from '../../../src/server/main/index.js';
 import { COLLEAGUE, Programs, sdkOf, TEAM, USER } from '../../support/backups/programs.js';
-import { sampled } from '../../support/soak.js';
+import { sampled, scaled } from '../../support/soak.js';
 
 const TREE = `
   mkdir -p home/ada/.ssh home/ada/empty home/ada/sealed home/team/a/b
@@ -127,17 +127,20 @@ const CHAINS = {
   'a lost folder object': 'mts mirror -a $B/now $B/copy; mts rm $B/copy/private/',
 };
 
-it.each(Object.entries(CHAINS))('keeps a directory private through %s', async (name, script) => {
-  using programs = new Programs({ s3: server });
-  const [s3, Bucket] = [sdkOf(server), name.replaceAll(' ', '-')];
-  await s3.createBucket({ Bucket, ObjectLockEnabledForBucket: true });
-  await programs.shell(
-    'mkdir -p home/private; echo x | tee home/a home/private/file; chmod 750 home; chmod 700 home/private',
-  );
-  for (const line of `mts mirror -a home $B/now; ${script}; mts mirror -a $B/copy ./out`.split('; '))
-    await programs.ok(line.replaceAll('$B', `s3/${Bucket}`));
-  expect(await programs.shell('stat -c %a out out/private out/private/file')).toBe('750\n700\n644\n');
-});
+it.each(Object.entries(CHAINS).slice(0, scaled(3, Infinity)))(
+  'keeps a directory private through %s',
+  async (name, script) => {
+    using programs = new Programs({ s3: server });
+    const [s3, Bucket] = [sdkOf(server), name.replaceAll(' ', '-')];
+    await s3.createBucket({ Bucket, ObjectLockEnabledForBucket: true });
+    await programs.shell(
+      'mkdir -p home/private; echo x | tee home/a home/private/file; chmod 750 home; chmod 700 home/private',
+    );
+    for (const line of `mts mirror -a home $B/now; ${script}; mts mirror -a $B/copy ./out`.split('; '))
+      await programs.ok(line.replaceAll('$B', `s3/${Bucket}`));
+    expect(await programs.shell('stat -c %a out out/private out/private/file')).toBe('750\n700\n644\n');
+  },
+);
 
 it('removes no link, and makes no file writable for all, if --links is forgotten', async () => {
   using programs = new Programs({ s3: server });

@@ -11,6 +11,7 @@ import { LocalDrive } from '../../../src/engine/drive/index.js';
 import { forEachParallel } from '../../../src/shared/base/index.js';
 import { countRoundTrips, startInProcessCluster, type InProcessCluster } from '../../support/cluster/round-trips.js';
 import { keys, makeBucket, put, removeAll } from '../../support/cluster/s3.js';
+import { scaled } from '../../support/soak.js';
 import { until } from '../../support/wait.js';
 
 let cluster: InProcessCluster;
@@ -48,18 +49,22 @@ it('deletes 300 objects in at most six round trips', async () => {
   expect(await keys(node(1), 'plain')).toEqual([]);
 });
 
-it('writes 300 delete markers, and deletes 300 versions, in at most six round trips each', async () => {
-  const Bucket = 'versioned';
-  const list = () => node(1).client.send(new ListObjectVersionsCommand({ Bucket }));
-  await fill(Bucket, names(300), true);
-  expect(await roundTripsOf(Bucket, objects)).toBeLessThanOrEqual(6);
-  const versions = (await list()).Versions!.map(({ Key, VersionId }) => ({ Key, VersionId }));
-  expect(await roundTripsOf(Bucket, versions)).toBeLessThanOrEqual(6);
-  const { Versions = [], DeleteMarkers = [] } = await list();
-  expect([Versions.length, DeleteMarkers.length]).toEqual([0, 300]);
-});
+it(
+  'writes 300 delete markers, and deletes 300 versions, in at most six round trips each',
+  { tags: ['soak'] },
+  async () => {
+    const Bucket = 'versioned';
+    const list = () => node(1).client.send(new ListObjectVersionsCommand({ Bucket }));
+    await fill(Bucket, names(300), true);
+    expect(await roundTripsOf(Bucket, objects)).toBeLessThanOrEqual(6);
+    const versions = (await list()).Versions!.map(({ Key, VersionId }) => ({ Key, VersionId }));
+    expect(await roundTripsOf(Bucket, versions)).toBeLessThanOrEqual(6);
+    const { Versions = [], DeleteMarkers = [] } = await list();
+    expect([Versions.length, DeleteMarkers.length]).toEqual([0, 300]);
+  },
+);
 
-it('completes overlapping requests of 1,000 entries with repeated keys, while a writer holds one key', async () => {
+it('completes overlapping large requests with repeated keys, while a writer holds one key', async () => {
   await fill('overlap', names(40));
   let resume: (() => void) | undefined;
   const resumed = new Promise<void>((resolve) => (resume = resolve));
@@ -77,7 +82,7 @@ it('completes overlapping requests of 1,000 entries with repeated keys, while a 
   const writing = put(node(2), 'key-0', 'y', 'overlap');
   await until(() => isHeld, 'the writer has the lock');
 
-  const entries = [...new Array<string>(100).fill('key-0'), ...names(900)];
+  const entries = [...new Array<string>(100).fill('key-0'), ...names(scaled(200, 900))];
   const requests = [entries, entries.toReversed()];
   const responses = Promise.all(requests.map((request, index) => removeAll(node(index), request, 'overlap')));
   await until(async () => (await keys(node(3), 'overlap')).join() === 'key-0', 'the other keys are deleted');

@@ -13,7 +13,7 @@ import { transferMemory } from '../../../src/shared/erasure/index.js';
 import { scribbleOnFreeMemory } from '../../support/doubles/scribbler.js';
 import { memoryUsage, NO_USAGE, withBudget } from '../../support/drives/slabs.js';
 import { content } from '../../support/drives/test-set.js';
-import { scaled } from '../../support/soak.js';
+import { sampled, scaled } from '../../support/soak.js';
 
 const MIB = 1024 * 1024;
 const CHUNK_BYTES = 200_000;
@@ -162,7 +162,7 @@ it('fast transfers on healthy drives wait at most briefly, and all others end wi
   );
 });
 
-it.each([0, 100])('100 slow downloads, %i ms apart, read at most 1.3 bytes per byte sent', async (gapMs) => {
+it.each(sampled([0], [100]))('100 slow downloads, %i ms apart, read at most 1.3 bytes per byte sent', async (gapMs) => {
   using _budget = withBudget(256);
   const counts = { read: 0, sent: 0 };
   const downloads = Array.from({ length: 100 }, async (_, id) => {

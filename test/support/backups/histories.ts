@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 
 import type { Address } from '../servers/replication-site.js';
+import { sampled } from '../soak.js';
 import { Random } from '../transfers/random.js';
 import { Programs, sdkOf } from './programs.js';
 
@@ -75,7 +76,7 @@ async function proxyTo(server: Address, kind: string, fails: () => boolean): Pro
 }
 
 export function testHistories(server: () => Address, seed: number): void {
-  it.each(['keeps IDs', 'assigns IDs', 'denies IDs'])(
+  it.each(sampled(['keeps IDs', 'assigns IDs'], ['denies IDs']))(
     `mirror --versions resumes without duplicates on a target that %s (seed ${seed})`,
     async (kind) => {
       const [s3, random] = [sdkOf(server()), new Random(`${seed}/${kind}`)];

@@ -59,7 +59,7 @@ function roundOf(round: number): { cells: Cell[]; ciCount: number } {
     const { fault, route, command } = cell;
     if (isLarge(cell)) return cell.size === 'large' && fault.largeInCi === (copies(cell) ? route : command);
     const index = shuffled.filter((each) => each.fault === fault && !isLarge(each)).indexOf(cell);
-    return fault.isMinor ? index === 0 : index % 14 === 0;
+    return fault.isMinor ? index === 0 : index % 28 === 0;
   };
   return {
     cells: [...shuffled.filter(isInCi), ...shuffled.filter((cell) => !isInCi(cell))],

@@ -10,7 +10,7 @@ import { HungCallError } from '../../../../src/engine/drive/index.js';
 import { transferMemory } from '../../../../src/shared/erasure/index.js';
 import { openObject } from '../../../../src/engine/store/read/get.js';
 import { watchSlabs } from '../../../support/doubles/slab-watch.js';
-import { scaled } from '../../../support/soak.js';
+import { sampled, scaled } from '../../../support/soak.js';
 import { fillArena, memoryUsage, NO_USAGE, pinAll, withBudget } from '../../../support/drives/slabs.js';
 import { BUCKET, TestSet, content } from '../../../support/drives/test-set.js';
 
@@ -35,29 +35,32 @@ const cases = fc.record({
   readsAll: fc.boolean(),
 });
 
-it.each([4, 5])('returns the bytes that were written while each block has enough shards (%i drives)', async (count) => {
-  await using testSet = await TestSet.begin(count);
-  const frameSize = 32 + Math.ceil(MIB / (count - 2));
-  await fc.assert(
-    fc.asyncProperty(cases, async ({ size, budget, isPinned, isArenaFull, damage, bounds, readsAll }) => {
-      using _budget = withBudget(budget);
-      using _pins = isPinned ? pinAll() : undefined;
-      using _all = isArenaFull ? fillArena() : undefined;
-      const bytes = content(size, size);
-      await testSet.put('key', bytes);
-      await testSet.idle();
-      for (const [block, drives] of damage.slice(0, Math.ceil(size / MIB)).entries())
-        for (const drive of drives) corrupt(testSet.paths[drive]!, 'key', block * frameSize + 32);
-      const [start = 0, end = size] = (bounds ?? []).map((bound) => bound % size).sort((a, b) => a - b);
-      const opened = await openObject(testSet.context, BUCKET, 'key', { readsAll });
-      const chunks: Buffer[] = [];
-      for await (const chunk of opened.read({ start, length: end - start })) chunks.push(Buffer.from(chunk));
-      expect(Buffer.concat(chunks).equals(bytes.subarray(start, end))).toBe(true);
-    }),
-    { numRuns: scaled(5, 300) },
-  );
-  await expect.poll(memoryUsage).toEqual(NO_USAGE);
-});
+it.each(sampled([5], [4]))(
+  'returns the bytes that were written while each block has enough shards (%i drives)',
+  async (count) => {
+    await using testSet = await TestSet.begin(count);
+    const frameSize = 32 + Math.ceil(MIB / (count - 2));
+    await fc.assert(
+      fc.asyncProperty(cases, async ({ size, budget, isPinned, isArenaFull, damage, bounds, readsAll }) => {
+        using _budget = withBudget(budget);
+        using _pins = isPinned ? pinAll() : undefined;
+        using _all = isArenaFull ? fillArena() : undefined;
+        const bytes = content(size, size);
+        await testSet.put('key', bytes);
+        await testSet.idle();
+        for (const [block, drives] of damage.slice(0, Math.ceil(size / MIB)).entries())
+          for (const drive of drives) corrupt(testSet.paths[drive]!, 'key', block * frameSize + 32);
+        const [start = 0, end = size] = (bounds ?? []).map((bound) => bound % size).sort((a, b) => a - b);
+        const opened = await openObject(testSet.context, BUCKET, 'key', { readsAll });
+        const chunks: Buffer[] = [];
+        for await (const chunk of opened.read({ start, length: end - start })) chunks.push(Buffer.from(chunk));
+        expect(Buffer.concat(chunks).equals(bytes.subarray(start, end))).toBe(true);
+      }),
+      { numRuns: scaled(5, 300) },
+    );
+    await expect.poll(memoryUsage).toEqual(NO_USAGE);
+  },
+);
 
 it('frees its spare slabs after a failed upload and an abandoned download', async () => {
   await using testSet = await TestSet.begin(4);
