@@ -10,7 +10,6 @@ import {
 } from '../../shared/base/index.js';
 import {
   choosePool,
-  dependsOnLateDrives,
   halfOf,
   setFor,
   withCurrentDrives,
@@ -20,13 +19,13 @@ import {
   type LockMode,
   type Locker,
   type Pool,
-  type PoolSpace,
 } from '../cluster/index.js';
 import type { Drive, DriveInfo } from '../drive/index.js';
 import type { LockTime } from './lock-time.js';
 import type { DriveQueues } from './write/drive-queues.js';
 import type { RunningUploads } from './write/running-uploads.js';
-import { SHORT_GRACE, gather, offlineError, outcomeOf } from './outcomes.js';
+import { outcomeOf } from './outcomes.js';
+import { poolSpace } from './pools/pool-space.js';
 import type { Latency } from './read/latency.js';
 import { SYSTEM_VOLUME, encodeObjectPath, isPurged, revisionOf, type Version } from '../../shared/format/index.js';
 import { checkObjectName } from './object-name.js';
@@ -38,8 +37,8 @@ import type { ObjectInfo, Tiers } from './types.js';
 export interface HealNotices {
   /** An object is missing data on some drive, or is corrupted there (`scan` is then `deep`). */
   damaged(set: ErasureSet, volume: string, path: string, scan: 'normal' | 'deep'): void;
-  /** Heals an object without delay. Resolves when the attempt has ended, and never rejects. */
-  healNow(set: ErasureSet, volume: string, path: string): Promise<void>;
+  /** Heals an object without delay. Resolves when the attempt has ended, and never rejects. Only jobs set `scan`. */
+  healNow(set: ErasureSet, volume: string, path: string, scan?: 'normal' | 'deep'): Promise<void>;
 }
 
 /** `emptying`: a decommission is running or has failed. `emptied`: it is complete, and the drives will be removed. */
@@ -291,8 +290,8 @@ export async function requireLocated(
 }
 
 /**
- * The set for a write of this key, with its current drives: the set that holds the key, or else one in a pool chosen at
- * random by free space. Throws storage-full, read-quorum.
+ * The set for a write of this key, with its current drives: the set that holds the key unless it is full, or else one in
+ * a pool chosen at random by free space. Throws storage-full, read-quorum.
  */
 export async function setForWrite(
   context: StoreContext,
@@ -328,11 +327,12 @@ async function chooseSet(context: StoreContext, ref: ObjectRef, size: number | u
   const holder = found !== undefined && !isClosedPool(leaving, found.set.poolIndex) ? found.set : undefined;
   // Servers look for their own objects in the first pool first.
   const first = pools.find((pool) => !leaving.has(pool.index)) ?? only;
-  if (bucket !== SYSTEM_VOLUME || first === undefined) return holder ?? setWithSpace(context, ref, size);
-  const usual = holder ?? setFor(first, path);
-  if (leaving.has(usual.poolIndex)) return usual;
-  // They leave a full pool for one with space. If there is none, the drives' spare files may still take them.
-  return setWithSpace(context, ref, size ?? 0, { preferred: [usual.poolIndex] }).catch((error: unknown) => {
+  const usual = holder ?? (bucket === SYSTEM_VOLUME && first !== undefined ? setFor(first, path) : undefined);
+  const pool = pools.find(({ index }) => index === usual?.poolIndex);
+  if (usual === undefined || pool === undefined) return setWithSpace(context, ref, size);
+  if (choosePool([await poolSpace(context.driveQueues, pool, { path, size })], size, 0) !== undefined) return usual;
+  // A key leaves a full pool for one with space. If there is none, the drives' reserve may still take it.
+  return setWithSpace(context, ref, size ?? 0).catch((error: unknown) => {
     if (!isStorageError(error, 'storage-full', 'write-quorum')) throw error;
     return usual;
   });
@@ -372,25 +372,8 @@ export async function setWithSpace(
   const { pools } = context.deployment;
   const leaving = await context.leavingPools();
   const open = pools.filter(({ index }) => !leaving.has(index) && index !== move?.except);
-  const spaces = await Promise.all(
-    open.map(async (pool): Promise<PoolSpace> => {
-      const set = setFor(pool, path);
-      const infos = set.drives.map((drive) =>
-        outcomeOf(drive === undefined ? Promise.reject(offlineError(drive)) : (move?.infoOf?.(drive) ?? drive.info())),
-      );
-      const isWaitedFor = (slot: number): boolean =>
-        set.drives[slot] !== undefined && !context.driveQueues.isOverdue(set.drives[slot]);
-      const needsEveryDrive = move?.except !== undefined;
-      const common = { index: pool.index, setCount: pool.sets.length, parity: set.defaultParity, isSuspended: false };
-      for (let quorum = halfOf(set.size); ; quorum++) {
-        const outcomes = await gather(infos, quorum, { ...SHORT_GRACE, isWaitedFor });
-        const drives = outcomes.map((outcome) => (outcome?.ok === true ? outcome.value : undefined));
-        const space = { ...common, drives, needsEveryDrive };
-        // If the fast drives are full, the slow ones decide.
-        if (!outcomes.includes(undefined) || quorum >= set.size || !dependsOnLateDrives(space, size)) return space;
-      }
-    }),
-  );
+  const query = { path, size, infoOf: move?.infoOf, needsEveryDrive: move?.except !== undefined };
+  const spaces = await Promise.all(open.map((pool) => poolSpace(context.driveQueues, pool, query)));
   const preferred = (move?.preferred ?? []).map((index) => spaces.filter((space) => space.index === index));
   for (const candidates of [...preferred, spaces]) {
     const index = choosePool(candidates, size, context.random.fraction());
@@ -400,7 +383,7 @@ export async function setWithSpace(
   const isOffline = spaces.some(
     ({ drives }) => drives.filter((drive) => drive !== undefined).length < halfOf(drives.length),
   );
-  if (isOffline) {
+  if (isOffline || leaving.size === pools.length) {
     const message =
       `Too few drives are online in the pools that can take ${bucket}/${key}: ` +
       'bring the offline drives back (`mts cluster status` lists them) and retry';

@@ -40,8 +40,8 @@ export class DamageNotices implements HealNotices {
     void this.#onNew?.(object);
   }
 
-  async healNow(set: ErasureSet, volume: string, path: string): Promise<void> {
-    await this.#onNew?.({ set, volume, path, scan: 'normal', isUrgent: true });
+  async healNow(set: ErasureSet, volume: string, path: string, scan: 'normal' | 'deep' = 'normal'): Promise<void> {
+    await this.#onNew?.({ set, volume, path, scan, isUrgent: true });
   }
 
   /** Calls `onNew` for every queued object, and for each new one. */

@@ -19,7 +19,10 @@ export function nodeNotices(node: Peer): HealNotices {
     const notice: Notice = [poolIndex, setIndex, volume, path, heal];
     await node.call(CALL, notice, { connectionKind: 'control' }).catch(() => undefined);
   };
-  return { damaged: (...object) => void report(...object), healNow: (...object) => report(...object, 'now') };
+  return {
+    damaged: (...object) => void report(...object),
+    healNow: (set, volume, path) => report(set, volume, path, 'now'),
+  };
 }
 
 export function serveNotices(service: PeerService, opened: OpenedDeployment, notices: HealNotices): void {

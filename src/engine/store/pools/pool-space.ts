@@ -1,0 +1,31 @@
+/** Measures the set that a pool has for a key, for the choice of a pool. */
+import { dependsOnLateDrives, halfOf, setFor, type Pool, type PoolSpace } from '../../cluster/index.js';
+import type { Drive, DriveInfo } from '../../drive/index.js';
+import { SHORT_GRACE, gather, offlineError, outcomeOf } from '../outcomes.js';
+import type { DriveQueues } from '../write/drive-queues.js';
+
+interface SpaceQuery extends Pick<PoolSpace, 'needsEveryDrive'> {
+  readonly path: string;
+  readonly size: number | undefined;
+  readonly infoOf?: ((drive: Drive) => Promise<DriveInfo>) | undefined;
+}
+
+export async function poolSpace(
+  queues: DriveQueues,
+  pool: Pool,
+  { path, size, infoOf, needsEveryDrive = false }: SpaceQuery,
+): Promise<PoolSpace> {
+  const set = setFor(pool, path);
+  const infos = set.drives.map((drive) =>
+    outcomeOf(drive === undefined ? Promise.reject(offlineError(drive)) : (infoOf?.(drive) ?? drive.info())),
+  );
+  const isWaitedFor = (slot: number): boolean => set.drives[slot] !== undefined && !queues.isOverdue(set.drives[slot]);
+  const common = { index: pool.index, setCount: pool.sets.length, parity: set.defaultParity, isSuspended: false };
+  for (let quorum = halfOf(set.size); ; quorum++) {
+    const outcomes = await gather(infos, quorum, { ...SHORT_GRACE, isWaitedFor });
+    const drives = outcomes.map((outcome) => (outcome?.ok === true ? outcome.value : undefined));
+    const space = { ...common, drives, needsEveryDrive };
+    // If the fast drives are full, the slow ones decide.
+    if (!outcomes.includes(undefined) || quorum >= set.size || !dependsOnLateDrives(space, size)) return space;
+  }
+}
