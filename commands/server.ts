@@ -34,7 +34,8 @@ export default class Server extends Command {
     'Each DIR is a drive or a range of drives, such as /mnt/drive{1...4}. Empty drives are formatted. Drives ' +
     'written by mts or by any MinIO release since 2016 are used in place. Each argument that contains a range is ' +
     'a pool; add an argument to add a pool. The server refuses to start if an existing pool is omitted, unless ' +
-    '--without-pool declares that pool permanently lost.\n\n' +
+    '--without-pool declares that pool permanently lost. To change the drives or nodes, use mts cluster resize; ' +
+    'meanwhile, the arguments are the current drives, the word resize-to, and the new drives.\n\n' +
     'MinIO drives from before mid-2018 get a new .minio.sys/format.json, and the original is kept on each drive ' +
     'as .minio.sys/mts/format.json.before. With --read-only, nothing is written to the drives. A single drive ' +
     'without erasure coding (FS mode, releases until 2022) is served read-only; use mts convert to migrate its ' +

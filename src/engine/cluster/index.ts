@@ -12,12 +12,16 @@ export {
 export type { WaitingDrive } from './pools/waiting-drives.js';
 export {
   drivesByPool,
+  isHiddenName,
   parseDriveArguments,
+  RESIZE_TO,
   type ClusterLayout,
   type DriveEndpoint,
   type PoolLayout,
 } from './layout/endpoints.js';
 export { UnresolvedHostError, type NodeAddress } from './layout/node-addresses.js';
+export { resizeArguments, type ResizeArguments } from './layout/resize-arguments.js';
+export { markDrives, RESIZE_MARK, unmarkDrives } from './identity/resize-mark.js';
 export type * from './locks/locker.js';
 export { ListedLocker, type HeldLock } from './locks/listed-locker.js';
 export { LocalLocker } from './locks/local-locker.js';
@@ -39,4 +43,12 @@ export { vanishedMount, type PlanOptions } from './identity/root-device.js';
 export { slotEvidence, type SlotEvidence } from './identity/slot-evidence.js';
 export type { DriveStatus } from './pools/pool-slots.js';
 export { RemoteLocks, serveLocks } from './locks/remote-locks.js';
-export { allSets, setFor, withCurrentDrives, type Deployment, type ErasureSet, type Pool } from './topology.js';
+export {
+  allSets,
+  isResizing,
+  setFor,
+  withCurrentDrives,
+  type Deployment,
+  type ErasureSet,
+  type Pool,
+} from './topology.js';

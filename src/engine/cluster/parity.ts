@@ -32,7 +32,7 @@ export function systemParity(setSize: number): number {
   return Math.floor(setSize / 2);
 }
 
-/** The parity of both storage classes, the same for all pools. Throws a UsageError if it is too high for a set. */
+/** The parity of both storage classes, for all pools of a layout. Throws a UsageError if it is too high for a set. */
 export function storageClasses(request: StorageClassRequest): StorageClasses {
   const smallest = Math.min(...request.setSizes);
   const largestParity = Math.floor(smallest / 2);
@@ -53,6 +53,29 @@ export function storageClasses(request: StorageClassRequest): StorageClasses {
     );
   }
   return { standard, reduced };
+}
+
+interface PoolShape {
+  readonly setSize: number;
+  readonly isAdded?: boolean | undefined;
+}
+
+/**
+ * The parities of a pool. During a resize, each layout has those that it would have alone, and a setting that is too
+ * high for only one of them is lowered there. Throws a UsageError if the setting suits no layout.
+ */
+export function poolClasses(pools: readonly PoolShape[], wanted: StorageClassOptions, pool = pools[0]): StorageClasses {
+  const sizesOf = (isOwn: boolean): number[] =>
+    pools.flatMap(({ isAdded, setSize }) => ((isAdded === pool?.isAdded) === isOwn ? setSize : []));
+  const [own, others] = [sizesOf(true), sizesOf(false)];
+  try {
+    return storageClasses({ ...wanted, setSizes: own });
+  } catch (error) {
+    if (others.length === 0) throw error;
+    const other = storageClasses({ ...wanted, setSizes: others });
+    const standard = Math.min(other.standard, systemParity(Math.min(...own)));
+    return { standard, reduced: Math.min(other.reduced, standard) };
+  }
 }
 
 function parityOf(variable: string, text: string | undefined): number | undefined {

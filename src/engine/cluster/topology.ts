@@ -35,6 +35,8 @@ export interface Pool {
   readonly sets: readonly ErasureSet[];
   /** Index of the set that stores a key. */
   readonly setIndexOf: SetChooser;
+  /** It belongs to the layout that follows `resize-to` in the arguments. */
+  readonly isAdded?: boolean | undefined;
 }
 
 export interface Deployment {
@@ -64,6 +66,11 @@ export function withCurrentDrives(set: ErasureSet): ErasureSet {
     isHealing: (drive) => set.isHealing(drive),
     setHealing: (drive, isHealing) => set.setHealing(drive, isHealing),
   };
+}
+
+/** True if the server was started with two layouts. */
+export function isResizing({ pools }: { readonly pools: readonly Pick<Pool, 'isAdded'>[] }): boolean {
+  return pools.some(({ isAdded }) => isAdded === true);
 }
 
 /** All sets of all pools, in order. */

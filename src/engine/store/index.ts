@@ -24,7 +24,7 @@ export * from './heal/types.js';
 export { FsStore } from './fs/fs-store.js';
 export { findFsDrive, fsFormatOf, openFsStore, type FsDrive } from './fs/open.js';
 export { readPoolList } from './pools/pool-list.js';
-export { PoolError, type PoolMoves, type Pools, type PoolStatus } from './pools/types.js';
+export { PoolError, type PlannedSet, type PoolMoves, type Pools, type PoolStatus } from './pools/types.js';
 export { readOnlyStore } from './read-only.js';
 export { createStore, type Expired, type Store, type StoreOptions } from './store.js';
 export * from './salvage/index.js';

@@ -44,7 +44,12 @@ export function readOnlyStore(store: Store, reason: string): Store {
     startRebalance: refuse,
     stopRebalance: refuse,
   };
-  const moves = async (): Promise<PoolMoves> => ({ ...(await store.pools.moves()), ...refused, adopt: refuse });
+  const moves = async (): Promise<PoolMoves> => ({
+    ...(await store.pools.moves()),
+    ...refused,
+    startResize: refuse,
+    adopt: refuse,
+  });
   return {
     ...store,
     ...changes,

@@ -19,6 +19,7 @@ import type { HealSequences } from './heal-sequences.js';
 import type { RecentLog } from './recent-log.js';
 import type { NodeHealth } from './node-health.js';
 import type { Nodes } from './node-report.js';
+import type { ServerLayout } from './resize/server-layout.js';
 
 /** Service actions on this server. */
 export interface ServiceControl {
@@ -64,6 +65,7 @@ export interface AdminContext {
   readonly batch: BatchTools;
   readonly jobs: Jobs;
   readonly pools: Pools;
+  readonly layout: ServerLayout;
   readonly authority: Authority;
   /** Reads and updates users, groups, policies and access keys. */
   readonly changes: Changes;

@@ -17,3 +17,4 @@ export { endedProcess, processReport, sumProcesses } from './process-report.js';
 export { soleNode, type IdentitySync, type NodeReport, type Nodes, type WorkerReport } from './node-report.js';
 export type { AdminContext } from './context.js';
 export { clusterDiagnostics, loadCpuProfile, type ProcessProfile } from './diagnostics/diagnostics.js';
+export { serverLayout, type LayoutSettings } from './resize/server-layout.js';

@@ -20,6 +20,7 @@ import type {
 import type { TierReadCounts } from '../tiers/index.js';
 import type { MachineInfo } from './proc.js';
 import type { ResourceReport } from './resource-meter.js';
+import { withoutSharedDisks } from '../../shared/health/index.js';
 
 export interface DriveSpace extends Pick<
   DriveInfo,
@@ -250,4 +251,11 @@ export function hostOf(endpoint: string): string | undefined {
   if (!endpoint.includes('://')) return undefined;
   const url = new URL(endpoint);
   return url.port === '' ? `${url.hostname}:${url.protocol === 'https:' ? 443 : 80}` : url.host;
+}
+
+/** The drives whose space adds up to that of the deployment. */
+export function countedDrives(reports: readonly NodeReport[]): DriveReport[] {
+  return reports.flatMap(({ drives }) =>
+    withoutSharedDisks(drives, ({ poolIndex, space }) => [poolIndex, space && String(space.deviceId)]),
+  );
 }

@@ -272,11 +272,14 @@ type AdminServices = Pick<Services, 'identities' | 'replication'> &
   Pick<Parameters<typeof openAdmin>[0], 'tiers' | 'settings' | 'targets' | 'records'>;
 
 function openAdminApi(
-  { environment = {} }: ServerConfig,
-  { self, s3, served, isReadOnly, opened, locker, peers, workers, kms, clock, random, log, tracer, traffic }: OpenNode,
+  { environment = {}, drives: args, setDriveCount, allowRootDrive, rootThresholdBytes }: ServerConfig,
+  node: OpenNode,
   { gate }: RequestRouter,
   { identities, replication, tiers, settings, targets, records }: AdminServices,
 ): Pick<Services, 'admin' | 'asked'> {
+  const { self, s3, served, isReadOnly, opened, locker, peers, workers, kms, clock, random, log, tracer, traffic } =
+    node;
+  const listen = { ...node.address, port: node.listener.port };
   const { clientStore, authority, changes, identitySync, adoptRoot, sites } = identities;
   let ask: (what: 'restart' | 'stop') => void = () => undefined;
   const asked = new Promise<'restart' | 'stop'>((resolve) => (ask = resolve));
@@ -287,6 +290,7 @@ function openAdminApi(
     environment,
     isReadOnly,
     opened,
+    layout: { args, listen, scheme: node.scheme, setDriveCount, allowRootDrive, rootThresholdBytes },
     store: clientStore,
     tiers,
     kms,

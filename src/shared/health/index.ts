@@ -4,6 +4,7 @@
  * The module does no I/O and imports only wire types, so it runs in browsers.
  */
 export * from './facts.js';
+export * from './disks.js';
 export * from './maintenance.js';
 export * from './tolerance.js';
 export * from './stored-parity.js';

@@ -110,7 +110,6 @@ function offlineDrives({ drives = [] }: WireServer, paint: Palette): string[] {
 
 async function poolTable(info: ServerInfo): Promise<string | undefined> {
   const pools = Object.entries(info.pools ?? {});
-  const parity = info.backend?.standardSCParity ?? 0;
   if (pools.length === 0) return undefined;
   const rows = pools.map(([index, sets]) => {
     const all = Object.values(sets);
@@ -118,6 +117,7 @@ async function poolTable(info: ServerInfo): Promise<string | undefined> {
       all.reduce((total, set) => total + (of(set) ?? 0), 0);
     const raw = sum(({ rawCapacity }) => rawCapacity);
     const stripe = info.backend?.totalDrivesPerSet?.[Number(index)] ?? 0;
+    const parity = info.mts?.poolParities?.[Number(index)] ?? info.backend?.standardSCParity ?? 0;
     const usable = stripe === 0 ? raw : (raw * (stripe - parity)) / stripe;
     const percent = raw === 0 ? 0 : (sum(({ rawUsage }) => rawUsage) * 100) / raw;
     return [

@@ -74,3 +74,5 @@ export async function planText(plan: MovePlan): Promise<string> {
   const space = `${formatSize(requiredBytes)} required, ${formatSize(availableBytes)} available`;
   return `${table}\nWould move ${what}.\n${fits ? 'It fits' : 'It does not fit'}: ${space}.`;
 }
+
+export { resizeText } from './resize.js';

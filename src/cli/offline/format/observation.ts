@@ -11,6 +11,7 @@ import {
 import { systemHosts } from '../../../shared/net/index.js';
 import type { DriveCondition } from './findings.js';
 import { readIfThere } from '../read-file.js';
+import { RESIZE_TO } from '../../../engine/cluster/index.js';
 
 export interface FormatObservation {
   /** The drive's location: a directory, `host:folder`, or the URL that its server reports. */
@@ -29,7 +30,9 @@ export const FORMAT_SIZE_MAX = 16 * 1024 * 1024;
 
 /** `/data{1...4}` -> four locations. Throws a UsageError for a malformed range. */
 export function expandLocations(locations: readonly string[]): string[] {
-  return locations.flatMap((location) => (location.includes('...') ? expandRanges(location).labels : [location]));
+  return locations
+    .filter((location) => location !== RESIZE_TO)
+    .flatMap((location) => (location.includes('...') ? expandRanges(location).labels : [location]));
 }
 
 /** Inspects a local directory. Never rejects. */

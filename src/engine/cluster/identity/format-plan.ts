@@ -142,6 +142,9 @@ function referenceFormat(layout: NamedLayout, answers: readonly FormatResponse[]
   );
 }
 
+const RESIZE_HINT =
+  'To change the layout, start with the previous arguments and run `mts cluster resize ALIAS NEW-DRIVES...`';
+
 function checkGeometry(layout: NamedLayout, answers: readonly FormatResponse[], format: PoolFormat): void {
   const witness =
     layout.drives[answers.findIndex((answer) => answer.kind === 'formatted' && sameFormat(answer.format, format))] ??
@@ -153,9 +156,9 @@ function checkGeometry(layout: NamedLayout, answers: readonly FormatResponse[], 
       `drive ${witness} belongs to a pool of ${formatted} drive${formatted === 1 ? '' : 's'}, but ` +
         `"${layout.commandLine}" specifies ${given}`,
       given < formatted
-        ? `specify all ${formatted} drives; for a lost drive, use the path where its replacement will be mounted`
+        ? `specify all ${formatted} drives; for a lost drive, use the path where its replacement will be mounted. ${RESIZE_HINT}`
         : `specify the ${formatted} drive${formatted === 1 ? '' : 's'} of the pool; to add drives, pass them as ` +
-            'a new pool in a separate argument with a range',
+            `a new pool in a separate argument with a range. ${RESIZE_HINT}`,
     );
   }
   const setSize = format.sets[0]?.length ?? 0;

@@ -27,6 +27,7 @@ export function checkPools(
   given: readonly GivenPool[],
   lists: readonly PoolList[],
   without: readonly string[] = [],
+  remedy = "mount the pool's drives or specify their current path",
 ): void {
   const known = given.filter((pool) => pool.format !== undefined);
   refuseTwice(known);
@@ -58,7 +59,7 @@ export function checkPools(
   ];
   throw new UsageError(
     facts.join('; '),
-    "mount the pool's drives or specify their current path; only if the drives and their objects are " +
+    `${remedy}; only if the drives and their objects are ` +
       'permanently lost, start once with: mts server ' +
       `${absent.map((name) => `--without-pool '${name}'`).join(' ')} ...`,
   );

@@ -1,7 +1,7 @@
 /**
  * Parses the server's drive arguments into pools of drives and their nodes. Grammar and errors follow
  * RELEASE.2025-10-15, including the key phrases that operators know. Unlike that release, it rejects layouts that
- * cannot be intended (a drive inside another).
+ * cannot be intended (a drive inside another). During a resize, the arguments are two layouts with `resize-to` between.
  */
 import { sep } from 'node:path';
 
@@ -10,6 +10,9 @@ import type { NamedLayout } from '../identity/pool-format.js';
 import { isUrl, parseDriveUrl, pathOf, type DriveUrl } from './drive-url.js';
 import { locateNodes, type NodeAddress, type NodeOptions } from './node-addresses.js';
 import { chooseSetSize } from './set-size.js';
+
+/** The argument between the current and the new layout of a resize. */
+export const RESIZE_TO = 'resize-to';
 
 /** One drive of a pool: where it is, and on which node. */
 export interface DriveEndpoint {
@@ -32,7 +35,11 @@ export interface PoolLayout {
   readonly drives: readonly DriveEndpoint[];
   /** Drives per erasure set; 1 only for a single drive. */
   readonly setSize: number;
+  /** It follows `resize-to`. */
+  readonly isAdded?: boolean | undefined;
 }
+
+export type TypedPool = NamedLayout & Pick<PoolLayout, 'isAdded'>;
 
 export interface ClusterLayout {
   readonly pools: readonly PoolLayout[];
@@ -58,7 +65,7 @@ export async function parseDriveArguments(args: readonly string[], options: Endp
   const typed = typedPools(args, setDriveCount(options.setDriveCount));
   if (commonStyle(typed.flatMap((pool) => pool.drives)) === 'url') return urlLayout(typed, options);
   const pools = typed.map((pool) => ({ ...pool, drives: pool.drives.map((drive) => pathEndpoint(pathOf(drive))) }));
-  checkOverlap(pools.flatMap((pool) => pool.drives));
+  checkOverlap(pools);
   return { pools, nodes: [], scheme: undefined };
 }
 
@@ -67,7 +74,42 @@ export function drivesByPool(args: readonly string[]): (readonly string[])[] {
   return args.length === 0 ? [] : typedPools(args, undefined).map(({ drives }) => drives);
 }
 
-function typedPools(args: readonly string[], wanted: number | undefined): NamedLayout[] {
+/** The arguments before and after `resize-to`, or all of them as one layout. */
+export function splitLayouts(args: readonly string[]): (readonly string[])[] {
+  const at = args.indexOf(RESIZE_TO);
+  if (at < 0) return [args];
+  if (at === 0 || at === args.length - 1 || args.lastIndexOf(RESIZE_TO) !== at)
+    throw new UsageError(
+      `${RESIZE_TO} must appear once, between the current and the new drives`,
+      'use the arguments that `mts cluster resize` prints',
+    );
+  return [args.slice(0, at), args.slice(at + 1)];
+}
+
+function typedPools(args: readonly string[], wanted: number | undefined): TypedPool[] {
+  const [current = [], added] = splitLayouts(args);
+  if (added !== undefined)
+    return [
+      ...resizedPools(current, wanted),
+      ...resizedPools(added, wanted).map((pool) => ({ ...pool, isAdded: true })),
+    ];
+  const [only = ''] = args;
+  if (args.length === 1 && !hasRange(only) && isUrl(only))
+    throw new UsageError(
+      `use path style endpoint for single node setup: "${withoutUser(only)}" is a URL, but a single ` +
+        'drive must be specified as a path',
+      'specify only the path, for example: mts server ./data',
+    );
+  return layoutPools(args, wanted);
+}
+
+/** One variable sets the set size of both layouts, so it is ignored for a layout that cannot have this size. */
+function resizedPools(args: readonly string[], wanted: number | undefined): NamedLayout[] {
+  const counts = args.map((argument) => (hasRange(argument) ? expandRanges(argument).labels.length : args.length));
+  return layoutPools(args, counts.every((count) => count % (wanted ?? 1) === 0) ? wanted : undefined);
+}
+
+function layoutPools(args: readonly string[], wanted: number | undefined): NamedLayout[] {
   checkRanges(args);
   const typed = args.some(hasRange) ? args.map((argument) => rangedPool(argument, wanted)) : [onePool(args, wanted)];
   checkTwice(args);
@@ -75,7 +117,7 @@ function typedPools(args: readonly string[], wanted: number | undefined): NamedL
 }
 
 /** Builds the layout from URLs: their nodes, and whether this server is one of several. */
-async function urlLayout(typed: readonly NamedLayout[], options: EndpointOptions): Promise<ClusterLayout> {
+async function urlLayout(typed: readonly TypedPool[], options: EndpointOptions): Promise<ClusterLayout> {
   const parsed = typed.map((pool) => pool.drives.map((drive) => ({ typed: drive, url: parseDriveUrl(drive) })));
   const urls = parsed.flat().map(({ url }) => url);
   const scheme = commonScheme(urls);
@@ -87,7 +129,7 @@ async function urlLayout(typed: readonly NamedLayout[], options: EndpointOptions
     );
     return { ...pool, drives };
   });
-  checkOverlap(pools.flatMap((pool) => pool.drives));
+  checkOverlap(pools);
   return { pools, nodes: isAlone ? [] : nodes, scheme };
 }
 
@@ -101,21 +143,13 @@ function checkRanges(args: readonly string[]): void {
   if (ranged === undefined || plain === undefined) return;
   throw new UsageError(
     `all args must have ellipses for pool expansion: "${ranged}" has a range and "${plain}" has none; with several pools, every argument is a pool and needs a range`,
-    `add a range to "${plain}", or list all drives of a single pool without ranges`,
+    `add a range to "${plain}", or list all drives of a single pool without ranges; to change the drives of a deployment, use \`mts cluster resize\``,
   );
 }
 
 function onePool(args: readonly string[], wanted: number | undefined): NamedLayout {
   const commandLine = args.join(' ');
-  if (args.length === 1) {
-    if (isUrl(args[0] ?? ''))
-      throw new UsageError(
-        `use path style endpoint for single node setup: "${withoutUser(commandLine)}" is a URL, but a single ` +
-          'drive must be specified as a path',
-        'specify only the path, for example: mts server ./data',
-      );
-    return { commandLine, drives: args, setSize: 1 };
-  }
+  if (args.length === 1) return { commandLine, drives: args, setSize: 1 };
   return { commandLine, drives: args, setSize: chooseSetSize({ commandLine, driveCount: args.length, wanted }) };
 }
 
@@ -176,11 +210,21 @@ function checkTwice(args: readonly string[]): void {
     );
 }
 
-function checkOverlap(drives: readonly DriveEndpoint[]): void {
+/** True for a directory in a drive's root that no server lists as a bucket or uses itself. */
+export const isHiddenName = (name: string): boolean => name.startsWith('.') && !name.endsWith('.sys');
+
+const REUSE_HINT =
+  'to reuse a disk, give the new layout a directory beside the old drive, or, if that drive is the root of its mount, ' +
+  'a hidden directory inside it, as in /mnt/disk{1...6}/.mts; to keep a whole pool, see docs/guides/pools.md';
+
+function checkOverlap(pools: readonly PoolLayout[]): void {
+  const drives = pools.flatMap((pool) => pool.drives.map((drive) => ({ ...drive, isAdded: pool.isAdded })));
   const keyOf = (drive: DriveEndpoint, path: string): string => `${drive.node?.name ?? ''} ${path}`;
-  const seen = new Map<string, DriveEndpoint>();
+  const seen = new Map<string, (typeof drives)[number]>();
   for (const drive of drives) {
     const key = keyOf(drive, drive.path);
+    if (seen.has(key) && seen.get(key)?.isAdded !== drive.isAdded)
+      throw new UsageError(`drive ${drive.name} is in both the current and the new layout`, REUSE_HINT);
     if (seen.has(key))
       throw new UsageError(
         `duplicate endpoints found: drive ${drive.name} is specified twice`,
@@ -192,11 +236,12 @@ function checkOverlap(drives: readonly DriveEndpoint[]): void {
     const { path } = drive;
     for (let end = path.lastIndexOf(sep); end > 0; end = path.lastIndexOf(sep, end - 1)) {
       const parent = seen.get(keyOf(drive, path.slice(0, end)));
-      if (parent !== undefined)
-        throw new UsageError(
-          `drive ${drive.name} is inside drive ${parent.name}, where it would appear as a bucket`,
-          'specify drives that are not nested',
-        );
+      const isReuse = parent?.isAdded !== drive.isAdded;
+      if (parent === undefined || (isReuse && isHiddenName(path.slice(end + 1).split(sep)[0] ?? ''))) continue;
+      throw new UsageError(
+        `drive ${drive.name} is inside drive ${parent.name}, where it would appear as a bucket`,
+        isReuse ? REUSE_HINT : 'specify drives that are not nested',
+      );
     }
   }
 }

@@ -1,14 +1,14 @@
 /** Checks that all nodes of a cluster were started with the same drives in the same order. */
 import { plural } from '../../../shared/base/index.js';
-import type { NamedLayout } from '../identity/pool-format.js';
-import type { ClusterLayout } from './endpoints.js';
+import { RESIZE_TO, type ClusterLayout, type TypedPool } from './endpoints.js';
 
 /** The summary of its arguments that a node reports. */
-export function layoutInfo(layout: ClusterLayout): readonly NamedLayout[] {
-  return layout.pools.map(({ commandLine, drives, setSize }) => ({
+export function layoutInfo(layout: ClusterLayout): readonly TypedPool[] {
+  return layout.pools.map(({ commandLine, drives, setSize, isAdded }) => ({
     commandLine,
     drives: drives.map(({ node, path }) => `${node?.name ?? ''}${path}`),
     setSize,
+    ...(isAdded === true && { isAdded }),
   }));
 }
 
@@ -16,7 +16,7 @@ export function layoutInfo(layout: ClusterLayout): readonly NamedLayout[] {
 export function layoutDifference(layout: ClusterLayout, node: string, facts: unknown): string | undefined {
   const own = layoutInfo(layout);
   const us = `node ${layout.nodes.find(({ isThisNode }) => isThisNode)?.name ?? ''}`;
-  const others = Array.isArray(facts) ? (facts as Partial<NamedLayout>[]) : [];
+  const others = Array.isArray(facts) ? (facts as Partial<TypedPool>[]) : [];
   if (others.length !== own.length)
     return `node ${node} was started with ${plural(others.length, 'pool')}, ${us} with ${plural(own.length, 'pool')}; start all nodes with the same arguments`;
   for (const [index, pool] of own.entries()) {
@@ -29,6 +29,8 @@ export function layoutDifference(layout: ClusterLayout, node: string, facts: unk
     if (position >= 0) {
       return `node ${node} has ${String(drives[position])} as drive ${position + 1}${which}, ${us} has ${pool.drives[position] ?? ''}; start all nodes with the same arguments in the same order`;
     }
+    if (other?.isAdded !== pool.isAdded)
+      return `only one of node ${node} and ${us} has ${RESIZE_TO} before pool ${index + 1}; start all nodes with the same arguments`;
     if (other?.setSize !== pool.setSize) {
       return (
         `node ${node} uses erasure sets of ${String(other?.setSize)} drives${which}, ${us} uses ${pool.setSize}; ` +

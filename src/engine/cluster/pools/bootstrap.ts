@@ -1,10 +1,11 @@
 /** Opens a deployment from its drive arguments. All pools are validated before anything is written. */
-import { UsageError } from '../../../shared/base/index.js';
+import { errorMessage, UsageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { checkPools, type PoolList } from '../identity/known-pools.js';
+import { markDrives, readMark, resizeHint, resizeRefusal, unmarkDrives } from '../identity/resize-mark.js';
 import type { PoolLayout } from '../layout/endpoints.js';
-import { storageClasses, type StorageClassOptions } from '../parity.js';
-import type { Deployment, Pool } from '../topology.js';
+import { poolClasses, type StorageClassOptions } from '../parity.js';
+import { isResizing, type Deployment, type Pool } from '../topology.js';
 import { DriveMonitor, type MonitorOptions } from './drive-monitor.js';
 import type { PoolContext } from './pool-context.js';
 import { PoolDrives } from './pool-drives.js';
@@ -65,14 +66,15 @@ export interface OpenedDeployment {
  */
 export async function openDeployment(options: OpenDeploymentOptions): Promise<OpenedDeployment> {
   const { layouts, random, log } = options;
-  const setSizes = layouts.map((layout) => layout.setSize);
-  const classes = storageClasses({ setSizes, standard: options.standardClass, reduced: options.reducedClass });
+  const classes = { standard: options.standardClass, reduced: options.reducedClass };
+  const parity = poolClasses(layouts, classes).standard;
   const pools = layouts.map((layout, index) => new PoolDrives(index, layout, options));
   try {
-    await planAll(pools, options, classes.standard).finally(() => options.waiting?.onState?.(undefined));
+    await planAll(pools, options, parity).finally(() => options.waiting?.onState?.(undefined));
     const id = commonDeploymentId(pools) ?? random.uuid();
+    await updateMarks(pools, options);
     const started = [];
-    for (const pool of pools) started.push(await pool.start(id, classes));
+    for (const pool of pools) started.push(await pool.start(id, poolClasses(layouts, classes, pool.layout)));
     const monitor = new DriveMonitor(pools, log, { claims: options.claims, ...options.monitor });
     monitor.start();
     return {
@@ -81,8 +83,7 @@ export async function openDeployment(options: OpenDeploymentOptions): Promise<Op
       findDrive: (name) => pools.map((pool) => pool.find(name)).find((drive) => drive !== undefined),
       checkDrives: () => monitor.check(),
       setClasses: (wanted) => {
-        const parities = storageClasses({ setSizes, ...wanted });
-        for (const pool of pools) pool.setClasses(parities);
+        for (const pool of pools) pool.setClasses(poolClasses(layouts, wanted, pool.layout));
       },
       close: async () => {
         await monitor.close();
@@ -150,24 +151,46 @@ async function obstaclesOf(pools: readonly PoolDrives[], options: OpenDeployment
     if (obstacle !== undefined) obstacles.push(obstacle);
   }
   if (pools.every((pool) => pool.isPlanned)) {
-    await checkKnownPools(pools, options);
+    obstacles.push(...(await checkKnownPools(pools, options)));
     for (const pool of pools) pool.checkMounts(pools);
   }
   return obstacles;
 }
 
+/** Returns the conditions to wait for. Throws a UsageError if a pool is missing. */
 async function checkKnownPools(
   pools: readonly PoolDrives[],
-  { readPoolList, withoutPools }: OpenDeploymentOptions,
-): Promise<void> {
+  { readPoolList, withoutPools, waiting }: OpenDeploymentOptions,
+): Promise<string[]> {
   commonDeploymentId(pools);
   const existing = pools.flatMap((pool) => pool.existing() ?? []);
-  const lists = await Promise.all(existing.map(async (pool) => readPoolList?.(pool)));
-  checkPools(
-    pools.map(({ layout, format }) => ({ commandLine: layout.commandLine, format })),
-    lists.filter((list) => list !== undefined),
-    withoutPools,
-  );
+  const lists = (await Promise.all(existing.map(async (pool) => readPoolList?.(pool)))).flatMap((list) => list ?? []);
+  if (readPoolList !== undefined) for (const pool of pools) pool.resizeMark = await readMark(pool.members().drives);
+  const given = pools.map(({ layout, format, resizeMark }) => ({ ...layout, format, resizeMark }));
+  const refusal = resizeRefusal(given, lists);
+  // The drives of further nodes can make the pool list readable.
+  if (refusal !== undefined && waiting !== undefined && pools.some((pool) => pool.members().isPartial))
+    return [refusal.message];
+  if (refusal !== undefined) throw refusal;
+  checkPools(given, lists, withoutPools, resizeHint(given));
+  return [];
+}
+
+/** The new drives of a resize are marked before they are formatted. A layout that may start alone needs no marks. */
+async function updateMarks(
+  pools: readonly PoolDrives[],
+  { layouts, isReadOnly }: OpenDeploymentOptions,
+): Promise<void> {
+  for (const pool of isReadOnly === true ? [] : pools) {
+    if (pool.resizeMark !== undefined && !isResizing({ pools: layouts })) await unmarkDrives(pool.members().drives);
+    if (pool.layout.isAdded !== true || pool.format !== undefined) continue;
+    await Promise.all(markDrives(pool.drives, layouts)).catch((error: unknown) => {
+      throw new UsageError(
+        `the drives of "${pool.layout.commandLine}" cannot be formatted: ${errorMessage(error)}`,
+        'specify directories that this user can write to',
+      );
+    });
+  }
 }
 
 function commonDeploymentId(pools: readonly PoolDrives[]): string | undefined {
@@ -179,7 +202,10 @@ function commonDeploymentId(pools: readonly PoolDrives[]): string | undefined {
       `"${first.layout.commandLine}" is deployment ${first.format?.deploymentId ?? ''} and ` +
         `"${other.layout.commandLine}" is deployment ${other.format?.deploymentId ?? ''}; all pools of a server ` +
         'must belong to the same deployment',
-      'specify the pools of only one deployment, and start a separate server for the other',
+      other.layout.isAdded === true
+        ? 'the new drives were started without the current ones, which are unchanged; copy any objects that were ' +
+            'written to the new drives with `mts mirror`, then empty those drives'
+        : 'specify the pools of only one deployment, and start a separate server for the other',
     );
   }
   return first?.format?.deploymentId;

@@ -19,6 +19,8 @@ import { waitingDrives, type WaitingDrive } from './waiting-drives.js';
 const FORMATTING_MS = 5000;
 
 export class PoolDrives {
+  /** As it was read before the start. */
+  resizeMark: string | undefined;
   readonly #drives: OpenDrives;
   readonly #formats: FormatWriter;
   readonly #slots: PoolSlots;
@@ -143,6 +145,15 @@ export class PoolDrives {
     refuseVanishedMounts(this.#named, this.#responses, others, this.context);
   }
 
+  /** The planned drives that belong to the pool, and whether some others did not respond. */
+  members(): { readonly drives: readonly Drive[]; readonly isPartial: boolean } {
+    const plan = this.#plan;
+    return {
+      drives: this.drives.filter((_, position) => plan?.kind !== 'start' || plan.drives[position]?.condition === 'ok'),
+      isPartial: this.#responses.some(({ kind }) => kind === 'offline'),
+    };
+  }
+
   /** Removes the directories created for a failed start. */
   async abandon(): Promise<void> {
     await Promise.allSettled(this.#made.map(async (endpoint) => this.context.removeFolder(endpoint)));
@@ -185,6 +196,7 @@ export class PoolDrives {
     return {
       index,
       commandLine: layout.commandLine,
+      isAdded: layout.isAdded,
       sets,
       setIndexOf: setChooser(algorithm, deploymentId, sets.length),
     };

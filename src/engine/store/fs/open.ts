@@ -72,7 +72,13 @@ export function openFsStore(root: string, reason: string): Store {
     pools: {
       leaving: () => Promise.resolve(new Map()),
       refresh: () => Promise.resolve(),
-      moves: () => Promise.reject(new PoolError('single-pool', 'A drive without erasure coding has no pools')),
+      moves: () =>
+        Promise.reject(
+          new PoolError(
+            'single-pool',
+            'A drive without erasure coding has no pools; stop the server and migrate it to new drives with `mts convert`',
+          ),
+        ),
     },
     forgetBucket: () => undefined,
     reported: { changed: () => undefined, damaged: () => undefined, healNow: () => Promise.resolve() },

@@ -3,7 +3,7 @@ import { mapInOrder, orUndefined, withLimit } from '../../../shared/base/index.j
 import { decodeObjectPath, encodeObjectPath, SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { LOSS_PAGE_SIZE, type LossPage, type LossSummary, type LostVersion } from '../../../shared/health/index.js';
 import { setFor } from '../../cluster/index.js';
-import { inUse, type StoreContext } from '../context.js';
+import { inUse, type ObjectRef, type StoreContext } from '../context.js';
 import type { Assessment, Loss, ObjectHealOptions } from '../heal/heal-options.js';
 import { hashOf } from '../heal/quarantine-entry.js';
 import type { HealSubject, Survey } from '../heal/survey.js';
@@ -11,7 +11,7 @@ import type { Losses } from '../heal/types.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import type { Outcome } from '../quorum.js';
 import { lossMarkOf } from '../read/missed-by.js';
-import type { SystemObjects } from '../system-objects.js';
+import { systemObjects, type SystemObjects } from '../system-objects.js';
 import { LossRecords, type LossRecord, type RecordState } from './records.js';
 import { contentOf, standingOf } from './standing.js';
 import { diagnose } from './diagnosis.js';
@@ -28,6 +28,21 @@ const REST_FACTOR = 5;
 /** The scanner writes these documents again, and MinIO its caches, so their loss costs nothing. */
 const DERIVED =
   /^(?:mts\/(?:(?:scanner|inventory|parity)\.json$|jobs\/scanner\/|losses\/closed\/)|buckets\/(?:.*\/)?\.(?:usage|bloomcycle|background-heal))/;
+
+const lossId = (volume: string, path: string, versionId: string, modTimeNs: bigint): string =>
+  hashOf(`${volume}/${path}\0${versionId}\0${modTimeNs}`);
+
+/** True if an unreadable version need not be kept: it was acknowledged or restored, or is derived. Throws read-quorum. */
+export async function isLossSettled(
+  context: StoreContext,
+  { bucket, path, versionId = '' }: ObjectRef,
+  modTimeNs: bigint,
+): Promise<boolean> {
+  if (bucket === SYSTEM_VOLUME && DERIVED.test(path)) return true;
+  const records = new LossRecords(context, systemObjects(context));
+  const record = await records.read('closed', lossId(bucket, path, versionId, modTimeNs));
+  return record !== undefined && record.isHarmless !== true;
+}
 
 export class LossList implements Losses {
   readonly #records: LossRecords;
@@ -59,7 +74,7 @@ export class LossList implements Losses {
     for (const { entry, isLost, reason, mayBeDeleted } of await diagnose(subject, look)) {
       const { versionId = '', modTimeNs = 0n } = entry?.header ?? {};
       const record: LossRecord = {
-        id: hashOf(`${volume}/${path}\0${versionId}\0${modTimeNs}`),
+        id: lossId(volume, path, versionId, modTimeNs),
         bucket: volume,
         key: decodeObjectPath(path),
         versionId,

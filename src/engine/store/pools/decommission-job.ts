@@ -5,7 +5,7 @@
  * Uploads are moved before keys, so one that is completed in the pool becomes an object that the walk finds.
  */
 import { isStorageError, mapInOrder, StorageError } from '../../../shared/base/index.js';
-import { allSets, type ErasureSet } from '../../cluster/index.js';
+import { allSets, isResizing, unmarkDrives, type ErasureSet } from '../../cluster/index.js';
 import {
   decommissionRecord,
   encodeDecommission,
@@ -22,16 +22,18 @@ import {
 import { isTransient, type JobKind, type JobStatus, type Task } from '../../jobs/index.js';
 import { inUse } from '../context.js';
 import { remainingRanges, walkRange } from '../list/walk-set.js';
+import { isLossSettled } from '../losses/loss-list.js';
 import { uploadsOfSet } from '../multipart/list-uploads.js';
 import { outcomeOf } from '../outcomes.js';
 import { storedBytes, type MoveOptions } from '../transfer/move-key.js';
 import { moveUpload } from '../transfer/move-upload.js';
 import { movableDirectory } from '../transfer/old-upload.js';
 import { recentDriveInfo } from '../transfer/recent-drive-info.js';
+import { Headroom } from './headroom.js';
 import { capacityOf, usable } from './move-plan.js';
 import { isToBeMoved, keysToMove, rangesToMove } from './pool-contents.js';
 import { readNewestPoolList, readRebalance, updatePoolList } from './pool-list.js';
-import { copyQueueFiles } from './queue-files.js';
+import { copyQueueFiles, onlineDrives } from './queue-files.js';
 import {
   ATTEMPTS,
   MOVE_CONCURRENCY,
@@ -55,6 +57,12 @@ export interface DecommissionParams {
 type TaskState = string;
 
 const UPLOAD_CONCURRENCY = 4;
+const VERSION_REMEDY =
+  'Bring offline drives back or replace them. If `mts cluster losses` lists the version, restore it, or give it up ' +
+  'with `mts cluster losses --acknowledge`. Then start again';
+const UPLOAD_REMEDY = 'Bring offline drives back, or abort the upload with `mts rm --incomplete`. Then start again';
+
+const isUnreadable = ({ code }: StorageError): boolean => code === 'read-quorum';
 
 export function isRunning({ decommission }: PoolState): boolean {
   return decommission !== undefined && !decommission.isComplete && !decommission.isFailed && !decommission.isCanceled;
@@ -71,6 +79,8 @@ export function decommissionJob(context: MoveContext): JobKind<DecommissionParam
       if (!checked.ok && isTransient(checked.error)) throw checked.error;
       await recordEnd(context, params, checked.ok ? status : { ...status, state: 'failed' });
       if (!checked.ok) throw checked.error;
+      // The status shows the new layout's tolerance only after a count.
+      if (isResizing(context.deployment) && status.state === 'completed') await context.rescan();
     },
   };
 }
@@ -136,6 +146,8 @@ async function drainSet(context: MoveContext, task: Task<TaskState>): Promise<vo
   await propagateState(context, signal);
 
   const onMoved: MoveOptions['onMoved'] = (version) => task.done({ objects: 1, bytes: storedBytes(version) });
+  const headroom = new Headroom(context);
+  await headroom.refresh();
   // The first pass moves what it can; the second retries the rest and reports what stays.
   for (const [pass, attempts] of [1, ATTEMPTS].entries()) {
     if (pass < (task.position?.pass ?? 0)) continue;
@@ -148,15 +160,31 @@ async function drainSet(context: MoveContext, task: Task<TaskState>): Promise<vo
       const { bucket } = range;
       await walkRange(task, range, {
         ...MOVE_CONCURRENCY,
+        weightOf: (key) => headroom.weightOf(key),
         work: async ({ key, isSame }) => {
           if (!isToBeMoved(bucket, key)) return;
           // Versions without a quorum are not moved, so a heal must list them as lost before the pool is removed.
           if (!isSame) await context.notices.healNow(set, bucket, encodeObjectPath(key));
-          report(await drainKey(context, { set, bucket, key }, options));
+          const failures = await drainKey(context, { set, bucket, key }, options);
+          report(pass === 0 ? failures : await unsettled(context, set, failures));
+          await headroom.refresh();
         },
       });
     }
   }
+}
+
+/** Lists unreadable versions as lost. One that the operator has given up stays in the pool, and is no failure. */
+async function unsettled(context: MoveContext, set: ErasureSet, failures: readonly Failure[]): Promise<Failure[]> {
+  const left = failures.filter(({ error }) => !isUnreadable(error));
+  const unreadable = failures.filter(({ error }) => isUnreadable(error));
+  for (const failure of unreadable) {
+    const path = encodeObjectPath(failure.key);
+    if (await isLossSettled(context, { ...failure, path }, failure.modTimeNs ?? 0n)) continue;
+    await context.notices.healNow(set, failure.bucket, path, 'deep');
+    left.push({ ...failure, reason: `${failure.reason}. ${VERSION_REMEDY}` });
+  }
+  return left;
 }
 
 function drainUploads(
@@ -167,19 +195,24 @@ function drainUploads(
 ): AsyncIterable<readonly Failure[]> {
   const signal = task?.signal;
   const move = (directory: string): Promise<readonly Failure[]> =>
-    withAttempts(allSets(inUse(context)), { attempts, signal }, async () => {
-      try {
-        const movable = await movableDirectory(context, { set, directory });
-        const bytes =
-          movable === undefined ? undefined : await moveUpload(context, { set, directory: movable }, signal);
-        if (bytes !== undefined) task?.done({ bytes });
-        if (bytes !== undefined) task?.count('uploads');
-        return [];
-      } catch (error) {
-        if (!isStorageError(error) || error.code === 'aborted' || error.code === 'timed-out') throw error;
-        return [{ bucket: SYSTEM_VOLUME, key: directory, reason: error.message, error, bytes: 0 }];
-      }
-    });
+    withAttempts(
+      allSets(inUse(context)),
+      { attempts, awaitsSpace: isResizing(context.deployment), signal },
+      async () => {
+        try {
+          const movable = await movableDirectory(context, { set, directory });
+          const bytes =
+            movable === undefined ? undefined : await moveUpload(context, { set, directory: movable }, signal);
+          if (bytes !== undefined) task?.done({ bytes });
+          if (bytes !== undefined) task?.count('uploads');
+          return [];
+        } catch (error) {
+          if (!isStorageError(error) || error.code === 'aborted' || error.code === 'timed-out') throw error;
+          const reason = isUnreadable(error) ? `${error.message}. ${UPLOAD_REMEDY}` : error.message;
+          return [{ bucket: SYSTEM_VOLUME, key: directory, reason, error, bytes: 0 }];
+        }
+      },
+    );
   return mapInOrder(
     uploadsOfSet(context, set),
     UPLOAD_CONCURRENCY,
@@ -211,10 +244,12 @@ async function verifyEmpty(context: MoveContext, { pools: names }: DecommissionP
       (key) => drainKey(context, { ...key, set }, { attempts: ATTEMPTS }),
       weightOf,
     );
-    for await (const failures of moves) refuse(failures);
+    for await (const failures of moves) refuse(await unsettled(context, set, failures));
   }
   const staying = pools.filter(({ index }) => states[index] !== undefined && !isDecommissioning(states[index]));
   await copyQueueFiles(sources, staying);
+  const isOneLayout = new Set(staying.map(({ isAdded }) => isAdded)).size === 1;
+  if (isResizing(context.deployment) && isOneLayout) await unmarkDrives(onlineDrives(staying));
 }
 
 async function recordEnd(context: MoveContext, { pools: names }: DecommissionParams, job: JobStatus): Promise<void> {

@@ -1,18 +1,23 @@
 /** How much a decommission or a rebalance would move, and whether the other pools have space for it. */
 import { halfOf, type ErasureSet, type Pool } from '../../cluster/index.js';
+import type { DriveInfo } from '../../drive/index.js';
+import type { Version } from '../../../shared/format/index.js';
 import type { LeavingPools } from '../context.js';
 import { uploadsOfSet } from '../multipart/list-uploads.js';
 import { readParts } from '../multipart/part-metas.js';
 import { uploadInfoOf } from '../multipart/upload.js';
 import { SHORT_GRACE, gather, offlineError, outcomeOf } from '../outcomes.js';
-import { keysToMove, listedBytes, rangesToMove } from './pool-contents.js';
+import { storedBytes } from '../transfer/move-key.js';
+import { decodedVersions, keysToMove, rangesToMove } from './pool-contents.js';
 import type { MoveContext } from './set-drain.js';
 import type { MovePlan, PoolCapacity } from './types.js';
 
 /** Placement leaves this share of each drive free. */
-const RESERVED_SHARE = 0.01;
+export const RESERVED_SHARE = 0.01;
 /** A directory and an xl.meta take at least one block each, on every drive of a set. */
-const KEY_OVERHEAD_BYTES = 2 * 4096;
+export const KEY_OVERHEAD_BYTES = 2 * 4096;
+/** How long a dry run counts objects, and a start for which the drives' usage does not fit. */
+export const COUNTING_MS = 20_000;
 /** A pool whose share of free space is this close to the average is balanced. */
 const BALANCED_WITHIN = 0.01;
 
@@ -29,17 +34,22 @@ export async function capacityOf({ sets }: Pool): Promise<PoolCapacity> {
   };
 }
 
-async function measureSet({
-  drives,
-  size,
-}: ErasureSet): Promise<Pick<PoolCapacity, 'totalBytes' | 'freeBytes'> | undefined> {
+/** By slot; undefined for a drive that fails, or is much slower than `quorum` others. */
+export async function driveInfos(
+  { drives, size }: ErasureSet,
+  quorum = halfOf(size),
+): Promise<(DriveInfo | undefined)[]> {
   const requested = drives.map((drive) =>
     outcomeOf(drive?.state === 'online' ? drive.info() : Promise.reject(offlineError(drive))),
   );
-  const outcomes = await gather(requested, halfOf(size), { ...SHORT_GRACE, isWaitedFor: () => true });
-  const infos = outcomes.flatMap((outcome) => (outcome?.ok === true ? [outcome.value] : []));
+  const outcomes = await gather(requested, quorum, { ...SHORT_GRACE, isWaitedFor: () => true });
+  return outcomes.map((outcome) => (outcome?.ok === true ? outcome.value : undefined));
+}
+
+async function measureSet(set: ErasureSet): Promise<Pick<PoolCapacity, 'totalBytes' | 'freeBytes'> | undefined> {
+  const infos = (await driveInfos(set)).filter((info) => info !== undefined);
   if (infos.length === 0) return undefined;
-  const scale = size / infos.length;
+  const scale = set.size / infos.length;
   return {
     totalBytes: infos.reduce((sum, info) => sum + info.totalBytes, 0) * scale,
     freeBytes: infos.reduce((sum, info) => sum + info.freeBytes, 0) * scale,
@@ -50,11 +60,30 @@ export function usable({ totalBytes, freeBytes, dataShare }: PoolCapacity): { to
   return { totalBytes: Math.floor(totalBytes * dataShare), freeBytes: Math.floor(freeBytes * dataShare) };
 }
 
-interface Contents {
+export interface Contents {
   objects: number;
   versions: number;
   uploads: number;
   bytes: number;
+  /** What `bytes` take on each drive, with the parity that they were written with. */
+  shardBytes: number;
+  /** Of a version or an upload. */
+  largestBytes: number;
+}
+
+export const noContents = (): Contents => ({
+  objects: 0,
+  versions: 0,
+  uploads: 0,
+  bytes: 0,
+  shardBytes: 0,
+  largestBytes: 0,
+});
+
+function addBytes(counts: Contents, version: Version, bytes: number): void {
+  counts.bytes += bytes;
+  if (version.kind === 'object' && bytes > 0) counts.shardBytes += bytes / version.erasure.dataShards;
+  counts.largestBytes = Math.max(counts.largestBytes, bytes);
 }
 
 interface DecommissionPlanOptions {
@@ -80,7 +109,7 @@ export async function planDecommission(
   const deadlineMs = context.clock.monotonicMs() + countingMs(estimate.fits);
   const isOver = (): boolean => context.clock.monotonicMs() > deadlineMs || signal?.aborted === true;
   const buckets = (await context.listBuckets()).map(({ name }) => name);
-  const contents = pools.map((): Contents => ({ objects: 0, versions: 0, uploads: 0, bytes: 0 }));
+  const contents = pools.map(noContents);
   for (const [index, counts] of contents.entries())
     for (const set of sources.includes(index) ? (pools[index]?.sets ?? []) : [])
       if (!(await countSet(context, set, { buckets, counts, isOver }))) return estimate;
@@ -97,7 +126,7 @@ export async function planDecommission(
 }
 
 /** False if the time ran out. */
-async function countSet(
+export async function countSet(
   context: MoveContext,
   set: ErasureSet,
   {
@@ -110,7 +139,7 @@ async function countSet(
     if (isOver()) return false;
     counts.objects++;
     counts.versions += versions.length;
-    counts.bytes += listedBytes(versions);
+    for (const version of decodedVersions(versions)) addBytes(counts, version, storedBytes(version));
   }
   for await (const { version, directory, name } of uploadsOfSet(context, set)) {
     if (isOver()) return false;
@@ -120,7 +149,12 @@ async function countSet(
       readParts(context, { ref, set, directory, version, info: uploadInfoOf(directory, name, version) }),
     );
     counts.uploads++;
-    for (const { meta } of parts.ok ? parts.value.values() : []) counts.bytes += meta.size;
+    if (parts.ok)
+      addBytes(
+        counts,
+        version,
+        [...parts.value.values()].reduce((bytes, { meta }) => bytes + meta.size, 0),
+      );
   }
   return true;
 }

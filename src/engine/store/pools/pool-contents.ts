@@ -1,7 +1,7 @@
 /** Everything in an erasure set that a decommission has to move. */
 import { sum, unlessStorageError } from '../../../shared/base/index.js';
 import { halfOf, type ErasureSet } from '../../cluster/index.js';
-import { SYSTEM_VOLUME, decodeVersion, type XlVersionEntry } from '../../../shared/format/index.js';
+import { SYSTEM_VOLUME, decodeVersion, type Version, type XlVersionEntry } from '../../../shared/format/index.js';
 import type { StoreContext } from '../context.js';
 import { WITHOUT_OBJECTS, isListingCache } from '../heal/system-prefixes.js';
 import { keysOfSet, type SetKey } from '../list/set-keys.js';
@@ -46,9 +46,12 @@ export async function* keysToMove(
   }
 }
 
-/** The stored bytes of a key's versions. A record that cannot be decoded counts as empty. */
+/** Without the records that cannot be decoded. */
+export function decodedVersions(versions: readonly XlVersionEntry[]): Version[] {
+  return versions.flatMap((entry) => unlessStorageError(() => decodeVersion(entry), 'metadata-corrupt') ?? []);
+}
+
+/** The stored bytes of a key's versions. */
 export function listedBytes(versions: readonly XlVersionEntry[]): number {
-  return sum(
-    versions.map((entry) => unlessStorageError(() => storedBytes(decodeVersion(entry)), 'metadata-corrupt') ?? 0),
-  );
+  return sum(decodedVersions(versions).map(storedBytes));
 }

@@ -3,11 +3,13 @@
  * and every pool has a copy. `.minio.sys/rebalance.bin` is in the first pool only.
  */
 import { assert, isStorageError, orUndefined } from '../../../shared/base/index.js';
-import { LocalLocker, type Pool, type PoolList } from '../../cluster/index.js';
+import { isResizing, LocalLocker, type Pool, type PoolList } from '../../cluster/index.js';
 import {
+  NO_DECOMMISSION,
   SYSTEM_VOLUME,
   decodePoolBin,
   decodeRebalanceBin,
+  encodeDecommission,
   encodePoolBin,
   encodeRebalanceBin,
   isEntryOf,
@@ -46,6 +48,8 @@ export async function readPoolList(
 
 /** Records the current arguments in each pool. A single pool needs no list, unless it is the last of several. */
 export async function rememberPools(context: StoreContext): Promise<void> {
+  // A resize changes nothing on the current drives until its move starts.
+  if (isResizing(context.deployment)) return;
   const { pools } = context.deployment;
   const names = JSON.stringify(pools.map(({ sets, commandLine }) => [sets[0]?.id, commandLine]));
   const readAll = (): Promise<(PoolList | undefined)[]> =>
@@ -65,7 +69,7 @@ export async function rememberPools(context: StoreContext): Promise<void> {
   const saved = await outcomeOf(
     withLock(context, `${SYSTEM_VOLUME}/${POOL_LIST_PATH}.lock`, async () => {
       const copies = await readAll();
-      const bytes = encodePoolBin(statesOf(context, newestOf(copies)?.pools ?? []));
+      const bytes = encodePoolBin(statesOf(context, copies));
       const stale = pools.filter((_, index) => !isCurrent(copies[index]));
       await Promise.all(
         stale.map((pool) => writeCopy(context, pool, bytes).catch((error: unknown) => warn(pool, error))),
@@ -81,7 +85,10 @@ export async function readNewestPoolList(context: StoreContext): Promise<PoolSta
   const [first] = reads;
   const isUnknown = reads.every((read) => !read.ok && !isStorageError(read.error, 'metadata-corrupt'));
   if (first?.ok === false && isUnknown) throw first.error;
-  return statesOf(context, newestOf(reads.map((read) => (read.ok ? read.value : undefined)))?.pools ?? []);
+  return statesOf(
+    context,
+    reads.map((read) => (read.ok ? read.value : undefined)),
+  );
 }
 
 /**
@@ -127,15 +134,25 @@ export function updateRebalance(
   });
 }
 
-function statesOf({ deployment, clock }: StoreContext, known: readonly PoolState[]): PoolState[] {
-  return deployment.pools.map(({ commandLine, sets }, index): PoolState => {
-    const pool = { index, commandLine, id: sets[0]?.id };
-    return { lastUpdateNs: msToNs(clock.now()), ...known.find((entry) => isEntryOf(entry, pool)), ...pool };
+/**
+ * During a resize, a pool that the newest copy omits keeps its last state. One that was never listed counts as
+ * decommissioned: it is empty, takes no objects and may be left out again.
+ */
+function statesOf({ deployment, clock }: StoreContext, copies: readonly (PoolList | undefined)[]): PoolState[] {
+  const sorted = copies.filter((copy) => copy !== undefined).sort((a, b) => (a.writtenNs > b.writtenNs ? -1 : 1));
+  const known = (isResizing(deployment) ? sorted : sorted.slice(0, 1)).flatMap(({ pools }) => pools);
+  const entryOf = ({ commandLine, sets }: Pool): PoolState | undefined =>
+    known.find((entry) => isEntryOf(entry, { commandLine, id: sets[0]?.id }));
+  const isAddedInUse = deployment.pools
+    .flatMap((pool) => (pool.isAdded === true ? (entryOf(pool) ?? []) : []))
+    .some(({ decommission }) => decommission?.isComplete !== true);
+  return deployment.pools.map((pool): PoolState => {
+    const { index, commandLine, sets, isAdded = false } = pool;
+    const state =
+      entryOf(pool) ??
+      ((isAdded || isAddedInUse) && { decommission: encodeDecommission({ ...NO_DECOMMISSION, isComplete: true }) });
+    return { lastUpdateNs: msToNs(clock.now()), ...state, index, commandLine, id: sets[0]?.id };
   });
-}
-
-function newestOf(copies: readonly (PoolList | undefined)[]): PoolList | undefined {
-  return copies.filter((copy) => copy !== undefined).sort((a, b) => (a.writtenNs > b.writtenNs ? -1 : 1))[0];
 }
 
 async function readCopy(context: StoreContext): Promise<PoolList | undefined> {

@@ -12,7 +12,7 @@ import {
 } from '../../../shared/format/index.js';
 import { JobError, type JobRequest, type JobStatus } from '../../jobs/index.js';
 import { checkDecommission, isRunning, withProgress, type DecommissionParams } from './decommission-job.js';
-import { capacityOf, planDecommission, planRebalance, usable } from './move-plan.js';
+import { COUNTING_MS, capacityOf, planDecommission, planRebalance, usable } from './move-plan.js';
 import { readNewestPoolList, readRebalance, updatePoolList } from './pool-list.js';
 import {
   checkRebalance,
@@ -21,13 +21,12 @@ import {
   remainingBytes,
   type RebalanceParams,
 } from './rebalance-job.js';
+import { planResize, startResize } from './resize.js';
 import type { MoveContext } from './set-drain.js';
 import { PoolError, type MovePlan, type PoolMoves, type PoolStatus } from './types.js';
 import { startParityUpgrade } from './upgrade-parity-job.js';
 
-/** How long a dry run counts objects, and a start for which the drives' usage does not fit. */
-const COUNTING_MS = 20_000;
-/** How long any other start counts them, only for the ETA. */
+/** How long a start that fits by the drives' usage counts objects, only for the ETA. */
 const QUICK_COUNTING_MS = 300;
 
 export function poolMoves(context: MoveContext): PoolMoves {
@@ -39,6 +38,12 @@ export function poolMoves(context: MoveContext): PoolMoves {
     },
     startDecommission: (pools, startedBy) => startDecommission(context, pools, startedBy),
     cancelDecommission: (pool) => cancelDecommission(context, pool),
+    planResize: (request) => planResize(context, request),
+    startResize: (request, startedBy) =>
+      startResize(context, request, {
+        cancel: (pool) => cancelDecommission(context, pool).then(() => awaitEndedJob(context)),
+        start: (pools, total) => startJob(context, pools, total, startedBy),
+      }),
     async planRebalance() {
       requireSeveralPools(context);
       await checkRebalance(context);
@@ -104,7 +109,7 @@ async function poolStatuses(context: MoveContext): Promise<PoolStatus[]> {
 function decommissionRequest(
   { deployment }: MoveContext,
   indexes: readonly number[],
-  plan: MovePlan,
+  plan: Pick<MovePlan, 'counted' | 'bytes'>,
 ): JobRequest<DecommissionParams> {
   const pools = deployment.pools.filter(({ index }) => indexes.includes(index));
   const names = pools.map(({ commandLine }) => commandLine);
@@ -128,6 +133,15 @@ async function startDecommission(context: MoveContext, pools: readonly number[],
       `The decommission needs ${formatSize(plan.requiredBytes)}, but the other pools have only ` +
         `${formatSize(plan.availableBytes)} available; free some space or add a pool`,
     );
+  await startJob(context, pools, plan, startedBy);
+}
+
+async function startJob(
+  context: MoveContext,
+  pools: readonly number[],
+  plan: Pick<MovePlan, 'counted' | 'bytes'>,
+  startedBy: string,
+): Promise<void> {
   await awaitEndedJob(context);
   await context.jobs.start({ ...decommissionRequest(context, pools, plan), startedBy });
 }

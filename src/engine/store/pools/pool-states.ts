@@ -3,7 +3,7 @@
  * nothing until every process has confirmed the state or its cached copy has expired.
  */
 import { orUndefined } from '../../../shared/base/index.js';
-import type { Deployment } from '../../cluster/index.js';
+import { isResizing, type Deployment } from '../../cluster/index.js';
 import { isDecommissioning, rebalancingPools } from '../../../shared/format/index.js';
 import { movingPools, type LeavingPools, type LeavingState, type StoreContext } from '../context.js';
 import { readNewestPoolList, readRebalance } from './pool-list.js';
@@ -34,7 +34,7 @@ export class PoolStates {
     return Promise.resolve(this.#known);
   }
 
-  /** As last read. A complete decommission is final, so an outdated state only includes a pool too many. */
+  /** As last read. An outdated state omits no pool that has objects, because a resize reopens pools in two steps. */
   inUse(): Deployment {
     const { deployment } = this.context();
     if (this.#known.size === 0) return deployment;
@@ -68,7 +68,9 @@ export class PoolStates {
       if (generation === this.#generation) this.#loading = undefined;
     }
     if (generation !== this.#generation) return this.current();
-    // If no copy is readable, the next request tries again.
+    // If no copy is readable, the next request tries again. Either layout of a resize may be about to be dropped.
+    if (loaded === undefined && isResizing(context.deployment))
+      return new Map(context.deployment.pools.map(({ index }) => [index, 'emptying']));
     if (loaded === undefined) return this.#known;
     if (JSON.stringify([...loaded]) !== JSON.stringify([...this.#known])) this.#known = loaded;
     this.#readAtMs = startedMs;

@@ -9,14 +9,13 @@ import type { Drive } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { QUEUES_DIRECTORY } from '../heal/system-prefixes.js';
 
+export const onlineDrives = (pools: readonly Pool[]): Drive[] =>
+  pools.flatMap(({ sets }) => sets.flatMap(({ drives }) => drives.flatMap((d) => (d?.state === 'online' ? [d] : []))));
+
 /** Throws what the drives throw. */
 export async function copyQueueFiles(from: readonly Pool[], to: readonly Pool[]): Promise<void> {
-  const online = (pools: readonly Pool[]): Drive[] =>
-    pools.flatMap(({ sets }) =>
-      sets.flatMap(({ drives }) => drives.flatMap((d) => (d?.state === 'online' ? [d] : []))),
-    );
-  const targets = online(to);
-  for (const source of online(from)) {
+  const targets = onlineDrives(to);
+  for (const source of onlineDrives(from)) {
     const target = targets.find((drive) => hostOf(drive) === hostOf(source)) ?? targets[0];
     if (target !== undefined) await copyDirectory(source, target, QUEUES_DIRECTORY);
   }

@@ -1,6 +1,6 @@
 /** The work that decommission and rebalance share: moving the keys of one erasure set to other pools. */
 import { isStorageError, pause, StorageError, type Schedule } from '../../../shared/base/index.js';
-import { majorityOf, type ErasureSet } from '../../cluster/index.js';
+import { isResizing, majorityOf, type ErasureSet } from '../../cluster/index.js';
 import { encodeObjectPath } from '../../../shared/format/index.js';
 import type { FailedItem, Jobs, Task } from '../../jobs/index.js';
 import { setsOf, type StoreContext } from '../context.js';
@@ -40,22 +40,27 @@ const EXPIRY_MARGIN_MS = 2000;
 export interface Failure extends FailedItem {
   readonly bytes: number;
   readonly error: StorageError;
+  /** Of the version. */
+  readonly modTimeNs?: bigint;
 }
 
 /** How many keys a walk moves at a time. */
 export const MOVE_CONCURRENCY = {
   concurrency: KEY_CONCURRENCY,
-  weightOf: ({ versions }: SetKey): number =>
-    Math.ceil(
-      (Math.min(listedBytes(versions) + 1, LARGE_BYTES) / LARGE_BYTES) * (KEY_CONCURRENCY / LARGE_KEY_CONCURRENCY),
-    ),
+  /** @param bytesMax limits the bytes of all keys together */
+  weightOf: ({ versions }: SetKey, bytesMax = Infinity): number => {
+    const bytes = listedBytes(versions) + 1;
+    return Math.ceil(
+      Math.max(Math.min(bytes / LARGE_BYTES, 1) / LARGE_KEY_CONCURRENCY, bytes / bytesMax) * KEY_CONCURRENCY,
+    );
+  },
 } as const;
 
 /** Resolves when no process works with an earlier state of the pools. Throws aborted. */
-export async function propagateState(context: MoveContext, signal: AbortSignal): Promise<void> {
+export async function propagateState(context: MoveContext, signal?: AbortSignal): Promise<void> {
   if (!(await context.announce())) {
     await pause(STATE_AGE_MAX_MS + EXPIRY_MARGIN_MS, signal, context.schedule);
-    if (signal.aborted) throw new StorageError('aborted', 'The operation was stopped');
+    if (signal?.aborted === true) throw new StorageError('aborted', 'The operation was stopped');
   }
 }
 
@@ -76,23 +81,35 @@ export function drainKey(
   options: MoveOptions & { readonly attempts: number },
 ): Promise<readonly Failure[]> {
   const ref = { bucket, key, path: encodeObjectPath(key) };
-  return withAttempts([set, ...setsOf(context, ref)], options, async () => {
-    try {
-      return (await moveKey(context, ref, set, options)).map(({ version, error }) => {
-        return { bucket, key, versionId: version.versionId, reason: error.message, error, bytes: storedBytes(version) };
-      });
-    } catch (error) {
-      if (isStorageError(error, 'bucket-not-found')) return [];
-      if (!isStorageError(error, 'read-quorum')) throw error;
-      return [{ bucket, key, reason: error.message, error, bytes: 0 }];
-    }
-  });
+  return withAttempts(
+    [set, ...setsOf(context, ref)],
+    { ...options, awaitsSpace: isResizing(context.deployment) },
+    async () => {
+      try {
+        return (await moveKey(context, ref, set, options)).map(({ version, error }) => {
+          const { versionId, modTimeNs } = version;
+          return { bucket, key, versionId, modTimeNs, reason: error.message, error, bytes: storedBytes(version) };
+        });
+      } catch (error) {
+        if (isStorageError(error, 'bucket-not-found')) return [];
+        if (!isStorageError(error, 'read-quorum')) throw error;
+        return [{ bucket, key, reason: error.message, error, bytes: 0 }];
+      }
+    },
+  );
+}
+
+interface Attempts {
+  readonly attempts: number;
+  /** On disks that serve both layouts of a resize, the other moves free space. */
+  readonly awaitsSpace?: boolean;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** Repeats `move` while it reports failures. Throws write-quorum if one of the sets has too few drives online. */
 export async function withAttempts(
   sets: readonly ErasureSet[],
-  { attempts, signal }: { readonly attempts: number; readonly signal?: AbortSignal | undefined },
+  { attempts, awaitsSpace = false, signal }: Attempts,
   move: () => Promise<readonly Failure[]>,
 ): Promise<readonly Failure[]> {
   for (let attempt = 1; ; attempt++) {
@@ -106,7 +123,7 @@ export async function withAttempts(
         'write-quorum',
         `Too few drives of set ${offline.setIndex + 1} in pool ${offline.poolIndex + 1} are online`,
       );
-    if (attempt >= attempts || failures.some(isForLackOfSpace)) return failures;
+    if (failures.some(isForLackOfSpace) ? !awaitsSpace || attempt >= ATTEMPTS : attempt >= attempts) return failures;
     await pause(RETRY_PAUSE_MS, signal);
   }
 }

@@ -1,6 +1,8 @@
 /** The API of pool decommission and rebalance. See docs/internals/pools.md. */
 import type { Deployment } from '../../cluster/index.js';
 import type { DecommissionRecord, Rebalance } from '../../../shared/format/index.js';
+import type { DriveInfo } from '../../drive/index.js';
+import type { ResizePlan } from '../../../shared/health/index.js';
 import type { JobStatus } from '../../jobs/index.js';
 import type { LeavingPools } from '../context.js';
 
@@ -50,6 +52,25 @@ export interface MovePlan {
   readonly fits: boolean;
 }
 
+/** An erasure set of either layout of a resize. Its drives need not exist yet. */
+export interface PlannedSet {
+  readonly pool: number;
+  readonly parity: number;
+  readonly drives: readonly {
+    readonly endpoint: string;
+    /** Undefined if the drive could not be measured. */
+    readonly disk: Pick<DriveInfo, 'deviceId' | 'usedBytes' | 'freeBytes'> | undefined;
+  }[];
+}
+
+export interface ResizeRequest {
+  /** One of the two layouts that the server was started with, or one that it does not have yet. */
+  readonly target: 'original' | 'added' | readonly PlannedSet[];
+  readonly nodeOf: (endpoint: string) => string;
+  readonly allowsLowerTolerance: boolean;
+  readonly signal?: AbortSignal | undefined;
+}
+
 /** Without a bucket, all buckets. */
 export interface ParityScope {
   readonly bucket?: string;
@@ -63,6 +84,9 @@ export interface PoolMoves {
   readonly startDecommission: (pools: readonly number[], startedBy: string) => Promise<void>;
   /** Also cancels the other pools that were started with it. They take new objects again. */
   readonly cancelDecommission: (pool: number) => Promise<void>;
+  readonly planResize: (request: ResizeRequest) => Promise<ResizePlan>;
+  /** Starts, resumes or reverses the move, if the server has both layouts and the plan has no problems. */
+  readonly startResize: (request: ResizeRequest, startedBy: string) => Promise<ResizePlan>;
   readonly planRebalance: () => Promise<MovePlan>;
   /** Returns its ID. */
   readonly startRebalance: (startedBy: string) => Promise<string>;

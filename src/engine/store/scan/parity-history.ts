@@ -44,7 +44,9 @@ export class ParityHistory {
 
   /** Appends the current setting if it is new. Never rejects, because the scanner repeats it. */
   async record(): Promise<void> {
-    const set = this.context.deployment.pools[0]?.sets[0];
+    // During a resize, the layout that takes new objects can have another parity than the first pool.
+    const leaving = await outcomeOf(this.context.leavingPools());
+    const set = this.context.deployment.pools.find(({ index }) => !leaving.ok || !leaving.value.has(index))?.sets[0];
     if (set === undefined || set.size === 1) return;
     const parity = set.defaultParity;
     const append = async (): Promise<void> => {

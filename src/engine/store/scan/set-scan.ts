@@ -13,9 +13,11 @@ import { isClockSuspect, type RunningCycle } from './scan-state.js';
 import type { ScanStatistics } from './scan-statistics.js';
 import { countSpace, measuring } from './set-space.js';
 import type { ScanTotals } from './totals.js';
+import type { Deployment } from '../../cluster/index.js';
 
 export interface SetScanOptions extends DriveCheckOptions {
   readonly clock: Clock;
+  readonly deployment: Deployment;
   /** Throws read-quorum. */
   readonly listBuckets: () => Promise<readonly string[]>;
   /** Opens the visitors of all hooks, including lifecycle expiration. */
@@ -59,7 +61,7 @@ export class SetScan {
       if (range.bucket === SYSTEM_VOLUME) await this.#walk(range, [], undefined);
       else await this.#scanBucket(range);
     }
-    const space = await countSpace(task, await this.options.listBuckets());
+    const space = await countSpace(task, await this.options.listBuckets(), this.options.deployment);
     (task.state ??= []).push({ ...emptyCount(SYSTEM_VOLUME), space });
   }
 

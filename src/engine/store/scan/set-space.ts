@@ -1,6 +1,7 @@
 /** The scanner's count of a set's disk space. The drives measure the buckets during the scan's own walks. */
 import { compareKeys, isStorageError } from '../../../shared/base/index.js';
 import { addTally, type FileSystemUse, type SpaceCount, type SpaceTally } from '../../../shared/space/index.js';
+import { allSets, type Deployment } from '../../cluster/index.js';
 import type { Drive, WalkOptions } from '../../drive/index.js';
 import type { Task } from '../../jobs/index.js';
 import { divided, slotName, sweepInto } from '../space/count.js';
@@ -32,7 +33,11 @@ export function measuring(
  * Measures the files outside the buckets, and sums up the drives that have measured everything. Throws aborted.
  * @param existing the buckets that exist now
  */
-export async function countSpace(task: Task<BucketCount[]>, existing: readonly string[]): Promise<SpaceCount> {
+export async function countSpace(
+  task: Task<BucketCount[]>,
+  existing: readonly string[],
+  deployment: Deployment,
+): Promise<SpaceCount> {
   const { set } = task;
   const names = new Set(existing);
   const counts = (task.state ?? []).filter(({ bucket }) => names.has(bucket));
@@ -48,8 +53,9 @@ export async function countSpace(task: Task<BucketCount[]>, existing: readonly s
       measured?.[slot] === undefined || measured[slot].through !== undefined || sharesOf !== versions;
     if (counts.some(isPartial)) return 'it missed a part of the scan, or a node runs an older release';
     const own: SpaceTally = {};
+    const except = [...existing, ...nestedDrives(drive, deployment)];
     try {
-      fileSystems.push(await sweepInto(own, drive, { kind: 'measure', except: existing }, () => task.pace()));
+      fileSystems.push(await sweepInto(own, drive, { kind: 'measure', except }, () => task.pace()));
     } catch (error) {
       if (!isStorageError(error) || error.code === 'aborted') throw error;
       return error.message;
@@ -65,6 +71,14 @@ export async function countSpace(task: Task<BucketCount[]>, existing: readonly s
     buckets: sums.map(([{ bucket }, tally]) => ({ bucket, tally })),
     rest,
   };
+}
+
+/** The directories in a drive's root that hold drives of the other layout of a resize, which count themselves. */
+function nestedDrives({ endpoint }: Drive, deployment: Deployment): string[] {
+  const pathOf = (name: string): string => name.replace(/^\w+:\/\/[^/]*/, '').replaceAll('\\', '/');
+  const root = pathOf(endpoint).replace(/\/*$/, '/');
+  const paths = allSets(deployment).flatMap(({ drives }) => drives.map((drive) => pathOf(drive?.endpoint ?? '')));
+  return paths.flatMap((path) => (path.startsWith(`${root}.`) ? path.slice(root.length).split('/', 1) : []));
 }
 
 /** What the inventory keeps of a task's last checkpoint. */

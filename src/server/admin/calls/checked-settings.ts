@@ -1,6 +1,6 @@
 /** Validation that needs a connection or the drive count: whether a provider works, whether a parity fits the sets. */
 import { errorMessage, UsageError } from '../../../shared/base/index.js';
-import { storageClasses } from '../../../engine/cluster/index.js';
+import { poolClasses } from '../../../engine/cluster/index.js';
 import { nameOf, Settings, type ConfigTarget, type StoredSettings } from '../../../shared/config/index.js';
 import { tryTarget } from '../../events/index.js';
 import { externalAuthorizer, openSources, sourceSettings } from '../../iam/index.js';
@@ -34,8 +34,8 @@ export async function checkSettings(
 }
 
 function checkClasses({ deployment }: AdminContext, settings: Settings): void {
-  storageClasses({
-    setSizes: deployment.pools.map(({ sets }) => sets[0]?.size ?? 1),
+  const pools = deployment.pools.map(({ sets, isAdded }) => ({ setSize: sets[0]?.size ?? 1, isAdded }));
+  poolClasses(pools, {
     standard: settings.chosen('storage_class.standard'),
     reduced: settings.chosen('storage_class.rrs'),
   });

@@ -2,12 +2,12 @@
 import { percentOf } from '../../../engine/jobs/index.js';
 import { sum } from '../../../shared/base/index.js';
 import { arnOf } from '../../../shared/bucket/index.js';
-import { allSets, type ErasureSet } from '../../../engine/cluster/index.js';
+import { allSets, isResizing, type ErasureSet } from '../../../engine/cluster/index.js';
 import type { BucketUsage, DataUsage } from '../../../engine/store/index.js';
 import { LOSS_PAGE_SIZE, type LostVersion } from '../../../shared/health/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { withDriveTimeout } from '../local-report.js';
-import type { DriveReport, NodeReport } from '../node-report.js';
+import { countedDrives, type DriveReport, type NodeReport } from '../node-report.js';
 import { replicationLags } from '../replication-lag.js';
 import { wireDrive, wireTime } from '../drive-json.js';
 import { kmsServers } from './kms.js';
@@ -40,6 +40,9 @@ export async function serverInfo(context: AdminContext, request: AdminRequest): 
   const extensions = {
     storedParity,
     losses,
+    ...(isResizing(context.deployment) && {
+      poolParities: context.deployment.pools.map(({ sets }) => sets[0]?.defaultParity),
+    }),
     ...Object.fromEntries(lists),
     ...(context.isIsolated && { isolated: true }),
   };
@@ -202,8 +205,8 @@ function nameOf(context: AdminContext, request: AdminRequest, endpoint: string):
   return context.nodes.isDistributed ? endpoint : (request.message.headers.host ?? endpoint);
 }
 
-export function parities({ deployment }: AdminContext): { standardSCParity: number; rrSCParity: number } {
-  const [first] = allSets(deployment);
+export function parities(context: AdminContext): { standardSCParity: number; rrSCParity: number } {
+  const [first] = allSets(context.pools.inUse?.() ?? context.deployment);
   return { standardSCParity: first?.defaultParity ?? 0, rrSCParity: first?.reducedParity ?? 0 };
 }
 
@@ -297,7 +300,7 @@ export async function dataUsageInfo(context: AdminContext, request: AdminRequest
 }
 
 async function capacityOf(context: AdminContext): Promise<object> {
-  const spaces = (await context.nodes.reports()).flatMap((report) => report.drives.flatMap(({ space }) => space ?? []));
+  const spaces = countedDrives(await context.nodes.reports()).flatMap(({ space }) => space ?? []);
   return {
     capacity: sum(spaces.map(({ totalBytes }) => totalBytes)),
     freeCapacity: sum(spaces.map(({ freeBytes }) => freeBytes)),

@@ -1,4 +1,4 @@
-/** Pool decommission, rebalance and parity upgrade. `jobId` and the `mts/` calls are additions to MinIO's. */
+/** Pool decommission, rebalance, resize and parity upgrade. `jobId` and the `mts/` calls are additions to MinIO's. */
 import { ZERO_TIME_NS, msToNs, nsToRfc3339, type PoolRebalance } from '../../../shared/format/index.js';
 import type { PoolStatus } from '../../../engine/store/index.js';
 import type { AdminCall, AdminContext, AdminRequest, AdminResponse } from '../context.js';
@@ -21,6 +21,8 @@ export const POOL_CALLS = [
   row('POST', 'pools/decommission', 'StartDecommission', ['Decommission'], startDecommission),
   row('POST', 'pools/cancel', 'CancelDecommission', ['Decommission'], cancelDecommission),
   row('GET', 'mts/decommission-plan', 'PlanDecommission', ['Decommission'], planDecommission),
+  row('POST', 'mts/resize-plan', 'PlanResize', ['Decommission'], resizeCall('plan')),
+  row('POST', 'mts/resize', 'StartResize', ['Decommission'], resizeCall('start')),
   row('POST', 'rebalance/start', 'RebalanceStart', ['Rebalance'], startRebalance),
   row('GET', 'rebalance/status', 'RebalanceStatus', ['Rebalance'], rebalanceStatus),
   row('POST', 'rebalance/stop', 'RebalanceStop', ['Rebalance'], stopRebalance),
@@ -54,6 +56,12 @@ async function cancelDecommission(context: AdminContext, request: AdminRequest):
     await context.pools.moves()
   ).cancelDecommission(poolIndex(context, request, requiredParameter(request, 'pool')));
   return { empty: 200 };
+}
+
+function resizeCall(action: 'plan' | 'start'): AdminCall {
+  return async (context, request) => ({
+    json: await (await import('../resize/resize.js')).resize(context, request, action),
+  });
 }
 
 async function startRebalance(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {

@@ -9,10 +9,12 @@ import {
   peerNodes,
   ResourceMeter,
   serveAdmin,
+  serverLayout,
   soleNode,
   type AdminHandler,
   type AdminContext,
   type IdentitySync,
+  type LayoutSettings,
   type NodeReport,
   type Nodes,
 } from '../../admin/index.js';
@@ -44,6 +46,7 @@ interface AdminOptions extends Pick<
   /** `host:port` of this server. */
   readonly endpoint: string;
   readonly opened: OpenedDeployment;
+  readonly layout: LayoutSettings;
   readonly store: Store;
   readonly tiers: RemoteTiers;
   readonly targets: EventTargets;
@@ -162,6 +165,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
       batch: { ...options, deployment: opened.deployment },
       jobs: store.jobs,
       pools: store.pools,
+      layout: serverLayout({ self: endpoint, cluster }, options.layout),
       authority: options.authority,
       changes: options.changes,
       adoptRoot: options.adoptRoot,

@@ -59,9 +59,9 @@ export function ownFolders({ pools }: ClusterLayout): string[] {
   return drives.filter(({ node }) => node?.isThisNode !== false).map(({ path }) => path);
 }
 
-/** True for the node that performs one-time tasks: it formats new pools. */
-export function isFirst({ nodes }: ClusterLayout): boolean {
-  return nodes.length === 0 || nodes[0]?.isThisNode === true;
+/** True for the node that performs one-time tasks: it formats new pools. A resize may be replacing the first node. */
+export function isFirst({ nodes, pools }: ClusterLayout): boolean {
+  return (pools.find(({ isAdded }) => isAdded)?.drives[0]?.node ?? nodes[0])?.isThisNode !== false;
 }
 
 /** The scheme of the drive URLs is used for internode traffic, so this node must serve it. */

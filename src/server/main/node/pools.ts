@@ -1,6 +1,6 @@
 /** Keeps this node's processes and event queues in step with decommissions and rebalances, and continues MinIO's. */
 import { errorMessage, isStorageError, scheduleByTimers, type Log } from '../../../shared/base/index.js';
-import type { ClusterLayout } from '../../../engine/cluster/index.js';
+import { isResizing, type ClusterLayout } from '../../../engine/cluster/index.js';
 import { QueueHome, moveQueueFiles } from '../../events/index.js';
 import { PeriodicTask } from '../../../engine/jobs/index.js';
 import type { Pools } from '../../../engine/store/index.js';
@@ -56,7 +56,10 @@ export class NodePools {
     const { layout, log } = this.options;
     const pools = this.#pools;
     if (pools === undefined || layout.pools.length === 1) return;
-    let retriesFailed = true;
+    if (isResizing(layout))
+      log.info('the server has two layouts; `mts cluster resize ALIAS NEW-DRIVES...` shows the next step');
+    // During a resize, the operator chooses the direction.
+    let retriesFailed = !isResizing(layout);
     const check = async (): Promise<void> => {
       const leaving = await pools.leaving();
       this.#relocateQueues();

@@ -50,3 +50,45 @@ export interface StoredParity {
   /** Absent until the scanner has counted the set. */
   readonly counted?: { readonly atMs: number; readonly parities: readonly ParityUsage[] };
 }
+
+/** One layout of a resize. */
+export interface LayoutSummary {
+  readonly nodes: number;
+  readonly drives: number;
+  readonly pools: readonly { readonly sets: number; readonly dataShards: number; readonly parityShards: number }[];
+  /** Without parity. Absent if a drive could not be measured. */
+  readonly capacityBytes?: number;
+  /** The failures that it tolerates with all drives online. Drives on one file system fail together. */
+  readonly tolerance: Readonly<Record<'drives' | 'nodes', { readonly reads: number; readonly writes: number }>>;
+}
+
+export interface ResizePlan {
+  /** `planned`: the server has only the current layout. `ready`: it has both. `moved`: the current one is empty. */
+  readonly stage: 'planned' | 'ready' | 'moving' | 'failed' | 'moved';
+  readonly before: LayoutSummary;
+  readonly after: LayoutSummary;
+  /** What remains to be moved. Absent while the move runs, and afterwards. */
+  readonly move?: {
+    readonly bytes: number;
+    /** Absent if `bytes` comes from the drives' usage. */
+    readonly counted?: { readonly objects: number; readonly versions: number; readonly uploads: number };
+    /** Absent if that depends on drives that could not be measured. */
+    readonly fits?: boolean;
+  };
+  /** Each of them prevents the start, and says what to do. */
+  readonly problems: readonly string[];
+  readonly warnings: readonly string[];
+  /** Of the decommission that is running or has failed. */
+  readonly jobId?: string | undefined;
+}
+
+/** The drive arguments for a start of these nodes. A single server has no node names. */
+export interface NodeArguments {
+  readonly nodes: readonly string[];
+  readonly args: readonly string[];
+}
+
+/** `done`: the server has only the wanted layout. */
+export type ResizeStatus =
+  | { readonly stage: 'done' }
+  | (ResizePlan & Readonly<Record<'from' | 'both' | 'to', NodeArguments>>);

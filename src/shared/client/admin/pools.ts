@@ -1,6 +1,7 @@
 /** Pool decommission and rebalance, on mts and MinIO. */
 import { S3Error, isS3Error } from '../errors.js';
 import type { S3 } from '../s3.js';
+import type { ResizeStatus } from './data-types.js';
 import { responseBytes } from './response.js';
 
 export interface PoolInfo {
@@ -127,6 +128,23 @@ export class PoolsClient {
     return planOf(pools, ({ decommissionInfo: { totalSize = 0, currentSize = 0 } = {} }) =>
       totalSize * freeGoal > currentSize ? Math.round(totalSize * freeGoal - currentSize) : undefined,
     );
+  }
+
+  /** Only on mts. Without `starts`, nothing changes. */
+  async resize(
+    drives: readonly string[],
+    { starts, allowsLowerTolerance }: Readonly<Record<'starts' | 'allowsLowerTolerance', boolean>>,
+  ): Promise<ResizeStatus> {
+    const plainPath = `/minio/admin/v3/mts/${starts ? 'resize' : 'resize-plan'}`;
+    const query = { 'allow-lower-tolerance': String(allowsLowerTolerance) };
+    const body = new TextEncoder().encode(JSON.stringify({ drives }));
+    const response = await this.s3
+      .request({ method: 'POST', plainPath, query, body, attempts: 1 })
+      .catch((error: unknown) => {
+        if (!isS3Error(error) || error.status !== 426) throw error;
+        throw new Error('This server cannot change its layout; start this release of mts on its drives first');
+      });
+    return JSON.parse((await responseBytes(response)).toString()) as ResizeStatus;
   }
 
   async #several(): Promise<readonly PoolInfo[]> {

@@ -222,6 +222,8 @@ export interface ServerInfo {
     readonly storedParity?: readonly (readonly StoredParity[])[];
     readonly losses?: Omit<LossSummary, 'first'>;
     readonly moves?: readonly { readonly id: string; readonly kind: string; readonly percent?: number }[];
+    /** By pool: the parity of the STANDARD storage class. Only during a resize, when it can differ. */
+    readonly poolParities?: readonly number[];
     /** Indexes of the pools whose decommission is complete. */
     readonly retiredPools?: readonly number[];
     /** Only from a node that has not started: the nodes that it cannot reach. */

@@ -4,6 +4,7 @@ import { clusterHealth, setTolerance, decideStop, type ClusterHealth, type NodeF
 import type { ClusterState, DriveView, NodeView, SetView } from './cluster-views.js';
 import { driveView, slowThresholds } from './drive-view.js';
 import { isOnline, setFacts } from './health-facts.js';
+import { withoutSharedDisks } from '../disks.js';
 
 export interface ClusterInfo {
   readonly info: ServerInfo;
@@ -40,7 +41,7 @@ export function clusterState({ info, storage, background, nowMs }: ClusterInfo):
           pool,
           set,
           size: sizes[pool] ?? 0,
-          parity,
+          parity: info.mts?.poolParities?.[pool] ?? parity,
           stored: info.mts?.storedParity?.[pool]?.[set],
           drives: drives.filter((drive) => drive.pool === pool && drive.set === set),
           ...(info.mts?.retiredPools?.includes(pool) === true && { isRetired: true }),
@@ -89,6 +90,7 @@ export function summarize(
   nodes: readonly NodeFacts[] = [],
 ): ClusterState {
   const slots = parts.sets.flatMap(({ drives }) => drives);
+  const counted = withoutSharedDisks(slots, ({ pool, node, device }) => [pool, device && `${node} ${device}`]);
   const drivesOnline = slots.filter(isOnline).length;
   const facts = { nodes, sets: parts.sets.map(setFacts) };
   const { health, isOutOfSpace, readFailuresLeft, writeFailuresLeft } = clusterHealth(facts);
@@ -108,8 +110,8 @@ export function summarize(
     readFailuresLeft,
     writeFailuresLeft,
     isOutOfSpace,
-    rawTotalBytes: sum(slots.map(({ totalBytes }) => totalBytes ?? 0)),
-    rawUsedBytes: sum(slots.map(({ usedBytes }) => usedBytes ?? 0)),
+    rawTotalBytes: sum(counted.map(({ totalBytes }) => totalBytes ?? 0)),
+    rawUsedBytes: sum(counted.map(({ usedBytes }) => usedBytes ?? 0)),
     ...(isCluster && { maintenance: nodes.flatMap((node) => (node.isOnline ? decideStop(facts, node.name) : [])) }),
   };
 }

@@ -53,6 +53,8 @@ export interface DriveView {
   readonly remark: string;
   /** Healing is blocked until the problem in `remark` is fixed. */
   readonly isHindered: boolean;
+  /** `MAJOR:MINOR` of its file system, if the server reports it. */
+  readonly device?: string;
   readonly totalBytes: number | undefined;
   readonly usedBytes: number | undefined;
   readonly freeBytes: number | undefined;

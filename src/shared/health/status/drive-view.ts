@@ -60,6 +60,7 @@ export function driveView(
     isHindered: drive.mts?.trouble !== undefined,
     missedChanges,
     ...(missedChanges > 0 && drive.mts?.catchUp !== undefined && { catchUpMs: drive.mts.catchUp / 1e6 }),
+    ...((drive.major ?? 0) + (drive.minor ?? 0) > 0 && { device: `${drive.major ?? 0}:${drive.minor ?? 0}` }),
     totalBytes: drive.totalspace,
     usedBytes: drive.usedspace,
     freeBytes: drive.availspace,

@@ -70,7 +70,7 @@ const TABLE = `
   SiteReplicationOperation: PUT site-replication/peer/bucket-meta, PUT site-replication/peer/bucket-ops
   SiteReplicationOperation: PUT site-replication/peer/checkpoint, PUT site-replication/peer/missing
   ServerInfo Decommission: GET pools/list, GET pools/status
-  Decommission: POST pools/decommission, POST pools/cancel, GET mts/decommission-plan
+  Decommission: POST pools/decommission, POST pools/cancel, GET mts/decommission-plan, POST mts/resize-plan, POST mts/resize
   Rebalance: POST rebalance/start, GET rebalance/status, POST rebalance/stop, GET mts/rebalance-plan
   kms:Status: GET status
   kms:ListKeys: GET key/list

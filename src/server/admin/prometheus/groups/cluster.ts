@@ -1,6 +1,6 @@
 /** The cluster as a whole: nodes, drives, capacity, quorum, parity and the KMS. */
 import { allSets, type ErasureSet } from '../../../../engine/cluster/index.js';
-import type { DriveSpace, NodeReport } from '../../node-report.js';
+import { countedDrives, type DriveSpace, type NodeReport } from '../../node-report.js';
 import { CLUSTER_LABEL, counter, gauge, metricGroup, NODE_LABEL, perNode, sum } from '../group.js';
 import { HEALTH_METRICS } from './health.js';
 
@@ -18,24 +18,30 @@ const inState = (items: readonly { readonly state: string }[], state: string): n
 
 interface Storage {
   readonly drives: NodeReport['drives'];
+  /** Those whose space is summed. */
+  readonly counted: NodeReport['drives'];
   readonly sets: readonly ErasureSet[];
 }
 
-const raw = ({ drives }: Storage, field: keyof DriveSpace & `${string}Bytes`): number =>
-  sum(drives, ({ space }) => space?.[field] ?? 0);
+const raw = ({ counted }: Storage, field: keyof DriveSpace & `${string}Bytes`): number =>
+  sum(counted, ({ space }) => space?.[field] ?? 0);
 
-function usable({ drives, sets }: Storage, field: keyof DriveSpace & `${string}Bytes`): number {
+function usable({ counted, sets }: Storage, field: keyof DriveSpace & `${string}Bytes`): number {
   const shares = new Map(sets.map((set) => [`${set.poolIndex}/${set.setIndex}`, 1 - set.defaultParity / set.size]));
   return Math.floor(
     sum(
-      drives,
+      counted,
       ({ space, poolIndex, setIndex }) => (space?.[field] ?? 0) * (shares.get(`${poolIndex}/${setIndex}`) ?? 0),
     ),
   );
 }
 
 const storage = metricGroup(async (scrape): Promise<Storage[]> => [
-  { drives: (await scrape.cluster()).flatMap(({ drives }) => drives), sets: allSets(scrape.context.deployment) },
+  {
+    drives: (await scrape.cluster()).flatMap(({ drives }) => drives),
+    counted: countedDrives(await scrape.cluster()),
+    sets: allSets(scrape.context.deployment),
+  },
 ])({
   v2: { endpoints: ['cluster'], prefix: 'minio_cluster_', labels: CLUSTER_LABEL },
   v3: { path: '/cluster/health', labels: {} },

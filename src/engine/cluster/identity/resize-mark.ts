@@ -1,0 +1,68 @@
+/**
+ * A file on each drive of a layout that may lack objects because of a resize. It holds the arguments with both layouts.
+ * The pool list decides whether a layout may start alone. The mark prevents such a start where that list is not written
+ * yet, is unreadable, or was replaced by MinIO.
+ */
+import { orUndefined, UsageError } from '../../../shared/base/index.js';
+import type { Drive } from '../../drive/index.js';
+import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import { RESIZE_TO, type PoolLayout } from '../layout/endpoints.js';
+import type { GivenPool, PoolList } from './known-pools.js';
+
+/** In the system volume. */
+export const RESIZE_MARK = 'mts/resizing';
+
+type NamedPool = Pick<PoolLayout, 'commandLine' | 'isAdded'>;
+type MarkedPool = GivenPool & NamedPool & { readonly resizeMark: string | undefined };
+
+/** Returns the write of each drive. */
+export function markDrives(drives: readonly Drive[], pools: readonly NamedPool[]): Promise<void>[] {
+  const first = pools.find(({ isAdded }) => isAdded);
+  const text = pools.map((pool) => (pool === first ? `${RESIZE_TO} ` : '') + pool.commandLine).join(' ');
+  return drives.map((drive) =>
+    drive.writeFile(SYSTEM_VOLUME, RESIZE_MARK, Buffer.from(text), { isFormatting: drive.id === undefined }),
+  );
+}
+
+/** A mark that stays is removed by a later start. */
+export async function unmarkDrives(drives: readonly Drive[]): Promise<void> {
+  await Promise.allSettled(drives.map((drive) => drive.remove(SYSTEM_VOLUME, RESIZE_MARK)));
+}
+
+export async function readMark(drives: readonly Drive[]): Promise<string | undefined> {
+  const marks = await Promise.all(drives.map((drive) => orUndefined(drive.readFile(SYSTEM_VOLUME, RESIZE_MARK))));
+  const mark = marks.find((bytes) => bytes !== undefined);
+  return mark && Buffer.from(mark).toString();
+}
+
+const markOf = (pools: readonly MarkedPool[]): string | undefined =>
+  pools.find(({ resizeMark }) => resizeMark !== undefined)?.resizeMark;
+
+/** How to start marked drives; undefined if there are none. */
+export function resizeHint(pools: readonly MarkedPool[]): string | undefined {
+  const mark = markOf(pools);
+  return mark && `mount all drives, start with "${mark}", and run \`mts cluster resize\` for the next step`;
+}
+
+/** Why these arguments could hide objects, apart from pools that are known to be missing. */
+export function resizeRefusal(pools: readonly MarkedPool[], lists: readonly PoolList[]): UsageError | undefined {
+  const added = pools.filter(({ isAdded }) => isAdded);
+  const current = pools.filter(({ isAdded }) => !isAdded);
+  const empty = current.find(({ format }) => format === undefined);
+  if (added.length > 0 && empty !== undefined)
+    return new UsageError(
+      `the drives of "${empty.commandLine}" are empty, but the drives before ${RESIZE_TO} must be the current ones`,
+      `mount them, or correct the order; if the resize is complete, specify only the drives after ${RESIZE_TO}`,
+    );
+  const mark = markOf(current);
+  if (mark === undefined || markOf(added.filter(({ format }) => format !== undefined)) !== undefined) return undefined;
+  const hasList = lists.some((list) => list.pools.some(({ id }) => id !== undefined));
+  // As ordinary pools, both layouts would have the parity of the first.
+  const lacksSeparator = mark.replace(` ${RESIZE_TO}`, '') === current.map(({ commandLine }) => commandLine).join(' ');
+  if (hasList && !lacksSeparator) return undefined;
+  return new UsageError(
+    `the drives belong to the unfinished resize "${mark}"`,
+    `${resizeHint(current) ?? ''}; only if that resize was abandoned before its move, ` +
+      `remove ${SYSTEM_VOLUME}/${RESIZE_MARK} from each drive`,
+  );
+}

@@ -1,0 +1,39 @@
+/** During a resize, a disk can hold a version twice until it has moved. This keeps concurrent moves from filling it. */
+import { allSets, isResizing } from '../../cluster/index.js';
+import { movingPools, type StoreContext } from '../context.js';
+import type { SetKey } from '../list/set-keys.js';
+import { driveInfos } from './move-plan.js';
+import { MOVE_CONCURRENCY } from './set-drain.js';
+
+/** Of the free space; the rest is for clients, and for the last key, which can exceed the limit. */
+const USED_SHARE = 0.25;
+const AGE_MAX_MS = 1000;
+
+export class Headroom {
+  /** What one task may be moving at a time. */
+  #bytes = Infinity;
+  #measuredMs = -Infinity;
+
+  constructor(private readonly context: StoreContext) {}
+
+  /** A key's part of the walk's concurrency. */
+  weightOf(key: SetKey): number {
+    return MOVE_CONCURRENCY.weightOf(key, this.#bytes);
+  }
+
+  async refresh(): Promise<void> {
+    const { deployment, clock } = this.context;
+    if (!isResizing(deployment) || clock.monotonicMs() - this.#measuredMs < AGE_MAX_MS) return;
+    this.#measuredMs = clock.monotonicMs();
+    const leaving = await this.context.leavingPools();
+    const sets = allSets(deployment);
+    const tasks = sets.filter(({ poolIndex }) => movingPools(leaving).includes(poolIndex)).length;
+    const free = sets
+      .filter(({ poolIndex }) => !leaving.has(poolIndex))
+      .map(async (set) => {
+        const least = Math.min(...(await driveInfos(set)).map((info) => info?.freeBytes ?? Infinity));
+        return least * (set.size - set.defaultParity);
+      });
+    this.#bytes = Math.max(1, (Math.min(...(await Promise.all(free))) * USED_SHARE) / Math.max(1, tasks));
+  }
+}

@@ -1,0 +1,160 @@
+/** The admin calls of a resize: the store's plan, with the arguments and the new drives of the nodes. */
+import { plural, UsageError } from '../../../shared/base/index.js';
+import {
+  allSets,
+  isResizing,
+  resizeArguments,
+  storageClasses,
+  vanishedMount,
+  type FormatResponse,
+  type ResizeArguments,
+} from '../../../engine/cluster/index.js';
+import { Settings } from '../../../shared/config/index.js';
+import type { ResizePlan, ResizeStatus } from '../../../shared/health/index.js';
+import { systemHosts } from '../../../shared/net/index.js';
+import type { PlannedSet } from '../../../engine/store/index.js';
+import type { AdminContext, AdminRequest } from '../context.js';
+import { invalidArgument } from '../errors.js';
+import { readPlain, textsIn } from '../sealed.js';
+import type { NewDrive } from './new-drives.js';
+
+export async function resize(
+  context: AdminContext,
+  request: AdminRequest,
+  action: 'plan' | 'start',
+): Promise<ResizeStatus> {
+  try {
+    return await takeStep(context, request, action);
+  } catch (error) {
+    throw error instanceof UsageError ? invalidArgument([error.message, error.hint].filter(Boolean).join('; ')) : error;
+  }
+}
+
+async function takeStep(context: AdminContext, request: AdminRequest, action: 'plan' | 'start'): Promise<ResizeStatus> {
+  const wanted = textsIn(await readPlain(request), 'drives');
+  const moves = await context.pools.moves();
+  const { args } = context.layout;
+  const { self } = context.health;
+  const steps = await resizeArguments(args, wanted, { ...context.layout, hosts: systemHosts, self });
+  if (steps === undefined) return { stage: 'done' };
+  const { layout, isReversed, from, both, to } = steps;
+  const parity = await targetParity(context, steps);
+  const examined = isResizing(context.deployment) ? undefined : await examine(context, steps);
+  const nodes = new Map(layout.pools.flatMap(({ drives }) => drives.map(({ name, node }) => [name, node] as const)));
+  const query = {
+    target: examined === undefined ? (isReversed ? 'original' : 'added') : plannedSets(steps, parity, examined.drives),
+    nodeOf: (endpoint: string): string => {
+      const node = nodes.get(endpoint);
+      return node?.isThisNode === false ? node.name : '';
+    },
+    allowsLowerTolerance: request.query.get('allow-lower-tolerance') === 'true',
+    signal: request.signal,
+  } as const;
+  const plan = await (action === 'start' ? moves.startResize(query, request.who.accessKey) : moves.planResize(query));
+  const problems = [...(examined?.problems ?? []), ...plan.problems];
+  if (action === 'start' && plan.stage === 'planned' && problems.length === 0)
+    problems.push(...(await examine(context, steps, both.args.join(' '))).problems);
+  const warnings = [...plan.warnings, ...argumentWarnings(context, steps, plan), ...(await leftBehind(context, steps))];
+  return { ...plan, problems, warnings, from, both, to };
+}
+
+const targetPools = ({ layout, isReversed }: ResizeArguments): typeof layout.pools =>
+  layout.pools.filter(({ isAdded = false }) => isAdded !== isReversed);
+
+/** Throws a UsageError if the wanted layout could not start with the settings. */
+async function targetParity({ environment, settings }: AdminContext, steps: ResizeArguments): Promise<number> {
+  const current = new Settings(environment, await settings.read());
+  return storageClasses({
+    setSizes: targetPools(steps).map(({ setSize }) => setSize),
+    standard: current.chosen('storage_class.standard'),
+    reduced: current.chosen('storage_class.rrs'),
+  }).standard;
+}
+
+/** The new drives of the nodes that are running. */
+async function examine(
+  { layout, deployment, health, nodes }: AdminContext,
+  steps: ResizeArguments,
+  mark?: string,
+): Promise<{ readonly drives: readonly NewDrive[]; readonly problems: readonly string[] }> {
+  const wanted = targetPools(steps).flatMap(({ drives }) =>
+    drives.map(({ name, node, path }) => {
+      return {
+        endpoint: name,
+        node: node?.isThisNode === false ? node.name : health.self,
+        path,
+        poolSize: drives.length,
+      };
+    }),
+  );
+  const setIds = allSets(deployment).map(({ id }) => id);
+  const { results, failures } = await layout.examine({
+    drives: wanted,
+    deploymentId: deployment.id,
+    setIds,
+    ...(mark && { mark }),
+  });
+  const drives = results.flatMap(({ value }) => value);
+  const asNew = ({ isRootDevice, usedBytes, freeBytes }: NonNullable<NewDrive['disk']>): FormatResponse => {
+    return { kind: 'unformatted', isRootDevice, totalBytes: usedBytes + freeBytes };
+  };
+  const current = (await nodes.reports()).flatMap((report) => report.drives.flatMap(({ space }) => space ?? []));
+  const all = [...current, ...drives.flatMap(({ disk }) => disk ?? [])].map(asNew);
+  const problems = drives.flatMap(({ endpoint, disk, problem }) => {
+    if (problem !== undefined)
+      return `Drive ${endpoint} cannot be used: ${problem}; specify an empty, writable directory`;
+    const mount = disk && vanishedMount(endpoint, asNew(disk), all, layout);
+    return mount === undefined ? [] : `The ${mount.problem}; mount it, or ${mount.override}`;
+  });
+  for (const { node, reason } of failures)
+    if (wanted.some((drive) => drive.node === node))
+      problems.push(`Node ${node} did not examine its new drives (${reason}); start it with this release of mts`);
+  return { drives, problems };
+}
+
+function plannedSets(steps: ResizeArguments, parity: number, examined: readonly NewDrive[]): PlannedSet[] {
+  const disks = new Map(examined.map(({ endpoint, disk }) => [endpoint, disk]));
+  return targetPools(steps).flatMap((pool) => {
+    const { setSize } = pool;
+    const drives = pool.drives.map(({ name }) => ({ endpoint: name, disk: disks.get(name) }));
+    return Array.from({ length: drives.length / setSize }, (_, set) => ({
+      pool: steps.layout.pools.indexOf(pool),
+      parity,
+      drives: drives.slice(set * setSize, (set + 1) * setSize),
+    }));
+  });
+}
+
+function argumentWarnings({ layout }: AdminContext, steps: ResizeArguments, { stage, after }: ResizePlan): string[] {
+  const warnings: string[] = [];
+  const setSize = Number(layout.setDriveCount ?? 0);
+  if (setSize > 0 && targetPools(steps).some((pool) => pool.setSize !== setSize))
+    warnings.push(
+      'MINIO_ERASURE_SET_DRIVE_COUNT does not suit the new layout; unset it for the last restart, not earlier',
+    );
+  if (stage !== 'planned') return warnings;
+  if (after.pools.length > 1)
+    warnings.push('Each argument with a range is a pool of its own; for one pool, list all drives without ranges');
+  if (!layout.args.includes(steps.both.args[0] ?? '') && !steps.to.nodes.includes(steps.from.nodes[0] ?? ''))
+    warnings.push(`If the new nodes cannot reach this server as ${steps.from.nodes.join()}, change that address below`);
+  return warnings;
+}
+
+/** What is kept on single drives, and is therefore not moved, or only once. */
+async function leftBehind({ healing, nodes }: AdminContext, steps: ResizeArguments): Promise<string[]> {
+  const [reports, quarantine] = await Promise.all([nodes.reports(), healing.quarantine.list()]);
+  const staying = targetPools(steps).map((pool) => steps.layout.pools.indexOf(pool));
+  const quarantined = quarantine.filter(({ poolIndex }) => !staying.includes(poolIndex)).length;
+  const warnings = reports.flatMap(({ endpoint, eventTargets, recordTargets }) => {
+    const queues = Object.values({ ...eventTargets, ...recordTargets });
+    const isLeaving = nodes.isDistributed && !steps.to.nodes.includes(endpoint);
+    return isLeaving && queues.some(({ waiting }) => waiting > 0)
+      ? `Node ${endpoint} has undelivered events; those that it queues after the move must be delivered before it is stopped`
+      : [];
+  });
+  if (quarantined > 0)
+    warnings.push(
+      `The quarantine has ${plural(quarantined, 'version')} that will not move; restore any that you need before the move`,
+    );
+  return warnings;
+}
