@@ -4,6 +4,7 @@ import { constants, setPriority } from 'node:os';
 import { beforeAll, expect, it } from 'vitest';
 
 import { lossDrill } from '../support/simulation/losses.js';
+import { resizeDrill } from '../support/simulation/resize.js';
 import { World } from '../support/simulation/world.js';
 import { IS_SOAK, sampled, scaled } from '../support/soak.js';
 import { drill, DRILL_SEEDS } from '../support/simulation/drill.js';
@@ -47,4 +48,10 @@ it.each([...Array.from({ length: scaled(2, 200) }, (_, index) => FIRST_SEED + in
   'the promised drive failures lose nothing, and every version lost to further ones is listed (seed %i)',
   { timeout: 900_000 },
   async (seed) => expect(await lossDrill(new World(seed))).toEqual([]),
+);
+
+it.each(Array.from({ length: scaled(2, 300) }, (_, index) => FIRST_SEED + index))(
+  'a change of layout loses and hides nothing, and ends or says what it needs (seed %i)',
+  { timeout: 900_000 },
+  async (seed) => expect(await resizeDrill(new World(seed))).toEqual([]),
 );

@@ -34,6 +34,10 @@ export class Cluster {
   standardClass: string | undefined;
   /** Nodes with several pools always run jobs. */
   runsJobs = false;
+  /** Replaces `args` for nodes that start, which then check and record their pools as a server does. */
+  typed: { readonly args: readonly string[]; readonly setDriveCount: string | undefined } | undefined;
+  /** The nodes that may run. Default: all. */
+  members: readonly string[] | undefined;
   /** Why a node last failed to start. */
   startFailure = '';
   #incarnationCount = 0;
@@ -80,7 +84,7 @@ export class Cluster {
   }
 
   start(name: string): void {
-    if (this.process(name) !== undefined) return;
+    if (this.process(name) !== undefined || this.members?.includes(name) === false) return;
     const incarnation = new SimulatedProcess(`${name.split(':')[0]}#${++this.#incarnationCount}`);
     const process = new NodeProcess(this, name, incarnation);
     this.processes.set(name, process);

@@ -55,7 +55,7 @@ export async function runDrill(cluster: Cluster, limitMs: number, steps: () => P
   const leave = installGlobals(world, cluster.files);
   try {
     for (const name of cluster.names) cluster.start(name);
-    await world.run(() => cluster.serving.length === cluster.names.length, 120_000);
+    await world.run(() => cluster.serving.length === (cluster.members ?? cluster.names).length, 120_000);
     let findings: string[] | undefined;
     steps().then(
       () => (findings = []),

@@ -1,4 +1,6 @@
 /** A node of the simulated cluster: what src/server/main puts together, over simulated drives and peers. */
+import { mkdirSync } from 'node:fs';
+
 import { NodeHealth } from '../../../src/server/admin/node-health.js';
 import { SystemClock, type Clock, type Log, type Random } from '../../../src/shared/base/index.js';
 import {
@@ -11,14 +13,17 @@ import {
   serveLocks,
   type ClusterLayout,
   type Deployment,
+  type DriveEndpoint,
   type Locker,
   type LockVoter,
   type OpenedDeployment,
+  type Pool,
 } from '../../../src/engine/cluster/index.js';
 import { LocalDrive, RemoteDrive, serveDrives, type Drive } from '../../../src/engine/drive/index.js';
 import { clusterHealth, decideStop, type ClusterHealth } from '../../../src/shared/health/index.js';
+import { isFirst } from '../../../src/server/main/node/layout.js';
 import { startHousekeeping } from '../../../src/server/main/upkeep/housekeeping.js';
-import { createStore, type Store } from '../../../src/engine/store/index.js';
+import { createStore, readPoolList, type Store } from '../../../src/engine/store/index.js';
 import type { Cluster } from './cluster.js';
 import { openIdentities, type NodeIdentities } from './identities.js';
 import { SimulatedPeer, SimulatedService } from './network.js';
@@ -29,6 +34,12 @@ export const PORT = 9000;
 export const LIFECYCLE_DAY_MS = 1000;
 const DRIVE_CHECK_MS = 2000;
 const PEERS_WAIT_MS = 5000;
+
+const makeDirectory = ({ path }: DriveEndpoint): Promise<boolean> =>
+  new Promise((resolve) => {
+    mkdirSync(path, { recursive: true });
+    resolve(true);
+  });
 
 /** The world's time, as far off as the clock of this node is. */
 class SimulatedClock extends SystemClock {
@@ -73,7 +84,7 @@ export class NodeProcess {
 
   /** Runs in this process. */
   async start(): Promise<void> {
-    const { world, network, args } = this.cluster;
+    const { world, network, args, typed } = this.cluster;
     const { chance } = world;
     const [host = ''] = this.name.split(':');
     const random: Random = {
@@ -90,7 +101,9 @@ export class NodeProcess {
     };
     // Each node has mount points of its own, which the ellipses of several pools cannot express.
     const layouts = await Promise.all(
-      args.map((pool) => parseDriveArguments(pool, { listen: { host, port: PORT }, hosts })),
+      (typed ? [typed.args] : args).map((pool) =>
+        parseDriveArguments(pool, { ...typed, listen: { host, port: PORT }, hosts }),
+      ),
     );
     const layout = { ...layouts[0]!, pools: layouts.flatMap(({ pools }) => pools) };
     const isAlone = layout.nodes.length === 0;
@@ -155,6 +168,7 @@ export class NodeProcess {
       await this.#broadcast('drives.changed', undefined);
     }
     await store.recover();
+    if (typed && isFirst(layout)) await store.rememberPools();
     store.healing.start();
     if (layout.pools.length > 1 || this.cluster.runsJobs) store.jobs.open();
     this.#stopHousekeeping = startHousekeeping(store, { staleUploadMs: () => 86_400_000, random, log });
@@ -257,7 +271,7 @@ export class NodeProcess {
       ...(layout.nodes.length > 0 && {
         isReachable: (node: { readonly name: string }) => this.#peers.get(node.name)?.state.kind === 'connected',
         waiting: {
-          isFirst: layout.nodes[0]?.isThisNode === true,
+          isFirst: isFirst(layout),
           missingNodes: () => '',
           pause: (waitedMs: number) =>
             new Promise<void>((resolve) => setTimeout(resolve, waitedMs < 5000 ? 200 : 1000)),
@@ -266,6 +280,11 @@ export class NodeProcess {
       makeFolder: () => Promise.resolve(),
       removeFolder: () => Promise.resolve(),
       remakeFolder: () => Promise.resolve(false),
+      ...(this.cluster.typed && {
+        readPoolList: (pool: Pool) => readPoolList(pool, { clock, random, log }),
+        makeFolder: async (drive: DriveEndpoint) => void (await makeDirectory(drive)),
+        remakeFolder: makeDirectory,
+      }),
       onFormatted: () => void this.#broadcast('drives.changed', undefined),
       allowRootDrive: true,
       clock,
@@ -285,7 +304,7 @@ export class NodeProcess {
     const { world, files } = this.cluster;
     return new LocalDrive(path, {
       name,
-      startThread: (data) => startThread(world, () => files.disks.get(path)!, data),
+      startThread: (data) => startThread(world, () => files.locate(path)!.disk, data),
     });
   }
 
