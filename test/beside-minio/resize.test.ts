@@ -51,6 +51,7 @@ class Machines {
   readonly #root = temporaryFolder('resize');
   readonly #mounted = new Set<string>();
   servers: ServerProcess[] = [];
+  hasUser = false;
 
   constructor(
     private readonly ports: readonly number[],
@@ -104,6 +105,11 @@ class Machines {
       ),
     );
     this.servers.sort((a, b) => ports.indexOf(a.port) - ports.indexOf(b.port));
+    // Both servers can have a quorum before they have loaded their users.
+    for (const s3 of this.hasUser ? ports.map((_, node) => this.client(node)) : [])
+      await until(() => s3.headBucket({ Bucket }).then(Boolean, () => false), 'the user is served', {
+        details: () => this.servers[0]!.output,
+      });
   }
 
   client(node = 0): S3 {
@@ -130,6 +136,7 @@ class Machines {
 async function fill(machines: Machines, disk: string): Promise<void> {
   await machines.mts('admin', 'user', 'add', 'srv', USER.accessKeyId, USER.secretAccessKey);
   await machines.mts('admin', 'policy', 'attach', 'srv', 'readwrite', '--user', USER.accessKeyId);
+  machines.hasUser = true;
   const s3 = machines.client();
   await s3.createBucket({ Bucket, ObjectLockEnabledForBucket: true });
   for (const name of ['busy', 'events']) await s3.createBucket({ Bucket: name });
@@ -248,13 +255,6 @@ async function follow(title: string, parity: number, diskMib: number): Promise<v
   await machines.restart(
     last.map((word) => word.replace(/^http:\/\/[^/]*/, '')),
     MINIO,
-  );
-  // MinIO loads its users after it reports being ready.
-  await until(() =>
-    machines
-      .client()
-      .headBucket({ Bucket })
-      .then(Boolean, () => false),
   );
   await verify();
   await machines.stop('SIGKILL');
