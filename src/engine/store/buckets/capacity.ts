@@ -1,7 +1,7 @@
 /** How much a bucket can hold: its quota, or the usable capacity of the deployment. */
 import { withLimit } from '../../../shared/base/index.js';
 import { quotaBytes, type BucketSettings } from '../../../shared/bucket/index.js';
-import { allSets, type Deployment, type ErasureSet } from '../../cluster/index.js';
+import { isResizing, type Deployment, type ErasureSet } from '../../cluster/index.js';
 import type { DriveInfo } from '../../drive/index.js';
 import { readLastCount } from '../scan/last-count.js';
 import type { SystemObjects } from '../system-objects.js';
@@ -16,7 +16,12 @@ export async function bucketCapacity(
   bucket: string,
   { documents }: BucketSettings,
 ): Promise<BucketCapacity> {
-  const [count, sets] = await Promise.all([readLastCount(objects), Promise.all(allSets(deployment).map(usableSpace))]);
+  // The layouts of a resize can share their disks, so only the new one counts.
+  const pools = deployment.pools.filter(({ isAdded = false }) => isAdded === isResizing(deployment));
+  const [count, sets] = await Promise.all([
+    readLastCount(objects),
+    Promise.all(pools.flatMap((pool) => pool.sets).map(usableSpace)),
+  ]);
   const usedBytes = count.buckets.get(bucket)?.size ?? 0;
   const totalBytes = quotaBytes(documents.get('QuotaConfigJSON')) || sets.reduce((sum, { total }) => sum + total, 0);
   const freeBytes = sets.reduce((sum, { free }) => sum + free, 0);
