@@ -290,8 +290,8 @@ export async function requireLocated(
 }
 
 /**
- * The set for a write of this key, with its current drives: the set that holds the key unless it is full, or else one in
- * a pool chosen at random by free space. Throws storage-full, read-quorum.
+ * The set for a write of this key, with its current drives: the set that holds the key, or else one in a pool chosen at
+ * random by free space. Throws storage-full, read-quorum.
  */
 export async function setForWrite(
   context: StoreContext,
@@ -327,12 +327,12 @@ async function chooseSet(context: StoreContext, ref: ObjectRef, size: number | u
   const holder = found !== undefined && !isClosedPool(leaving, found.set.poolIndex) ? found.set : undefined;
   // Servers look for their own objects in the first pool first.
   const first = pools.find((pool) => !leaving.has(pool.index)) ?? only;
-  const usual = holder ?? (bucket === SYSTEM_VOLUME && first !== undefined ? setFor(first, path) : undefined);
-  const pool = pools.find(({ index }) => index === usual?.poolIndex);
-  if (usual === undefined || pool === undefined) return setWithSpace(context, ref, size);
-  if (choosePool([await poolSpace(context.driveQueues, pool, { path, size })], size, 0) !== undefined) return usual;
-  // A key leaves a full pool for one with space. If there is none, the drives' reserve may still take it.
-  return setWithSpace(context, ref, size ?? 0).catch((error: unknown) => {
+  // A key stays in a full pool: with versions in two, a read could return an old one while the other pool is offline.
+  if (bucket !== SYSTEM_VOLUME || first === undefined) return holder ?? setWithSpace(context, ref, size);
+  const usual = holder ?? setFor(first, path);
+  if (leaving.has(usual.poolIndex)) return usual;
+  // A server's objects leave a full pool for one with space. If there is none, the drives' spare files may still take them.
+  return setWithSpace(context, ref, size ?? 0, { preferred: [usual.poolIndex] }).catch((error: unknown) => {
     if (!isStorageError(error, 'storage-full', 'write-quorum')) throw error;
     return usual;
   });

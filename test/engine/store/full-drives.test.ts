@@ -151,23 +151,17 @@ describe.each(SHORTAGES)('without free %s', (shortage) => {
     expect((await store.bucketSettings('vault')).objectLockEnabled).toBe(true);
   });
 
-  it('in one pool, a pool that is added takes new buckets, overwrites and the objects of a decommission', async () => {
+  it('in one pool, a pool that is added takes new buckets and the objects of a decommission', async () => {
     const fresh = mounted(4);
     const alone = storeOf({ deployment: fresh.deployment, drives: fresh.drives.slice(0, 2) });
     await alone.makeBucket('old', {});
     await put(alone, 'old', 'key', 150_000);
-    await put(alone, 'old', 'overwritten', 100);
     await alone.idle();
     fill(fresh.paths.slice(0, 2), shortage);
     const store = storeOf(fresh);
     await store.rememberPools();
     await store.makeBucket('new', {});
     await put(store, 'new', 'key', 100);
-    // A server creates these directories when it starts.
-    for (const drive of fresh.drives.slice(2)) await drive.makeVolume('old');
-    await put(store, 'old', 'overwritten', 900_000);
-    expect((await store.stat('old', 'overwritten', {})).size).toBe(900_000);
-    await expect(alone.stat('old', 'overwritten', {})).rejects.toMatchObject({ code: 'object-not-found' });
     store.jobs.open();
     await (await store.pools.moves()).startDecommission([0], 'root');
     await expect.poll(() => store.jobs.list(), WAIT).toMatchObject([{ state: 'completed' }]);
