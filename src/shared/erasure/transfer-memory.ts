@@ -138,10 +138,12 @@ export class TransferMemory {
     return getOrInsert(this.#shares, key, () => ({ heldBytes: 0, waiters: [] }));
   }
 
-  /** An empty share always gets one slab, so that it progresses even if all others hang. */
   #hasRoom({ heldBytes }: Share, ownBytes: number): boolean {
     const freeBytes = workingMemory() - this.#workingBytes;
-    return (heldBytes === 0 && ownBytes === 0) || (heldBytes < SHARE_FACTOR * freeBytes && ownBytes < freeBytes);
+    // Spare slabs run out well before a share is full, and first for the transfers that have the most.
+    if (ownBytes > 0) return heldBytes + ownBytes / 2 < freeBytes;
+    // An empty share always gets one slab, so that it progresses even if all others hang.
+    return heldBytes === 0 || heldBytes < SHARE_FACTOR * freeBytes;
   }
 
   /** Takes slabs back from stalled clients until a transfer that has `ownBytes` may get another. */
