@@ -251,6 +251,7 @@ async function follow(title: string, parity: number, diskMib: number): Promise<v
     await busy.verify(s3);
     expect(await (await s3.getObject(named)).Body!.transformToString()).toBe('part');
   };
+  if (first.length === 1) await expect(machines.restart(first, MINIO)).rejects.toThrow('pool meta version');
   // In a container, MinIO forms no cluster on loopback addresses, so one process gets all drives.
   await machines.restart(
     last.map((word) => word.replace(/^http:\/\/[^/]*/, '')),

@@ -91,6 +91,9 @@ it('no order of restarts hides an object, and the change can be reversed at ever
 
   await restart(...both);
   await put('4');
+  const MC_HOST_srv = server!.url.replace('//', '//minioadmin:minioadmin@');
+  expect(await runMts(['admin', 'decommission', 'start', 'srv', old], { MC_HOST_srv })).toMatchObject({ code: 0 });
+  await until(async () => (await resize(wanted)).includes('All data has moved'));
   expect(await moveTo(old)).toContain('All data has moved');
   await expect(restart(wanted)).rejects.toThrow('missing');
   await restart(old);

@@ -9,6 +9,8 @@ import { eachMember, MsgpackReader } from './msgpack/reader.js';
 import { MsgpackWriter } from './msgpack/writer.js';
 import { ZERO_TIME_NS } from './time.js';
 
+const ONLY_MTS_VERSION = 1000;
+
 interface Decommission {
   readonly startedNs: bigint;
   readonly isComplete: boolean;
@@ -47,7 +49,8 @@ export function decodePoolBin(bytes: Uint8Array): PoolState[] {
   eachMember(reader, (name) => {
     if (name === 'v') {
       const version = reader.int();
-      if (version !== 1) throw corrupt(`pool.bin has the unsupported version ${version}; expected 1`);
+      if (version !== 1 && version !== ONLY_MTS_VERSION)
+        throw corrupt(`pool.bin has the unsupported version ${version}; expected 1`);
       return true;
     }
     if (name !== 'pls') return false;
@@ -57,12 +60,15 @@ export function decodePoolBin(bytes: Uint8Array): PoolState[] {
   return pools;
 }
 
-/** As RELEASE.2025-10-15 writes it. */
-export function encodePoolBin(pools: readonly PoolState[]): Uint8Array {
+/**
+ * As RELEASE.2025-10-15 writes it.
+ * @param locksOutMinio writes a version with which MinIO refuses to start
+ */
+export function encodePoolBin(pools: readonly PoolState[], locksOutMinio = false): Uint8Array {
   const writer = new MsgpackWriter(512);
   writer.raw(HEAD);
   writer.mapLength(2);
-  writer.member('v').int(1);
+  writer.member('v').int(locksOutMinio ? ONLY_MTS_VERSION : 1);
   writer.member('pls').arrayLength(pools.length);
   for (const pool of pools) {
     writer.mapLength(pool.id === undefined ? 4 : 5);

@@ -212,6 +212,22 @@ const WRITERS: Record<string, Record<string, Writer>> = {
       files: /bucket.key/,
     },
   },
+  'pools/resize.ts': {
+    'the start of a resize': {
+      hasTwoPools: true,
+      given: [
+        ({ context }) =>
+          Promise.resolve(Object.assign(context.deployment.pools[1]!, { isAdded: true, commandLine: 'new' })),
+      ],
+      write: async ({ store }) =>
+        (await store.pools.moves()).startResize(
+          { target: 'added', nodeOf: () => '', allowsLowerTolerance: true },
+          'root',
+        ),
+      isLost: only('resize.lock'),
+      files: /pool\.bin/,
+    },
+  },
   'pools/pool-list.ts': {
     'a pool list update': {
       write: ({ context }) => updatePoolList(context, 'every', (pools) => pools),

@@ -14,6 +14,7 @@ const roomWhere = (fault: StorageError): AdminContext =>
     nodes: { reports: () => Promise.resolve([]) },
     healing: { usage: () => ({ buckets: new Map() }) },
     deployment: { pools: [], parity: 0 },
+    pools: {},
     store: {
       listBuckets: () => Promise.resolve(['kept', 'gone'].map((name) => ({ name, createdMs: 0 }))),
       bucketSettings: (name: string) =>

@@ -1,7 +1,7 @@
 /**
  * A file on each drive of a layout that may lack objects because of a resize. It holds the arguments with both layouts.
  * The pool list decides whether a layout may start alone. The mark prevents such a start where that list is not written
- * yet, is unreadable, or was replaced by MinIO.
+ * yet, is unreadable, or is MinIO's.
  */
 import { orUndefined, UsageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
@@ -13,7 +13,8 @@ import type { GivenPool, PoolList } from './known-pools.js';
 export const RESIZE_MARK = 'mts/resizing';
 
 type NamedPool = Pick<PoolLayout, 'commandLine' | 'isAdded'>;
-type MarkedPool = GivenPool & NamedPool & { readonly resizeMark: string | undefined };
+type MarkedPool = GivenPool &
+  NamedPool & { readonly resizeMark: string | undefined; readonly list: PoolList | undefined };
 
 /** Returns the write of each drive. */
 export function markDrives(drives: readonly Drive[], pools: readonly NamedPool[]): Promise<void>[] {
@@ -55,6 +56,16 @@ export function resizeRefusal(pools: readonly MarkedPool[], lists: readonly Pool
       `mount them, or correct the order; if the resize is complete, specify only the drives after ${RESIZE_TO}`,
     );
   const mark = markOf(current);
+  // Only MinIO writes a list without IDs. Until the move starts, nothing keeps it from serving the new drives.
+  const served = added.find(
+    ({ resizeMark, list }) => resizeMark !== undefined && list?.pools.every(({ id }) => id === undefined),
+  );
+  if (mark === undefined && served !== undefined)
+    return new UsageError(
+      `MinIO has served "${served.commandLine}" without the current drives, and its settings would replace theirs`,
+      `start with only the drives before ${RESIZE_TO}, copy any objects from that MinIO with \`mts mirror\`, ` +
+        'and resize to empty drives',
+    );
   if (mark === undefined || markOf(added.filter(({ format }) => format !== undefined)) !== undefined) return undefined;
   const hasList = lists.some((list) => list.pools.some(({ id }) => id !== undefined));
   // As ordinary pools, both layouts would have the parity of the first.

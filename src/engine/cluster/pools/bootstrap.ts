@@ -163,10 +163,16 @@ async function checkKnownPools(
   { readPoolList, withoutPools, waiting }: OpenDeploymentOptions,
 ): Promise<string[]> {
   commonDeploymentId(pools);
-  const existing = pools.flatMap((pool) => pool.existing() ?? []);
-  const lists = (await Promise.all(existing.map(async (pool) => readPoolList?.(pool)))).flatMap((list) => list ?? []);
+  const existing = pools.map((pool) => pool.existing());
+  const copies = await Promise.all(existing.map(async (pool) => pool && readPoolList?.(pool)));
+  const lists = copies.flatMap((list) => list ?? []);
   if (readPoolList !== undefined) for (const pool of pools) pool.resizeMark = await readMark(pool.members().drives);
-  const given = pools.map(({ layout, format, resizeMark }) => ({ ...layout, format, resizeMark }));
+  const given = pools.map(({ layout, format, resizeMark }, at) => ({
+    ...layout,
+    format,
+    resizeMark,
+    list: copies[at],
+  }));
   const refusal = resizeRefusal(given, lists);
   // The drives of further nodes can make the pool list readable.
   if (refusal !== undefined && waiting !== undefined && pools.some((pool) => pool.members().isPartial))

@@ -5,7 +5,7 @@
  * Uploads are moved before keys, so one that is completed in the pool becomes an object that the walk finds.
  */
 import { isStorageError, mapInOrder, StorageError } from '../../../shared/base/index.js';
-import { allSets, isResizing, unmarkDrives, type ErasureSet } from '../../cluster/index.js';
+import { allSets, isResizing, unmarkDrives, type ErasureSet, type Pool } from '../../cluster/index.js';
 import {
   decommissionRecord,
   encodeDecommission,
@@ -20,7 +20,7 @@ import {
   type PoolState,
 } from '../../../shared/format/index.js';
 import { isTransient, type JobKind, type JobStatus, type Task } from '../../jobs/index.js';
-import { inUse } from '../context.js';
+import { inUse, isEmptiedPool } from '../context.js';
 import { remainingRanges, walkRange } from '../list/walk-set.js';
 import { isLossSettled } from '../losses/loss-list.js';
 import { uploadsOfSet } from '../multipart/list-uploads.js';
@@ -29,6 +29,7 @@ import { storedBytes, type MoveOptions } from '../transfer/move-key.js';
 import { moveUpload } from '../transfer/move-upload.js';
 import { movableDirectory } from '../transfer/old-upload.js';
 import { recentDriveInfo } from '../transfer/recent-drive-info.js';
+import { alignBuckets } from './align-buckets.js';
 import { Headroom } from './headroom.js';
 import { capacityOf, usable } from './move-plan.js';
 import { isToBeMoved, keysToMove, rangesToMove } from './pool-contents.js';
@@ -107,6 +108,11 @@ async function closePools(context: MoveContext, names: readonly string[], isAdop
     return;
   }
   await checkDecommission(context, names);
+  // A pool that is decommissioned a second time is in use again, and would bring back the buckets deleted since.
+  const isReopened = ({ index, commandLine }: Pool): boolean =>
+    names.includes(commandLine) && isEmptiedPool(context, index);
+  await context.leavingPools();
+  await alignBuckets(context, deployment.pools.filter(isReopened));
   const buckets = (await context.listBuckets()).map(({ name }) => name);
   const sizes = (await Promise.all(deployment.pools.map(capacityOf))).map(usable);
   const nowNs = msToNs(clock.now());

@@ -103,14 +103,25 @@ export function updatePoolList(
 ): Promise<void> {
   return withLock(context, `${SYSTEM_VOLUME}/${POOL_LIST_PATH}.lock`, async (lock) => {
     const { pools } = inUse(context);
-    const bytes = encodePoolBin(change(await readNewestPoolList(context)));
+    const states = change(await readNewestPoolList(context));
+    const bytesOf = (pool: Pool): Uint8Array => encodePoolBin(states, needsOtherLayout(context, pool, states));
     await lock.check();
     const writes = await Promise.all(
-      context.deployment.pools.map((pool) => outcomeOf(writeCopy(context, pool, bytes))),
+      context.deployment.pools.map((pool) => outcomeOf(writeCopy(context, pool, bytesOf(pool)))),
     );
     const failure = pools.map(({ index }) => writes[index]).find((write) => write?.ok === false);
     if (failure?.ok === false && (required === 'every' || !writes.some(({ ok }) => ok))) throw failure.error;
   });
+}
+
+/**
+ * True while the other layout of a resize may have objects. MinIO would serve this one without them, accept writes, and
+ * store default settings that replace the real ones.
+ */
+function needsOtherLayout({ deployment }: StoreContext, { isAdded }: Pool, states: readonly PoolState[]): boolean {
+  return states.some(
+    ({ index, decommission }) => deployment.pools[index]?.isAdded !== isAdded && decommission?.isComplete !== true,
+  );
 }
 
 /** Undefined if no rebalance was ever started. Throws read-quorum, metadata-corrupt. */

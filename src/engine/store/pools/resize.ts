@@ -1,5 +1,5 @@
 /** Plans and starts a resize, which decommissions the pools of one layout. Its state is that of the pool list. */
-import { formatSize, orUndefined, plural, sum } from '../../../shared/base/index.js';
+import { formatSize, plural, sum } from '../../../shared/base/index.js';
 import { markDrives, type ErasureSet, type Pool } from '../../cluster/index.js';
 import {
   NO_DECOMMISSION,
@@ -11,7 +11,7 @@ import {
 import { exhausted, type LayoutSummary, type ResizePlan } from '../../../shared/health/index.js';
 import type { JobStatus } from '../../jobs/index.js';
 import { inUse, withLock } from '../context.js';
-import { onEachDrive } from '../outcomes.js';
+import { alignBuckets } from './align-buckets.js';
 import { isRunning } from './decommission-job.js';
 import { COUNTING_MS, countSet, driveInfos, noContents } from './move-plan.js';
 import { readNewestPoolList, updatePoolList } from './pool-list.js';
@@ -187,15 +187,4 @@ async function openPools(context: MoveContext, pools: readonly Pool[]): Promise<
   await prepareBuckets(context);
   await Promise.allSettled(markDrives(onlineDrives(context.deployment.pools), context.deployment.pools));
   await record({ isCanceled: true });
-}
-
-/** Unused pools miss the creation and deletion of buckets. Only empty directories are removed. */
-async function alignBuckets(context: MoveContext, unused: readonly Pool[]): Promise<void> {
-  const buckets = new Set((await context.listBuckets()).map(({ name }) => name));
-  for (const set of setsIn(unused))
-    await onEachDrive(set, async (drive) => {
-      const present = new Set((await drive.listVolumes()).map(({ name }) => name));
-      for (const name of present) if (!buckets.has(name)) await orUndefined(drive.deleteVolume(name, { force: false }));
-      for (const name of buckets) if (!present.has(name)) await orUndefined(drive.makeVolume(name));
-    });
 }
