@@ -85,10 +85,19 @@ export async function readNewestPoolList(context: StoreContext): Promise<PoolSta
   const [first] = reads;
   const isUnknown = reads.every((read) => !read.ok && !isStorageError(read.error, 'metadata-corrupt'));
   if (first?.ok === false && isUnknown) throw first.error;
-  return statesOf(
-    context,
-    reads.map((read) => (read.ok ? read.value : undefined)),
-  );
+  const copies = reads.map((read) => (read.ok ? read.value : undefined));
+  // MinIO can serve the new layout of a resize only by itself, so its list says nothing about where the objects are.
+  const usable = copies.filter((copy, index) => context.deployment.pools[index]?.isAdded !== true || !isMinios(copy));
+  const failure = reads.find((read) => !read.ok);
+  if (usable.length < copies.length && failure !== undefined) throw failure.error;
+  return statesOf(context, usable);
+}
+
+const isMinios = (copy: PoolList | undefined): boolean => copy?.pools.every(({ id }) => id === undefined) === true;
+
+/** True if MinIO was the last to write the pool's copy of the list. Throws read-quorum, metadata-corrupt. */
+export async function isListedByMinio(context: StoreContext, pool: Pool): Promise<boolean> {
+  return isMinios(await readCopy(withPool(context, pool)));
 }
 
 /**

@@ -1,5 +1,5 @@
 /** Plans and starts a resize, which decommissions the pools of one layout. Its state is that of the pool list. */
-import { formatSize, plural, sum } from '../../../shared/base/index.js';
+import { formatSize, orUndefined, plural, sum } from '../../../shared/base/index.js';
 import { markDrives, type ErasureSet, type Pool } from '../../cluster/index.js';
 import {
   NO_DECOMMISSION,
@@ -14,7 +14,7 @@ import { inUse, withLock } from '../context.js';
 import { alignBuckets } from './align-buckets.js';
 import { isRunning } from './decommission-job.js';
 import { COUNTING_MS, countSet, driveInfos, noContents } from './move-plan.js';
-import { readNewestPoolList, updatePoolList } from './pool-list.js';
+import { isListedByMinio, readNewestPoolList, updatePoolList } from './pool-list.js';
 import { onlineDrives } from './queue-files.js';
 import { estimateByUsage, shortages, summarizeLayout, type SourceSet } from './resize-fit.js';
 import { prepareBuckets, propagateState, type MoveContext } from './set-drain.js';
@@ -87,6 +87,12 @@ export async function planResize(context: MoveContext, request: ResizeRequest): 
         `${others.length > 0 ? `, and ${plural(others.length, 'other disk')} up to as much` : ''}; ` +
         'delete data, or use more or larger disks',
     );
+  for (const pool of target === 'added' && !isMidway ? to : [])
+    if (await orUndefined(isListedByMinio(context, pool), 'read-quorum', 'metadata-corrupt'))
+      problems.push(
+        `MinIO has served "${pool.commandLine}", and its settings would replace the current ones; restart with only the ` +
+          'current drives, copy any objects from that MinIO with `mts mirror`, and resize to empty drives',
+      );
   const risks = [...lowerTolerance(before, after), ...offline];
   if (request.allowsLowerTolerance || stage === 'failed') warnings.push(...risks);
   else problems.push(...risks.map((risk) => `${risk}; ${CONFIRM}`));

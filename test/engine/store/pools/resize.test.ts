@@ -3,7 +3,9 @@ import { expect, it } from 'vitest';
 import type { PlannedSet } from '../../../../src/engine/store/index.js';
 import { noContents } from '../../../../src/engine/store/pools/move-plan.js';
 import { estimateByUsage, shortages, summarizeLayout } from '../../../../src/engine/store/pools/resize-fit.js';
-import { content } from '../../../support/drives/test-set.js';
+import { systemObjects } from '../../../../src/engine/store/system-objects.js';
+import { encodePoolBin } from '../../../../src/shared/format/index.js';
+import { content, contextOver } from '../../../support/drives/test-set.js';
 import { BUCKET, put, TwoPools } from './two-pools.js';
 
 const nodeOf = (endpoint: string): string => endpoint[0]!;
@@ -59,4 +61,16 @@ it('a move starts only if it fits, and with a lower tolerance only if that is ac
   await pools.ended();
   expect(await pools.store.jobs.list()).toMatchObject([{ state: 'completed' }]);
   expect([pools.has(0, 'key'), pools.has(1, 'key')]).toEqual([false, true]);
+});
+
+it('a pool list that MinIO has written to the new drives neither completes nor starts the move', async () => {
+  await using pools = new TwoPools([1, 1]);
+  const added = Object.assign(pools.deployment.pools[1]!, { isAdded: true });
+  const list = encodePoolBin([{ index: 0, commandLine: added.commandLine, lastUpdateNs: 0n }]);
+  await systemObjects(contextOver({ ...pools.deployment, pools: [added] })).write('pool.bin', list);
+  const { startResize } = await pools.moves();
+  expect(await startResize({ target: 'added', nodeOf: () => '', allowsLowerTolerance: true }, 'root')).toMatchObject({
+    stage: 'ready',
+    problems: [expect.stringContaining('MinIO has served')],
+  });
 });
