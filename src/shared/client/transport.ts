@@ -221,7 +221,8 @@ export class Transport {
       url.protocol === 'https:'
         ? process.getBuiltinModule('node:tls').connect({ ...options, ...this.tlsOptions() })
         : connect(options);
-    return socket.setNoDelay().setKeepAlive(true, PROBE_AFTER_MS);
+    // Under Wine, the connection fails if these options are set before it is established.
+    return socket.once('connect', () => socket.setNoDelay().setKeepAlive(true, PROBE_AFTER_MS));
   }
 
   #linkTo(url: URL): Link {
