@@ -7,8 +7,12 @@ import { IS_SOAK } from './test/support/soak.js';
 /** Tests run the built program: the code that users run, with its worker threads. */
 const built = [{ find: /^(?:\.\.\/)+(src|commands)\/(.*\.js)$/, replacement: join(import.meta.dirname, 'dist/$1/$2') }];
 
-/** Failover tests, which need an idle machine because clients time out and retry only twice. */
-const timed = ['test/e2e/cluster/failures.test.ts', 'test/e2e/cluster/balanced.test.ts'];
+/** These need an idle machine: in failovers clients retry only twice, and a starved client gets less read-ahead. */
+const timed = [
+  'test/e2e/cluster/failures.test.ts',
+  'test/e2e/cluster/balanced.test.ts',
+  'test/engine/store/transfer-round-trips.test.ts',
+];
 
 /** CPU-bound and run at the lowest priority: the only file that may run beside the timed ones. */
 const seeds = 'test/simulation/seeds.test.ts';
@@ -27,7 +31,6 @@ const isolated = [
   'test/engine/store/read/runs.test.ts',
   'test/engine/store/read/shard-race.test.ts',
   'test/engine/store/transfer-memory.test.ts',
-  'test/engine/store/transfer-round-trips.test.ts',
   'test/engine/store/write/concurrent-uploads.test.ts',
 ];
 
