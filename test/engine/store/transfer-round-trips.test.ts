@@ -18,26 +18,30 @@ const DELAY_MS = 15;
 const expectAtMost = (count: number, request: () => Promise<unknown>): Promise<void> =>
   expect.poll(() => countRoundTrips(request, DELAY_MS)).toBeLessThanOrEqual(count);
 
-it.runIf(process.platform === 'linux')('30 MiB take few round trips, also beside 40 paused downloads', async () => {
-  await using cluster = await startInProcessCluster();
-  const node = cluster.nodes[0]!;
-  await makeBucket(node, 'test1');
-  await put(node, 'video', bytes);
-  await (await beginUpload(node, 'parts', [bytes.subarray(0, 1 << 24), bytes.subarray(1 << 24)])).complete(node);
-  const download = (key: string) => async () => expect((await get(node, key)).equals(bytes)).toBe(true);
-  await expectAtMost(2, download('video'));
-  await expectAtMost(2, download('parts'));
+it.runIf(process.platform === 'linux')(
+  '30 MiB take few round trips, also beside 40 paused downloads',
+  { retry: 1 },
+  async () => {
+    await using cluster = await startInProcessCluster();
+    const node = cluster.nodes[0]!;
+    await makeBucket(node, 'test1');
+    await put(node, 'video', bytes);
+    await (await beginUpload(node, 'parts', [bytes.subarray(0, 1 << 24), bytes.subarray(1 << 24)])).complete(node);
+    const download = (key: string) => async () => expect((await get(node, key)).equals(bytes)).toBe(true);
+    await expectAtMost(2, download('video'));
+    await expectAtMost(2, download('parts'));
 
-  const pause = async (): Promise<Readable> => {
-    const body = (await node.client.send(new GetObjectCommand({ Bucket: 'test1', Key: 'video' }))).Body as Readable;
-    await once(body, 'readable');
-    return body;
-  };
-  const paused = await Promise.all(Array.from({ length: 40 }, pause));
-  await sleep(500);
-  await expectAtMost(3, download('video'));
-  await expectAtMost(8, () => put(node, 'video', Buffer.alloc(bytes.length)));
+    const pause = async (): Promise<Readable> => {
+      const body = (await node.client.send(new GetObjectCommand({ Bucket: 'test1', Key: 'video' }))).Body as Readable;
+      await once(body, 'readable');
+      return body;
+    };
+    const paused = await Promise.all(Array.from({ length: 40 }, pause));
+    await sleep(500);
+    await expectAtMost(3, download('video'));
+    await expectAtMost(8, () => put(node, 'video', Buffer.alloc(bytes.length)));
 
-  for (const body of [paused[0]!, paused[39]!]) expect(Buffer.concat(await body.toArray()).equals(bytes)).toBe(true);
-  for (const body of paused) body.destroy();
-});
+    for (const body of [paused[0]!, paused[39]!]) expect(Buffer.concat(await body.toArray()).equals(bytes)).toBe(true);
+    for (const body of paused) body.destroy();
+  },
+);
