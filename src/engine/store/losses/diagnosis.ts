@@ -1,12 +1,12 @@
 /** Decides which unreadable versions of a key are lost, and which are the remains of a deletion or a failed write. */
 import { isStorageError } from '../../../shared/base/index.js';
 import { isHidden, SYSTEM_VOLUME, type XlVersionEntry } from '../../../shared/format/index.js';
-import { deleteQuorum, halfOf, majorityOf, writeQuorum, type ErasureSet } from '../../cluster/index.js';
-import { withLock } from '../context.js';
+import { deleteQuorum, halfOf, majorityOf, setFor, writeQuorum, type ErasureSet } from '../../cluster/index.js';
+import { inUse, withLock } from '../context.js';
 import { unrecoverableReason } from '../heal/classify.js';
 import { storedAs } from '../heal/heal-items.js';
 import { entryOf, type MetaResponse } from '../heal/object-state.js';
-import type { HealSubject, Survey } from '../heal/survey.js';
+import { survey, type HealSubject, type Survey } from '../heal/survey.js';
 import { onEachDrive } from '../outcomes.js';
 import { identityOf } from '../same-version.js';
 
@@ -43,8 +43,15 @@ export function hasUnreadable({ versions, responses }: Survey): boolean {
 export async function diagnose(subject: HealSubject, look: Survey): Promise<Diagnosis[]> {
   const evidence = await evidenceOf(subject, look);
   if (evidence === undefined) return [];
-  const withoutQuorum = (entry: XlVersionEntry | undefined): Diagnosis | [] =>
-    diagnoseRemains(subject, look.responses, entry, evidence) ?? [];
+  const copies = await intactInOtherPools(subject);
+  const withoutQuorum = (entry: XlVersionEntry | undefined): Diagnosis | [] => {
+    const diagnosis = diagnoseRemains(subject, look.responses, entry, evidence);
+    // A power cut during a move can leave the source on some drives, without a record of its removal.
+    const hasMoved = entry && copies.some(({ header }) => supersedes(header, entry.header));
+    return diagnosis?.isLost && hasMoved
+      ? { entry, isLost: false, reason: 'it has moved to another pool' }
+      : (diagnosis ?? []);
+  };
   if (look.versions.length === 0) return [undefined].flatMap(withoutQuorum);
   return look.versions.flatMap((surveyed) => {
     const { state, data, intactCount } = surveyed;
@@ -57,6 +64,21 @@ export async function diagnose(subject: HealSubject, look: Survey): Promise<Diag
     if (intactCount + silent.length >= version.erasure.dataShards) return [];
     return { entry, isLost: true, reason: unrecoverableReason(surveyed, state) ?? '' };
   });
+}
+
+const supersedes = (copy: XlVersionEntry['header'], source: XlVersionEntry['header']): boolean =>
+  copy.versionId === source.versionId && copy.modTimeNs >= source.modTimeNs;
+
+async function intactInOtherPools(subject: HealSubject): Promise<XlVersionEntry[]> {
+  const others = inUse(subject.context).pools.filter(({ index }) => index !== subject.set.poolIndex);
+  const looks = await Promise.all(
+    others.map((pool) => survey({ ...subject, set: setFor(pool, subject.path) }, 'normal')),
+  );
+  return looks
+    .flatMap(({ versions }) => versions)
+    .flatMap(({ state, intactCount }) =>
+      state.kind === 'agreed' && intactCount === undefined ? state.agreed.entry : [],
+    );
 }
 
 function diagnoseRemains(

@@ -1,5 +1,5 @@
 // @module-tag long
-import { readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { setFor } from '../../../../src/engine/cluster/index.js';
@@ -98,6 +98,22 @@ it('moves every kind of version, open uploads and system objects out of the firs
   expect([onTier('tiered'), onTier('freed')]).toEqual([[[false, 'COLD\ntiered\n']], [[true, 'COLD\nfreed\n']]]);
   await expect(moves.startDecommission([1], 'root')).rejects.toThrow('No active pool would remain');
   await expect(moves.cancelDecommission(0)).rejects.toThrow('is already decommissioned');
+});
+
+it('does not report what an interrupted removal left of a moved version as lost', async () => {
+  await using pools = new TwoPools();
+  await pools.store.makeBucket(BUCKET, {});
+  await put(pools.only(0), 'key', content(10));
+  const [directory, saved] = [join(pools.paths(0)[0]!, BUCKET, 'key'), `${pools.paths(0)[0]!}-saved`];
+  await expect.poll(() => readdirSync(directory)).toContain('xl.meta');
+  cpSync(directory, saved, { recursive: true });
+  const context = contextOver(pools.undisturbed);
+  expect(await moveKey(context, objectRef(BUCKET, 'key'), setFor(pools.undisturbed.pools[0]!, 'key'))).toEqual([]);
+  renameSync(saved, directory);
+
+  expect(await pools.decommission(0)).toMatchObject({ state: 'completed' });
+  expect((await pools.store.healing.losses.list('')).versions).toEqual([]);
+  expect(await read(pools.only(1), 'key')).toEqual(content(10));
 });
 
 it('a PUT and a part that began before the decommission and end after it are not left in the pool', async () => {
