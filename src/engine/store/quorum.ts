@@ -53,7 +53,8 @@ export function requireWriteQuorum(
     cause: new AggregateError(failed),
   };
   const isBecauseOf = (...codes: StorageErrorCode[]): boolean => outcomes.length - count(...codes) < quorum;
-  if (isBecauseOf('volume-not-found'))
+  // A bucket that half of the drives have exists. The others get it when they are healed, so the client should retry.
+  if (isBecauseOf('volume-not-found') && succeeded < halfOf(outcomes.length))
     throw new StorageError('bucket-not-found', `The bucket ${named.bucket} does not exist`, details);
   if (isBecauseOf('file-name-invalid')) {
     throw new StorageError(

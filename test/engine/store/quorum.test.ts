@@ -211,6 +211,12 @@ describe('a write over drives', () => {
       3,
       'bucket-not-found',
     ],
+    [
+      'half of the drives lack the bucket',
+      [ok, ok, failed('volume-not-found'), failed('volume-not-found')],
+      3,
+      'write-quorum',
+    ],
     ['one drive lacks the bucket', [ok, ok, ok, failed('volume-not-found')], 3, undefined],
     [
       'the name does not fit',

@@ -64,7 +64,6 @@ class ResizeDrill {
   readonly #kept: string[] = [];
   #target: Side = 'added';
   #full: Disk | undefined;
-  #hasReplaced = false;
 
   constructor(private readonly cluster: Cluster) {
     const chance = (this.#chance = cluster.world.chance);
@@ -103,11 +102,7 @@ class ResizeDrill {
     this.#restart(this.#target);
     await this.#allServe();
     await this.#verify(Math.floor(this.#layouts[this.#target].setSize / 2));
-    // Also without a resize, a set of two refuses writes with this error until a replaced drive has the bucket.
-    const hasPair = Object.values(this.#layouts).some(({ setSize }) => setSize === 2);
-    const isKnown = (text: string): boolean =>
-      hasPair && this.#hasReplaced && /^during the faults, (?!read|list).*The bucket \w+ does not exist/.test(text);
-    assert.deepEqual([...clients.violations.filter((text) => !isKnown(text)), ...clients.history.contradictions()], []);
+    assert.deepEqual([...clients.violations, ...clients.history.contradictions()], []);
   }
 
   async #fill(): Promise<void> {
@@ -147,8 +142,7 @@ class ResizeDrill {
       disk.fault = chance.pick(['failing', 'gone']);
       await this.#clients.sleep(chance.between(20, chance.pick([200, 2500])));
       // Only where half of the shards are parity does every acknowledged write have one to spare.
-      this.#hasReplaced = Object.values(this.#layouts).every(({ setSize }) => setSize % 2 === 0);
-      if (this.#hasReplaced) disk.wipe();
+      if (Object.values(this.#layouts).every(({ setSize }) => setSize % 2 === 0)) disk.wipe();
       disk.fault = undefined;
     }
     await this.#allServe();
