@@ -19,7 +19,6 @@
  *
  * Quorum decisions are pure functions in quorum.ts; store.ts opens the parts in order.
  */
-export { isBucketName, isNewBucketName } from './buckets/bucket-name.js';
 export * from './heal/types.js';
 export { FsStore } from './fs/fs-store.js';
 export { findFsDrive, fsFormatOf, openFsStore, type FsDrive } from './fs/open.js';

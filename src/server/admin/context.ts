@@ -1,12 +1,13 @@
 /** The dependencies of admin calls, and their request and response types. */
 import type { IncomingMessage } from 'node:http';
 import type { Clock, Random, Tracer } from '../../shared/base/index.js';
+import type { AccessResult } from '../../shared/policy/index.js';
 import type { BatchTools } from '../batch/index.js';
 import type { Deployment, DriveStatus, Locker } from '../../engine/cluster/index.js';
 import type { StoredSettings } from '../../shared/config/index.js';
 import type { Kms } from '../../engine/content/index.js';
 import type { EventDispatcher } from '../events/index.js';
-import type { Authority, Changes, Requester, RootUser, AccessResult } from '../iam/index.js';
+import type { Authority, Changes, Requester, RootUser } from '../iam/index.js';
 import type { Jobs } from '../../engine/jobs/index.js';
 import type { Replication } from '../replication/index.js';
 import type { AccessStore, Permission, Query, RequestDetails, ServerAction } from '../s3/index.js';

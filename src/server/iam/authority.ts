@@ -1,5 +1,19 @@
 /** Authenticates requesters and authorizes their requests. */
 import { StorageError, unlessStorageError, type Clock } from '../../shared/base/index.js';
+import {
+  decide,
+  evaluate,
+  isExplicitDenial,
+  isNoPolicy,
+  parsePolicy,
+  ROOT_RESULT,
+  type AccessRequest,
+  type AccessResult,
+  type ConditionValues,
+  type Decision,
+  type Policy,
+  type Rules,
+} from '../../shared/policy/index.js';
 import type { Directory } from './accounts/directory.js';
 import { namesIn, pathOf, SITE_ACCESS_KEY, type Account } from './accounts/documents.js';
 import {
@@ -11,12 +25,6 @@ import {
 } from './accounts/temporary.js';
 import { ldapNameClaims, openToken, type Claims } from './accounts/session-token.js';
 import type { Identities } from './identities.js';
-import type { ConditionValues } from './policy/condition-values.js';
-import type { AccessRequest, Decision } from './policy/access-request.js';
-import { decide, evaluate } from './policy/decide.js';
-import { isNoPolicy, parsePolicy, type Policy } from './policy/policy.js';
-import type { Rules } from './policy/variables.js';
-import { isExplicitDenial, ROOT_RESULT, type AccessResult } from './policy/access-result.js';
 import { refuseExternalUser, type ExternalIdentity } from './sources/source.js';
 import type { Sources } from './sources/sources.js';
 

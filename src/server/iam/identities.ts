@@ -11,10 +11,10 @@ import {
   withLimit,
   type Log,
 } from '../../shared/base/index.js';
+import type { PolicyListener } from '../../shared/policy/index.js';
 import { Directory } from './accounts/directory.js';
 import { parseDocumentOrTombstone, pathOf, type Document } from './accounts/documents.js';
 import { sessionPolicyOf } from './accounts/session-token.js';
-import type { PolicyListener } from './policy/warnings.js';
 
 /** Documents below `.minio.sys/config/iam/`. */
 export interface IamDocuments {

@@ -25,15 +25,7 @@ export {
 export { newSecretKey } from './accounts/key-text.js';
 export { curveBits, parseKeyLine, readSshKey } from './accounts/ssh-keys.js';
 export { temporaryDocument } from './accounts/temporary.js';
-export { checkName, isExternalGroup } from './changes/names.js';
-export {
-  ldapNamesIn,
-  openToken,
-  sessionPolicyOf,
-  signToken,
-  tokenClaims,
-  type Claims,
-} from './accounts/session-token.js';
+export { openToken, sessionPolicyOf, signToken, tokenClaims, type Claims } from './accounts/session-token.js';
 export { Changes, type Draft } from './changes/draft.js';
 export * from './changes/access-keys.js';
 export * from './changes/archive.js';
@@ -46,41 +38,9 @@ export * from './changes/policies.js';
 export { adoptRoot } from './changes/root.js';
 export { addSshKey, removeSshKey } from './changes/ssh-keys.js';
 export * from './changes/users.js';
-export {
-  isNoPolicy,
-  isPublic,
-  isAboutBucket,
-  parseBucketDenials,
-  parseBucketPolicy,
-  parseEachStatement,
-  parsePolicy,
-  parseServicePolicy,
-  type Policy,
-  type Statement,
-} from './policy/policy.js';
-export type { AccessRequest, Decision } from './policy/access-request.js';
-export { AWS_ACTION_OF_OPERATION } from './policy/aws-actions.js';
-export { bucketReach } from './policy/bucket-reach.js';
-export { EvaluationBudget } from './policy/budget.js';
-export { decide, decideForBucket, decideForService, denialByBucket, evaluateForBucket } from './policy/decide.js';
-export { hasKey, isConditionKey, unknownConditionKey, UPLOAD_KEYS } from './policy/action-keys.js';
-export { ACTION_NAMES, isBucketAction, unknownAction } from './policy/actions.js';
-export { OF_VERSIONS } from './policy/aws-rules.js';
-export { grantedPaths } from './policy/granted-paths.js';
-export { checkPrincipals, isPrincipal, principalNames } from './policy/principals.js';
-export { citedStatement, explain, isExplicitDenial, ROOT_RESULT, type AccessResult } from './policy/access-result.js';
-export type { Rules } from './policy/variables.js';
 export { openSources, type Sources, type SourceSettings } from './sources/sources.js';
 export type { Values, ExternalIdentity } from './sources/source.js';
-export { normalName, readableName } from './sources/distinguished-name.js';
 export { LoginAttempts } from './sources/login-attempts.js';
 export type { LdapSource } from './sources/ldap.js';
 export type { OpenIdSource, AuthorizationFlow } from './sources/openid.js';
 export * from './sources/settings.js';
-export { keyName, originOfKey, type KeyName } from './policy/condition-keys.js';
-export { expectedInstead } from './policy/conditions.js';
-export { joinedPolicy, policyParts } from './policy/service-statements.js';
-export { narrowingsOf, type NarrowedPolicy } from './policy/narrowings.js';
-export { policyWarnings, type PolicyListener } from './policy/warnings.js';
-export { heldPolicy, requireVersion, validatePolicy } from './policy/schema.js';
-export type { ConditionValues } from './policy/condition-values.js';

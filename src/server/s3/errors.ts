@@ -1,7 +1,7 @@
 /** S3Error, and the conversion of every other failure to one. */
 import { shortageOf, StorageError, type StorageErrorCode } from '../../shared/base/index.js';
+import { isNewBucketName } from '../../shared/bucket/index.js';
 import { ReplicationError } from '../replication/index.js';
-import { isNewBucketName } from '../../engine/store/index.js';
 import { S3_ERRORS, type S3ErrorCode } from './error-table.js';
 
 /** The S3 code for each storage error. Drive codes never leave the store; if one does, it is an internal error. */

@@ -2,8 +2,8 @@
 import type { Clock } from '../../shared/base/index.js';
 import type { EventName } from '../../shared/bucket/index.js';
 import type { CompressionRules, Kms } from '../../engine/content/index.js';
+import type { PolicyListener } from '../../shared/policy/index.js';
 import type { EventDispatcher } from '../events/index.js';
-import type { PolicyListener } from '../iam/index.js';
 import type { TargetProxy, Replication } from '../replication/index.js';
 import type { ObjectInfo, ObjectStore } from '../../engine/store/index.js';
 import type { Permission } from './access/permission.js';

@@ -3,7 +3,8 @@
  * than the one reported here, and force-deletes a bucket that is reported as deleted, so deletions are never reported.
  */
 import { bucketLifecycle, bucketSiteState, storedLifecycle, type BucketSettings } from '../../shared/bucket/index.js';
-import { isExternalGroup, SITE_ACCESS_KEY, type Attachment, type Directory } from '../iam/index.js';
+import { isExternalGroup } from '../../shared/policy/index.js';
+import { SITE_ACCESS_KEY, type Attachment, type Directory } from '../iam/index.js';
 import { findBucket } from './buckets/identity.js';
 import { encodeMember, expiryRules, sharedDocument, sharedSettings } from './buckets/settings.js';
 import type { SiteContext } from './context.js';

@@ -3,7 +3,8 @@
  * ends when the item changes on this site, when its sender is removed, or when healing finds the two sites equal.
  */
 import { errorMessage, isStorageError } from '../../shared/base/index.js';
-import { checkName, parseDocument, pathOf, type IdentityKind } from '../iam/index.js';
+import { checkName } from '../../shared/policy/index.js';
+import { parseDocument, pathOf, type IdentityKind } from '../iam/index.js';
 import { S3Error } from '../s3/index.js';
 import { findBucket } from './buckets/identity.js';
 import { SETTINGS, wireType } from './buckets/settings.js';

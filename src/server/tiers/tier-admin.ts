@@ -1,8 +1,9 @@
 /** Adds, changes, checks and removes tiers. Methods throw TierError, and what the store throws. */
 import { httpOrigin, shortened, whileHeld } from '../../shared/base/index.js';
 import type { Locker } from '../../engine/cluster/index.js';
+import { isBucketName } from '../../shared/bucket/index.js';
 import type { Tier, TierRemote } from '../../shared/format/index.js';
-import { isBucketName, TIER_CONFIG_LOCK } from '../../engine/store/index.js';
+import { TIER_CONFIG_LOCK } from '../../engine/store/index.js';
 import { writeTierConfig } from './config-file.js';
 import { TierError } from './errors.js';
 import { locationOf, prefixesInBucket } from './location.js';

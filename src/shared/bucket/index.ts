@@ -85,3 +85,4 @@ export {
 export { parseRestoreDays } from './restore-request.js';
 export { dueTier, tiersOfRule, transitionRules, transitionsAtOnce } from './transition.js';
 export * from './website.js';
+export { checkNewBucketName, isBucketName, isNewBucketName } from './bucket-name.js';

@@ -9,3 +9,4 @@ export * from './rename.js';
 export * from './spelling.js';
 export * from './standard-output.js';
 export * from './sync.js';
+export { readInputFile, sourceName } from './input-file.js';

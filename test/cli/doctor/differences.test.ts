@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { assess } from '../../../src/cli/doctor/migration/assess.js';
 import { DIFFERENCES } from '../../../src/cli/doctor/migration/differences.js';
 import type { Inventory } from '../../../src/cli/doctor/migration/inventory.js';
-import { BUILT_IN_DOCUMENTS } from '../../../src/server/iam/policy/built-in.js';
+import { BUILT_IN_DOCUMENTS } from '../../../src/shared/policy/built-in.js';
 
 const allow = (Action: string, name = 'docs/*', key?: string, operator = 'StringEquals', value = 'AES256'): object => ({
   Statement: [

@@ -1,15 +1,8 @@
 import { expect, it } from 'vitest';
 
-import {
-  decide,
-  Directory,
-  Grantor,
-  parsePolicy,
-  pathOf,
-  type Policy,
-  type Requester,
-} from '../../../src/server/iam/index.js';
-import { isWithin } from '../../../src/server/iam/policy/containment.js';
+import { Directory, Grantor, pathOf, type Requester } from '../../../src/server/iam/index.js';
+import { isWithin } from '../../../src/shared/policy/containment.js';
+import { decide, parsePolicy, type Policy } from '../../../src/shared/policy/index.js';
 import { scaled } from '../../support/soak.js';
 import { generatePolicies, PROBES } from '../../support/models/policy/generated.js';
 

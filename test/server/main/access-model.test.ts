@@ -6,8 +6,8 @@
 import { expect, it } from 'vitest';
 
 import { ADMIN_CALLS, KMS_CALLS } from '../../../src/server/admin/routes.js';
-import { validatePolicy } from '../../../src/server/iam/index.js';
 import { operations } from '../../../src/server/s3/operations.js';
+import { validatePolicy } from '../../../src/shared/policy/index.js';
 import type { ReferenceStatement } from '../../support/models/policy/aws-reference.js';
 import { S3, type Need } from '../../support/models/policy/oracle.js';
 import { generator } from '../../support/fuzzing.js';

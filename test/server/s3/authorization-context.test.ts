@@ -7,12 +7,13 @@ import {
 } from '@aws-sdk/client-s3';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { originOfKey, type Requester } from '../../../src/server/iam/index.js';
-import { CONDITION_KEYS, keyName } from '../../../src/server/iam/policy/condition-keys.js';
+import type { Requester } from '../../../src/server/iam/index.js';
+import { CONDITION_KEYS, keyName } from '../../../src/shared/policy/condition-keys.js';
 import { Access } from '../../../src/server/s3/access/access.js';
 import { AuthorizationContext } from '../../../src/server/s3/access/context.js';
 import { parseTarget } from '../../../src/server/s3/request/query.js';
 import type { RawRequest } from '../../../src/server/s3/request/request.js';
+import { originOfKey } from '../../../src/shared/policy/index.js';
 import { AccessServer, policyOf, ROOT, type Keys } from '../../support/servers/access-fixture.js';
 import { request as send } from '../../support/clients/requester.js';
 

@@ -10,7 +10,7 @@ import { ADMIN_CALLS, KMS_CALLS } from '../../../src/server/admin/routes.js';
 import { STORAGE_ERROR_CODES, StorageError } from '../../../src/shared/base/index.js';
 import { CLIENT_DIFFERENCES } from '../../../src/cli/doctor/migration/client-differences.js';
 import { DIFFERENCES } from '../../../src/cli/doctor/migration/differences.js';
-import { KEYS_OF_ACTION } from '../../../src/server/iam/policy/action-keys.js';
+import { KEYS_OF_ACTION } from '../../../src/shared/policy/action-keys.js';
 import { S3_ERRORS } from '../../../src/server/s3/error-table.js';
 import { toS3Error } from '../../../src/server/s3/errors.js';
 import { operations } from '../../../src/server/s3/operations.js';

@@ -9,10 +9,10 @@ interface Area extends Partial<Record<(typeof STAGES)[number], string>> {
 
 export const AREAS: Readonly<Record<string, Area>> = {
   policy: {
-    sources: /^src\/server\/iam\/policy\//,
+    sources: /^src\/shared\/policy\//,
     quick:
-      'server/iam/policy/conditions server/iam/policy/stored server/iam/policy/decisions server/iam/policy/narrowings server/iam/policy/containment',
-    slow: 'server/iam/policy/ server/iam/grantor cli/doctor/differences server/s3/authorization-context server/main/client-address server/s3/access.test server/s3/handlers/public-access server/admin/delegation',
+      'shared/policy/conditions shared/policy/stored shared/policy/decisions shared/policy/narrowings shared/policy/containment',
+    slow: 'shared/policy/ server/iam/grantor cli/doctor/differences server/s3/authorization-context server/main/client-address server/s3/access.test server/s3/handlers/public-access server/admin/delegation',
   },
   'object-lock': {
     sources:

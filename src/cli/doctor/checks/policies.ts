@@ -1,6 +1,6 @@
 /** Checks of policies that grant less than they do on MinIO, and of the setting that restores MinIO's evaluation. */
 import type { S3, ServerInfo } from '../../../shared/client/index.js';
-import type { NarrowedPolicy } from '../../../server/iam/index.js';
+import type { NarrowedPolicy } from '../../../shared/policy/index.js';
 import { shell, type Finding } from '../finding.js';
 import { mtsReport } from '../requests.js';
 

@@ -8,6 +8,8 @@ import {
   type Environment,
   type StoredSettings,
 } from '../../../shared/config/index.js';
+import { isKnownFileSystem, UNKNOWN_FILE_SYSTEM } from '../../../shared/platform/index.js';
+import { givenVariables } from '../../../server/main/index.js';
 import {
   checkPrincipals,
   narrowingsOf,
@@ -15,9 +17,7 @@ import {
   parseBucketPolicy,
   parsePolicy,
   validatePolicy,
-} from '../../../server/iam/index.js';
-import { isKnownFileSystem, UNKNOWN_FILE_SYSTEM } from '../../../shared/platform/index.js';
-import { givenVariables } from '../../../server/main/index.js';
+} from '../../../shared/policy/index.js';
 import { WITHOUT_SHORTCUTS } from '../checks/file-systems.js';
 import { CLIENT_DIFFERENCES, type DifferenceRow } from './client-differences.js';
 import { deploymentOf, DIFFERENCES } from './differences.js';

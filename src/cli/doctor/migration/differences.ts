@@ -4,7 +4,14 @@
  */
 import { tryParseJson } from '../../../shared/base/index.js';
 import { MAIN_TARGET } from '../../../shared/config/index.js';
-import { decide, hasKey, keyName, parseEachStatement, UPLOAD_KEYS, type Statement } from '../../../server/iam/index.js';
+import {
+  decide,
+  hasKey,
+  keyName,
+  parseEachStatement,
+  UPLOAD_KEYS,
+  type Statement,
+} from '../../../shared/policy/index.js';
 import { CLIENT_DIFFERENCES, type DifferenceRow } from './client-differences.js';
 import type { Inventory } from './inventory.js';
 

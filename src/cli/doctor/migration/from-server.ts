@@ -14,8 +14,8 @@ import {
   withValues,
   type StoredSettings,
 } from '../../../shared/config/index.js';
-import { isNoPolicy } from '../../../server/iam/index.js';
 import { readZip } from '../../../shared/encoding/index.js';
+import { isNoPolicy } from '../../../shared/policy/index.js';
 import { orNone } from '../requests.js';
 import { serverFileSystems } from './file-systems.js';
 import { Gaps, type BucketInventory, type Inventory } from './inventory.js';

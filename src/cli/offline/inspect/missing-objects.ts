@@ -1,8 +1,8 @@
 /** Finds what the drives of a stopped server are missing, from the heal journal and bucket directories alone. */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isBucketName } from '../../../shared/bucket/index.js';
 import type { DriveView } from '../../operations/index.js';
-import { isBucketName } from '../../../engine/store/index.js';
 
 /** Annotates the drives of one set with what they are missing. */
 export async function withMissingObjects(drives: readonly DriveView[]): Promise<DriveView[]> {

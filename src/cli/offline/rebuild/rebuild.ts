@@ -11,7 +11,7 @@ import {
   type SlotEvidence,
 } from '../../../engine/cluster/index.js';
 import { LocalDrive } from '../../../engine/drive/index.js';
-import { isBucketName } from '../../../engine/store/index.js';
+import { isBucketName } from '../../../shared/bucket/index.js';
 import {
   encodeHealingTracker,
   msToNs,

@@ -1,7 +1,7 @@
 /** Reads filter rules and lists of names from flags, files and standard input. */
 import { isUtf8 } from 'node:buffer';
 import { decodeText, UsageError } from '../../../shared/base/index.js';
-import { readInputFile, sourceName } from '../input/input-file.js';
+import { readInputFile, sourceName } from '../../../shared/platform/index.js';
 import { escapeBytes } from './invalid-names.js';
 import { NameList } from './name-list.js';
 import { FilterRules } from './rules.js';

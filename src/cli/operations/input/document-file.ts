@@ -1,7 +1,7 @@
 /** Reads the documents that users give to commands (policies, lifecycle and CORS rules, aliases, settings). */
 import { isStorageError, UsageError } from '../../../shared/base/index.js';
 import { documentText, parseJson, SchemaError } from '../../../shared/encoding/index.js';
-import { readInputFile, sourceName } from './input-file.js';
+import { readInputFile, sourceName } from '../../../shared/platform/index.js';
 
 export { sourceName };
 

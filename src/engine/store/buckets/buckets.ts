@@ -3,14 +3,13 @@
  * set's drives have its directory; creating and removing it need more than half. The settings are written before the
  * directories and removed after them, so no failure leaves a bucket without the settings that it was created with.
  */
-import type { BucketSettings } from '../../../shared/bucket/index.js';
+import { checkNewBucketName, isBucketName, type BucketSettings } from '../../../shared/bucket/index.js';
 import { getOrInsert, isStorageError, orUndefined, StorageError } from '../../../shared/base/index.js';
 import { allSets, halfOf, majorityOf, type ErasureSet } from '../../cluster/index.js';
 import type { Drive, VolumeInfo } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { inUse, movingPools, poolsToList, type StoreContext } from '../context.js';
 import { listObjectVersions } from '../list/list.js';
-import { checkNewBucketName, isBucketName } from './bucket-name.js';
 import type { BucketSettingsFile } from './bucket-settings.js';
 import { journalRemoteObjects } from '../tier/remote-deletion.js';
 import { settleTombstones } from '../replication/tombstones.js';

@@ -2,7 +2,7 @@
  * Reads the buckets and objects of a drive without erasure coding (2016 to 2022) in place: data is in plain files,
  * metadata in fs.json files (format/fs-json.ts). There is no versioning or bitrot protection, and nothing is written.
  */
-import { settingsOf, type BucketSettings } from '../../../shared/bucket/index.js';
+import { isBucketName, settingsOf, type BucketSettings } from '../../../shared/bucket/index.js';
 import { open, readdir, readFile, stat, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { orUndefined, StorageError, unlessStorageError } from '../../../shared/base/index.js';
@@ -15,7 +15,6 @@ import {
   type ObjectPart,
 } from '../../../shared/format/index.js';
 import { checkRange } from '../read/block-plan.js';
-import { isBucketName } from '../buckets/bucket-name.js';
 import { objectRef } from '../context.js';
 import { withOldFiles, type ReadSystemObject } from '../buckets/old-bucket-files.js';
 import { notFoundError } from '../quorum.js';

@@ -8,10 +8,10 @@
  * MinIO does not know these numbers, so a drive that it replaced and healed has none although it is complete.
  */
 import { orUndefined, StorageError, sum, type Clock, type Log } from '../../../shared/base/index.js';
+import { isBucketName } from '../../../shared/bucket/index.js';
 import { allSets, halfOf, majorityOf, type Deployment, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
-import { isBucketName } from '../buckets/bucket-name.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import { healWholeDrive } from './tracker-file.js';
 

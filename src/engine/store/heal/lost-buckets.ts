@@ -1,6 +1,6 @@
 /** Buckets whose whole directory is gone from a drive. The drive is healed, and its missing objects prove nothing. */
+import { isBucketName } from '../../../shared/bucket/index.js';
 import { halfOf, type ErasureSet } from '../../cluster/index.js';
-import { isBucketName } from '../buckets/bucket-name.js';
 import { onEachDrive } from '../outcomes.js';
 
 /**

@@ -9,7 +9,7 @@ import {
   keyName,
   unknownAction,
   unknownConditionKey,
-} from '../../iam/index.js';
+} from '../../../shared/policy/index.js';
 import { authorizedAs, checkKey, trimKey, type S3Question } from '../../s3/index.js';
 import { defineSchema, type SchemaOutput } from '../../../shared/encoding/index.js';
 import { invalidArgument } from '../errors.js';

@@ -1,14 +1,8 @@
 /** `mts/bucket-access`: the users, groups and OpenID roles whose policies give access to a bucket's objects. */
 import { setImmediate } from 'node:timers/promises';
 import { matchesWildcard } from '../../../shared/base/index.js';
-import {
-  bucketReach,
-  isPrincipal,
-  plainRequester,
-  principalNames,
-  type Requester,
-  type Statement,
-} from '../../iam/index.js';
+import { bucketReach, isPrincipal, principalNames, type Statement } from '../../../shared/policy/index.js';
+import { plainRequester, type Requester } from '../../iam/index.js';
 import { bucketPolicyFor } from '../../s3/index.js';
 import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
 import { requiredParameter } from '../sealed.js';

@@ -7,8 +7,8 @@ import {
 } from '../../../shared/bucket/index.js';
 import { isStorageError, shortened, suggestion } from '../../../shared/base/index.js';
 import type { BucketDocumentName } from '../../../shared/format/index.js';
-import { explain, isExplicitDenial } from '../../iam/index.js';
 import { xmlDocument, type ZipEntry } from '../../../shared/encoding/index.js';
+import { explain, isExplicitDenial } from '../../../shared/policy/index.js';
 import {
   DOCUMENT_BYTES_MAX,
   ownTurn,

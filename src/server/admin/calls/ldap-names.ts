@@ -1,5 +1,6 @@
 /** Resolves the ways to name an LDAP user or group to the DN under which their policies and credentials are stored. */
-import { ldapNamesIn, normalName, readableName, tokenClaims, type Attachment } from '../../iam/index.js';
+import { ldapNamesIn, normalName, readableName } from '../../../shared/policy/index.js';
+import { tokenClaims, type Attachment } from '../../iam/index.js';
 import type { AdminContext } from '../context.js';
 
 type Kind = 'user' | 'group';

@@ -1,6 +1,7 @@
 /** Policies and access keys of LDAP users and groups, identified by DN or login name. */
 import { StorageError } from '../../../shared/base/index.js';
-import { holdersOf, normalName, readableName, type LdapSource } from '../../iam/index.js';
+import { normalName, readableName } from '../../../shared/policy/index.js';
+import { holdersOf, type LdapSource } from '../../iam/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError, invalidArgument } from '../errors.js';
 import { sealedJson } from '../sealed.js';

@@ -1,7 +1,8 @@
 /** `mts/narrowed-policies`: the stored policies that grant less than they do on MinIO. */
 import { setImmediate } from 'node:timers/promises';
 import { mapInOrder, orUndefined } from '../../../shared/base/index.js';
-import { narrowingsOf, sessionPolicyOf, type NarrowedPolicy } from '../../iam/index.js';
+import { narrowingsOf, type NarrowedPolicy } from '../../../shared/policy/index.js';
+import { sessionPolicyOf } from '../../iam/index.js';
 import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
 
 const BUCKETS_AT_ONCE = 16;

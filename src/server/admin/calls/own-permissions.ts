@@ -1,5 +1,5 @@
 /** What the requester may do, so that the console offers nothing else: `mts/permissions` and `mts/folders`. */
-import { keyName, originOfKey, type AccessResult } from '../../iam/index.js';
+import { keyName, originOfKey, type AccessResult } from '../../../shared/policy/index.js';
 import { evaluateQuestion, namedFolders, sampleBuckets, sampleKeys, usableFolders } from '../../s3/index.js';
 import { defineSchema, type SchemaOutput } from '../../../shared/encoding/index.js';
 import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';

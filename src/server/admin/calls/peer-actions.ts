@@ -2,7 +2,8 @@
  * The actions that the calls of a peer site stand for. The sites' service account needs no permission for them, but a Deny
  * in its owner's policies applies. Removing or disabling an identity is never refused, so that revocations always arrive.
  */
-import { explain, isOff } from '../../iam/index.js';
+import { explain } from '../../../shared/policy/index.js';
+import { isOff } from '../../iam/index.js';
 import { S3Error } from '../../s3/index.js';
 import type { AdminRequest } from '../context.js';
 import { parseMembers, type Members } from '../sealed.js';

@@ -1,9 +1,9 @@
 /** Named policies and their attachments. */
+import { isAboutBucket } from '../../../shared/policy/index.js';
 import {
   attachPolicies,
   detachPolicies,
   holdersOf,
-  isAboutBucket,
   policyOf,
   putPolicy,
   removePolicy,

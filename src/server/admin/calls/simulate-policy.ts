@@ -1,15 +1,7 @@
 /** `mts/simulate-policy`: the server's decision on a request of any user, and the statement that makes it. */
 import { isStorageError, shortened, StorageError } from '../../../shared/base/index.js';
-import {
-  accessKeyNotFound,
-  citedStatement,
-  explain,
-  knownGroup,
-  plainRequester,
-  userOf,
-  type Requester,
-  type AccessResult,
-} from '../../iam/index.js';
+import { citedStatement, explain, type AccessResult } from '../../../shared/policy/index.js';
+import { accessKeyNotFound, knownGroup, plainRequester, userOf, type Requester } from '../../iam/index.js';
 import { clientOf } from '../../../shared/net/index.js';
 import {
   Access,

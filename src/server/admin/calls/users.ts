@@ -1,13 +1,6 @@
 /** Users: `list-users`, `user-info`, `add-user`, `set-user-status`, `remove-user`. */
-import {
-  isAboutBucket,
-  putUser,
-  removeDerived,
-  removeUser,
-  setUserStatus,
-  userOf,
-  type Directory,
-} from '../../iam/index.js';
+import { isAboutBucket } from '../../../shared/policy/index.js';
+import { putUser, removeDerived, removeUser, setUserStatus, userOf, type Directory } from '../../iam/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { invalidArgument } from '../errors.js';
 import { isEnabledBy, readSealed, sealedJson, textIn, requiredParameter } from '../sealed.js';

@@ -1,7 +1,8 @@
 /** Metrics authentication: a JWT signed with an identity's secret key, as from `mc admin prometheus generate`. */
 import type { IncomingMessage } from 'node:http';
 import type { Clock } from '../../../shared/base/index.js';
-import { explain, type Authority, type Requester } from '../../iam/index.js';
+import { explain } from '../../../shared/policy/index.js';
+import type { Authority, Requester } from '../../iam/index.js';
 import { AuthorizationContext, parseTarget, S3Error } from '../../s3/index.js';
 import { decodeJwt, verifyJwt } from '../../../shared/encoding/index.js';
 

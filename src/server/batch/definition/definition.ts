@@ -1,12 +1,12 @@
 /** A job file as the jobs use it: plain JSON, with durations and times in milliseconds. */
 import { redactedUrl } from '../../../shared/base/index.js';
 import type { KmsContext } from '../../../engine/content/index.js';
+import { isBucketName } from '../../../shared/bucket/index.js';
 import { SchemaError } from '../../../shared/encoding/index.js';
-import { isBucketName } from '../../../engine/store/index.js';
+import { readYaml, writeYaml } from '../../../shared/yaml/index.js';
 import { BatchError } from '../types.js';
 import { sourcePrefixes, targetPrefix } from './prefixes.js';
 import { jobFileSchema, type JobFile } from './schema.js';
-import { readYaml, writeYaml } from './yaml.js';
 
 const DEFAULT_RETRY = { attempts: 3, delayMs: 250 };
 const SECRETS: readonly unknown[] = ['secretKey', 'sessionToken', 'token'];

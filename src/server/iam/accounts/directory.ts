@@ -1,7 +1,6 @@
 /** The in-memory index of a deployment's accounts, groups, policies and policy attachments. */
 import { getOrInsert } from '../../../shared/base/index.js';
-import { BUILT_IN_DOCUMENTS, builtInPolicies } from '../policy/built-in.js';
-import { parseStoredPolicy, type Policy } from '../policy/policy.js';
+import { BUILT_IN_DOCUMENTS, builtInPolicies, parseStoredPolicy, type Policy } from '../../../shared/policy/index.js';
 import {
   accountOf,
   attachmentOf,

@@ -1,7 +1,7 @@
 /** Session tokens in MinIO's format: JWTs signed with a secret key. */
 import { isRecord, tryParseJson } from '../../../shared/base/index.js';
 import { decodeJwt, verifyJwt, type JwtClaims } from '../../../shared/encoding/index.js';
-import { isNoPolicy } from '../policy/policy.js';
+import { isNoPolicy } from '../../../shared/policy/index.js';
 
 export { decodeJwt as tokenClaims, signJwt as signToken } from '../../../shared/encoding/index.js';
 
@@ -26,6 +26,3 @@ export const ldapNameClaims = ([ldapUsername, ...aliases]: readonly string[]): C
   ldapUsername,
   ldapAliases: aliases.length === 0 ? undefined : aliases,
 });
-
-export const ldapNamesIn = ({ ldapUsername, ldapAliases }: Claims): readonly string[] =>
-  [ldapUsername, ldapAliases].flat().filter((name) => typeof name === 'string');

@@ -1,6 +1,6 @@
 /** Temporary credentials: a user's permissions, or a subset, for a limited time. */
 import { StorageError } from '../../../shared/base/index.js';
-import { requireVersion, validatePolicy } from '../policy/schema.js';
+import { requireVersion, validatePolicy } from '../../../shared/policy/index.js';
 import type { Account, Document } from './documents.js';
 import { newAccessKey, newSecretKey } from './key-text.js';
 import { signToken, type Claims } from './session-token.js';

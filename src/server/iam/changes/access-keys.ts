@@ -1,13 +1,17 @@
 /** Access keys (service accounts): credentials for applications, with their user's permissions or a subset. */
 import { StorageError } from '../../../shared/base/index.js';
+import {
+  checkAccessKey,
+  checkSecretKey,
+  heldPolicy,
+  isNoPolicy,
+  validatePolicy,
+} from '../../../shared/policy/index.js';
 import { newAccessKey, newSecretKey } from '../accounts/key-text.js';
 import { objectOf, pathOf, type Account, type Document } from '../accounts/documents.js';
 import { signToken, tokenClaims, type Claims } from '../accounts/session-token.js';
-import { isNoPolicy } from '../policy/policy.js';
-import { heldPolicy, validatePolicy } from '../policy/schema.js';
 import type { Draft } from './draft.js';
 import { accessKeyOf, refuseSiteKey } from './known.js';
-import { checkAccessKey, checkSecretKey } from './names.js';
 import { removeDerived, statusOf } from './users.js';
 
 const POLICY_LENGTH_MAX = 4096;

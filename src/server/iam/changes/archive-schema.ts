@@ -7,8 +7,7 @@ import {
   type ValueBudget,
 } from '../../../shared/encoding/index.js';
 import type * as Valibot from 'valibot';
-import { policySchema } from '../policy/schema.js';
-import { isNoPolicy } from '../policy/policy.js';
+import { isNoPolicy, policySchema } from '../../../shared/policy/index.js';
 
 const ANY_CASE = { ignoreCase: true };
 

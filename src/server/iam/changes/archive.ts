@@ -1,5 +1,6 @@
 /** Export and import of all users, groups, policies and access keys. */
 import { StorageError } from '../../../shared/base/index.js';
+import { isExternalGroup } from '../../../shared/policy/index.js';
 import type { Directory } from '../accounts/directory.js';
 import { namesIn, SITE_ACCESS_KEY, type Account, type Attachment, type Document } from '../accounts/documents.js';
 import { ldapNameClaims, sessionPolicyIn, sessionPolicyOf, tokenClaims } from '../accounts/session-token.js';
@@ -9,7 +10,6 @@ import type { Draft } from './draft.js';
 import type { Grantor } from './grantor.js';
 import { joinGroup } from './groups.js';
 import { knownGroup, refuseSiteKey } from './known.js';
-import { isExternalGroup } from './names.js';
 import { putPolicy, removePolicy, setPolicies, type PolicyHolder } from './policies.js';
 import { putUser } from './users.js';
 

@@ -1,7 +1,8 @@
 /** Keeps the credentials of LDAP users in step with the directory: their existence, groups and login names. */
 import { groupBy } from '../../../shared/base/index.js';
+import { ldapNamesIn } from '../../../shared/policy/index.js';
 import { objectOf, pathOf, type Account, type Document } from '../accounts/documents.js';
-import { ldapNamesIn, tokenClaims } from '../accounts/session-token.js';
+import { tokenClaims } from '../accounts/session-token.js';
 import type { LdapSource } from '../sources/ldap.js';
 import type { Changes, Draft } from './draft.js';
 import { removeDerived } from './users.js';

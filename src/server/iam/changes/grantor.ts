@@ -3,13 +3,18 @@
  * later expiry than their own, unless they may attach policies and so can grant anything.
  */
 import { StorageError } from '../../../shared/base/index.js';
+import {
+  isNoPolicy,
+  isWithin,
+  parsePolicy,
+  validatePolicy,
+  type Permissions,
+  type Policy,
+} from '../../../shared/policy/index.js';
 import type { Directory } from '../accounts/directory.js';
 import { sessionPolicyOf, tokenClaims } from '../accounts/session-token.js';
 import type { Account } from '../accounts/documents.js';
 import type { Authority, Requester } from '../authority.js';
-import { isWithin, type Permissions } from '../policy/containment.js';
-import { isNoPolicy, parsePolicy, type Policy } from '../policy/policy.js';
-import { validatePolicy } from '../policy/schema.js';
 import type { AccessKeyInfo, NewAccessKey } from './access-keys.js';
 import type { Draft } from './draft.js';
 import { accessKeyOf } from './known.js';

@@ -1,9 +1,9 @@
 /** Groups of users. */
 import { StorageError } from '../../../shared/base/index.js';
+import { checkGroupName } from '../../../shared/policy/index.js';
 import { groupOf, pathOf, type Group } from '../accounts/documents.js';
 import type { Draft } from './draft.js';
 import { knownGroup, userOf } from './known.js';
-import { checkGroupName } from './names.js';
 
 /** Creates the group if it does not exist. `disables` takes effect in the same write as the new members. */
 export async function joinGroup(

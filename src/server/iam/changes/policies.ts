@@ -1,13 +1,10 @@
 /** Named policies and their attachments. */
 import { StorageError } from '../../../shared/base/index.js';
+import { checkName, normalName, refuse, requireVersion, validatePolicy } from '../../../shared/policy/index.js';
 import type { Directory } from '../accounts/directory.js';
 import { attachmentOf, namesIn, pathOf, type Attachment } from '../accounts/documents.js';
-import { refuse } from '../policy/refusal.js';
-import { requireVersion, validatePolicy } from '../policy/schema.js';
-import { normalName } from '../sources/distinguished-name.js';
 import type { Draft } from './draft.js';
 import { knownGroup, policyOf, userOf } from './known.js';
-import { checkName } from './names.js';
 
 /** A user or group that policies are attached to; an outsider is a user of an external identity provider. */
 export type PolicyHolder =

@@ -1,11 +1,11 @@
 /** Creates, disables and removes users, including everything that they own. */
 import { StorageError } from '../../../shared/base/index.js';
+import { checkSecretKey, checkUserName } from '../../../shared/policy/index.js';
 import { objectOf, pathOf, SITE_ACCESS_KEY } from '../accounts/documents.js';
 import { tokenClaims, type Claims } from '../accounts/session-token.js';
 import type { Draft } from './draft.js';
 import { leaveGroup } from './groups.js';
 import { refuseRoot, refuseSiteKey, userOf } from './known.js';
-import { checkSecretKey, checkUserName } from './names.js';
 import { checkSshKeys } from './ssh-keys.js';
 
 const SECRET_LENGTH_MAX = 1024;

@@ -1,6 +1,6 @@
 /** Searches in an LDAP directory, on a connection that is already bound. */
 import type { Client, Entry as SearchEntry } from 'ldapts';
-import { firstValue, normalName } from './distinguished-name.js';
+import { firstValue, normalName } from '../../../shared/policy/index.js';
 import { escaped, loginAttributes, parseFilter } from './ldap-filter.js';
 
 /** The directory entry of a user or group. */

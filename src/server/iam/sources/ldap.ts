@@ -5,8 +5,8 @@ import { checkServerIdentity, type ConnectionOptions } from 'node:tls';
 import type { Client } from 'ldapts';
 import { Slots, StorageError, UsageError, type Clock } from '../../../shared/base/index.js';
 import { trusted } from '../../../shared/net/index.js';
+import { isInSubtree } from '../../../shared/policy/index.js';
 import { ldapNameClaims } from '../accounts/session-token.js';
-import { isWithin } from './distinguished-name.js';
 import { entryAt, loginNames, search, stillThere, type Entry, type Search } from './ldap-search.js';
 import { LoginAttempts } from './login-attempts.js';
 import {
@@ -166,11 +166,11 @@ export class LdapSource implements IdentitySource<Login> {
   }
 
   isUser(name: string): boolean {
-    return this.#users.bases.some((base) => isWithin(name, base));
+    return this.#users.bases.some((base) => isInSubtree(name, base));
   }
 
   isGroup(name: string): boolean {
-    return this.#groups.bases.some((base) => isWithin(name, base));
+    return this.#groups.bases.some((base) => isInSubtree(name, base));
   }
 
   /** Throws outsider-refused if the server cannot be searched with these settings. */

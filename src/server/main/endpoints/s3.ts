@@ -2,8 +2,9 @@
 import type { Clock, Log, Random, Tracer } from '../../../shared/base/index.js';
 import { loadSnappy, type CompressionRules, type Kms } from '../../../engine/content/index.js';
 import { useDirectIo } from '../../../engine/drive/index.js';
+import { policyWarnings, type PolicyListener } from '../../../shared/policy/index.js';
 import type { EventDispatcher } from '../../events/index.js';
-import { policyWarnings, type Authority, type PolicyListener } from '../../iam/index.js';
+import type { Authority } from '../../iam/index.js';
 import type { TargetProxy, Replication } from '../../replication/index.js';
 import {
   createS3Handler,

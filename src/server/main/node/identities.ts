@@ -3,15 +3,14 @@ import { StorageError, type Clock, type Log } from '../../../shared/base/index.j
 import type { Locker } from '../../../engine/cluster/index.js';
 import type { DocumentKeys, Kms, KmsSettings } from '../../../engine/content/index.js';
 import type { Environment } from '../../../shared/config/index.js';
+import type { PolicyListener, Rules } from '../../../shared/policy/index.js';
 import {
   Authority,
   Identities,
   openSources,
   sourceSettings,
   type IamDocuments,
-  type PolicyListener,
   type RootUser,
-  type Rules,
   type Sources,
 } from '../../iam/index.js';
 import { SiteRecorder } from '../../sites/index.js';

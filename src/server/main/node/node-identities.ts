@@ -1,15 +1,9 @@
 /** Identities in a node's main process: loading, changes, cleanup, and their replication to peer sites. */
+import { policyWarnings, type PolicyListener } from '../../../shared/policy/index.js';
 import type { IdentitySync } from '../../admin/index.js';
 import type { Log } from '../../../shared/base/index.js';
 import type { Locker } from '../../../engine/cluster/index.js';
-import {
-  policyWarnings,
-  sourceSettings,
-  type Authority,
-  type Changes,
-  type PolicyListener,
-  type RootUser,
-} from '../../iam/index.js';
+import { sourceSettings, type Authority, type Changes, type RootUser } from '../../iam/index.js';
 import type { Replication } from '../../replication/index.js';
 import { Sites } from '../../sites/index.js';
 import type { Store } from '../../../engine/store/index.js';

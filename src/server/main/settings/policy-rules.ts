@@ -1,6 +1,6 @@
 /** The setting that restores MinIO's policy evaluation for a transition. */
 import { UsageError } from '../../../shared/base/index.js';
-import type { Rules } from '../../iam/index.js';
+import type { Rules } from '../../../shared/policy/index.js';
 import type { Environment } from './environment.js';
 
 /** Throws a UsageError. */

@@ -1,7 +1,7 @@
 /** Logs, once after startup, the features that MinIO's drives have configured and mts does not support. */
 import { errorMessage, mapInOrder, type Log } from '../../../shared/base/index.js';
 import { notificationRules } from '../../../shared/bucket/index.js';
-import type { PolicyListener } from '../../iam/index.js';
+import type { PolicyListener } from '../../../shared/policy/index.js';
 import type { Sites } from '../../sites/index.js';
 import type { Store } from '../../../engine/store/index.js';
 import type { SystemDocuments } from '../node/system-documents.js';

@@ -8,7 +8,7 @@ import {
   parseBucketPolicy,
   parseServicePolicy,
   type AccessRequest,
-} from '../../iam/index.js';
+} from '../../../shared/policy/index.js';
 import { OWNER_ID } from '../handlers/listing-entries.js';
 
 const SERVICE = 'logging.s3.amazonaws.com';

@@ -9,10 +9,9 @@ import {
   EvaluationBudget,
   grantedPaths,
   type AccessRequest,
-  type Authority,
-  type Requester,
   type AccessResult,
-} from '../../iam/index.js';
+} from '../../../shared/policy/index.js';
+import type { Authority, Requester } from '../../iam/index.js';
 import type { ObjectInfo, ObjectStore } from '../../../engine/store/index.js';
 import type { OperationName } from '../operations.js';
 import { metaValue, modTimeMs, TAGGING_KEY } from '../parameters/metadata.js';

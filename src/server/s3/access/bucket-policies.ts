@@ -7,13 +7,11 @@ import {
   parseBucketDenials,
   parseBucketPolicy,
   principalNames,
-  SITE_ACCESS_KEY,
   type AccessRequest,
-  type Authority,
-  type Policy,
-  type Requester,
   type AccessResult,
-} from '../../iam/index.js';
+  type Policy,
+} from '../../../shared/policy/index.js';
+import { SITE_ACCESS_KEY, type Authority, type Requester } from '../../iam/index.js';
 import type { ObjectStore } from '../../../engine/store/index.js';
 
 /** Parsed policies by their stored document: one listing can take thousands of decisions. */

@@ -8,11 +8,11 @@ import {
   hasKey,
   originOfKey,
   UPLOAD_KEYS,
+  type AccessResult,
   type ConditionValues,
   type KeyName,
-  type Requester,
-  type AccessResult,
-} from '../../iam/index.js';
+} from '../../../shared/policy/index.js';
+import type { Requester } from '../../iam/index.js';
 import { clientOf, type ClientInfo } from '../../../shared/net/index.js';
 import type { OperationName } from '../operations.js';
 import type { RawRequest } from '../request/request.js';

@@ -1,6 +1,7 @@
 /** Work that continues after the request that started it, with the permissions that its credentials have at each step. */
 import { isStorageError, type Clock } from '../../../shared/base/index.js';
-import type { Authority, Decision, Requester } from '../../iam/index.js';
+import type { Decision } from '../../../shared/policy/index.js';
+import type { Authority, Requester } from '../../iam/index.js';
 import { actForClient, clientOf, type ClientInfo } from '../../../shared/net/index.js';
 import type { ObjectStore } from '../../../engine/store/index.js';
 import { parseTarget } from '../request/query.js';

@@ -1,6 +1,6 @@
 /** What handlers and admin calls can ask about the requester's S3 permissions. */
-import { explain, isExplicitDenial, ROOT_RESULT, type AccessResult } from '../../iam/index.js';
 import type { ObjectInfo } from '../../../engine/store/index.js';
+import { explain, isExplicitDenial, ROOT_RESULT, type AccessResult } from '../../../shared/policy/index.js';
 import { accessDenied, S3Error } from '../errors.js';
 import type { RequestDetails } from './request-keys.js';
 

@@ -5,8 +5,8 @@
 import { isStorageError } from '../../../shared/base/index.js';
 import { keyVersioning, lockOf, type ReplicaUpdate } from '../../../shared/bucket/index.js';
 import { NULL_VERSION_ID } from '../../../shared/format/index.js';
-import { explain, type AccessResult } from '../../iam/index.js';
 import type { ObjectInfo, Origin } from '../../../engine/store/index.js';
+import { explain, type AccessResult } from '../../../shared/policy/index.js';
 import { S3Error } from '../errors.js';
 import type { S3Context, S3Request } from '../handler.js';
 import { metaValue, TAGGING_KEY } from '../parameters/metadata.js';

@@ -3,7 +3,7 @@
  * it: otherwise a client could satisfy a condition with input that has no effect.
  */
 import type { Retention, Tag } from '../../../shared/bucket/index.js';
-import type { KeyName } from '../../iam/index.js';
+import type { KeyName } from '../../../shared/policy/index.js';
 import type { OperationName } from '../operations.js';
 import { copySourceOf } from '../parameters/copy-source.js';
 import { parseTags } from '../parameters/tag-text.js';

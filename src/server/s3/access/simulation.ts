@@ -1,5 +1,5 @@
 /** Decides a request that is only described, by the same steps as one that is sent. */
-import { AWS_ACTION_OF_OPERATION, OF_VERSIONS, type AccessResult } from '../../iam/index.js';
+import { AWS_ACTION_OF_OPERATION, OF_VERSIONS, type AccessResult } from '../../../shared/policy/index.js';
 import { attributeActions } from './needed-actions.js';
 import { evaluateVisibility, type Permission } from './permission.js';
 import type { RequestDetails } from './request-keys.js';

@@ -1,6 +1,7 @@
 /** PutBucketPolicy, GetBucketPolicy, GetBucketPolicyStatus: the permissions of anonymous users and services. */
 import { errorMessage, isStorageError } from '../../../shared/base/index.js';
 import { publicAccessBlock, type BucketSettings } from '../../../shared/bucket/index.js';
+import { element, xmlDocument } from '../../../shared/encoding/index.js';
 import {
   checkPrincipals,
   decideForBucket,
@@ -11,8 +12,7 @@ import {
   policyParts,
   requireVersion,
   validatePolicy,
-} from '../../iam/index.js';
-import { element, xmlDocument } from '../../../shared/encoding/index.js';
+} from '../../../shared/policy/index.js';
 import { S3Error } from '../errors.js';
 import { xmlResponse, type Handler } from '../handler.js';
 import type { ApplyDocument } from './bucket-document.js';

@@ -1,7 +1,8 @@
 /** The signature check for the other APIs: the requester, the target and the body. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '../../../shared/base/index.js';
-import type { Authority, Requester, AccessResult } from '../../iam/index.js';
+import type { AccessResult } from '../../../shared/policy/index.js';
+import type { Authority, Requester } from '../../iam/index.js';
 import { AuthorizationContext } from '../access/context.js';
 import type { RequestDetails } from '../access/request-keys.js';
 import { S3Error } from '../errors.js';

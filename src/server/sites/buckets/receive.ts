@@ -16,7 +16,7 @@ import {
   type BucketSettings,
   type LifecycleRule,
 } from '../../../shared/bucket/index.js';
-import { heldPolicy } from '../../iam/index.js';
+import { heldPolicy } from '../../../shared/policy/index.js';
 import { APPLY_DOCUMENT, type SettingsContext } from '../../s3/index.js';
 import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';

@@ -1,11 +1,9 @@
 /** Applies the identity changes that a peer sends. */
+import { checkName, heldPolicy, isExternalGroup } from '../../../shared/policy/index.js';
 import {
-  checkName,
   groupOf,
-  heldPolicy,
   importAccessKey,
   isExternal,
-  isExternalGroup,
   leaveGroup,
   namesIn,
   openToken,

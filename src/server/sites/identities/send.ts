@@ -1,11 +1,11 @@
 /** Sends the current state of one identity to one peer. */
 import { isRejectionStatus } from '../../../shared/base/index.js';
 import { isS3Error } from '../../../shared/client/index.js';
+import { isExternalGroup } from '../../../shared/policy/index.js';
 import {
   accountOf,
   attachmentOf,
   groupOf,
-  isExternalGroup,
   newSecretKey,
   openToken,
   policyDocumentOf,

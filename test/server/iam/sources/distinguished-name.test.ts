@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
-import { normalName, readableName } from '../../../../src/server/iam/index.js';
-import { isWithin } from '../../../../src/server/iam/sources/distinguished-name.js';
+import { isInSubtree } from '../../../../src/shared/policy/distinguished-name.js';
+import { normalName, readableName } from '../../../../src/shared/policy/index.js';
 
 describe('distinguished names', () => {
   it.each([
@@ -23,8 +23,8 @@ describe('distinguished names', () => {
 
   it('are displayed readably, and matched to their subtree', () => {
     expect(readableName(String.raw`cn=zo\c3\ab`)).toBe('cn=zoë');
-    expect(isWithin('uid=ada,OU=people,dc=x', 'ou=People, dc=x')).toBe(true);
-    expect(isWithin(String.raw`uid=ada\,ou=people,dc=x`, 'ou=people,dc=x')).toBe(false);
-    expect(isWithin('dc=x', 'ou=people,dc=x')).toBe(false);
+    expect(isInSubtree('uid=ada,OU=people,dc=x', 'ou=People, dc=x')).toBe(true);
+    expect(isInSubtree(String.raw`uid=ada\,ou=people,dc=x`, 'ou=people,dc=x')).toBe(false);
+    expect(isInSubtree('dc=x', 'ou=people,dc=x')).toBe(false);
   });
 });

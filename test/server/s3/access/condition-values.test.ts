@@ -7,12 +7,13 @@ import {
   withLock,
   type BucketSettings,
 } from '../../../../src/shared/bucket/index.js';
-import type { Decision, Requester } from '../../../../src/server/iam/index.js';
+import type { Requester } from '../../../../src/server/iam/index.js';
 import { AuthorizationContext } from '../../../../src/server/s3/access/context.js';
 import { neededFor } from '../../../../src/server/s3/access/needed-actions.js';
 import { REQUEST_KEYS, type RequestDetails } from '../../../../src/server/s3/access/request-keys.js';
 import { creatingHeaders } from '../../../../src/server/s3/access/upload-keys.js';
 import type { OperationName } from '../../../../src/server/s3/operations.js';
+import type { Decision } from '../../../../src/shared/policy/index.js';
 import { internal } from '../../../support/doubles/scripted-drive.js';
 import { requester, requestOf } from './requests.js';
 

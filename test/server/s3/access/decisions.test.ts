@@ -2,13 +2,9 @@
 import { describe, expect, it, vi } from 'vitest';
 
 import { StorageError, type StorageErrorCode } from '../../../../src/shared/base/index.js';
-import {
-  SITE_ACCESS_KEY,
-  type AccessRequest,
-  type Authority,
-  type Requester,
-} from '../../../../src/server/iam/index.js';
-import { parseStoredPolicy, type Policy } from '../../../../src/server/iam/policy/policy.js';
+import { SITE_ACCESS_KEY, type Authority, type Requester } from '../../../../src/server/iam/index.js';
+import type { AccessRequest } from '../../../../src/shared/policy/index.js';
+import { parseStoredPolicy, type Policy } from '../../../../src/shared/policy/policy.js';
 import { Access } from '../../../../src/server/s3/access/access.js';
 import { bucketPolicyFor, evaluateWithBucketPolicy } from '../../../../src/server/s3/access/bucket-policies.js';
 import { currentDelegate, delegationOf } from '../../../../src/server/s3/access/delegation.js';

@@ -4,7 +4,6 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { CallAuthorization } from '../../../../src/server/admin/authorization.js';
 import { StorageError, type StorageErrorCode } from '../../../../src/shared/base/index.js';
 import { withLock, type ReplicaUpdate } from '../../../../src/shared/bucket/index.js';
-import type { Decision } from '../../../../src/server/iam/index.js';
 import { sampleKeys, usableFolders } from '../../../../src/server/s3/access/folders.js';
 import { refuseDenied, refuseVersionDeletion } from '../../../../src/server/s3/access/permission.js';
 import { authorizedUpdate, authorizeOrigin } from '../../../../src/server/s3/access/replica.js';
@@ -12,6 +11,7 @@ import { hideLock } from '../../../../src/server/s3/access/seen-lock.js';
 import { evaluateQuestion, type S3Question } from '../../../../src/server/s3/access/simulation.js';
 import { TAGGING_KEY } from '../../../../src/server/s3/parameters/metadata.js';
 import type { ObjectInfo, Origin } from '../../../../src/engine/store/index.js';
+import type { Decision } from '../../../../src/shared/policy/index.js';
 import { permissionOf } from './requests.js';
 
 const denying = (action: string) => ({ bucket: 'b', key: 'k', permission: permissionOf({ [action]: 'denied' }) });

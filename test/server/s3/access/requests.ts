@@ -1,7 +1,8 @@
 /** Requests and permissions for tests of authorization without a server. */
-import type { Decision, Requester } from '../../../../src/server/iam/index.js';
-import { evaluate as evaluatePolicies } from '../../../../src/server/iam/policy/decide.js';
-import { parseStoredPolicy } from '../../../../src/server/iam/policy/policy.js';
+import type { Requester } from '../../../../src/server/iam/index.js';
+import { evaluate as evaluatePolicies } from '../../../../src/shared/policy/decide.js';
+import type { Decision } from '../../../../src/shared/policy/index.js';
+import { parseStoredPolicy } from '../../../../src/shared/policy/policy.js';
 import { OWNER, type Permission } from '../../../../src/server/s3/access/permission.js';
 import { parseTarget } from '../../../../src/server/s3/request/query.js';
 import type { RawRequest } from '../../../../src/server/s3/request/request.js';

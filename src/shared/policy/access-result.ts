@@ -1,0 +1,63 @@
+/** A decision with its reason, for the policy simulator, traces and the audit log. */
+import { shortened } from '../base/index.js';
+import type { Decision } from './access-request.js';
+import type { Condition } from './conditions.js';
+import type { Policy, Statement } from './policy.js';
+
+/** Why a decision was made, if no statement made it. */
+const CAUSES = {
+  root: 'the root user is not subject to policies',
+  unmatched: 'no policy of the requester allows it',
+  anonymous: 'no bucket policy allows it for anonymous requests',
+  session: 'the policy of the access key or session does not allow it',
+  'no-policy': 'the requester has no policy',
+  suspended: 'the user, or one of their groups, is disabled',
+  credentials: 'the credentials are disabled or have expired',
+  'public-access-block': "the bucket's public access block (RestrictPublicBuckets) forbids anonymous requests",
+} as const;
+
+export interface AccessResult {
+  readonly decision: Decision;
+  /** undefined if `by` made the decision. */
+  readonly cause?: keyof typeof CAUSES;
+  /** The statement that made the decision, or an Allow that would apply but for the condition `unmet`. */
+  readonly by?: { readonly policy: Policy; readonly statement: Statement; readonly unmet?: Condition };
+}
+
+export const ROOT_RESULT: AccessResult = { decision: 'allowed', cause: 'root' };
+
+/** True if a Deny statement applies, as opposed to a lack of permission. */
+export const isExplicitDenial = ({ by }: AccessResult): boolean => by?.statement.isDeny === true;
+
+export interface CitedStatement {
+  /** `policy` for a named policy, `session` for that of an access key or session, or `bucket`. */
+  readonly kind: string;
+  /** Of the policy, access key or bucket. */
+  readonly name: string;
+  /** The position in `Statement`, from 0. */
+  readonly position: number;
+  readonly document: unknown;
+}
+
+export function citedStatement({ by }: AccessResult): CitedStatement | undefined {
+  const source = by?.policy.sources?.get(by.statement);
+  return source && by?.policy.origin && { ...by.policy.origin, ...source };
+}
+
+function placeOf(result: AccessResult): string {
+  const cited = citedStatement(result);
+  if (cited === undefined) return 'a statement';
+  const owner =
+    { policy: 'the policy', session: 'the policy of the access key' }[cited.kind] ?? 'the policy of the bucket';
+  return `Statement[${cited.position}] of ${owner} ${JSON.stringify(cited.name)}`;
+}
+
+/** One sentence. @param resource `BUCKET/KEY`, or empty for an action on the server */
+export function explain(result: AccessResult, action: string, resource: string): string {
+  const { decision, cause, by } = result;
+  const subject = `${action}${resource && ` on ${resource}`} is ${decision === 'allowed' ? 'allowed' : 'denied'}`;
+  if (cause === undefined) return `${subject} by ${placeOf(result)}.`;
+  const [operator, key = ''] = by?.unmet?.source ?? [];
+  const hint = operator && `; ${placeOf(result)} would, but its condition ${operator} on ${shortened(key)} is not met`;
+  return `${subject}: ${CAUSES[cause]}${hint ?? ''}.`;
+}

@@ -1,0 +1,154 @@
+/**
+ * Policy evaluation. Deny takes precedence over Allow. A request must be allowed by MinIO's rules and by AWS's, so a
+ * policy grants no more than it says, and never more than it does on MinIO.
+ */
+import { matchesWildcard, type StepBudget } from '../base/index.js';
+import type { AccessRequest, Decision } from './access-request.js';
+import * as aws from './aws-rules.js';
+import { EvaluationBudget } from './budget.js';
+import * as minio from './minio-rules.js';
+import type { Policy, Statement } from './policy.js';
+import { isPrincipal, type PrincipalNames } from './principals.js';
+import type { Matching, Rules } from './variables.js';
+import type { AccessResult } from './access-result.js';
+
+/** Actions that MinIO accepts in a policy and never checks, with those that it checks instead. */
+export const CHECKED_AS: Readonly<Record<string, string>> = {
+  'admin:DisableUser': 'admin:EnableUser',
+  'admin:DisableGroup': 'admin:EnableGroup',
+  'admin:RemoveUserFromGroup': 'admin:AddUserToGroup',
+};
+
+/** If these are not allowed, MinIO checks ListBucket. */
+export const LISTING_ACTIONS: readonly string[] = ['s3:HeadBucket', 's3:ListBucketVersions'];
+
+interface Evaluation {
+  readonly policies: readonly Policy[];
+  readonly request: AccessRequest;
+  readonly budget: StepBudget;
+  /** Selects the statements of a bucket policy by their principals. */
+  readonly isFor: (statement: Statement, budget: StepBudget) => boolean;
+}
+
+/**
+ * The combined result of an identity's policies. With the rules `minio`, AWS's are not applied. Like all decisions, it
+ * throws policy-too-costly.
+ */
+export const evaluate = (policies: readonly Policy[], request: AccessRequest, rules: Rules = 'aws'): AccessResult =>
+  withinBudget(policies, request, () => true, rules === 'aws' ? byBoth : byMinioAlone);
+
+export const decide = (policies: readonly Policy[], request: AccessRequest, rules?: Rules): Decision =>
+  evaluate(policies, request, rules).decision;
+
+/** Evaluates a bucket policy; `who` is empty for an anonymous request. */
+export const evaluateForBucket = (
+  policy: Policy,
+  who: string,
+  request: AccessRequest,
+  rules: Rules = 'aws',
+): AccessResult =>
+  withinBudget(
+    [policy],
+    request,
+    ({ principals = [] }, budget) => principals.some((pattern) => matchesWildcard(pattern, who, budget)),
+    rules === 'aws' ? byBoth : byMinioAlone,
+  );
+
+export const decideForBucket = (policy: Policy, who: string, request: AccessRequest, rules?: Rules): Decision =>
+  evaluateForBucket(policy, who, request, rules).decision;
+
+/** Evaluates a bucket policy for a service that writes objects whose keys begin with `request.key`. */
+export const decideForService = (policy: Policy, service: string, request: AccessRequest): Decision =>
+  withinBudget(
+    [policy],
+    { ...request, key: request.key || '/' },
+    ({ principals = [] }) => principals.includes(service),
+    byBoth,
+  ).decision;
+
+/** The result of a bucket policy on a signed request, if it is a denial. MinIO applies them to anonymous requests only. */
+export function denialByBucket(
+  policy: Policy,
+  names: PrincipalNames,
+  request: AccessRequest,
+): AccessResult | undefined {
+  const isFor: Evaluation['isFor'] = ({ isDeny, principals = [] }, budget) =>
+    isDeny && principals.some((principal) => isPrincipal(principal, names, budget));
+  const result = withinBudget([policy], request, isFor, byAws);
+  return result.decision === 'denied' ? result : undefined;
+}
+
+function withinBudget(
+  policies: readonly Policy[],
+  request: AccessRequest,
+  isFor: Evaluation['isFor'],
+  by: (evaluation: Evaluation) => AccessResult,
+): AccessResult {
+  const { budget: shared = new EvaluationBudget(), key } = request;
+  return shared.run(policies, key.length, (budget) => by({ policies, request, budget, isFor }));
+}
+
+const stricter = (one: AccessResult, other: AccessResult): AccessResult =>
+  other.decision === 'denied' || (one.decision === 'allowed' && other.decision === 'open') ? other : one;
+
+function byBoth(evaluation: Evaluation): AccessResult {
+  const result = byMinio(evaluation, evaluation.request.action);
+  return result.decision === 'denied' ? result : stricter(result, byAws(evaluation));
+}
+
+const byMinioAlone = (evaluation: Evaluation): AccessResult =>
+  byMinio(evaluation, CHECKED_AS[evaluation.request.action] ?? evaluation.request.action);
+
+function byMinio(evaluation: Evaluation, action: string): AccessResult {
+  const { request, budget } = evaluation;
+  const matching: Matching = { rules: 'minio', conditionValues: request.conditionValues, budget };
+  const result = combine(
+    evaluation,
+    matching,
+    (statement) => minio.namesAction(statement, action, budget) && minio.namesResource(statement, request, matching),
+  );
+  if (result.decision === 'allowed' || !LISTING_ACTIONS.includes(action)) return result;
+  const ofListing = byMinio(evaluation, 's3:ListBucket');
+  return ofListing.decision === 'allowed' ? ofListing : result;
+}
+
+const excludes = ({ isDeny, notActions }: Statement): boolean => isDeny || notActions.length > 0;
+
+function byAws(evaluation: Evaluation): AccessResult {
+  const { policies, request, budget } = evaluation;
+  const matching: Matching = { rules: 'aws', conditionValues: request.conditionValues, budget };
+  const evaluateNeed = (need: aws.Need): AccessResult =>
+    combine(
+      evaluation,
+      matching,
+      (statement) => aws.namesAction(statement, need, budget) && aws.namesResource(statement, request, matching),
+    );
+  const result = evaluateNeed(aws.needOf(request.action));
+  // Only a Deny or a NotAction can take the other actions away.
+  if (result.decision === 'denied' || !policies.some(({ statements }) => statements.some(excludes))) return result;
+  return aws.otherNeedsOf(request).map(evaluateNeed).reduce(stricter, result);
+}
+
+const UNMATCHED: AccessResult = { decision: 'open', cause: 'unmatched' };
+
+function combine(
+  { policies, isFor }: Evaluation,
+  matching: Matching,
+  names: (statement: Statement) => boolean,
+): AccessResult {
+  const { budget } = matching;
+  let result = UNMATCHED;
+  for (const policy of policies) {
+    for (const statement of policy.statements) {
+      // The budget then throws.
+      if (budget.steps < 0) return UNMATCHED;
+      const { isDeny, conditions } = statement;
+      if ((result.decision === 'allowed' && !isDeny) || !isFor(statement, budget) || !names(statement)) continue;
+      const unmet = conditions.find(({ holds }) => !holds(matching));
+      if (unmet === undefined) result = { decision: isDeny ? 'denied' : 'allowed', by: { policy, statement } };
+      else if (!isDeny && result === UNMATCHED) result = { ...UNMATCHED, by: { policy, statement, unmet } };
+      if (result.decision === 'denied') return result;
+    }
+  }
+  return result;
+}

@@ -1,0 +1,18 @@
+import { expect, it } from 'vitest';
+
+import { substituted } from '../../../src/shared/policy/variables.js';
+
+const conditionValues = (name: string): string[] | undefined => (name === 'username' ? ['ada'] : undefined);
+
+it('substitutes a variable that follows any number of unclosed ones', () => {
+  const unclosed = '${'.repeat(100_000);
+  expect(
+    substituted(`${unclosed}\${aws:username}/${unclosed}`, { rules: 'aws', conditionValues, budget: { steps: 1e6 } }),
+  ).toBe(`${unclosed}ada/${unclosed}`);
+});
+
+it('charges the budget for the whole text, and substitutes nothing once it is spent', () => {
+  const text = `${'a'.repeat(1000)}\${aws:username}`;
+  const within = (steps: number): unknown => substituted(text, { rules: 'aws', conditionValues, budget: { steps } });
+  expect([within(text.length), within(text.length - 1)]).toEqual([`${'a'.repeat(1000)}ada`, undefined]);
+});
