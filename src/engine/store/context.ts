@@ -223,7 +223,11 @@ export async function locate(
     if (result.status !== 'fulfilled' || result.value === undefined) continue;
     if (newest === undefined || isLater(result.value.version, newest.version)) newest = result.value;
   }
-  const failure = results.find((result) => result.status === 'rejected');
+  const failures = results.filter((result) => result.status === 'rejected');
+  // A new pool may not have the bucket's directory yet.
+  const failure =
+    failures.find(({ reason }) => !isStorageError(reason, 'bucket-not-found')) ??
+    (failures.length === results.length ? failures[0] : undefined);
   // A pool that did not respond can have newer versions than a source pool, or the copy that a change has to reach.
   const isUncertain =
     newest === undefined ||

@@ -19,7 +19,7 @@ import { WritableSet } from '../write/writable-set.js';
 import type { BucketSettingsFile } from './bucket-settings.js';
 import { GrowingReservation } from './growing-reservation.js';
 import type { Quotas } from './quota.js';
-import { prepareRebuildingDrives } from './rebuilding-drives.js';
+import { prepareRebuildingDrives, retryableIfBucketExists } from './rebuilding-drives.js';
 import { RecentlyChecked } from './recently-checked.js';
 
 export class Admission {
@@ -39,7 +39,9 @@ export class Admission {
     const { settings, onRecorded } = this;
     await this.#prepared.check(bucket);
     const recorder = new ChangeRecorder({ settings, clock: this.context.clock, onRecorded }, bucket, key);
-    return recorder.reporting(change(recorder));
+    return recorder.reporting(change(recorder)).catch(async (error: unknown) => {
+      throw await retryableIfBucketExists(this.context, bucket, error);
+    });
   }
 
   async versioningOf(bucket: string, key: string): Promise<Versioning> {

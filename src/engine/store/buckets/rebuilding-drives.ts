@@ -1,5 +1,5 @@
 /** A drive that is being rebuilt counts toward the write quorum, also before its rebuild has created the buckets. */
-import { withLimit } from '../../../shared/base/index.js';
+import { isStorageError, StorageError, withLimit } from '../../../shared/base/index.js';
 import { allSets, type ErasureSet } from '../../cluster/index.js';
 import { inUse, type StoreContext } from '../context.js';
 import { healBucket } from '../heal/heal-bucket.js';
@@ -21,4 +21,17 @@ export async function prepareRebuildingDrives(context: StoreContext, bucket: str
   if (looks.length === 0) return;
   const healed = Promise.all(looks).catch(() => healBucket(context, bucket, { isDryRun: false, remove: false }));
   await withLimit(healed, LONG_GRACE.graceMinMs);
+}
+
+/**
+ * A write finds no bucket on the drives of a new pool or a rebuild that have not got its directory yet. This creates the
+ * directory, and returns an error after which clients retry. Any other error is returned as it is.
+ */
+export async function retryableIfBucketExists(context: StoreContext, bucket: string, error: unknown): Promise<unknown> {
+  if (!isStorageError(error, 'bucket-not-found')) return error;
+  const { outcome } = await healBucket(context, bucket, { isDryRun: false, remove: false });
+  if (outcome === 'skipped' || outcome === 'dangling') return error;
+  return new StorageError('write-quorum', `Too few drives had the directory of bucket ${bucket}; retry the request`, {
+    bucket,
+  });
 }

@@ -101,7 +101,7 @@ it('moves every kind of version, open uploads and system objects out of the firs
 });
 
 it('does not report what an interrupted removal left of a moved version as lost', async () => {
-  await using pools = new TwoPools();
+  await using pools = new TwoPools([1, 1]);
   await pools.store.makeBucket(BUCKET, {});
   await put(pools.only(0), 'key', content(10));
   const [directory, saved] = [join(pools.paths(0)[0]!, BUCKET, 'key'), `${pools.paths(0)[0]!}-saved`];
@@ -114,6 +114,19 @@ it('does not report what an interrupted removal left of a moved version as lost'
   expect(await pools.decommission(0)).toMatchObject({ state: 'completed' });
   expect((await pools.store.healing.losses.list('')).versions).toEqual([]);
   expect(await read(pools.only(1), 'key')).toEqual(content(10));
+});
+
+it('serves a bucket whose directory the new pool has not got', async () => {
+  await using pools = new TwoPools();
+  await pools.store.makeBucket(BUCKET, {});
+  await put(pools.only(0), 'key', content(10));
+  await markDraining(pools, 0);
+  for (const drive of pools.paths(1)) rmSync(join(drive, BUCKET), { recursive: true });
+  expect(await read(pools.store, 'key')).toEqual(content(10));
+  await expect(read(pools.store, 'other')).rejects.toMatchObject({ code: 'object-not-found' });
+  await expect(put(pools.store, 'other', content(20))).rejects.toMatchObject({ code: 'write-quorum' });
+  await put(pools.store, 'other', content(20));
+  expect(await read(pools.only(1), 'other')).toEqual(content(20));
 });
 
 it('a PUT and a part that began before the decommission and end after it are not left in the pool', async () => {
