@@ -17,7 +17,7 @@ export {
 } from './expiry.js';
 export { lifecycleDocument, storedLifecycle, type Lifecycle, type LifecycleRule } from './lifecycle.js';
 export { checkLifecycle } from './lifecycle-check.js';
-export { lifecycleFromJson, lifecycleJson } from './lifecycle-json.js';
+export { lifecycleFromJson, lifecycleJson, lifecycleSchema } from './lifecycle-json.js';
 export { bucketLifecycle, parseLifecycle } from './lifecycle-xml.js';
 export { isEventIn, isEventPattern, removalEvent, unknownEventMessage, type EventName } from './event-names.js';
 export { isLegalHold, legalHoldDocument, parseLegalHold, type LegalHold } from './legal-hold.js';
@@ -86,3 +86,4 @@ export { parseRestoreDays } from './restore-request.js';
 export { dueTier, tiersOfRule, transitionRules, transitionsAtOnce } from './transition.js';
 export * from './website.js';
 export { checkNewBucketName, isBucketName, isNewBucketName } from './bucket-name.js';
+export * from './website-json.js';

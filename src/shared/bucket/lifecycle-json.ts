@@ -3,8 +3,7 @@
  * letter case, and null, `{}`, "", 0 and the zero date mean that a field is not set.
  */
 import type * as Valibot from 'valibot';
-import { StorageError } from '../base/index.js';
-import { defineSchema, isXmlText, readJson, type SchemaBuilders } from '../encoding/index.js';
+import { defineSchema, isXmlText, readJson, type Schema, type SchemaBuilders } from '../encoding/index.js';
 import {
   checkFilterParts,
   checkRule,
@@ -16,16 +15,14 @@ import {
 import { dateText, type Lifecycle, type LifecycleFilter, type LifecycleRule } from './lifecycle.js';
 import type { Tag } from './tags.js';
 
-type Schema<Output> = Valibot.GenericSchema<unknown, Output>;
-
 const ANY_CASE = { ignoreCase: true };
 
 /** Throws SchemaError. The rules as a whole must also pass checkLifecycle. */
 export function lifecycleFromJson(input: string | Uint8Array): Lifecycle {
-  return { rules: readJson(documentSchema, input).Rules ?? [] };
+  return { rules: readJson(lifecycleSchema, input).Rules ?? [] };
 }
 
-const documentSchema = defineSchema((v) =>
+export const lifecycleSchema = defineSchema((v) =>
   v.fields(
     {
       Rules: v.nullish(v.array(ruleSchema(v))),
@@ -38,13 +35,12 @@ const documentSchema = defineSchema((v) =>
 
 function ruleSchema(v: SchemaBuilders): Schema<LifecycleRule> {
   const { unset, text, count, flag, date } = valueSchemas(v);
-  const transition = converted(v, v.fields({ Days: count, Date: date, StorageClass: text }, ANY_CASE), (entry) => ({
+  const transition = v.converted(v.fields({ Days: count, Date: date, StorageClass: text }, ANY_CASE), (entry) => ({
     days: entry.Days,
     dateMs: entry.Date,
     tier: entry.StorageClass ?? '',
   }));
-  const noncurrentTransition = converted(
-    v,
+  const noncurrentTransition = v.converted(
     v.fields({ NoncurrentDays: count, NewerNoncurrentVersions: count, StorageClass: text }, ANY_CASE),
     (entry) => ({
       days: entry.NoncurrentDays,
@@ -76,7 +72,7 @@ function ruleSchema(v: SchemaBuilders): Schema<LifecycleRule> {
       ),
     ),
   };
-  return converted(v, v.fields(fields, ANY_CASE), (json) => {
+  return v.converted(v.fields(fields, ANY_CASE), (json) => {
     const { Filter, Expiration, NoncurrentVersionExpiration: noncurrent } = json;
     const rule = withoutUnset({
       id: json.ID ?? '',
@@ -112,18 +108,18 @@ function withoutIdleExpiration(rule: LifecycleRule): LifecycleRule {
 
 function filterSchema(v: SchemaBuilders): Schema<LifecycleFilter> {
   const { unset, text, count } = valueSchemas(v);
-  const tag = converted(v, v.fields({ Key: text, Value: text }, ANY_CASE), ({ Key = '', Value = '' }): Tag => [
+  const tag = v.converted(v.fields({ Key: text, Value: text }, ANY_CASE), ({ Key = '', Value = '' }): Tag => [
     Key,
     Value,
   ]);
   const conditions = { Prefix: text, ObjectSizeGreaterThan: count, ObjectSizeLessThan: count };
-  const and = converted(v, v.fields({ ...conditions, Tags: unset(v.array(tag)) }, ANY_CASE), (json) => ({
+  const and = v.converted(v.fields({ ...conditions, Tags: unset(v.array(tag)) }, ANY_CASE), (json) => ({
     prefix: json.Prefix,
     tags: json.Tags ?? [],
     sizeAbove: json.ObjectSizeGreaterThan,
     sizeBelow: json.ObjectSizeLessThan,
   }));
-  return converted(v, v.fields({ ...conditions, Tag: unset(tag), And: unset(and) }, ANY_CASE), (json) => {
+  return v.converted(v.fields({ ...conditions, Tag: unset(tag), And: unset(and) }, ANY_CASE), (json) => {
     const filter = {
       prefix: json.Prefix,
       tags: json.Tag === undefined || json.Tag.join('') === '' ? [] : [json.Tag],
@@ -150,33 +146,15 @@ interface ValueSchemas {
 
 function valueSchemas(v: SchemaBuilders): ValueSchemas {
   const unset = <Output>(schema: Schema<Output>): Optional<Output> =>
-    v.optional(converted(v, v.nullable(schema), (value) => value ?? undefined));
+    v.optional(v.converted(v.nullable(schema), (value) => value ?? undefined));
   const count = v.pipe(v.number(), v.integer(), v.minValue(0), v.toMaxValue(Number.MAX_SAFE_INTEGER));
   return {
     unset,
     text: unset(v.pipe(v.string(), v.check(isXmlText, 'contains a control character'))),
     count: unset(count),
     flag: unset(v.boolean()),
-    date: unset(converted(v, v.string(), lifecycleDate)),
+    date: unset(v.converted(v.string(), lifecycleDate)),
   };
-}
-
-/** Converts a valid value. A StorageError of `convert` is reported at the path of that value. */
-function converted<Input, Output>(
-  v: SchemaBuilders,
-  schema: Schema<Input>,
-  convert: (value: Input) => Output,
-): Schema<Output> {
-  const action = v.rawTransform<Input, Output>(({ dataset, addIssue, NEVER }) => {
-    try {
-      return convert(dataset.value);
-    } catch (error) {
-      if (!(error instanceof StorageError)) throw error;
-      addIssue({ message: error.message.replace(/\.$/, '') });
-      return NEVER;
-    }
-  });
-  return v.pipe(schema, action);
 }
 
 /** For JSON.stringify, which leaves out the fields that are undefined. */

@@ -59,3 +59,20 @@ export async function acceptsReplicas(s3: S3, bucket: string): Promise<boolean> 
     throw error;
   }
 }
+
+/** Each element has the first release of MinIO that knows it. */
+const LIFECYCLE_ELEMENTS: Readonly<Record<string, string>> = {
+  ObjectSizeGreaterThan: '2023-12-02',
+  ObjectSizeLessThan: '2023-12-02',
+  DelMarkerExpiration: '2024-05-01',
+};
+
+/** An element of a lifecycle configuration that the server would ignore. @param release as `minioRelease` */
+export async function unknownLifecycleElement(
+  document: string,
+  release: () => Promise<string | undefined>,
+): Promise<{ readonly element: string; readonly since: string } | undefined> {
+  for (const [element, since] of Object.entries(LIFECYCLE_ELEMENTS))
+    if (document.includes(`<${element}>`) && ((await release()) ?? since) < since) return { element, since };
+  return undefined;
+}

@@ -2,11 +2,12 @@
  * client: an S3 and admin API client for mts, MinIO and other S3 services. Both the command line and the server use it.
  * It prints nothing and knows no command. The admin APIs are loaded on demand, so that small commands start quickly.
  */
-export { requireJoinable } from './abilities.js';
+export { minioRelease, requireJoinable, unknownLifecycleElement } from './abilities.js';
 export { literalPattern } from './admin/pattern.js';
 export * from './alias.js';
 export { silenceSdk } from './amazon.js';
 export { chunksOf, readBytes, readText } from './body.js';
+export { getBucketDocument, putBucketDocument } from './bucket-documents.js';
 export { Encryption, parseCustomerKey } from './encryption.js';
 export { ConnectionError, isS3Error, isUnknownAdminCall, isUnsupported, S3Error } from './errors.js';
 export { compositeEtag, isEtagMd5, md5OfEtag } from './etag.js';

@@ -18,7 +18,7 @@ export { isWithin, type Permissions } from './containment.js';
 export { decide, decideForBucket, decideForService, denialByBucket, evaluate, evaluateForBucket } from './decide.js';
 export { firstValue, isInSubtree, normalName, readableName } from './distinguished-name.js';
 export { grantedPaths } from './granted-paths.js';
-export { checkAccessKey, checkGroupName, checkName, checkSecretKey, checkUserName, isExternalGroup } from './names.js';
+export * from './names.js';
 export { narrowingsOf, type NarrowedPolicy } from './narrowings.js';
 export {
   isAboutBucket,
@@ -33,9 +33,17 @@ export {
   type Policy,
   type Statement,
 } from './policy.js';
+export { policyPermissions } from './permissions.js';
 export { checkPrincipals, isPrincipal, ldapNamesIn, principalNames } from './principals.js';
-export { refuse } from './refusal.js';
-export { heldPolicy, policySchema, requireVersion, validatePolicy } from './schema.js';
+export { PolicyError, refuse } from './refusal.js';
+export {
+  heldPolicy,
+  policySchema,
+  requireVersion,
+  validatePolicy,
+  BUCKET_POLICY_BYTES_MAX,
+  KEY_POLICY_LENGTH_MAX,
+} from './schema.js';
 export { joinedPolicy, policyParts } from './service-statements.js';
 export type { Rules } from './variables.js';
 export { policyWarnings, type PolicyListener } from './warnings.js';

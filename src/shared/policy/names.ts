@@ -4,6 +4,12 @@ import { StorageError } from '../base/index.js';
 /** In UTF-8 bytes: in some scripts, two characters are a valid name. */
 const ACCESS_KEY = { min: 3, max: 20 };
 const SECRET_KEY = { min: 8, max: 40 };
+export const USER_SECRET_LENGTH_MAX = 1024;
+const LASTS_MS = { min: 15 * 60_000, max: 365 * 24 * 3_600_000 };
+/** As in MinIO, only the first character is restricted. */
+const NAME = /^[a-z]\P{Cc}*$/iu;
+const NAME_BYTES_MAX = 32;
+const DESCRIPTION_BYTES_MAX = 256;
 
 const fits = (text: string, { min, max }: { readonly min: number; readonly max: number }): boolean =>
   Buffer.byteLength(text) >= min && Buffer.byteLength(text) <= max;
@@ -38,6 +44,12 @@ export function checkGroupName(name: string): void {
   checkName('group', name);
 }
 
+/** Throws name-invalid, policy-name-invalid. */
+export function checkPolicyName(name: string): void {
+  checkName('policy', name);
+  if (name.includes(',')) throw new StorageError('policy-name-invalid', 'A policy name must not contain a comma');
+}
+
 /** Throws secret-key-invalid. */
 export function checkSecretKey(secret: string, max = SECRET_KEY.max): void {
   if (!fits(secret, { ...SECRET_KEY, max }))
@@ -54,4 +66,23 @@ export function checkName(kind: string, name: string): void {
     );
   if (Buffer.byteLength(name) > 255 || /[\p{Cc}\uFFFD]/u.test(name))
     throw new StorageError('name-invalid', `The ${kind} name must not exceed 255 bytes or contain control characters`);
+}
+
+interface KeyAttributes {
+  readonly name?: string | undefined;
+  readonly description?: string | undefined;
+  readonly expires?: { readonly ms: number | undefined } | undefined;
+}
+
+/** Checks the attributes of a new or changed access key. Throws name-invalid, duration-invalid. */
+export function checkKeyAttributes({ name = '', description = '', expires }: KeyAttributes, nowMs: number): void {
+  if (name !== '' && (!NAME.test(name) || Buffer.byteLength(name) > NAME_BYTES_MAX))
+    throw new StorageError(
+      'name-invalid',
+      `The name of an access key must start with a letter, and have at most ${NAME_BYTES_MAX} bytes and no control characters`,
+    );
+  if (Buffer.byteLength(description) > DESCRIPTION_BYTES_MAX)
+    throw new StorageError('name-invalid', `The description must not exceed ${DESCRIPTION_BYTES_MAX} bytes`);
+  if (expires?.ms !== undefined && (expires.ms < nowMs + LASTS_MS.min || expires.ms > nowMs + LASTS_MS.max))
+    throw new StorageError('duration-invalid', 'An access key must expire between 15 minutes and 365 days from now');
 }

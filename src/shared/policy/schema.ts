@@ -22,6 +22,10 @@ export interface PolicyDocument {
 
 /** Of the compact JSON. Bucket, session and access key policies have lower limits of their own. */
 const POLICY_LENGTH_MAX = 256 * 1024;
+/** Amazon's limit. */
+export const BUCKET_POLICY_BYTES_MAX = 20 * 1024;
+/** MinIO's limit for the policy of an access key. */
+export const KEY_POLICY_LENGTH_MAX = 4096;
 /** Of statements, actions, resources, condition keys and values together. */
 const ELEMENTS_MAX = 20_000;
 /** Validation compares each with every known action. */

@@ -1,58 +1,45 @@
-/** Reads and writes the YAML of job definitions. Messages never repeat the text, which contains secrets. */
-import { isMap, isNode, isScalar, LineCounter, parseDocument, stringify, visit, type Document } from 'yaml';
-import { documentText, SchemaError, validate, type defineSchema } from '../encoding/index.js';
-import { checkExpansion, checkYamlSize, withoutStackTraces } from './limits.js';
+/** Reads and writes YAML. Messages never repeat the text, which may contain secrets. */
+import { isMap, isNode, isScalar, LineCounter, parseDocument, stringify, type Document } from 'yaml';
+import { documentText, SchemaError } from '../encoding/index.js';
+import { checkYamlSize, withoutStackTraces, type YamlLimits } from './limits.js';
+import { plainValue } from './plain-value.js';
 
 /** Scalars stay text, so that a key named `010` or `true` is not changed. The schema converts them. */
 const TEXT_ONLY = { schema: 'failsafe' as const, customTags: ['null' as const] };
 
-/** Returns the valid value, and the document as it was parsed. Throws SchemaError, with the line of the problem. */
-export function readYaml<Output>(
-  schema: ReturnType<typeof defineSchema<Output>>,
-  bytes: Uint8Array,
-): { readonly value: Output; readonly parsed: unknown } {
-  const lineCounter = new LineCounter();
-  const lineAt = (offset = 0): number => lineCounter.linePos(offset).line;
-  // The library's own check for duplicate keys takes quadratic time.
-  const options = { ...TEXT_ONLY, lineCounter, merge: true, prettyErrors: false, uniqueKeys: false };
-  const text = documentText(bytes);
-  checkYamlSize(text);
-  const document = withoutStackTraces(() => parseDocument(text, { ...options, logLevel: 'error' }));
-  const [problem] = [...document.errors, ...document.warnings];
-  if (problem !== undefined)
-    throw new SchemaError(
-      `invalid YAML: ${problem.code.toLowerCase().replaceAll('_', ' ')}`,
-      [],
-      lineAt(problem.pos[0]),
-    );
-  const parsed = plainValue(document, lineAt);
-  try {
-    return { value: validate(schema, parsed), parsed };
-  } catch (error) {
-    if (!(error instanceof SchemaError)) throw error;
-    throw new SchemaError(error.problem, error.path, lineAt(offsetOf(document, error.path)));
-  }
+/** These errors usually come from text with a character that has a meaning in YAML. */
+const NEEDS_QUOTES = ['BAD_SCALAR_START', 'BLOCK_AS_IMPLICIT_KEY', 'TAG_RESOLVE_FAILED', 'UNEXPECTED_TOKEN'];
+
+export interface ParsedYaml {
+  readonly value: unknown;
+  /** Adds the line of the error's path. */
+  readonly locate: (error: SchemaError) => SchemaError;
 }
 
-function plainValue(document: Document, lineAt: (offset?: number) => number): unknown {
-  try {
-    visit(document, {
-      Map(_, map) {
-        const seen = new Set<unknown>();
-        for (const { key } of map.items) {
-          if (!isScalar(key)) throw new SchemaError('a field name must be text', [], lineAt(map.range?.[0]));
-          if (seen.has(key.value))
-            throw new SchemaError('duplicate field', [String(key.value)], lineAt(key.range?.[0]));
-          seen.add(key.value);
-        }
-      },
-    });
-    checkExpansion(document);
-    return document.toJS({ maxAliasCount: -1 });
-  } catch (error) {
-    if (error instanceof SchemaError) throw error;
-    throw new SchemaError('invalid YAML: an undefined or excessive alias, or too deep nesting');
+/** Throws SchemaError, with the line of the problem. */
+export function parseYaml(input: Uint8Array | string, limits: YamlLimits): ParsedYaml {
+  const lineCounter = new LineCounter();
+  const lineAt = (offset = 0): number => lineCounter.linePos(offset).line;
+  const options = { ...TEXT_ONLY, lineCounter, merge: false, prettyErrors: false, uniqueKeys: false };
+  // The library does not take a carriage return alone for a line break.
+  const text = documentText(input).replace(/\r\n?/g, '\n');
+  checkYamlSize(text, limits);
+  const document = withoutStackTraces(() => parseDocument(text, { ...options, logLevel: 'error' }));
+  const [first] = [...document.errors, ...document.warnings];
+  if (first !== undefined) {
+    const advice = NEEDS_QUOTES.includes(first.code)
+      ? '; check the indentation, and quote text with special characters'
+      : '';
+    throw new SchemaError(
+      `invalid YAML: ${first.code.toLowerCase().replaceAll('_', ' ')}${advice}`,
+      [],
+      lineAt(first.pos[0]),
+    );
   }
+  return {
+    value: plainValue(document, limits, lineAt),
+    locate: ({ problem, path }) => new SchemaError(problem, path, lineAt(offsetOf(document, path))),
+  };
 }
 
 /** Where the field is, or its closest parent if it is missing. */
@@ -65,6 +52,14 @@ function offsetOf(document: Document, path: SchemaError['path']): number | undef
   return isNode(node) ? node.range?.[0] : offsetOf(document, path.slice(0, -1));
 }
 
-export function writeYaml(value: unknown, replace: (name: unknown, value: unknown) => unknown): string {
-  return stringify(value, replace, { ...TEXT_ONLY, aliasDuplicateObjects: false, lineWidth: 0 });
+const LAYOUT = { aliasDuplicateObjects: false, lineWidth: 0 };
+
+/** Writes what `parseYaml` has returned, without adding quotes to text that looks like a number. */
+export function writeParsedYaml(value: unknown, replace: (name: unknown, value: unknown) => unknown): string {
+  return stringify(value, replace, { ...TEXT_ONLY, ...LAYOUT });
+}
+
+/** Quotes text that other readers would take for a number, a date or a boolean. */
+export function writeYaml(value: unknown): string {
+  return stringify(value, { ...LAYOUT, compat: 'yaml-1.1', blockQuote: false });
 }

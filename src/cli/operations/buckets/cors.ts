@@ -2,8 +2,8 @@
 import {
   childrenOf,
   isS3Error,
-  md5Header,
   parseResponse,
+  putBucketDocument,
   readText,
   textOf,
   type S3,
@@ -23,12 +23,7 @@ export async function getBucketCors(s3: S3, bucket: string): Promise<string | un
 
 /** An empty document deletes the configuration. */
 export async function putBucketCors(s3: S3, bucket: string, document: string): Promise<void> {
-  const [query, body] = [{ cors: '' }, Buffer.from(document)];
-  await s3.request(
-    document === ''
-      ? { method: 'DELETE', bucket, query }
-      : { method: 'PUT', bucket, query, body, headers: { ...md5Header(body), 'content-type': 'application/xml' } },
-  );
+  await putBucketDocument(s3, bucket, 'cors', document);
 }
 
 /** Reads a file, or standard input for `-`. Throws UsageError if it is not a CORS configuration. */

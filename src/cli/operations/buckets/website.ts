@@ -1,8 +1,14 @@
 /** Reads and writes the website configuration of a bucket, as XML or in the JSON form of the AWS CLI. */
-import { isRecord, isStorageError, shortened, StorageError, UsageError } from '../../../shared/base/index.js';
-import { parseWebsite, websiteDocument, type Website } from '../../../shared/bucket/index.js';
-import { isS3Error, md5Header, parseResponse, readText, type S3 } from '../../../shared/client/index.js';
-import { contradictory, element, parseJson, wrap, type XmlElement } from '../../../shared/encoding/index.js';
+import { isStorageError, StorageError, UsageError } from '../../../shared/base/index.js';
+import {
+  parseWebsite,
+  websiteDocument,
+  websiteFromJson,
+  websiteJson,
+  type Website,
+} from '../../../shared/bucket/index.js';
+import { isS3Error, parseResponse, putBucketDocument, readText, type S3 } from '../../../shared/client/index.js';
+import { parseJson } from '../../../shared/encoding/index.js';
 import { readDocumentFile } from '../input/document-file.js';
 
 const query = { website: '' };
@@ -12,7 +18,7 @@ export async function getBucketWebsite(s3: S3, bucket: string): Promise<unknown>
   try {
     const root = parseResponse(await readText((await s3.request({ method: 'GET', bucket, query })).body));
     if (root?.name !== 'WebsiteConfiguration') throw new UsageError('The response is not a website configuration.');
-    return jsonOf(root);
+    return websiteJson(root);
   } catch (error) {
     if (isS3Error(error, 'NoSuchWebsiteConfiguration')) return undefined;
     throw error;
@@ -20,9 +26,7 @@ export async function getBucketWebsite(s3: S3, bucket: string): Promise<unknown>
 }
 
 export async function putBucketWebsite(s3: S3, bucket: string, website: Website): Promise<void> {
-  const body = Buffer.from(websiteDocument(website));
-  const headers = { ...md5Header(body), 'content-type': 'application/xml' };
-  await s3.request({ method: 'PUT', bucket, query, body, headers });
+  await putBucketDocument(s3, bucket, 'website', websiteDocument(website));
 }
 
 export async function deleteBucketWebsite(s3: S3, bucket: string): Promise<void> {
@@ -48,27 +52,10 @@ export function readWebsiteFile(file: string): Promise<Website> {
   return readDocumentFile(file, 'website configuration', (text) => {
     if (text.trimStart().startsWith('<')) return parseWebsite(Buffer.from(text));
     try {
-      return parseWebsite(Buffer.from(xmlOf('WebsiteConfiguration', parseJson(text))));
+      return websiteFromJson(parseJson(text));
     } catch (error) {
       if (!isStorageError(error, 'document-malformed')) throw error;
       throw new StorageError(error.code, error.message.replace(/^The XML [^.]*\. /, ''));
     }
   });
-}
-
-function jsonOf({ name, text, children }: XmlElement): unknown {
-  if (name === 'RoutingRules') return children.map(jsonOf);
-  return children.length === 0 ? text : Object.fromEntries(children.map((one) => [one.name, jsonOf(one)]));
-}
-
-function xmlOf(name: string, value: unknown): string {
-  if (!/^[A-Za-z]+$/.test(name)) throw contradictory(`${JSON.stringify(shortened(name))} is not a known member.`);
-  if (name === 'RoutingRules') {
-    if (!Array.isArray(value)) throw contradictory('RoutingRules must be a list.');
-    return wrap(name, value.map((rule) => xmlOf('RoutingRule', rule)).join(''));
-  }
-  if (typeof value === 'string' || typeof value === 'number') return element(name, value);
-  if (!isRecord(value)) throw contradictory(`${name} cannot be ${shortened(JSON.stringify(value))}.`);
-  const members = Object.entries(value).map((member) => xmlOf(...member));
-  return wrap(name, members.join(''));
 }

@@ -2,8 +2,8 @@
 import { redactedUrl } from '../../../shared/base/index.js';
 import type { KmsContext } from '../../../engine/content/index.js';
 import { isBucketName } from '../../../shared/bucket/index.js';
-import { SchemaError } from '../../../shared/encoding/index.js';
-import { readYaml, writeYaml } from '../../../shared/yaml/index.js';
+import { SchemaError, validate } from '../../../shared/encoding/index.js';
+import { parseYaml, writeParsedYaml } from '../../../shared/yaml/index.js';
 import { BatchError } from '../types.js';
 import { sourcePrefixes, targetPrefix } from './prefixes.js';
 import { jobFileSchema, type JobFile } from './schema.js';
@@ -64,11 +64,15 @@ export interface ExpireDefinition extends Common {
 
 export type Definition = ReplicateDefinition | KeyrotateDefinition | ExpireDefinition;
 
+/** The largest job, with 1,000 prefixes and 50 rules, has far fewer tokens. */
+const YAML_LIMITS = { tokens: 20_000, aliases: 100 };
+
 /** `described` is the YAML without secrets and comments. Throws BatchError. */
 export function readDefinition(bytes: Uint8Array, nowMs: number): { definition: Definition; described: string } {
   try {
-    const { value, parsed } = readYaml(jobFileSchema, bytes);
-    const described = writeYaml(parsed, (name, text) => {
+    const parsed = parseYaml(bytes, YAML_LIMITS);
+    const value = validate(jobFileSchema, parsed.value, parsed.locate);
+    const described = writeParsedYaml(parsed.value, (name, text) => {
       if (typeof text !== 'string' || text === '') return text;
       return SECRETS.includes(name) ? '**REDACTED**' : name === 'endpoint' ? redactedUrl(text) : text;
     });

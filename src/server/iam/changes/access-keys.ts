@@ -2,9 +2,11 @@
 import { StorageError } from '../../../shared/base/index.js';
 import {
   checkAccessKey,
+  checkKeyAttributes,
   checkSecretKey,
   heldPolicy,
   isNoPolicy,
+  KEY_POLICY_LENGTH_MAX,
   validatePolicy,
 } from '../../../shared/policy/index.js';
 import { newAccessKey, newSecretKey } from '../accounts/key-text.js';
@@ -14,13 +16,7 @@ import type { Draft } from './draft.js';
 import { accessKeyOf, refuseSiteKey } from './known.js';
 import { removeDerived, statusOf } from './users.js';
 
-const POLICY_LENGTH_MAX = 4096;
-const LASTS_MS = { min: 15 * 60_000, max: 365 * 24 * 3_600_000 };
 const NEVER = '1970-01-01T00:00:00Z';
-/** As in MinIO, only the first character is restricted. */
-const NAME = /^[a-z]\P{Cc}*$/iu;
-const NAME_BYTES_MAX = 32;
-const DESCRIPTION_BYTES_MAX = 256;
 
 /** The settable attributes of an access key; undefined leaves one unchanged. */
 export interface AccessKeyInfo {
@@ -59,7 +55,7 @@ export function importAccessKey(draft: Draft, options: NewAccessKey): Promise<Ac
 }
 
 async function putAccessKey(draft: Draft, options: NewAccessKey, isImport: boolean): Promise<Account> {
-  if (!isImport) checkLimits(options, draft.nowMs);
+  if (!isImport) checkKeyAttributes(options, draft.nowMs);
   const { directory, root } = draft;
   const { user, groups, claims } = options;
   if ((options.accessKey === undefined) !== (options.secretKey === undefined))
@@ -86,7 +82,7 @@ export async function updateAccessKey(
   conditionValues: AccessKeyInfo,
 ): Promise<Account> {
   const { sessionToken } = accessKeyOf(draft, accessKey);
-  checkLimits(conditionValues, draft.nowMs);
+  checkKeyAttributes(conditionValues, draft.nowMs);
   const credentials = objectOf((await draft.read(pathOf.accessKey(accessKey)))?.['credentials']) ?? {};
   return write(draft, accessKey, changed(credentials, tokenClaims(sessionToken), conditionValues));
 }
@@ -144,24 +140,12 @@ function narrowed(before: Claims, { policy, isFromPeer = false }: AccessKeyInfo)
   // Validated first: a document whose only field is misspelt would pass for an empty one.
   const text = JSON.stringify((isFromPeer ? heldPolicy : validatePolicy)(policy ?? {}));
   if (isNoPolicy(policy)) return { ...claims, 'sa-policy': 'inherited-policy' };
-  if (!isFromPeer && Math.min(text.length, JSON.stringify(policy).length) > POLICY_LENGTH_MAX)
+  if (!isFromPeer && Math.min(text.length, JSON.stringify(policy).length) > KEY_POLICY_LENGTH_MAX)
     throw new StorageError(
       'policy-too-large',
-      `The policy of an access key must not exceed ${POLICY_LENGTH_MAX} characters`,
+      `The policy of an access key must not exceed ${KEY_POLICY_LENGTH_MAX} characters`,
     );
   return { ...claims, 'sa-policy': 'embedded-policy', sessionPolicy: Buffer.from(text).toString('base64') };
-}
-
-function checkLimits({ name = '', description = '', expires }: AccessKeyInfo, nowMs: number): void {
-  if (name !== '' && (!NAME.test(name) || Buffer.byteLength(name) > NAME_BYTES_MAX))
-    throw new StorageError(
-      'name-invalid',
-      `The name of an access key must start with a letter, and have at most ${NAME_BYTES_MAX} bytes and no control characters`,
-    );
-  if (Buffer.byteLength(description) > DESCRIPTION_BYTES_MAX)
-    throw new StorageError('name-invalid', `The description must not exceed ${DESCRIPTION_BYTES_MAX} bytes`);
-  if (expires?.ms !== undefined && (expires.ms < nowMs + LASTS_MS.min || expires.ms > nowMs + LASTS_MS.max))
-    throw new StorageError('duration-invalid', 'An access key must expire between 15 minutes and 365 days from now');
 }
 
 const expirationOf = (ms: number | undefined): string =>

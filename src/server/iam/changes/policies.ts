@@ -1,6 +1,6 @@
 /** Named policies and their attachments. */
 import { StorageError } from '../../../shared/base/index.js';
-import { checkName, normalName, refuse, requireVersion, validatePolicy } from '../../../shared/policy/index.js';
+import { checkPolicyName, normalName, refuse, requireVersion, validatePolicy } from '../../../shared/policy/index.js';
 import type { Directory } from '../accounts/directory.js';
 import { attachmentOf, namesIn, pathOf, type Attachment } from '../accounts/documents.js';
 import type { Draft } from './draft.js';
@@ -15,8 +15,7 @@ export type PolicyHolder =
 
 /** @param input JSON as bytes, or a parsed value. Throws policy-invalid with the path of the problem. */
 export async function putPolicy(draft: Draft, name: string, input: unknown): Promise<void> {
-  checkName('policy', name);
-  if (name.includes(',')) throw new StorageError('policy-name-invalid', 'A policy name must not contain a comma');
+  checkPolicyName(name);
   const document = validatePolicy(input);
   if (document.Statement.length === 0) refuse('must have at least one statement', 'Statement');
   requireVersion(document);

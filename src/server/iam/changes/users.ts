@@ -1,14 +1,12 @@
 /** Creates, disables and removes users, including everything that they own. */
 import { StorageError } from '../../../shared/base/index.js';
-import { checkSecretKey, checkUserName } from '../../../shared/policy/index.js';
+import { checkSecretKey, checkUserName, USER_SECRET_LENGTH_MAX } from '../../../shared/policy/index.js';
 import { objectOf, pathOf, SITE_ACCESS_KEY } from '../accounts/documents.js';
 import { tokenClaims, type Claims } from '../accounts/session-token.js';
 import type { Draft } from './draft.js';
 import { leaveGroup } from './groups.js';
 import { refuseRoot, refuseSiteKey, userOf } from './known.js';
 import { checkSshKeys } from './ssh-keys.js';
-
-const SECRET_LENGTH_MAX = 1024;
 
 interface UserFields {
   readonly secretKey: string;
@@ -31,7 +29,7 @@ export async function putUser(
     if (draft.directory.account(name) !== undefined)
       throw new StorageError('identity-refused', `${name} is already an access key and cannot also be a user name`);
   }
-  checkSecretKey(secretKey, SECRET_LENGTH_MAX);
+  checkSecretKey(secretKey, USER_SECRET_LENGTH_MAX);
   checkSshKeys(sshKeys ?? []);
   if (existing === undefined) await removeOrphans(draft, name);
   await draft.write(pathOf.user(name), {

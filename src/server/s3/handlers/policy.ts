@@ -3,6 +3,7 @@ import { errorMessage, isStorageError } from '../../../shared/base/index.js';
 import { publicAccessBlock, type BucketSettings } from '../../../shared/bucket/index.js';
 import { element, xmlDocument } from '../../../shared/encoding/index.js';
 import {
+  BUCKET_POLICY_BYTES_MAX,
   checkPrincipals,
   decideForBucket,
   isPublic,
@@ -17,18 +18,15 @@ import { S3Error } from '../errors.js';
 import { xmlResponse, type Handler } from '../handler.js';
 import type { ApplyDocument } from './bucket-document.js';
 
-/** Amazon's limit. */
-const POLICY_BYTES_MAX = 20 * 1024;
-
 export const applyBucketPolicy: ApplyDocument = async ({ store, onPolicy, isImport }, bucket, read) => {
   const settings = await store.bucketSettings(bucket);
   const bytes = await read();
   const document = validatePolicy(bytes, bucket);
   // The stored form, with its lists for single values, can be longer than what was sent.
-  if (Math.min(compactLength(bytes), Buffer.byteLength(JSON.stringify(document))) > POLICY_BYTES_MAX)
+  if (Math.min(compactLength(bytes), Buffer.byteLength(JSON.stringify(document))) > BUCKET_POLICY_BYTES_MAX)
     throw new S3Error(
       'PolicyTooLarge',
-      `The policy exceeds the limit of ${POLICY_BYTES_MAX} bytes without white space.`,
+      `The policy exceeds the limit of ${BUCKET_POLICY_BYTES_MAX} bytes without white space.`,
     );
   requireVersion(document);
   const { ofUsers, ofServices } = policyParts(document);

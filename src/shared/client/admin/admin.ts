@@ -4,6 +4,7 @@
 import { addAbortSignal } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { signJwt } from '../../encoding/index.js';
+import { isS3Error } from '../errors.js';
 import type { S3 } from '../s3.js';
 import { metricsPath, type MetricsEndpoint } from '../metrics-path.js';
 import type { S3ClientResponse } from '../s3-request.js';
@@ -259,6 +260,15 @@ export class Admin {
 
   quota(bucket: string): Promise<BucketQuota> {
     return this.#json('GET', 'get-bucket-quota', { query: { bucket } });
+  }
+
+  /** 0 if the bucket has no quota. */
+  async quotaBytes(bucket: string): Promise<number> {
+    const { quota, size } = await this.quota(bucket).catch((error: unknown) => {
+      if (isS3Error(error, 'XMinioAdminNoSuchQuotaConfiguration')) return { quota: 0, size: 0 };
+      throw error;
+    });
+    return size || quota || 0;
   }
 
   /** 0 removes the quota. */

@@ -1,19 +1,12 @@
 /** Archives with the settings of buckets: `BUCKET/policy.json` and so on. */
 import { errorMessage, forEachParallel, UsageError } from '../../base/index.js';
 import { readZip, writeZip, type ZipEntry } from '../../encoding/index.js';
-import { minioRelease } from '../abilities.js';
+import { minioRelease, unknownLifecycleElement } from '../abilities.js';
 import { isS3Error } from '../errors.js';
 import type { S3 } from '../s3.js';
 import { responseBytes } from './response.js';
 
 const CONCURRENT_READS = 16;
-/** Each element has the first release of MinIO that knows it. */
-const LIFECYCLE_ELEMENTS: Readonly<Record<string, string>> = {
-  ObjectSizeGreaterThan: '2023-12-02',
-  ObjectSizeLessThan: '2023-12-02',
-  DelMarkerExpiration: '2024-05-01',
-};
-
 const bucketsIn = (entries: readonly ZipEntry[]): string[] => [
   ...new Set(entries.map(({ name }) => name.replace(/\/.*/s, ''))),
 ];
@@ -59,18 +52,14 @@ export async function withPolicies(s3: S3, archive: Buffer): Promise<Buffer> {
 
 /** Throws a UsageError for a lifecycle rule of which the server would ignore a part. */
 export async function requireKnownRules(s3: S3, archive: Buffer): Promise<void> {
-  const uses = (await readZip(archive))
-    .filter(({ name }) => name.endsWith('/lifecycle.xml'))
-    .flatMap(({ name, bytes }) =>
-      Object.entries(LIFECYCLE_ELEMENTS).flatMap(([element, since]) =>
-        Buffer.from(bytes).includes(`<${element}>`) ? { name, element, since } : [],
-      ),
-    );
-  const release = uses.length === 0 ? undefined : await minioRelease(s3);
-  const unknown = uses.find(({ since }) => release !== undefined && release < since);
-  if (unknown !== undefined)
-    throw new UsageError(
-      `Nothing was imported, because MinIO RELEASE.${release} does not support ${unknown.element} in ${unknown.name}.`,
-      `Upgrade MinIO to RELEASE.${unknown.since} or later, or remove that rule and export again.`,
-    );
+  let release: Promise<string | undefined> | undefined;
+  for (const { name, bytes } of await readZip(archive)) {
+    if (!name.endsWith('/lifecycle.xml')) continue;
+    const unknown = await unknownLifecycleElement(Buffer.from(bytes).toString(), () => (release ??= minioRelease(s3)));
+    if (unknown !== undefined)
+      throw new UsageError(
+        `Nothing was imported, because MinIO RELEASE.${await release} does not support ${unknown.element} in ${name}.`,
+        `Upgrade MinIO to RELEASE.${unknown.since} or later, or remove that rule and export again.`,
+      );
+  }
 }

@@ -28,3 +28,32 @@ export async function withKeyDetails(archive: Buffer, accessKeys: AccessKeys): P
   });
   return writeZip(files.map((one) => (one === file ? { ...one, bytes: Buffer.from(JSON.stringify(keys)) } : one)));
 }
+
+/** A user, group, access key or policy attachment. */
+export interface ExportedEntry {
+  readonly secretKey?: string;
+  readonly status?: string;
+  readonly members?: readonly string[] | null;
+  readonly policy?: string;
+  readonly parent?: string;
+  readonly groups?: readonly string[] | null;
+  readonly claims?: Readonly<Record<string, unknown>> | null;
+  readonly sessionPolicy?: unknown;
+  readonly name?: string;
+  readonly description?: string;
+  readonly expiration?: string | null;
+}
+
+/** The entries of a file such as `users`, with their names. Throws if a required file is missing. */
+export type ArchiveReader = (file: string, isOptional?: boolean) => [string, ExportedEntry][];
+
+export async function archiveReader(archive: Buffer): Promise<ArchiveReader> {
+  const files = new Map((await readZip(archive)).map(({ name, bytes }) => [name, bytes]));
+  return (file, isOptional = false) => {
+    const bytes = files.get(`iam-assets/${file}.json`);
+    if (bytes === undefined && !isOptional) throw new Error(`the export has no ${file}.json`);
+    return Object.entries(
+      (JSON.parse(Buffer.from(bytes ?? '').toString() || '{}') ?? {}) as Record<string, ExportedEntry>,
+    );
+  };
+}

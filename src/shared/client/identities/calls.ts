@@ -1,5 +1,5 @@
 /** Admin API calls for identities. Bodies that contain secrets are encrypted with the caller's secret key. */
-import { sealPayload, unsealPayload } from '../../encoding/index.js';
+import { sealPayload, unsealPayload, type SealKind } from '../../encoding/index.js';
 import { jsonObjects } from '../admin/json-stream.js';
 import { responseBytes } from '../admin/response.js';
 import type { S3 } from '../s3.js';
@@ -22,7 +22,10 @@ function requestOf(method: Method, path: string, { query, body, attempts, signal
 }
 
 export class IdentityCalls {
-  constructor(private readonly s3: S3) {}
+  constructor(
+    private readonly s3: S3,
+    private readonly sealKind?: SealKind,
+  ) {}
 
   send(method: Method, path: string, options: CallOptions = {}): Promise<S3ClientResponse> {
     return this.s3.request(requestOf(method, path, options));
@@ -44,7 +47,8 @@ export class IdentityCalls {
   /** Encrypts a request body. */
   async seal(value: unknown): Promise<Buffer> {
     await this.s3.refreshCredentials();
-    return sealPayload(this.#secret, Buffer.from(typeof value === 'string' ? value : JSON.stringify(value)));
+    const plain = Buffer.from(typeof value === 'string' ? value : JSON.stringify(value));
+    return sealPayload(this.#secret, plain, this.sealKind && { kind: this.sealKind });
   }
 
   /** Decrypts and parses the response; undefined if it is empty. */

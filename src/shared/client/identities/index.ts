@@ -1,12 +1,12 @@
 /** The admin API for users, groups, policies, access keys and identity providers. */
 import { errorMessage } from '../../base/index.js';
-import { readZip } from '../../encoding/index.js';
+import { writeZip, type SealKind } from '../../encoding/index.js';
 import { responseBytes } from '../admin/response.js';
 import { isS3Error } from '../errors.js';
 import type { S3 } from '../s3.js';
 import { namesMts } from '../versions/description.js';
 import { AccessKeys } from './access-keys.js';
-import { withKeyDetails } from './archive.js';
+import { archiveReader, withKeyDetails, type ArchiveReader } from './archive.js';
 import { IdentityCalls } from './calls.js';
 import { Groups } from './groups.js';
 import { Policies } from './policies.js';
@@ -16,6 +16,7 @@ import { Users } from './users.js';
 export { newCredentials } from './access-keys.js';
 export { ldapLogin } from './ldap-login.js';
 export type * from './access-keys.js';
+export type { ExportedEntry } from './archive.js';
 export type * from './groups.js';
 export type * from './policies.js';
 export type * from './providers.js';
@@ -42,8 +43,8 @@ export class Identities {
   readonly providers: IdentityProviders;
   readonly #calls: IdentityCalls;
 
-  constructor(s3: S3) {
-    this.#calls = new IdentityCalls(s3);
+  constructor(s3: S3, sealKind?: SealKind) {
+    this.#calls = new IdentityCalls(s3, sealKind);
     this.users = new Users(this.#calls);
     this.groups = new Groups(this.#calls);
     this.policies = new Policies(this.#calls);
@@ -56,6 +57,19 @@ export class Identities {
     const response = await this.#calls.send('GET', 'export-iam');
     const archive = await responseBytes(response);
     return namesMts(response.headers['server']) ? archive : withKeyDetails(archive, this.accessKeys);
+  }
+
+  /** Like `export`, parsed. */
+  async exportedEntries(): Promise<ArchiveReader> {
+    return archiveReader(await this.export());
+  }
+
+  /** Imports one entry of a file such as `user_mappings`. Throws if the server refuses it. */
+  async importEntry(file: string, name: string, entry: object): Promise<void> {
+    const bytes = Buffer.from(JSON.stringify({ [name]: entry }));
+    const report = await this.#send(writeZip([{ name: `iam-assets/${file}.json`, bytes }]));
+    const [failed] = Object.values(report?.failed ?? {}).flatMap((entries) => entries ?? []);
+    if (failed !== undefined) throw new Error(`The server refused it: ${JSON.stringify(failed)}`);
   }
 
   /**
@@ -103,17 +117,10 @@ type Disabled = readonly (readonly [name: string, policy: object | undefined])[]
 
 /** The disabled groups and access keys in an archive. */
 async function disabledIn(archive: Buffer): Promise<{ readonly groups: Disabled; readonly accessKeys: Disabled }> {
-  const files = new Map((await readZip(archive)).map(({ name, bytes }) => [name, bytes]));
-  const withStatus = (file: string, status: string): Disabled => {
-    const text = Buffer.from(files.get(`iam-assets/${file}.json`) ?? '').toString('utf8') || '{}';
-    const entries = Object.entries(
-      (JSON.parse(text) ?? {}) as Readonly<
-        Record<string, { readonly status?: unknown; readonly sessionPolicy?: object | null } | null>
-      >,
-    );
-    return entries.flatMap(([name, entry]) =>
+  const read = await archiveReader(archive);
+  const withStatus = (file: string, status: string): Disabled =>
+    read(file, true).flatMap(([name, entry]) =>
       entry?.status === status ? [[name, entry.sessionPolicy ?? undefined] as const] : [],
     );
-  };
   return { groups: withStatus('groups', 'disabled'), accessKeys: withStatus('svcaccts', 'off') };
 }

@@ -90,6 +90,12 @@ export class Policies {
     return this.#change('detach', policies, holder, directory);
   }
 
+  /** Replaces all attached policies in one step. */
+  async replace(policies: readonly string[], { user, group }: PolicyHolder): Promise<void> {
+    const query = { policyName: policies.join(), userOrGroup: group ?? user, isGroup: String(group !== undefined) };
+    await this.calls.bytes('PUT', 'set-user-or-group-policy', { query });
+  }
+
   /** Without filters, lists the users and groups attached to each policy. */
   async entities(
     { user, group, policy }: Readonly<Partial<Record<'user' | 'group' | 'policy', readonly string[] | undefined>>>,

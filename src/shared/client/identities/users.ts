@@ -44,11 +44,16 @@ export class Users {
         return error.code === 'AccessDenied' && namesMts(error.fields.Server) ? undefined : ('enabled' as const);
       },
     );
+    await this.put(accessKey, secretKey, status);
+    return status;
+  }
+
+  /** Creates a user, or sets the secret key and the status of an existing one. */
+  async put(accessKey: string, secretKey: string, status: AccountStatus | undefined): Promise<void> {
     await this.calls.bytes('PUT', 'add-user', {
       query: { accessKey },
       body: await this.calls.seal({ secretKey, status }),
     });
-    return status;
   }
 
   async list(): Promise<Readonly<Record<string, UserInfo>>> {

@@ -27,32 +27,3 @@ function leafText({ name, text: raw }: XmlElement): string {
   // A key name has an optional prefix, and the ARN of a notification target an optional region.
   return DEFAULTS.includes(text) ? '' : text.replace(/^arn:aws:kms:/, '').replace(/^(arn:minio:sqs:)[^:]*/, '$1');
 }
-
-type Json = Readonly<Record<string, unknown>>;
-
-const listOf = (value: unknown): unknown[] => (value === undefined || value === null ? [] : [value].flat());
-
-/** One text for each action and resource of each statement, because servers merge and reorder statements. */
-export function policyPermissions(policy: unknown): string[] {
-  const document = (typeof policy === 'string' && policy !== '' ? JSON.parse(policy) : policy) as Json | null;
-  const permissions = (listOf(document?.['Statement']) as Json[]).flatMap(({ Action, Resource, ...rest }) => {
-    const others = canonicalJson({
-      ...rest,
-      Sid: undefined,
-      Principal: rest['Principal'] === '*' ? { AWS: '*' } : rest['Principal'],
-    });
-    const orNone = (value: unknown): string[] => (listOf(value).length > 0 ? listOf(value).map(String) : ['']);
-    return orNone(Action).flatMap((action) => orNone(Resource).map((resource) => `${action} ${resource} ${others}`));
-  });
-  return [...new Set(permissions)].sort();
-}
-
-/** A list of one equals its item, and an empty list or object equals none. */
-function canonicalJson(value: unknown): string {
-  if (value === undefined || value === null) return '';
-  if (Array.isArray(value)) return [...new Set(value.map(canonicalJson))].sort().join('|');
-  if (typeof value !== 'object') return JSON.stringify(typeof value === 'string' ? value : JSON.stringify(value));
-  const members = Object.entries(value).map(([name, member]) => [name, canonicalJson(member)] as const);
-  const texts = members.flatMap(([name, text]) => (text === '' ? [] : `${name}=${text}`));
-  return texts.length === 0 ? '' : `(${texts.sort().join(', ')})`;
-}

@@ -1,9 +1,8 @@
 /** The users, groups, policies and access keys of a server, in a form that can be compared with another's. */
 import { shell } from '../../base/index.js';
-import { readZip } from '../../encoding/index.js';
-import { Identities } from '../identities/index.js';
+import { policyPermissions } from '../../policy/index.js';
+import { Identities, type ExportedEntry } from '../identities/index.js';
 import type { S3 } from '../s3.js';
-import { policyPermissions } from './canonical.js';
 
 export interface Identity {
   readonly kind: string;
@@ -16,33 +15,17 @@ export interface Identity {
   readonly item?: object;
 }
 
-interface Exported {
-  readonly secretKey?: string;
-  readonly status?: string;
-  readonly members?: readonly string[] | null;
-  readonly policy?: string;
-  readonly parent?: string;
-  readonly groups?: readonly string[] | null;
-  readonly claims?: Readonly<Record<string, unknown>> | null;
-  readonly sessionPolicy?: unknown;
-  readonly expiration?: string | null;
-}
-
 const EXTERNAL_USER_TYPE = 1;
 
 const sorted = (names: readonly string[] | null | undefined): string => JSON.stringify([...new Set(names)].sort());
-const statusOf = ({ status = '' }: Exported): string => (['off', 'disabled'].includes(status) ? 'disabled' : 'enabled');
+const statusOf = ({ status = '' }: ExportedEntry): string =>
+  ['off', 'disabled'].includes(status) ? 'disabled' : 'enabled';
 
 /** Needs `admin:ExportIAM`. */
 export async function identitiesOf(s3: S3): Promise<Identity[]> {
-  const files = new Map((await readZip(await new Identities(s3).export())).map(({ name, bytes }) => [name, bytes]));
-  const read = (file: string, isOptional = false): [string, Exported][] => {
-    const bytes = files.get(`iam-assets/${file}.json`);
-    if (bytes === undefined && !isOptional) throw new Error(`the export has no ${file}.json`);
-    return Object.entries((JSON.parse(Buffer.from(bytes ?? '').toString() || '{}') ?? {}) as Record<string, Exported>);
-  };
+  const read = await new Identities(s3).exportedEntries();
   const users = new Map(read('users'));
-  const attachments = (all: readonly [string, Exported][], isGroup: boolean, userType = 0): Identity[] =>
+  const attachments = (all: readonly [string, ExportedEntry][], isGroup: boolean, userType = 0): Identity[] =>
     all.flatMap(([name, { policy = '' }]) => {
       const kind = `policies of ${isGroup ? 'group' : 'user'}`;
       const item = { type: 'policy-mapping', policyMapping: { userOrGroup: name, userType, isGroup, policy } };
@@ -83,7 +66,7 @@ export async function identitiesOf(s3: S3): Promise<Identity[]> {
   ];
 }
 
-function accessKey(name: string, key: Exported, users: ReadonlyMap<string, unknown>): Identity[] {
+function accessKey(name: string, key: ExportedEntry, users: ReadonlyMap<string, unknown>): Identity[] {
   const { parent = '', secretKey = '', claims, sessionPolicy } = key;
   // A key that does not expire has a time in 1970 or in the year 1.
   const expirySeconds = Math.max(0, Math.floor(Date.parse(key.expiration ?? '') / 1000) || 0);

@@ -1,11 +1,11 @@
 /** The settings of a bucket, each as a list of entries that can be compared between two servers. */
+import { policyPermissions } from '../../policy/index.js';
 import { Admin } from '../admin/admin.js';
-import { readText } from '../body.js';
-import { isS3Error } from '../errors.js';
+import { getBucketDocument } from '../bucket-documents.js';
 import { ReplicationAdmin } from '../replication/index.js';
 import type { S3 } from '../s3.js';
 import { child, childrenOf, parseResponse, textOf, type XmlElement } from '../xml.js';
-import { canonicalXml, policyPermissions } from './canonical.js';
+import { canonicalXml } from './canonical.js';
 
 interface BucketAt {
   readonly s3: S3;
@@ -49,22 +49,14 @@ export const BUCKET_SETTINGS: readonly BucketSetting[] = [
   { name: 'website', isLocal: true, read: (at) => entriesOf(at, 'website') },
 ];
 
-/** Empty if the bucket has no such setting, or the server no such feature. */
-async function documentOf({ s3, bucket, signal }: BucketAt, resource: string): Promise<string> {
-  try {
-    return await readText((await s3.request({ method: 'GET', bucket, query: { [resource]: '' }, signal })).body);
-  } catch (error) {
-    if (isS3Error(error) && [404, 501].includes(error.status) && error.code !== 'NoSuchBucket') return '';
-    throw error;
-  }
-}
+const documentOf = ({ s3, bucket, signal }: BucketAt, resource: string): Promise<string> =>
+  getBucketDocument(s3, bucket, resource, signal);
 
 async function rootOf(at: BucketAt, resource: string): Promise<XmlElement | undefined> {
   const text = await documentOf(at, resource);
   const root = parseResponse(text);
   if (root === undefined && text !== '') throw new Error('the response is not valid XML');
-  // A release that does not know the resource lists the bucket.
-  return root?.name === 'ListBucketResult' ? undefined : root;
+  return root;
 }
 
 const entries = (elements: readonly XmlElement[], ignored?: readonly string[]): string[] =>
@@ -75,11 +67,8 @@ async function entriesOf(at: BucketAt, resource: string, ignored?: readonly stri
 }
 
 async function quotaOf({ s3, bucket }: BucketAt): Promise<string[]> {
-  const { quota, size } = await new Admin(s3).quota(bucket).catch((error: unknown) => {
-    if (isS3Error(error, 'XMinioAdminNoSuchQuotaConfiguration')) return { quota: 0, size: 0 };
-    throw error;
-  });
-  return size || quota ? [`${size || quota} bytes`] : [];
+  const bytes = await new Admin(s3).quotaBytes(bucket);
+  return bytes > 0 ? [`${bytes} bytes`] : [];
 }
 
 /**

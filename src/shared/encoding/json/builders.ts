@@ -4,7 +4,7 @@
  */
 import { createRequire } from 'node:module';
 import type * as Valibot from 'valibot';
-import { isRecord, shortened, suggestion } from '../../base/index.js';
+import { isRecord, shortened, StorageError, suggestion, UsageError } from '../../base/index.js';
 
 let loaded: typeof Valibot | undefined;
 
@@ -23,7 +23,7 @@ interface NameOptions {
   readonly ignoreCase?: boolean;
 }
 
-const strictBuilders = { fields, openFields, dictionary, recordOf, oneOf, oneOrMany };
+const strictBuilders = { fields, openFields, dictionary, recordOf, oneOf, oneOrMany, converted };
 
 export type SchemaBuilders = Omit<typeof Valibot, 'object' | 'strictObject' | 'looseObject' | 'record' | 'picklist'> &
   typeof strictBuilders;
@@ -90,7 +90,7 @@ function oneOf<const Name extends string>(names: readonly Name[], options: NameO
     addIssue({ message: `unknown value ${JSON.stringify(shortened(value))}; ${suggestion(value, names)}` });
     return NEVER;
   });
-  return v.pipe(v.string(), declaredName);
+  return v.pipe(v.string(), v.metadata({ enum: names }), declaredName);
 }
 
 /** A list, or a single item that stands for a list of one. */
@@ -102,6 +102,22 @@ function oneOrMany<Item>(item: Valibot.GenericSchema<unknown, Item>): Schema<Ite
     v.transform((value: Item) => [value]),
   );
   return v.lazy((input) => (Array.isArray(input) ? many : one));
+}
+
+/** Converts a valid value. A StorageError or UsageError of `convert` is reported at the path of that value. */
+function converted<Input, Output>(schema: Schema<Input>, convert: (value: Input) => Output): Schema<Output> {
+  const v = valibot();
+  const action = v.rawTransform<Input, Output>(({ dataset, addIssue, NEVER }) => {
+    try {
+      return convert(dataset.value);
+    } catch (error) {
+      if (!(error instanceof StorageError || error instanceof UsageError)) throw error;
+      // A document may be checked in its XML form, which its author has not seen.
+      addIssue({ message: error.message.replace(/^The XML [^.]*\. |\.$/g, '') });
+      return NEVER;
+    }
+  });
+  return v.pipe(schema, action);
 }
 
 function plainObject(): Schema<Members> {

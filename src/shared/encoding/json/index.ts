@@ -4,9 +4,9 @@
  * closest valid name. It does no I/O and knows no particular document. Its libraries are loaded on first use, so
  * importing it costs no start-up time.
  */
-export type { SchemaBuilders } from './builders.js';
+export type { Schema, SchemaBuilders } from './builders.js';
 export { readDictionary, type ValueBudget } from './dictionary.js';
-export { SchemaError } from './error.js';
+export { SchemaError, type Path } from './error.js';
 export { checkJsonSize } from './json-size.js';
 export { documentText, parseJson } from './json.js';
 export { storedDocument, type StoredDocument, type StoredSchema } from './stored.js';

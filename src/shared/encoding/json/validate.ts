@@ -18,27 +18,27 @@ export function defineSchema<Output>(
   return () => (schema ??= build(schemaBuilders()));
 }
 
-/** Validates a value that is already parsed. Throws SchemaError, without a line. */
-export function validate<Output>(schema: LazySchema<Output>, value: unknown): Output {
+/** Validates a value that is already parsed. Throws SchemaError, to which `locate` can add the line. */
+export function validate<Output>(
+  schema: LazySchema<Output>,
+  value: unknown,
+  locate = (error: SchemaError) => error,
+): Output {
   const result = valibot().safeParse(schema(), value, { abortEarly: true, message: defaultMessage });
   if (result.success) return result.output;
   const [{ message, path = [] }] = result.issues;
-  throw new SchemaError(
-    message,
-    path.map(({ key }) => (typeof key === 'number' ? key : String(key))),
+  throw locate(
+    new SchemaError(
+      message,
+      path.map(({ key }) => (typeof key === 'number' ? key : String(key))),
+    ),
   );
 }
 
 /** Parses and validates a JSON document. Throws SchemaError, with the line of the problem. */
 export function readJson<Output>(schema: LazySchema<Output>, input: string | Uint8Array): Output {
   const text = documentText(input);
-  const value = parseJson(text);
-  try {
-    return validate(schema, value);
-  } catch (error) {
-    if (!(error instanceof SchemaError)) throw error;
-    throw new SchemaError(error.problem, error.path, lineOf(text, error.path));
-  }
+  return validate(schema, parseJson(text), ({ problem, path }) => new SchemaError(problem, path, lineOf(text, path)));
 }
 
 const TYPE_NAMES: Readonly<Record<string, string>> = {

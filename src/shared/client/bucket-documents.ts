@@ -1,0 +1,30 @@
+/** Reads and writes the configuration documents of a bucket by their subresource, such as `lifecycle`. */
+import { readText } from './body.js';
+import { isS3Error } from './errors.js';
+import { md5Header, type S3 } from './s3.js';
+
+/** Empty if the bucket has no such setting, or the server no such feature. */
+export async function getBucketDocument(
+  s3: S3,
+  bucket: string,
+  resource: string,
+  signal?: AbortSignal,
+): Promise<string> {
+  try {
+    const text = await readText((await s3.request({ method: 'GET', bucket, query: { [resource]: '' }, signal })).body);
+    // A release that does not know the resource lists the bucket.
+    return /^(?:<\?[^>]*>\s*)?<ListBucketResult\b/.test(text) ? '' : text;
+  } catch (error) {
+    if (isS3Error(error) && [404, 501].includes(error.status) && error.code !== 'NoSuchBucket') return '';
+    throw error;
+  }
+}
+
+/** An empty document deletes the setting. */
+export async function putBucketDocument(s3: S3, bucket: string, resource: string, document: string): Promise<void> {
+  const [query, body] = [{ [resource]: '' }, Buffer.from(document)];
+  const headers = { ...md5Header(body), 'content-type': `application/${resource === 'policy' ? 'json' : 'xml'}` };
+  await s3.request(
+    document === '' ? { method: 'DELETE', bucket, query } : { method: 'PUT', bucket, query, body, headers },
+  );
+}
