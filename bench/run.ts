@@ -3,6 +3,7 @@
  * the same run. Figures vary with the machine, so compare the ratios. MTS_BENCH_SECONDS sets how long each load runs
  * (5).
  */
+import { run as benchApply } from './apply.js';
 import { run as benchCli } from './cli.js';
 import { run as benchDecommission } from './decommission.js';
 import { run as benchEvents } from './events.js';
@@ -93,3 +94,4 @@ if (sections.includes('memory')) await benchMemory();
 if (sections.includes('sftp')) await benchSftp();
 if (wants('start-up')) benchStartUp();
 if (wants('cli')) await benchCli();
+if (wants('apply')) await benchApply();

@@ -70,6 +70,11 @@ export default class Server extends Command {
       ...lastOf,
       description: 'HOST:PORT or :PORT to listen on [default: :9000, env MINIO_ADDRESS]',
     }),
+    apply: Flags.string({
+      ...lastOf,
+      helpValue: 'FILE',
+      description: 'apply a file of buckets and identities before reporting ready; see mts apply [env MTS_APPLY_FILE]',
+    }),
     'certs-dir': Flags.string({
       ...lastOf,
       char: 'S',
@@ -136,6 +141,9 @@ export default class Server extends Command {
       const value = (flags as Record<string, unknown>)[name];
       return Array.isArray(value) ? [[`MINIO_${name.toUpperCase().replaceAll('-', '_')}`, String(value.at(-1))]] : [];
     });
+    if (flags.apply && (new Set(flags.apply).size > 1 || flags.apply[0] === ''))
+      throw new UsageError('--apply takes one file', 'check MINIO_OPTS, and check for an unset shell variable');
+    if (flags.apply) asVariables.push(['MTS_APPLY_FILE', flags.apply[0] ?? '']);
     if (flags['website-address']) asVariables.push(['MTS_WEBSITE_ADDRESS', flags['website-address'].at(-1) ?? '']);
     if (flags['website-domain']) asVariables.push(['MTS_WEBSITE_DOMAIN', flags['website-domain'].join()]);
     const code = await runServer({

@@ -8,6 +8,7 @@ x-node: &node
     MINIO_VOLUMES: http://node{1...3}:9000/data{1...2}
     MINIO_ROOT_USER: ${MINIO_ROOT_USER:?choose at least 3 characters}
     MINIO_ROOT_PASSWORD: ${MINIO_ROOT_PASSWORD:?choose at least 8 characters}
+    MTS_APPLY_FILE: /etc/mts/storage.yaml
     MTS_TRUSTED_PROXIES: 172.29.90.2
   networks:
     - mts
@@ -60,6 +61,7 @@ services:
       - node1-data1:/data1
       - node1-data2:/data2
       - node1-config:/config
+      - ./storage.yaml:/etc/mts/storage.yaml:ro
     <<: *node
 
   node2:
@@ -67,6 +69,7 @@ services:
       - node2-data1:/data1
       - node2-data2:/data2
       - node2-config:/config
+      - ./storage.yaml:/etc/mts/storage.yaml:ro
     <<: *node
 
   node3:
@@ -74,6 +77,7 @@ services:
       - node3-data1:/data1
       - node3-data2:/data2
       - node3-config:/config
+      - ./storage.yaml:/etc/mts/storage.yaml:ro
     <<: *node
 
 networks:

@@ -93,10 +93,8 @@ export default class ClusterLosses extends AdminCommand<typeof ClusterLosses> {
     if (lost.some(isDocument) && !this.flags.json) this.print(DOCUMENTS_WARNING);
     if (!this.flags.yes) {
       if (!this.canPrompt) throw new UsageError('Nothing was acknowledged.', 'Use --yes to confirm without a prompt.');
-      this.flushOutput();
-      const { confirm } = await import('@inquirer/prompts');
       const message = `Accept the loss of ${plural(lost.length, 'version')}? Remains without a quorum go to the quarantine.`;
-      if (!(await confirm({ message, default: false }))) throw new Failure('Nothing was acknowledged.');
+      if (!(await this.confirm(message))) throw new Failure('Nothing was acknowledged.');
     }
     let acknowledged = 0;
     for (let start = 0; start < lost.length; start += LOSS_PAGE_SIZE) {

@@ -97,8 +97,7 @@ export default class ClusterSpace extends AdminCommand<typeof ClusterSpace> {
 
   async #confirm(): Promise<void> {
     if (!this.canPrompt) throw new UsageError('Nothing was changed.', 'Use --yes to confirm without a prompt.');
-    const { confirm } = await import('@inquirer/prompts');
-    if (!(await confirm({ message: 'Reclaim this space?', default: false }))) throw new Failure('Nothing was changed.');
+    if (!(await this.confirm('Reclaim this space?'))) throw new Failure('Nothing was changed.');
   }
 
   #note(text: string): void {

@@ -28,6 +28,10 @@ const ALL_FEATURES = {
   drivesPerNode: 2,
   pools: 2,
   configSecret: 'config',
+  apply: {
+    buckets: [{ name: 'logs', quota: { size: 10_737_418_240 } }],
+    users: [{ accessKey: 'app', secretKey: '$(env:APP)' }],
+  },
   environment: { MINIO_SITE_NAME: 'a: "b" $(HOME)' },
   environmentSecrets: ['kms'],
   tls: { existingSecret: 'certificate', caSecret: 'authorities' },
@@ -58,6 +62,19 @@ it('accepts numbers and booleans as text', () => {
       { name: 'B', value: 'false' },
     ]) as unknown,
   });
+});
+
+it('mounts the provisioning file, and replaces the pods when it changes', () => {
+  const resources = render(ALL_FEATURES);
+  const stringData = { 'storage.json': JSON.stringify(ALL_FEATURES.apply, undefined, 2) };
+  expect(resources.find(({ kind }) => kind === 'Secret')).toMatchObject({
+    metadata: { name: 'store-apply' },
+    stringData,
+  });
+  const { template } = statefulSetOf(resources).spec;
+  expect(template.spec.volumes).toContainEqual({ name: 'apply', secret: { secretName: 'store-apply' } });
+  expect(template.spec.containers[0].args).toContain('--apply=/etc/mts/apply/storage.json');
+  expect(statefulSetOf(render({ ...ALL_FEATURES, apply: { users: [] } })).spec.template).not.toEqual(template);
 });
 
 it('has the version of the package', () => {

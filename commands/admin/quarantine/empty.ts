@@ -51,8 +51,7 @@ export default class AdminQuarantineEmpty extends AdminCommand<typeof AdminQuara
         `${plural(count, 'version')} would be permanently deleted.`,
         'Use --yes to confirm without a prompt.',
       );
-    const { confirm } = await import('@inquirer/prompts');
-    if (!(await confirm({ message: `Permanently delete ${plural(count, 'version')}?`, default: false })))
+    if (!(await this.confirm(`Permanently delete ${plural(count, 'version')}?`)))
       throw new Failure('Nothing was deleted.');
   }
 }

@@ -85,9 +85,6 @@ export default class AdminReplicateAdd extends ReplicationCommand<typeof AdminRe
       throw new Error(
         `Nothing was changed, because the join would remove, replace or lock something (${examples.join(', ')}). Review the plan, then confirm it with --yes`,
       );
-    this.flushOutput();
-    const { confirm } = await import('@inquirer/prompts');
-    if (!(await confirm({ message: 'Make these changes, and join the sites?', default: false })))
-      throw new Error('Nothing was changed');
+    if (!(await this.confirm('Make these changes, and join the sites?'))) throw new Error('Nothing was changed');
   }
 }

@@ -40,6 +40,10 @@ environmentSecrets: []
 # A Secret whose key config.env is a file of NAME=value lines.
 configSecret: ''
 
+# Buckets, policies, users, groups and access keys that exist before a pod is ready. See docs/guides/provisioning.md.
+# Write secrets as $(env:NAME), and provide them through environmentSecrets.
+apply: {}
+
 tls:
   # A Secret with the certificate and its private key. Without one, the server uses HTTP.
   existingSecret: ''

@@ -92,3 +92,5 @@ export { expected, type Expected } from './command/completion.js';
 export { completionFile, completionScripts, shellOf, SHELLS } from './command/completion-scripts.js';
 export { tierArguments, TierCommand, tierKeyFlags } from './admin/tier-command.js';
 export { batchArguments, BatchCommand } from './admin/batch-command.js';
+/** The diff of `mts apply`. */
+export const loadProvisioningView = () => import('./admin/provisioning.js');

@@ -4,3 +4,5 @@
  */
 export const loadBatch = () => import('./batch.js');
 export { BATCH_TYPES, BatchError, type BatchRunTools, type BatchTools } from './types.js';
+/** A client for the server's own APIs. */
+export const loadLocalClient = () => import('./local-client.js');

@@ -1,6 +1,6 @@
 /**
- * An S3 client for this server's own S3 API, over in-memory connections. Its requests are signed with the credentials
- * of a job's starter, so they are authorized, encrypted, compressed and counted against quotas like any upload.
+ * An S3 client for this server's own S3 API, over in-memory connections. Its requests are signed, in a job with the
+ * credentials of its starter, so they are authorized, encrypted, compressed and counted against quotas like any upload.
  */
 import { createServer } from 'node:http';
 import type { Duplex } from 'node:stream';
@@ -8,7 +8,11 @@ import { S3 } from '../../shared/client/index.js';
 import { connectInMemory, type RequestHandler } from '../../shared/net/index.js';
 import type { Credentials, Delegation } from '../s3/index.js';
 
-export function localClient(handler: RequestHandler, credentials: Credentials, { client, headers }: Delegation): S3 {
+export function localClient(
+  handler: RequestHandler,
+  credentials: Credentials,
+  { client, headers }: Pick<Delegation, 'client' | 'headers'>,
+): S3 {
   const server = createServer(handler);
   const createConnection = (): Duplex => connectInMemory(server, client);
   const { sessionToken, ...keys } = credentials;
@@ -20,7 +24,7 @@ export function localClient(handler: RequestHandler, credentials: Credentials, {
       sessionToken: sessionToken || undefined,
       api: 's3v4',
       path: 'on',
-      source: 'batch job',
+      source: 'server',
     },
     { createConnection, customHeaders: { ...headers } },
   );

@@ -16,6 +16,7 @@ import {
 } from '../../shared/policy/index.js';
 import type { Directory } from './accounts/directory.js';
 import { namesIn, pathOf, SITE_ACCESS_KEY, type Account } from './accounts/documents.js';
+import { newAccessKey, newSecretKey } from './accounts/key-text.js';
 import {
   newTemporary,
   temporaryDocument,
@@ -73,6 +74,7 @@ interface Session {
 
 export class Authority {
   readonly #owner: Requester;
+  readonly #ownSecrets = new Map<string, string>();
   readonly #sessions = new WeakMap<Account, Session>();
 
   constructor(
@@ -90,6 +92,7 @@ export class Authority {
    */
   secretOf(accessKey: string): string | undefined {
     if (accessKey === this.root.accessKey) return this.root.secretKey;
+    if (this.#ownSecrets.has(accessKey)) return this.#ownSecrets.get(accessKey);
     const account = this.identities.directory().account(accessKey);
     if (account === undefined || this.#isExpired(account)) return undefined;
     if (!account.isEnabled) throw new StorageError('account-disabled', `The access key ${accessKey} is disabled`);
@@ -110,6 +113,7 @@ export class Authority {
 
   /** Call after verifying the signature. `token`: the request's session token, or empty. Throws token-invalid. */
   requester(accessKey: string, token: string): Requester {
+    if (this.#ownSecrets.has(accessKey)) return { ...this.#owner, accessKey };
     const account = accessKey === this.root.accessKey ? undefined : this.identities.directory().account(accessKey);
     if (this.root.isDisabled?.() === true && (account === undefined || account.parent === this.root.accessKey))
       throw new StorageError('account-disabled', 'Root access is disabled by MINIO_API_ROOT_ACCESS');
@@ -158,6 +162,14 @@ export class Authority {
     const now = this.secretOf(accessKey) === secretKey ? this.requester(accessKey, token) : undefined;
     if (now?.user !== user || now.userCreatedAt !== userCreatedAt) throw revoked(accessKey);
     return now;
+  }
+
+  /** Gives the server's own work the root user's permissions, even if root access is disabled. Only this process knows the keys. */
+  async withOwnCredentials(work: (credentials: RootUser) => Promise<void>): Promise<void> {
+    await this.ready();
+    const credentials = { accessKey: newAccessKey(), secretKey: newSecretKey() };
+    this.#ownSecrets.set(credentials.accessKey, credentials.secretKey);
+    await work(credentials).finally(() => this.#ownSecrets.delete(credentials.accessKey));
   }
 
   /** The user whom an access key or temporary credentials belong to. */

@@ -73,6 +73,8 @@ export interface ServerConfig extends DeploymentSettings {
   readonly requestWorkers?: number | 'auto';
   /** The `KEY=VALUE` options of the SFTP server, which is off without any. */
   readonly sftp?: readonly string[];
+  /** The provisioning file, and the variables that it can refer to. */
+  readonly apply?: { readonly path: string; readonly variables: Environment } | undefined;
   /** See `S3Settings`. */
   readonly isIsolated?: boolean | undefined;
 }

@@ -40,6 +40,7 @@ import {
   type ReplicationOutcome,
 } from './node/replication.js';
 import { openSharedStore } from './node/shared-store.js';
+import type { Provision } from './provisioning/index.js';
 import {
   consoleAddress,
   defaultBuckets,
@@ -93,7 +94,7 @@ interface Services extends Pick<OpenServer, 'asked'> {
 
 /** Opens a server. If it cannot start, throws a UsageError with nothing written and nothing left open. */
 export async function openServer(config: ServerConfig): Promise<OpenServer> {
-  const front = new RequestRouter();
+  const front = new RequestRouter({ provisions: config.apply !== undefined });
   const services = new Closing();
   let closed: Promise<void> | undefined;
   const close = (limitMs: number): Promise<void> => {
@@ -103,10 +104,13 @@ export async function openServer(config: ServerConfig): Promise<OpenServer> {
   };
   try {
     const fronts = await frontEndSettings(config);
+    const provision =
+      config.apply &&
+      (await (await import('./provisioning/index.js')).prepareProvisioning(config.apply, config.stopped));
     const node = await openNode(config, front, services);
     const running = await openServices(config, node, front, services);
     const { consolePort, frontEnds, setCertificate } = await openEndpoints(
-      { ...config, fronts },
+      { ...config, fronts, provision },
       node,
       running,
       front,
@@ -320,11 +324,16 @@ function openAdminApi(
   return { admin, asked };
 }
 
+interface EndpointConfig extends ServerConfig {
+  readonly fronts: FrontEndSettings;
+  readonly provision: Provision | undefined;
+}
+
 /** Starts routing requests to their endpoints. */
 async function openEndpoints(
-  { certificate, environment = {}, fronts }: ServerConfig & { readonly fronts: FrontEndSettings },
+  { certificate, environment = {}, fronts, provision }: EndpointConfig,
   node: OpenNode,
-  { caches, replication, identities, events, admin }: Services,
+  { documents, caches, replication, identities, events, admin }: Services,
   front: RequestRouter,
   services: Closing,
 ): Promise<Pick<OpenServer, 'consolePort' | 'frontEnds' | 'setCertificate'>> {
@@ -352,6 +361,7 @@ async function openEndpoints(
     traffic,
   });
   const { consoleUrl, serverUrl } = settings.hasConsole ? publicUrls(environment) : {};
+  await provision?.(node, { documents, authority, s3, admin: admin.handler });
   if (!isReadOnly) services.defer(await createDefaultBuckets(defaultBuckets(environment), store, log));
   const frontEnds = await openFrontEnds(fronts, node, { s3, store, authority, changes, certificate, front });
   const web = settings.hasConsole

@@ -27,6 +27,8 @@ export interface StartServerOptions {
   readonly certsDir?: string;
   /** Leaves the drives unmodified and rejects every write. Default: false. */
   readonly readOnly?: boolean;
+  /** Path of a file for `mts apply`, which is applied before the server is returned. Default: none. */
+  readonly apply?: string;
   /** Receives the server's log. Default: no logging. */
   readonly log?: Log;
 }
@@ -62,6 +64,7 @@ export async function startServer(options: StartServerOptions = {}): Promise<Run
       certificate,
       allowRootDrive: true,
       isReadOnly: options.readOnly ?? false,
+      apply: options.apply === undefined ? undefined : { path: options.apply, variables: process.env },
       log: options.log ?? silentLog,
     });
     if (IS_WINDOWS) warnOfWindows(options.log);

@@ -25,7 +25,11 @@ spec:
   template:
     metadata:
       labels: {{- include "mts.labels" . | nindent 8 }}
-      annotations: {{- toYaml .Values.podAnnotations | nindent 8 }}
+      {{- $annotations := deepCopy (.Values.podAnnotations | default dict) }}
+      {{- with .Values.apply }}
+      {{- $_ := set $annotations "checksum/apply" (toJson . | sha256sum) }}
+      {{- end }}
+      annotations: {{- toYaml $annotations | nindent 8 }}
     spec:
       automountServiceAccountToken: false
       # A Service named minio would add variables such as MINIO_PORT, which the server reports as unknown.
@@ -62,6 +66,9 @@ spec:
             - server
             - --address=:9000
             - --certs-dir=/etc/mts/certs
+            {{- if .Values.apply }}
+            - --apply=/etc/mts/apply/storage.json
+            {{- end }}
             {{- include "mts.pools" . | nindent 12 }}
           env:
             - name: MINIO_ROOT_USER
@@ -143,6 +150,9 @@ spec:
               {{- end }}
             {{- end }}
             - { name: tmp, mountPath: /tmp }
+            {{- if .Values.apply }}
+            - { name: apply, mountPath: /etc/mts/apply }
+            {{- end }}
             {{- if .Values.configSecret }}
             - { name: config, mountPath: /etc/mts/config }
             {{- end }}
@@ -154,6 +164,10 @@ spec:
             {{- end }}
       volumes:
         - { name: tmp, emptyDir: {} }
+        {{- if .Values.apply }}
+        - name: apply
+          secret: { secretName: {{ $name }}-apply }
+        {{- end }}
         {{- with $persistence.existingClaim }}
         - name: export
           persistentVolumeClaim: { claimName: {{ quote . }} }

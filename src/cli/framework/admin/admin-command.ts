@@ -1,5 +1,6 @@
 /** The base of commands that call a server's admin API. */
 import type { Command } from '@oclif/core';
+import { UsageError } from '../../../shared/base/index.js';
 import {
   loadAdmin,
   loadConfiguration,
@@ -7,6 +8,7 @@ import {
   type Admin,
   type Configuration,
   type Identities,
+  type S3,
 } from '../../../shared/client/index.js';
 import type { LocationUse, RemoteLocation } from '../../operations/index.js';
 import { MtsCommand } from '../command/command.js';
@@ -43,6 +45,14 @@ export abstract class AdminCommand<T extends typeof Command> extends MtsCommand<
     const { s3 } = this.server(text);
     const { Configuration: ConfigurationClient } = await loadConfiguration();
     return new ConfigurationClient(s3);
+  }
+
+  /** The client for `ALIAS`. Refuses a bucket after it, which would suggest that the command is limited to it. */
+  protected wholeServer(text: string): S3 {
+    const { s3, alias, bucket } = this.server(text);
+    if (bucket !== '')
+      throw new UsageError(`mts ${this.words} applies to a whole server.`, `Specify only the alias: ${alias}.`);
+    return s3;
   }
 
   protected server(text: string, use: LocationUse = 'look'): RemoteLocation {

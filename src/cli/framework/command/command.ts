@@ -226,12 +226,13 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
         'nothing was written: confirmation requires a terminal',
         'review the plan with --dry-run, then confirm with --yes',
       );
+    return this.confirm(`Write ${count === 1 ? 'this identity' : `these ${count} identities`}?`);
+  }
+
+  /** Asks a question whose default answer is no. */
+  protected async confirm(message: string): Promise<boolean> {
     this.flushOutput();
-    const { confirm } = await import('@inquirer/prompts');
-    return confirm({
-      message: `Write ${count === 1 ? 'this identity' : `these ${count} identities`}?`,
-      default: false,
-    });
+    return (await import('@inquirer/prompts')).confirm({ message, default: false });
   }
 
   /** Flushes buffered output. Call it before writing to standard output directly. */

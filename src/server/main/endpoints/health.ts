@@ -13,6 +13,8 @@ import { corsHeaders, isPreflight } from '../../s3/index.js';
 export interface HealthOptions {
   /** undefined while the server starts. */
   readonly node: NodeHealth | undefined;
+  /** The server has yet to apply its provisioning file. Otherwise it reports ready while it starts, as MinIO does. */
+  readonly isProvisioning?: boolean;
   /** True if no storage class is configured. */
   readonly hasDefaultClasses: () => boolean;
 }
@@ -44,6 +46,7 @@ async function answer(
 ): Promise<void> {
   const { node } = options;
   const starting = { 'x-minio-server-status': 'offline' };
+  if (probe === 'ready' && options.isProvisioning) return end(response, 503, starting);
   if (probe === 'live' || probe === 'ready') return end(response, 200, node === undefined ? starting : {});
   if (probe !== 'cluster' && probe !== 'cluster/read') return end(response, 404, {});
   if (node === undefined) return end(response, 503, starting);

@@ -24,9 +24,15 @@ export class RequestRouter {
   /** Shut by operators who freeze the service. */
   readonly gate = new FreezeGate();
   readonly #starting = new StartupHandler();
-  #health: HealthOptions = { node: undefined, hasDefaultClasses: () => true };
+  #health: HealthOptions;
   #admin: OpenAdmin | undefined;
   readonly #listeners: Pick<Listener, 'close'>[] = [];
+
+  /** @param provisions true if the server applies a file first, for which the request workers must wait too */
+  constructor({ provisions = false } = {}) {
+    this.#health = { node: undefined, hasDefaultClasses: () => true, isProvisioning: provisions };
+    if (provisions) this.gate.shut();
+  }
 
   readonly answer: RequestHandler = (request, response) => {
     if (!handleHealth(request, response, this.#health)) this.#starting.answer(request, response);
@@ -34,6 +40,7 @@ export class RequestRouter {
 
   open({ hasDefaultClasses, s3, admin, web }: Endpoints): void {
     const { gate } = this;
+    if (this.#health.isProvisioning) gate.open();
     this.#health = { node: admin.health, hasDefaultClasses };
     this.#admin = admin;
     this.#starting.open((request, response) => {

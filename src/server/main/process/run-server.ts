@@ -144,6 +144,7 @@ async function open(options: OpenOptions, address: string, log: Log, stopped: Pr
     isIsolated: options.isIsolated,
     withoutPools: options.withoutPools,
     sftp: options.sftp,
+    apply: environment['MTS_APPLY_FILE'] ? { path: environment['MTS_APPLY_FILE'], variables: environment } : undefined,
     log,
     environment,
     oldConfig: options.oldConfig,

@@ -1,0 +1,79 @@
+import { Flags } from '@oclif/core';
+import { AdminCommand, argument, Failure, failWith, loadProvisioningView } from '../src/cli/framework/index.js';
+import { plural, UsageError } from '../src/shared/base/index.js';
+import type { Plan } from '../src/shared/provision/index.js';
+
+const EXIT_DIFFERS = 2;
+
+export default class Apply extends AdminCommand<typeof Apply> {
+  static override summary = 'Make the buckets, policies, users, groups and access keys of a server match a file.';
+  static override description =
+    'The file is YAML or JSON; see docs/guides/provisioning.md, or start with mts export. It is validated completely ' +
+    'before anything changes. What it does not mention stays, and no bucket is ever deleted. Write secrets as ' +
+    '$(env:NAME) or $(file:PATH). After an interruption, run the command again.\n\n' +
+    `Exit status: 0 success, 1 failure, ${EXIT_DIFFERS} the server differs from the file (with --exit-code), 130 interrupted.`;
+  static override args = { target: argument('ALIAS'), file: argument('the file, or - for standard input') };
+  static override flags = {
+    'dry-run': Flags.boolean({ description: 'print the differences without changing anything' }),
+    'exit-code': Flags.boolean({ description: `with --dry-run, exit with ${EXIT_DIFFERS} if there are differences` }),
+    prune: Flags.boolean({
+      description: 'remove the users, groups, policies and access keys that the file does not mention',
+    }),
+    yes: Flags.boolean({
+      char: 'y',
+      description: 'confirm removals, and changes that can expire or lock existing objects',
+    }),
+  };
+  static override examples = [
+    { description: 'Apply a file.', command: '<%= config.bin %> apply local storage.yaml' },
+    {
+      description: 'Detect changes that were made by hand.',
+      command: '<%= config.bin %> apply --dry-run --exit-code --prune local storage.yaml',
+    },
+  ];
+
+  async run(): Promise<void> {
+    const [alias = '', path = ''] = await this.givenNonEmpty();
+    const { 'dry-run': dryRun, 'exit-code': detectsDrift, prune, yes } = this.flags;
+    if (detectsDrift && !dryRun) throw new UsageError('--exit-code requires --dry-run.');
+    const { applyPlan, connect, makePlan, readProvisioningFile } = await import('../src/shared/provision/index.js');
+    const file = await readProvisioningFile(path, process.env);
+    const target = await connect(this.wholeServer(alias));
+    const compare = (): Promise<Plan> => makePlan(target, file, { prunes: prune });
+    let plan = await compare();
+    const { changes } = plan;
+    const { changeText } = await loadProvisioningView();
+    for (const change of changes)
+      this.say({ status: 'success', type: 'change', ...change }, changeText(change, this.paint));
+    for (const message of plan.warnings) this.note({ type: 'warning', message }, `mts: ${message}`);
+    if (!dryRun) {
+      if (!yes) plan = await this.#confirmed(plan, compare);
+      this.flushOutput();
+      await applyPlan(target, file, plan, () => this.signal.throwIfAborted()).catch(
+        failWith(`Unable to apply all of ${file.name}; remove the cause and run the command again.`),
+      );
+    }
+    const count = plural(changes.length, 'change');
+    const result = dryRun ? `Dry run: ${count} to make.` : `Made ${count}.`;
+    this.say(
+      { status: 'success', type: 'summary', dryRun, changes: changes.length },
+      changes.length > 0 ? result : `No changes: ${alias} matches ${file.name}.`,
+    );
+    if (detectsDrift && changes.length > 0) this.exit(EXIT_DIFFERS);
+  }
+
+  /** The server may change while the question is open, so it is compared again afterwards. */
+  async #confirmed(plan: Plan, compare: () => Promise<Plan>): Promise<Plan> {
+    const [first, ...others] = plan.changes.filter(({ confirmation }) => confirmation !== undefined);
+    if (first === undefined) return plan;
+    if (!this.canPrompt)
+      throw new UsageError(
+        `Nothing was changed, because a confirmation is needed for ${first.kind} ${first.name}${others.length > 0 ? ` and ${others.length} more` : ''}.`,
+        'Review the changes, then confirm them with --yes.',
+      );
+    if (!(await this.confirm('Make these changes?'))) throw new Failure('Nothing was changed.');
+    const fresh = await compare();
+    if (JSON.stringify(fresh.changes) === JSON.stringify(plan.changes)) return fresh;
+    throw new UsageError('Nothing was changed, because the server has changed meanwhile.', 'Run the command again.');
+  }
+}

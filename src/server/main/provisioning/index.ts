@@ -1,0 +1,166 @@
+/** Applies the file of MTS_APPLY_FILE before the server reports ready. Only a server with such a file loads this. */
+import { errorMessage, isStorageError, plural, UsageError, whileHeld } from '../../../shared/base/index.js';
+import { isTransient } from '../../../shared/client/index.js';
+import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import type { RequestHandler } from '../../../shared/net/index.js';
+import {
+  applyPlan,
+  connect,
+  makePlan,
+  readIdentities,
+  readProvisioningFile,
+  type ProvisioningFile,
+  type Target,
+} from '../../../shared/provision/index.js';
+import { isAdminPath } from '../../admin/index.js';
+import { loadLocalClient } from '../../batch/index.js';
+import type { Authority } from '../../iam/index.js';
+import { pauseUnless, StoppedError } from '../node/stopping.js';
+import type { SystemDocuments } from '../node/system-documents.js';
+import type { OpenNode, ServerConfig } from '../open-node.js';
+import { FileDigests, RECORD, RECORD_PATH, type AppliedRecord } from './record.js';
+
+const RETRY_MS = 1000;
+const LOCK_WAIT_MS = 5000;
+const CALLER = {
+  client: {
+    address: '127.0.0.1',
+    unverifiedAddresses: [],
+    reportedAddress: '127.0.0.1',
+    isSecure: true,
+    scheme: 'http',
+  },
+  headers: { 'user-agent': 'mts-apply', referer: '' },
+} as const;
+
+interface Tools {
+  readonly documents: SystemDocuments;
+  readonly authority: Authority;
+  readonly s3: RequestHandler;
+  readonly admin: RequestHandler;
+}
+
+/** Resolves when the deployment has applied the file. Throws UsageError, StoppedError. */
+export type Provision = (node: OpenNode, tools: Tools) => Promise<void>;
+
+/** Validates the file, before any drive is opened. Throws UsageError. */
+export async function prepareProvisioning(
+  { path, variables }: NonNullable<ServerConfig['apply']>,
+  stopped: ServerConfig['stopped'],
+): Promise<Provision> {
+  const file = await readProvisioningFile(path, variables);
+  let isStopped = false;
+  void stopped?.then(() => (isStopped = true));
+  const checkRunning = (): void => {
+    if (isStopped) throw new StoppedError(`the server was stopped while it applied ${file.name}`);
+  };
+  return async (node, tools) => {
+    if (node.isReadOnly)
+      throw new UsageError(
+        `a read-only server cannot apply ${file.name}`,
+        'start it without --apply and MTS_APPLY_FILE',
+      );
+    for (;;) {
+      try {
+        return await new Provisioning(file, node, tools).run(checkRunning);
+      } catch (error) {
+        if (error instanceof UsageError || error instanceof StoppedError) throw error;
+        if (
+          !isTransient(error) &&
+          !isStorageError(error, 'read-quorum', 'write-quorum', 'timed-out', 'not-initialized')
+        )
+          throw new UsageError(
+            `${file.name} was not applied completely: ${errorMessage(error)}`,
+            'remove the cause, and start the server again',
+          );
+        node.log.warn(`waiting to apply ${file.name}`, { reason: errorMessage(error) });
+        await pauseUnless(stopped, RETRY_MS);
+      }
+    }
+  };
+}
+
+class Provisioning {
+  readonly #digests: FileDigests;
+
+  constructor(
+    private readonly file: ProvisioningFile,
+    private readonly node: OpenNode,
+    private readonly tools: Tools,
+  ) {
+    this.#digests = new FileDigests(file.declared, node.opened.deployment.id);
+  }
+
+  async run(checkRunning: () => void): Promise<void> {
+    // A file that is applied already needs neither a lock nor a write quorum.
+    if (this.#isApplied(await this.#read())) return;
+    const acquiring = this.node.locker.acquire([`${SYSTEM_VOLUME}/${RECORD_PATH}.lock`], 'write', {
+      timeoutMs: LOCK_WAIT_MS,
+    });
+    await whileHeld(acquiring, async (lock) => {
+      const record = await this.#read();
+      if (this.#isApplied(record)) return;
+      const { authority, s3, admin } = this.tools;
+      const { localClient } = await loadLocalClient();
+      const handler: RequestHandler = (request, response) =>
+        (isAdminPath(request.url ?? '') ? admin : s3)(request, response);
+      await authority.withOwnCredentials(async (credentials) => {
+        const client = localClient(handler, { ...credentials, sessionToken: '' }, CALLER);
+        const check = async (): Promise<void> => {
+          checkRunning();
+          await lock.check();
+        };
+        await this.#apply(await connect(client, this.node.s3.accessKey), record, check).finally(() =>
+          client.transport.close(),
+        );
+      });
+    });
+  }
+
+  async #apply(target: Target, stored: AppliedRecord, check: () => Promise<void>): Promise<void> {
+    const { log } = this.node;
+    const buckets = new Map((await target.s3.listBuckets()).map(({ name }) => [name, {}]));
+    const existing = { ...(await readIdentities(target)), buckets };
+    const record = this.#digests.withoutRenewed(stored, existing);
+    const file = { ...this.file, declared: this.#digests.newPart(record, existing) };
+    const plan = await makePlan(target, file);
+    const risky = plan.changes.find(({ confirmation }) => confirmation !== undefined);
+    if (risky !== undefined)
+      throw new UsageError(
+        `${file.name} was not applied, because ${risky.kind} ${risky.name} needs a confirmation: ${risky.confirmation}`,
+        'start the server with the previous file or with none, and confirm the change with "mts apply"',
+      );
+    const save = async (value: AppliedRecord): Promise<void> => {
+      await check();
+      await this.tools.documents.write(RECORD_PATH, RECORD.encode(value));
+    };
+    for (const warning of plan.warnings) log.warn(warning);
+    // After an interruption, the renewed entries exist but may be incomplete.
+    await save(record);
+    await applyPlan(target, file, plan, check);
+    await save(this.#digests.addedTo(record));
+    log.info(`applied ${file.name}: ${plural(plan.changes.length, 'change')}`);
+  }
+
+  #isApplied({ files }: AppliedRecord): boolean {
+    const {
+      file: { name },
+      node: { log },
+    } = this;
+    if (!files.includes(this.#digests.whole)) return false;
+    if (files.at(-1) === this.#digests.whole) log.info(`${name} is already applied`);
+    else log.warn(`${name} is skipped, because a newer file has replaced it; to return to it, run "mts apply"`);
+    return true;
+  }
+
+  async #read(): Promise<AppliedRecord> {
+    const { documents } = this.tools;
+    if ((await documents.readStored(RECORD_PATH)) === undefined) return { files: [], entries: {} };
+    const bytes = await documents.read(RECORD_PATH);
+    if (bytes !== undefined) return RECORD.decode(bytes, RECORD_PATH);
+    throw new UsageError(
+      `${SYSTEM_VOLUME}/${RECORD_PATH} cannot be decrypted`,
+      'start the server with the KMS key that wrote it',
+    );
+  }
+}

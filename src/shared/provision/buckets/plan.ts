@@ -1,0 +1,118 @@
+/** Compares one bucket with its entry in the file. No bucket is ever deleted or replaced. */
+import { checkNewBucketName } from '../../bucket/index.js';
+import { isS3Error, type S3 } from '../../client/index.js';
+import { tidied, unordered, type PolicyUpdate } from '../documents.js';
+import type { ProvisioningFile } from '../file/read.js';
+import { about, type Target } from '../target.js';
+import { ifSet, isEmpty, type Change, type Entries, type Json, type SettingName, type Step } from '../types.js';
+import { lifecycleRules, reducesVersioning, risksOf } from './risks.js';
+import { BUCKET_SETTINGS, readSettings, SETTING_NAMES } from './settings.js';
+import type { Support } from './support.js';
+
+type Settings = Entries['buckets'];
+
+interface BucketPlan {
+  readonly change: Change;
+  readonly step: Step;
+  /** The policy is written together with those of the identities. */
+  readonly policy: PolicyUpdate | undefined;
+}
+
+const VERSIONED = { Status: 'Enabled' };
+/** Whether a change of one of these is possible and safe depends on the others. */
+const RELATED: readonly SettingName[] = ['versioning', 'objectLock', 'lifecycle'];
+
+async function bucketExists(s3: S3, bucket: string): Promise<boolean> {
+  const found = s3.headBucket(bucket).then(
+    () => true,
+    (error: unknown) => {
+      if (isS3Error(error) && error.status === 404) return false;
+      throw error;
+    },
+  );
+  return about(`Looking up bucket ${bucket}`, found);
+}
+
+const hasObjects = async (s3: S3, bucket: string): Promise<boolean> =>
+  (await about(`Listing bucket ${bucket}`, s3.listVersions(bucket, { maxKeys: 1 }))).entries.length > 0;
+
+const isSame = (name: SettingName, current: Json = {}, wanted: Json = {}): boolean =>
+  BUCKET_SETTINGS[name].isSame?.(current, wanted) ?? unordered(current) === unordered(wanted);
+
+/** Undefined if the bucket matches. Throws UsageError for a setting that it cannot get. */
+export async function planBucket(
+  target: Target,
+  file: ProvisioningFile,
+  support: Support,
+  bucket: string,
+): Promise<BucketPlan | undefined> {
+  const declared = await support.effective(bucket, file.declared.buckets.get(bucket) ?? {});
+  const wanted = declared.objectLock ? { versioning: VERSIONED, ...declared } : declared;
+  const exists = await bucketExists(target.s3, bucket);
+  if (!exists) file.check(['buckets', bucket, 'name'], () => checkNewBucketName(bucket));
+  const read = (names: readonly SettingName[]): Promise<Settings> => readSettings(target, bucket, exists ? names : []);
+  const named = SETTING_NAMES.filter((name) => name in wanted);
+  const current = await read(named);
+  const changed = named.filter((name) => !isSame(name, current[name], wanted[name]));
+  if (exists && changed.length === 0) return undefined;
+
+  const isRelated = changed.some((name) => RELATED.includes(name));
+  const before = { ...current, ...(await read(RELATED.filter((name) => isRelated && !(name in wanted)))) };
+  const after = { ...before, ...wanted };
+  for (const name of changed) {
+    const obstacle = conflictWithLock(name, after) || (await support.obstacle(name, after[name] ?? {}, before[name]));
+    if (obstacle) throw file.problem(['buckets', bucket, name], obstacle);
+  }
+  const risks = exists ? risksOf(before, after) : [];
+  const confirmation = risks.length > 0 && (await hasObjects(target.s3, bucket)) ? risks.join(', and ') : undefined;
+  const fields = changed.map((field) => ({
+    field,
+    before: ifSet(field, before[field]),
+    after: ifSet(field, tidied(after[field] ?? {})),
+  }));
+
+  const subject = `bucket ${bucket}`;
+  const write = (name: SettingName, document: Json = {}): Promise<void> =>
+    BUCKET_SETTINGS[name].write(target, bucket, document);
+  const names = changed.filter((name) => name !== 'policy');
+  // The old lifecycle rules must not run without the versioning that they had.
+  if (reducesVersioning(before, after)) names.reverse();
+  const run = async (): Promise<void> => {
+    if (!exists) await create(target.s3, bucket, wanted.objectLock !== undefined);
+    for (const name of names) await about(`Setting ${name}`, write(name, after[name]));
+  };
+  return {
+    change: { action: exists ? 'update' : 'create', kind: 'bucket', name: bucket, fields, confirmation },
+    step: { stage: 'buckets', subject, run },
+    policy: changed.includes('policy')
+      ? {
+          subject: `the policy of ${subject}`,
+          bucket,
+          before: before.policy ?? {},
+          after: after.policy ?? {},
+          write: (policy) => write('policy', policy),
+        }
+      : undefined,
+  };
+}
+
+function conflictWithLock(name: SettingName, { objectLock = {}, versioning, lifecycle }: Settings): string | false {
+  if (isEmpty(objectLock) || !RELATED.includes(name)) return false;
+  if (name !== 'lifecycle' && !isSame('versioning', versioning, VERSIONED))
+    return 'a bucket with object lock needs versioning for all keys';
+  const deletesAll = lifecycleRules(lifecycle).some((rule) => rule.deleteMarkerDays ?? rule.expiration?.allVersions);
+  return (
+    name === 'lifecycle' &&
+    deletesAll &&
+    'a bucket with object lock cannot have ExpiredObjectAllVersions or DelMarkerExpiration'
+  );
+}
+
+/** Another run may create the bucket at the same time. Once it has objects, its settings may need a confirmation. */
+async function create(s3: S3, bucket: string, withLock: boolean): Promise<void> {
+  try {
+    await s3.createBucket(bucket, { withLock });
+  } catch (error) {
+    if (!isS3Error(error, 'BucketAlreadyOwnedByYou') || (await hasObjects(s3, bucket))) throw error;
+  }
+}

@@ -1,0 +1,81 @@
+/** The changes that can expire or lock the existing objects of a bucket. */
+import { lifecycleFromJson, type LifecycleRule } from '../../bucket/index.js';
+import { SchemaError } from '../../encoding/index.js';
+import { unordered } from '../documents.js';
+import type { Entries, Json } from '../types.js';
+import { rulesOf } from './settings.js';
+
+type Settings = Entries['buckets'];
+
+/** Omits a server's rule that would be invalid in a file. */
+export const lifecycleRules = (lifecycle?: Json): readonly LifecycleRule[] =>
+  rulesOf(lifecycle).flatMap((rule) => {
+    try {
+      return lifecycleFromJson(JSON.stringify({ Rules: [rule] })).rules;
+    } catch (error) {
+      if (error instanceof SchemaError) return [];
+      throw error;
+    }
+  });
+
+/** One action of a rule. A higher threshold deletes less. */
+interface Deletion {
+  readonly rule: LifecycleRule;
+  readonly action: string;
+  readonly thresholds: readonly number[];
+}
+
+function deletionsOf(rules: readonly LifecycleRule[]): Deletion[] {
+  return rules.flatMap((rule) => {
+    const { expiration, noncurrent, deleteMarkerDays } = rule;
+    const actions = {
+      days: expiration?.days && [expiration.days, expiration.allVersions ? 0 : 1],
+      date: expiration?.dateMs !== undefined && [expiration.dateMs],
+      noncurrent: noncurrent && [noncurrent.days ?? 0, noncurrent.newerVersions ?? 0],
+      belowMarker: deleteMarkerDays && [deleteMarkerDays],
+    };
+    return Object.entries(actions).flatMap(([action, thresholds]) =>
+      rule.isEnabled && thresholds ? { rule, action, thresholds } : [],
+    );
+  });
+}
+
+function covers(old: Deletion, next: Deletion): boolean {
+  const [{ prefix = '', ...conditions }, { prefix: nextPrefix = '', ...nextConditions }] = [
+    old.rule.filter,
+    next.rule.filter,
+  ];
+  return (
+    old.action === next.action &&
+    nextPrefix.startsWith(prefix) &&
+    old.thresholds.every((threshold, index) => threshold <= (next.thresholds[index] ?? 0)) &&
+    JSON.stringify(conditions) === JSON.stringify(nextConditions)
+  );
+}
+
+/** True if some keys lose their versioning. */
+export function reducesVersioning(
+  { versioning: before = {} }: Settings,
+  { versioning: after = before }: Settings,
+): boolean {
+  const excluded = new Set(rulesOf(before, 'ExcludedPrefixes').map(({ Prefix }) => Prefix));
+  return (
+    before['Status'] === 'Enabled' &&
+    (after['Status'] !== 'Enabled' || rulesOf(after, 'ExcludedPrefixes').some(({ Prefix }) => !excluded.has(Prefix)))
+  );
+}
+
+/** Why a change needs a confirmation if the bucket has objects. */
+export function risksOf(before: Settings, after: Settings): string[] {
+  const [old, next] = [deletionsOf(lifecycleRules(before.lifecycle)), deletionsOf(lifecycleRules(after.lifecycle))];
+  const [oldLock = {}, lock = {}] = [before.objectLock, after.objectLock];
+  const isLocking = unordered(oldLock) !== unordered(lock) && ('Rule' in lock || !('ObjectLockEnabled' in oldLock));
+  return [
+    !next.every((deletion) => old.some((one) => covers(one, deletion))) &&
+      'the lifecycle rules can expire existing objects',
+    reducesVersioning(before, after) &&
+      next.length > 0 &&
+      'without versioning, the lifecycle rules can delete objects permanently',
+    isLocking && 'object lock on a bucket with objects cannot be undone',
+  ].filter((reason) => reason !== false);
+}

@@ -1,0 +1,75 @@
+/** Compares documents by meaning, and replaces policies in steps. */
+import { isRecord, unlessStorageError } from '../base/index.js';
+import { policyPermissions, validatePolicy } from '../policy/index.js';
+import type { Json, Step } from './types.js';
+
+/** A text that is equal for values that differ only in the order of fields and items. */
+export function unordered(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(unordered).sort().join()}]`;
+  if (!isRecord(value)) return JSON.stringify(value);
+  const members = Object.entries(value).filter(([, member]) => member !== undefined);
+  return `{${members
+    .map(([name, member]) => `${JSON.stringify(name)}:${unordered(member)}`)
+    .sort()
+    .join()}}`;
+}
+
+/** Sorts lists of text, which MinIO returns in any order, and drops undefined fields. */
+export const tidied = (document: object): Json =>
+  JSON.parse(JSON.stringify(document), (_, value: unknown) =>
+    Array.isArray(value) && value.every((item) => typeof item === 'string') ? value.sort() : value,
+  ) as Json;
+
+/** A server's policy in the form that the validator gives those of a file. */
+export const storedPolicy = (document: object, bucket?: string): Json =>
+  tidied(unlessStorageError(() => validatePolicy(document, bucket)) ?? document);
+
+export const statementsOf = (policy: Json = {}): Json[] => [policy['Statement'] ?? []].flat().filter(isRecord);
+
+export const denialsOf = (policy?: Json): Json[] => statementsOf(policy).filter(({ Effect }) => Effect !== 'Allow');
+
+/** A policy without statements differs from no policy, because it allows an access key nothing. */
+export const isSamePolicy = (a: Json = {}, b: Json = {}): boolean =>
+  a === b ||
+  unordered(a) === unordered(b) ||
+  (statementsOf(a).length > 0 && policyPermissions(a).join('\n') === policyPermissions(b).join('\n'));
+
+/** The statements that say something which the others do not. */
+export function notAmong(statements: readonly Json[], others: readonly Json[]): Json[] {
+  const known = new Set(policyPermissions({ Statement: others }));
+  return statements.filter((Statement) => policyPermissions({ Statement }).some((text) => !known.has(text)));
+}
+
+export interface PolicyUpdate {
+  readonly subject: string;
+  /** Undefined for a named policy. */
+  readonly bucket?: string;
+  readonly before: Json;
+  readonly after: Json;
+  readonly write: (policy: Json) => Promise<void>;
+}
+
+/**
+ * A Deny can restrict what other documents allow. New denials therefore take effect before any other change, and old
+ * ones end after the last.
+ * @param isAlone true if no other change affects access
+ */
+export function policySteps({ subject, bucket, before, after, write }: PolicyUpdate, isAlone: boolean): Step[] {
+  const step = (stage: Step['stage'], policy: Json): Step => ({ stage, subject, run: () => write(policy) });
+  if (isAlone) return [step('documents', after)];
+  const joined = (statements: readonly Json[], denials: readonly Json[]): Json => ({
+    Version: '2012-10-17',
+    Statement: [...statements, ...denials.map(({ Sid: _, ...denial }) => denial)],
+  });
+  // The server would not take back an invalid Allow that an older release stored.
+  const isKept = (Statement: Json): boolean =>
+    Statement['Effect'] !== 'Allow' || unlessStorageError(() => validatePolicy({ Statement }, bucket)) !== undefined;
+  const added = notAmong(denialsOf(after), denialsOf(before));
+  const lifted = notAmong(denialsOf(before), denialsOf(after));
+  return [
+    ...(added.length > 0 ? [step('deny', joined(statementsOf(before).filter(isKept), added))] : []),
+    ...(lifted.length > 0
+      ? [step('documents', joined(statementsOf(after), lifted)), step('allow', after)]
+      : [step('documents', after)]),
+  ];
+}

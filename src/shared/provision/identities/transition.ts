@@ -1,0 +1,160 @@
+/** The differences between two states of the identities, and what each user can have between them. */
+import { getOrInsert } from '../../base/index.js';
+import { denialsOf, isSamePolicy, tidied } from '../documents.js';
+import { ifSet, nameSet, SECTIONS, type Change, type FieldChange, type Json } from '../types.js';
+import {
+  HOLD_POLICY,
+  IDENTITY_SECTIONS,
+  type IdentitySection,
+  type IdentityState,
+  type ServerIdentities,
+} from './state.js';
+
+type Names = readonly string[];
+
+/** How a change reaches a user's permissions. */
+interface Exposure {
+  /** The policies of the user and of their groups. */
+  readonly before: Names;
+  readonly after: Names;
+  /** Those that are attached all the time. */
+  readonly stable: Names;
+  /** One request makes the whole change, so there is no state in between. */
+  readonly isAtomic: boolean;
+  /** No state in between grants what neither end grants. */
+  readonly isSafe: boolean;
+  /** The user or one of their groups will be disabled, or the user removed. */
+  readonly endsSuspended: boolean;
+}
+
+export function without(names: Names = [], others: Names = []): string[] {
+  const excluded = new Set(others);
+  return names.filter((name) => !excluded.has(name));
+}
+const common = (a?: Names, b?: Names): Names => without(a, without(a, b));
+const either = (a: Names = [], b: Names = []): Names => nameSet([...a, ...b]);
+
+function groupsByMember({ groups }: IdentityState): Map<string, string[]> {
+  const byMember = new Map<string, string[]>();
+  for (const [group, { members }] of groups)
+    for (const member of members) getOrInsert(byMember, member, () => []).push(group);
+  return byMember;
+}
+
+export class Transition {
+  readonly #fields = new Map<string, Names>();
+  readonly #groups: readonly ReadonlyMap<string, Names>[];
+  /** The owners of keys that get another secret, policy or lifetime while they are enabled. */
+  readonly #keyOwners = new Set<string>();
+
+  constructor(
+    readonly current: ServerIdentities,
+    readonly wanted: IdentityState,
+  ) {
+    this.#groups = [current, wanted].map(groupsByMember);
+    for (const [name, { user }] of wanted.accessKeys)
+      if (
+        this.staysEnabled('accessKeys', name) &&
+        without(this.changedFields('accessKeys', name), ['name', 'description']).length > 0
+      )
+        this.#keyOwners.add(user);
+  }
+
+  names(section: IdentitySection): Names {
+    return nameSet([...this.current[section].keys(), ...this.wanted[section].keys()]);
+  }
+
+  staysEnabled(section: 'users' | 'accessKeys', name: string): boolean {
+    return [this.current, this.wanted].every((state) => state[section].get(name)?.status === 'enabled');
+  }
+
+  /** An entry that is created or removed differs in all fields that are set. */
+  changedFields(section: IdentitySection, name: string): Names {
+    return getOrInsert(this.#fields, `${section} ${name}`, () => {
+      const [before = {}, after = {}] = this.#entries(section, name);
+      return Object.keys({ ...before, ...after }).filter((field) =>
+        field === 'policy'
+          ? !isSamePolicy(before[field] as Json, after[field] as Json)
+          : JSON.stringify(ifSet(field, before[field])) !== JSON.stringify(ifSet(field, after[field])),
+      );
+    });
+  }
+
+  changes(): Change[] {
+    const changes = IDENTITY_SECTIONS.flatMap((section) =>
+      this.names(section).flatMap((name) => this.#change(section, name)),
+    );
+    return this.current.hasHoldPolicy
+      ? [...changes, { action: 'remove', kind: 'policy', name: HOLD_POLICY, fields: [] }]
+      : changes;
+  }
+
+  exposure(user: string): Exposure {
+    const states = [this.current, this.wanted];
+    const [oldGroups = [], newGroups = []] = this.#groups.map((byMember) => byMember.get(user));
+    const [groups, stableGroups] = [either(oldGroups, newGroups), common(oldGroups, newGroups)];
+    const attached = (section: 'users' | 'groups', name: string): [Names | undefined, Names | undefined] => [
+      this.current.attached[section].get(name),
+      this.wanted[section].get(name)?.policies,
+    ];
+    const policies = (through: Names, pick: (old?: Names, next?: Names) => Names | undefined): Names =>
+      either(
+        pick(...attached('users', user)),
+        through.flatMap((group) => pick(...attached('groups', group)) ?? []),
+      );
+    const [before, after] = [policies(oldGroups, (old) => old), policies(newGroups, (_, next) => next)];
+    const [stable, possible] = [policies(stableGroups, common), policies(groups, either)];
+    const isRewritten = (policy: string): boolean =>
+      this.wanted.policies.has(policy) && this.changedFields('policies', policy).length > 0;
+    const isDisabled = (state: IdentityState, group: string): boolean => state.groups.get(group)?.status === 'disabled';
+
+    const isNew = !this.current.users.has(user);
+    const own = this.changedFields('users', user);
+    // A new user's secret key matters only if policies already wait for the name.
+    const credentials = [isNew ? before.length > 0 : own.includes('secretKey'), this.#keyOwners.has(user)];
+    const writes = [
+      ...credentials,
+      own.includes('policies') || (isNew && before.length > 0),
+      // `policySteps` makes any number of rewritten documents as safe as one.
+      possible.some((policy) => isRewritten(policy) && (before.includes(policy) || !after.includes(policy))),
+      ...without(groups, stableGroups),
+      ...oldGroups.flatMap((group) => without(this.changedFields('groups', group), ['members'])),
+    ];
+    const isAtomic = writes.filter(Boolean).length <= 1;
+    const isHarmless = (policy: string): boolean =>
+      states.every((state) => denialsOf(state.policies.get(policy)?.policy).length === 0) &&
+      (after.includes(policy) || (before.includes(policy) && !isRewritten(policy)));
+    const isSafeInAnyOrder =
+      !credentials.includes(true) &&
+      !states.some((state) => groups.some((group) => isDisabled(state, group))) &&
+      without(possible, stable).every(isHarmless);
+    const endsSuspended =
+      this.wanted.users.get(user)?.status !== 'enabled' || newGroups.some((group) => isDisabled(this.wanted, group));
+    return { before, after, stable, isAtomic, isSafe: isAtomic || isSafeInAnyOrder, endsSuspended };
+  }
+
+  /** A user who is disabled before or after the change is also disabled in between, and needs no hold. */
+  needsHold(user: string): boolean {
+    return this.staysEnabled('users', user) && !this.exposure(user).isSafe;
+  }
+
+  #entries(section: IdentitySection, name: string): (Json | undefined)[] {
+    return [this.current[section].get(name), this.wanted[section].get(name)];
+  }
+
+  #change(section: IdentitySection, name: string): Change | [] {
+    const { kind } = SECTIONS[section];
+    const [before, after] = this.#entries(section, name);
+    if (after === undefined)
+      return { action: 'remove', kind, name, fields: [], confirmation: 'the file does not declare it' };
+    const fields = this.changedFields(section, name).flatMap((field): FieldChange | [] => {
+      if (field === 'secretKey') return { field, before: before && '(hidden)', after: '(hidden, new)' };
+      if (field === 'status' && before === undefined && after[field] === 'enabled') return [];
+      return { field, ...tidied({ before: ifSet(field, before?.[field]), after: ifSet(field, after[field]) }) };
+    });
+    if (section === 'users' && this.current.held.has(name)) fields.push({ field: 'hold', before: HOLD_POLICY });
+    return before !== undefined && fields.length === 0
+      ? []
+      : { action: before ? 'update' : 'create', kind, name, fields };
+  }
+}

@@ -1,0 +1,131 @@
+/** The identities that a server has once a file is applied. */
+import { suggestion } from '../../base/index.js';
+import { BUILT_IN_DOCUMENTS, checkKeyAttributes, checkUserName } from '../../policy/index.js';
+import type { ProvisioningFile } from '../file/read.js';
+import type { Declared, Entries } from '../types.js';
+import type { IdentitySection, IdentityState, ServerIdentities } from './state.js';
+
+interface Options {
+  readonly prunes: boolean;
+  readonly nowMs: number;
+  readonly warnings: Set<string>;
+}
+
+/** Throws UsageError for an entry that refers to nothing or conflicts with the server. */
+export function wantedIdentities(
+  current: ServerIdentities,
+  file: ProvisioningFile,
+  { prunes, nowMs, warnings }: Options,
+): IdentityState {
+  const merged = <Name extends IdentitySection>(
+    section: Name,
+    blank: (name: string) => Entries[Name],
+  ): Map<string, Entries[Name]> => {
+    const entries = new Map<string, Entries[Name]>((current as IdentityState)[section]);
+    for (const [name, entry] of file.declared[section])
+      entries.set(name, { ...(entries.get(name) ?? blank(name)), ...entry });
+    return entries;
+  };
+  const status = 'enabled';
+  const wanted = {
+    policies: merged('policies', () => ({ policy: {} })),
+    users: merged('users', (name) => ({ secretKey: '', status, policies: current.attached.users.get(name) ?? [] })),
+    groups: merged('groups', (name) => ({ status, members: [], policies: current.attached.groups.get(name) ?? [] })),
+    accessKeys: merged('accessKeys', () => ({
+      user: '',
+      secretKey: '',
+      status,
+      name: '',
+      description: '',
+      expiration: 'never',
+      policy: {},
+    })),
+  };
+  for (const [name, { expiration }] of wanted.accessKeys) {
+    const [before, ms] = [current.accessKeys.get(name)?.expiration, Date.parse(expiration) || undefined];
+    if (before === undefined && ms !== undefined && ms <= nowMs) {
+      warnings.add(`Access key ${name} is not created, because it expired at ${expiration}.`);
+      wanted.accessKeys.delete(name);
+    } else if (expiration !== before)
+      file.check(['accessKeys', name, 'expiration'], () => checkKeyAttributes({ expires: { ms } }, nowMs));
+  }
+  checkAccounts(current, wanted, file);
+  checkReferences(current, wanted, file);
+  return prunes ? pruned(current, wanted, file.declared) : wanted;
+}
+
+function checkAccounts(
+  current: ServerIdentities,
+  wanted: IdentityState,
+  { declared, problem, check }: ProvisioningFile,
+): void {
+  for (const [section, other] of [
+    ['users', 'accessKeys'],
+    ['accessKeys', 'users'],
+  ] as const)
+    for (const [name, { secretKey }] of declared[section]) {
+      if (current[section].has(name) || !wanted[section].has(name)) continue;
+      const place = [section, name, 'accessKey'] as const;
+      if (section === 'users') check(place, () => checkUserName(name));
+      if (current.caller.kind === 'root' && name === current.caller.user)
+        throw problem(place, `${name} is the root user, whom only the server's environment sets`);
+      if (wanted[other].has(name) || current.externalKeys.has(name))
+        throw problem(place, `another user or access key has the name ${name}`);
+      if (secretKey === undefined)
+        throw problem([section, name, 'secretKey'], `required, because ${name} does not exist yet`);
+    }
+}
+
+function checkReferences(
+  current: ServerIdentities,
+  wanted: IdentityState,
+  { declared, problem }: ProvisioningFile,
+): void {
+  const requireAll = (
+    place: Parameters<typeof problem>[0],
+    section: 'policies' | 'users',
+    names: readonly string[] = [],
+  ): void => {
+    const missing = names.find((name) => !wanted[section].has(name));
+    if (missing === undefined) return;
+    const known = [...wanted[section].keys()];
+    throw problem(
+      place,
+      `${missing} is not among the ${section} of the file or the server${known.length > 0 ? `; ${suggestion(missing, known)}` : ''}`,
+    );
+  };
+  for (const section of ['users', 'groups'] as const)
+    for (const [name, { policies }] of declared[section]) requireAll([section, name, 'policies'], 'policies', policies);
+  for (const [name, { members }] of declared.groups) requireAll(['groups', name, 'members'], 'users', members);
+  for (const [name, { user }] of declared.accessKeys) {
+    if (user === undefined) continue;
+    const [owner, place] = [current.accessKeys.get(name)?.user, ['accessKeys', name, 'user'] as const];
+    if (owner !== undefined && owner !== user)
+      throw problem(place, `the key belongs to ${owner}, and cannot change its user; remove it first`);
+    if (owner === undefined && (current.caller.kind !== 'root' || user !== current.caller.user))
+      requireAll(place, 'users', [user]);
+  }
+}
+
+/** Keeps what the file declares or refers to, and every policy that stays attached. */
+function pruned(current: ServerIdentities, wanted: IdentityState, declared: Declared): IdentityState {
+  const only = <T>(entries: ReadonlyMap<string, T>, names: Iterable<string | undefined>): Map<string, T> => {
+    const kept = new Set(names);
+    return new Map([...entries].filter(([name]) => kept.has(name)));
+  };
+  const users = only(wanted.users, [
+    ...declared.users.keys(),
+    ...[...declared.groups.values()].flatMap(({ members }) => members),
+    ...[...declared.accessKeys.values()].map(({ user }) => user),
+  ]);
+  const groups = only(wanted.groups, declared.groups.keys());
+  for (const [name, group] of groups)
+    groups.set(name, { ...group, members: group.members.filter((user) => users.has(user)) });
+  const policies = only(wanted.policies, [
+    ...declared.policies.keys(),
+    ...Object.keys(BUILT_IN_DOCUMENTS),
+    ...current.externalPolicies,
+    ...[...users.values(), ...groups.values()].flatMap((holder) => holder.policies),
+  ]);
+  return { policies, users, groups, accessKeys: only(wanted.accessKeys, declared.accessKeys.keys()) };
+}

@@ -1,0 +1,27 @@
+/** The clients for the server that is provisioned. */
+import { errorMessage } from '../base/index.js';
+import { loadAdmin, loadIdentities, type Admin, type Identities, type S3 } from '../client/index.js';
+
+/** The number of requests in flight. */
+export const CONCURRENCY = 8;
+
+export interface Target {
+  readonly s3: S3;
+  readonly admin: Admin;
+  readonly iam: Identities;
+  /** The root user's name, if a server provisions itself. */
+  readonly root: string | undefined;
+}
+
+export async function connect(s3: S3, root?: string): Promise<Target> {
+  const [admin, identities] = await Promise.all([loadAdmin(), loadIdentities()]);
+  // A server's requests to itself never leave its memory, so they need no slow key derivation.
+  const iam = new identities.Identities(s3, root === undefined ? undefined : 'pbkdf2-aes');
+  return { s3, admin: new admin.Admin(s3), iam, root };
+}
+
+/** Adds what failed to the error of a request. */
+export const about = <T>(what: string, request: Promise<T>): Promise<T> =>
+  request.catch((cause: unknown) => {
+    throw new Error(`${what} failed: ${errorMessage(cause)}`, { cause });
+  });

@@ -1,0 +1,107 @@
+/** What a file declares, and the changes and requests that lead there. */
+import type { AccountStatus } from '../client/index.js';
+
+/** For a document, `{}` stands for none. */
+export type Json = Readonly<Record<string, unknown>>;
+
+export const isEmpty = (document: Json): boolean => Object.keys(document).length === 0;
+
+/** The lists of a file, each with the field that names an entry and the noun for messages. */
+export const SECTIONS = {
+  buckets: { key: 'name', kind: 'bucket' },
+  policies: { key: 'name', kind: 'policy' },
+  users: { key: 'accessKey', kind: 'user' },
+  groups: { key: 'name', kind: 'group' },
+  accessKeys: { key: 'accessKey', kind: 'access key' },
+} as const;
+
+export type Section = keyof typeof SECTIONS;
+export const SECTION_NAMES = Object.keys(SECTIONS) as readonly Section[];
+
+export type SettingName =
+  | 'versioning'
+  | 'objectLock'
+  | 'encryption'
+  | 'quota'
+  | 'tags'
+  | 'cors'
+  | 'notifications'
+  | 'website'
+  | 'lifecycle'
+  | 'policy';
+
+/** Lists of names are sorted, and have no duplicates. */
+export interface Entries {
+  readonly buckets: Readonly<Partial<Record<SettingName, Json>>>;
+  readonly policies: { readonly policy: Json };
+  readonly users: { readonly secretKey: string; readonly status: AccountStatus; readonly policies: readonly string[] };
+  readonly groups: {
+    readonly status: AccountStatus;
+    readonly members: readonly string[];
+    readonly policies: readonly string[];
+  };
+  readonly accessKeys: {
+    readonly user: string;
+    readonly secretKey: string;
+    readonly status: AccountStatus;
+    readonly name: string;
+    readonly description: string;
+    /** An ISO 8601 time in whole seconds, or `never`. */
+    readonly expiration: string;
+    readonly policy: Json;
+  };
+}
+
+export const nameSet = (names: Iterable<string>): string[] => [...new Set(names)].sort();
+
+/** A key that does not expire has no time, or one in 1970 or in the year 1. */
+export const expirationOf = (ms: number): string =>
+  ms > 0 ? new Date(ms).toISOString().replace(/\.\d+/, '') : 'never';
+
+/** The entries of a file by name. An omitted field keeps the server's value. */
+export type Declared = { readonly [Name in Section]: ReadonlyMap<string, Partial<Entries[Name]>> };
+
+export interface FieldChange {
+  readonly field: string;
+  /** Each is undefined if the field is not set. Neither is ever a secret. */
+  readonly before?: unknown;
+  readonly after?: unknown;
+}
+
+export interface Change {
+  readonly action: 'create' | 'update' | 'remove';
+  readonly kind: (typeof SECTIONS)[Section]['kind'];
+  readonly name: string;
+  readonly fields: readonly FieldChange[];
+  /** Why the change needs a confirmation. */
+  readonly confirmation?: string | undefined;
+}
+
+/** Undefined for an empty text, list or document, and for a key without an expiration. */
+export const ifSet = (field: string, value: unknown): unknown =>
+  Object.keys(value ?? {}).length === 0 || (field === 'expiration' && value === 'never') ? undefined : value;
+
+/** A stage starts when the previous one has ended. docs/internals/provisioning.md explains why this order is safe. */
+export const STAGES = [
+  'buckets',
+  'deny',
+  'revoke',
+  'remove',
+  'hold',
+  'documents',
+  'attach',
+  'join',
+  'leave',
+  'enable',
+  'keys',
+  'allow',
+  'cleanup',
+] as const;
+
+/** The steps of a stage run concurrently. */
+export interface Step {
+  readonly stage: (typeof STAGES)[number];
+  /** For messages: `user app`. */
+  readonly subject: string;
+  readonly run: () => Promise<unknown>;
+}

@@ -1,0 +1,85 @@
+/** The provisioning file of a starting server. */
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { startServer, type RunningServer } from '../../../src/server/main/start-server.js';
+import { runMts } from '../../support/clients/mts.js';
+import { request } from '../../support/clients/requester.js';
+import { TestCluster } from '../../support/cluster/harness.js';
+import { temporaryFolder } from '../../support/folders.js';
+import { until } from '../../support/wait.js';
+
+const user = (accessKey: string, ...policies: string[]): object => ({ accessKey, secretKey: 'user-secret', policies });
+const KEY = { accessKey: 'leaked', user: 'ann', secretKey: 'key-secret' };
+const FIRST = { buckets: [{ name: 'files' }], users: [user('ann', 'readwrite'), user('bob')], accessKeys: [KEY] };
+
+function start(folder: string, file: object): Promise<RunningServer> {
+  writeFileSync(join(folder, 'file.json'), JSON.stringify(file));
+  return startServer({ drives: [join(folder, 'drive')], apply: join(folder, 'file.json') });
+}
+
+it('applies only what is new in a file, and restores nothing that was revoked', async () => {
+  using folder = temporaryFolder('provisioning');
+  const restart = async (file: object, ...commands: string[]): Promise<Record<string, unknown>> => {
+    await using server = await start(String(folder), file);
+    const alias = { MC_HOST_srv: server.url.replace('//', '//minioadmin:minioadmin@') };
+    for (const command of commands) expect(await runMts(command.split(' '), alias)).toMatchObject({ code: 0 });
+    return (await runMts(['export', '--json', 'srv'], alias)).objects[0]!;
+  };
+  const revoked = await restart(
+    FIRST,
+    'admin accesskey remove srv leaked',
+    'admin user remove srv bob',
+    'admin policy detach srv readwrite --user ann',
+  );
+  expect(await restart(FIRST)).toEqual(revoked);
+
+  const second = await restart({
+    ...FIRST,
+    users: [user('ann', 'readwrite', 'readonly'), user('bob', 'readonly'), user('cat')],
+  });
+  expect(second['users']).toMatchObject([{ accessKey: 'ann', policies: ['readonly'] }, { accessKey: 'cat' }]);
+  expect(second).not.toHaveProperty('accessKeys');
+  expect(await restart({ ...FIRST, users: FIRST.users.toReversed() })).toEqual(second);
+
+  const third = await restart({ users: [user('ann')], accessKeys: [{ ...KEY, secretKey: 'renewed-secret' }] });
+  expect(third).toMatchObject({ users: [{ policies: [] }, {}], accessKeys: [{ accessKey: 'leaked' }] });
+});
+
+it('does not start with an invalid file, or with one that needs a confirmation', async () => {
+  using folder = temporaryFolder('provisioning');
+  await expect(start(String(folder), { bukets: [] })).rejects.toThrow('did you mean "buckets"');
+  expect(existsSync(join(String(folder), 'drive'))).toBe(false);
+  {
+    await using server = await start(String(folder), FIRST);
+    expect(
+      await request(server.port, { ...KEY, method: 'PUT', target: '/files/key', body: 'x', timeMs: Date.now() }),
+    ).toMatchObject({ status: 200 });
+  }
+  const lifecycle = { Rules: [{ Status: 'Enabled', Expiration: { Days: 1 } }] };
+  await expect(start(String(folder), { buckets: [{ name: 'files', lifecycle }] })).rejects.toThrow(
+    'needs a confirmation',
+  );
+});
+
+it(
+  'a cluster without root access applies the file once, and each node is ready only then',
+  { tags: ['long'] },
+  async () => {
+    using folder = temporaryFolder('provisioning');
+    const env = { MTS_APPLY_FILE: join(String(folder), 'file.json'), MINIO_API_ROOT_ACCESS: 'off' };
+    writeFileSync(env.MTS_APPLY_FILE, JSON.stringify(FIRST));
+    await using cluster = await TestCluster.prepare({ nodes: 2, drivesPerNode: 2, env });
+    cluster.node(1).launch();
+    await until(async () => (await cluster.node(1).health('live')) === 200);
+    expect(await cluster.node(1).health('ready')).toBe(503);
+    cluster.node(2).launch();
+    for (const node of cluster.nodes) {
+      await until(async () => (await node.health('ready')) === 200);
+      expect(
+        await runMts(['ls', 'srv/files'], { MC_HOST_srv: node.url.replace('//', '//leaked:key-secret@') }),
+      ).toMatchObject({ code: 0 });
+    }
+    expect(cluster.output.match(/4 changes|already applied/g)?.sort()).toEqual(['4 changes', 'already applied']);
+  },
+);
