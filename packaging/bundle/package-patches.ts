@@ -17,6 +17,7 @@ async function load(path) {
   return { filePath: $root + '/' + path, isESM: true, module: await $bundle('main').modules[path]() };
 }
 exports.loadWithData = (plugin, file) => load(relative($root, file).replaceAll(sep, '/'));
+exports.load = async (config, file) => (await exports.loadWithData(config, file)).module;
 exports.loadWithDataFromManifest = ({ relativePath }) => load(relativePath.join('/'));`;
 }
 

@@ -23,7 +23,9 @@ const commandsEntry = (names: readonly string[]): string => `
   $exports = { run: (name, argv) => runBundled($root, name, commands[name], argv) };`;
 
 function mainEntry(): string {
-  const files = [...SOURCES.filter((file) => file.startsWith('commands/')), 'src/cli/framework/unknown-command.ts'];
+  const files = SOURCES.filter((file) =>
+    /^(?:commands\/|src\/cli\/framework\/(?:help|unknown-command)\.ts$)/.test(file),
+  );
   return `import * as library from './src/index.js';
     const modules = { ${files.map((file) => `'${compiledPath(file)}': () => import('./${file}')`).join()} };
     const run = async (argv) => (await import('./src/cli/framework/main.js')).main($root, modules, argv);
