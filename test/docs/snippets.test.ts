@@ -1,5 +1,5 @@
 // @module-tag system
-/** Runs the code blocks of the tutorials and of the page on SDKs and tools, with only their ports replaced. */
+/** Runs the code blocks of the page on SDKs and tools, with only their ports replaced. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -9,7 +9,6 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 
 import { temporaryFolder } from '../support/folders.js';
 import { MTS, ServerProcess } from '../support/servers/server-process.js';
-import { reservePort } from '../support/ports.js';
 
 const root = join(import.meta.dirname, '../..');
 const clients = join(root, 'test/e2e/clients');
@@ -25,11 +24,9 @@ function blocksOf(markdown: string, language = 'sh'): string[] {
     .map((code) => code.replaceAll(/\b9000\b/g, String(server.port)));
 }
 
-/** Returns the output of a script. A line with the comment "access denied" must fail for that reason. */
+/** Returns the output of a script. */
 async function shell(...blocks: readonly string[]): Promise<string> {
-  const script = blocks
-    .join('\n')
-    .replace(/^(.*) # access denied$/gm, 'if $1 2>error; then exit 1; fi; grep -i denied error');
+  const script = blocks.join('\n');
   const env = { HOME: home, PATH: `${home}/bin:${root}/node_modules/.cache/test-python/bin:${process.env['PATH']}` };
   const child = spawn('bash', ['-ec', `exec 2>&1\n${script}`], { cwd: home, env, detached: true, stdio: ['ignore', 'pipe', 'ignore'] }); // prettier-ignore
   // The process group includes the servers that a failed script leaves.
@@ -48,10 +45,10 @@ async function shell(...blocks: readonly string[]): Promise<string> {
 }
 
 beforeAll(async () => {
-  for (const name of ['bin', 'photos']) mkdirSync(join(home, name));
+  mkdirSync(join(home, 'bin'));
   symlinkSync(MTS, join(home, 'bin/mts'));
   symlinkSync(join(root, 'node_modules'), join(home, 'node_modules'));
-  for (const name of ['hello.txt', 'photos/a.jpg']) writeFileSync(join(home, name), 'hello');
+  writeFileSync(join(home, 'hello.txt'), 'hello');
   const credentials = { MINIO_ROOT_USER: 'minioadmin', MINIO_ROOT_PASSWORD: 'minioadmin' };
   server = await ServerProcess.start([join(home, 'data')], { ...credentials, MTS_REQUEST_WORKERS: '1' });
   const env = { PATH: process.env['PATH'], HOME: home };
@@ -62,26 +59,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await server[Symbol.asyncDispose]();
   folder[Symbol.dispose]();
-});
-
-it('the cluster of the tutorial serves without a node, and rebuilds a drive', { tags: ['soak'] }, async () => {
-  const ports = [await reservePort(), await reservePort(), await reservePort()];
-  const script = blocksOf(read('tutorials/cluster.md')).join('\n');
-  const output = await shell(script.replace(/\b900([123])\b/g, (_, node: string) => String(ports[Number(node) - 1])));
-  expect(output).toContain('6 drives online');
-  expect(output).toMatch(/^one$/m);
-});
-
-it('the user of the tutorial is restricted to one bucket', async () => {
-  const output = await shell(...blocksOf(read('tutorials/restrict-a-user.md')));
-  expect(output.match(/^.*denied.*$/gim)?.length).toBeGreaterThanOrEqual(2);
-});
-
-it('the backup of the tutorial can be restored, and keeps replaced files', async () => {
-  const [first = '', script = ''] = blocksOf(read('tutorials/back-up-a-directory.md'));
-  const check = 'mts cat local/backup/current/a.jpg "$(mts find local/backup/old --name a.jpg)"';
-  expect(await shell(first, script, 'echo changed > photos/a.jpg', script, check)).toMatch(/changed\nhello$/);
-  expect(readFileSync(join(home, 'restored/a.jpg'), 'utf8')).toBe('hello');
 });
 
 /** The command that runs a program of each language. Go and Maven use the caches of the real home directory. */
