@@ -36,7 +36,8 @@ export default class Apply extends AdminCommand<typeof Apply> {
     const [alias = '', path = ''] = await this.givenNonEmpty();
     const { 'dry-run': dryRun, 'exit-code': detectsDrift, prune, yes } = this.flags;
     if (detectsDrift && !dryRun) throw new UsageError('--exit-code requires --dry-run.');
-    const { applyPlan, connect, makePlan, readProvisioningFile } = await import('../src/shared/provision/index.js');
+    const { applyPlan, connect, makePlan, readProvisioningFile, reportApplied } =
+      await import('../src/shared/provision/index.js');
     const file = await readProvisioningFile(path, process.env);
     const target = await connect(this.wholeServer(alias));
     const compare = (): Promise<Plan> => makePlan(target, file, { prunes: prune });
@@ -52,6 +53,7 @@ export default class Apply extends AdminCommand<typeof Apply> {
       await applyPlan(target, file, plan, () => this.signal.throwIfAborted()).catch(
         failWith(`Unable to apply all of ${file.name}; remove the cause and run the command again.`),
       );
+      if (changes.length > 0) await reportApplied(target, file.declared);
     }
     const count = plural(changes.length, 'change');
     const result = dryRun ? `Dry run: ${count} to make.` : `Made ${count}.`;

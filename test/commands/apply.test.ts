@@ -125,6 +125,24 @@ it.each([
   ['removing its key', { accessKeys: [] }],
   ['replacing its secret', { accessKeys: [{ accessKey: 'deploy', user: 'admin', secretKey: 'new-secret' }] }],
   ['restricting its key', { accessKeys: [{ accessKey: 'deploy', user: 'admin', policy: policyOf('Allow', 's3:*') }] }],
+  [
+    'letting its key expire',
+    { accessKeys: [{ accessKey: 'deploy', user: 'admin', expiration: new Date(Date.now() + 86_400_000) }] },
+  ],
+  [
+    'a Deny of some addresses',
+    {
+      buckets: [
+        {
+          name: 'plain',
+          policy: policyOf('Deny', 's3:*', {
+            Principal: '*',
+            Condition: { IpAddress: { 'aws:SourceIp': '127.0.0.0/8' } },
+          }),
+        },
+      ],
+    },
+  ],
   ['disabling its user', { users: [{ accessKey: 'admin', status: 'disabled' }] }],
   ['disabling its group', { groups: [{ name: 'admins', status: 'disabled' }] }],
   ['leaving its group', { groups: [{ name: 'admins', members: [] }] }],

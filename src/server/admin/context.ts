@@ -76,6 +76,8 @@ export interface AdminContext {
   readonly settings: StoredDocument;
   /** Overrides `settings`. */
   readonly environment: Readonly<Record<string, string | undefined>>;
+  /** Writes small documents below `.minio.sys`. */
+  readonly documents: { writePlain(path: string, bytes: Uint8Array): Promise<void> };
   /** Additional CA certificates (PEM) for verifying other servers. */
   readonly authorities: readonly string[];
   /** The server was started with --isolated. */

@@ -1,4 +1,5 @@
 /** Every admin call: method, path below `/minio/admin/v3/`, MinIO's handler name, and the handler. */
+import { recordAppliedFile } from './calls/applied-file.js';
 import { LOSS_CALLS } from './calls/losses.js';
 import type { AdminCall } from './context.js';
 import {
@@ -394,6 +395,7 @@ export const ADMIN_CALLS: readonly Row[] = [
   { method: 'POST', path: 'mts/restart-node', name: 'RestartNode', needs: ['ServiceRestart'], call: restartNode },
   { method: 'GET', path: 'mts/traffic', name: 'Traffic', needs: ['ServerInfo'], call: traffic },
   { method: 'POST', path: 'mts/former-root', name: 'AdoptFormerRoot', needs: ['ConfigUpdate'], call: adoptFormerRoot },
+  { method: 'PUT', path: 'mts/applied-file', name: 'RecordAppliedFile', needs: ['ImportIAM'], call: recordAppliedFile },
   { method: 'POST', path: 'mts/batch-dry-run', name: 'DryRunBatchJob', needs: ['StartBatchJob'], call: dryRunBatchJob },
   { method: 'POST', path: 'mts/tier-recall', name: 'RecallTier', needs: ['SetTier'], call: recallTier },
   {

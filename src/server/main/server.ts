@@ -256,6 +256,7 @@ async function openServices(
   );
 
   const { asked, admin } = openAdminApi(config, node, front, {
+    documents,
     identities,
     replication,
     tiers,
@@ -272,14 +273,14 @@ async function openServices(
   return { store, pools, dayMs, documents, caches, replication, identities, targets, events, admin, asked };
 }
 
-type AdminServices = Pick<Services, 'identities' | 'replication'> &
+type AdminServices = Pick<Services, 'documents' | 'identities' | 'replication'> &
   Pick<Parameters<typeof openAdmin>[0], 'tiers' | 'settings' | 'targets' | 'records'>;
 
 function openAdminApi(
   { environment = {}, drives: args, setDriveCount, allowRootDrive, rootThresholdBytes }: ServerConfig,
   node: OpenNode,
   { gate }: RequestRouter,
-  { identities, replication, tiers, settings, targets, records }: AdminServices,
+  { documents, identities, replication, tiers, settings, targets, records }: AdminServices,
 ): Pick<Services, 'admin' | 'asked'> {
   const { self, s3, served, isReadOnly, opened, locker, peers, workers, kms, clock, random, log, tracer, traffic } =
     node;
@@ -305,6 +306,7 @@ function openAdminApi(
     replication,
     authority,
     changes,
+    documents,
     identitySync,
     adoptRoot,
     sites,
@@ -361,7 +363,7 @@ async function openEndpoints(
     traffic,
   });
   const { consoleUrl, serverUrl } = settings.hasConsole ? publicUrls(environment) : {};
-  await provision?.(node, { documents, authority, s3, admin: admin.handler });
+  await provision?.(node, { documents, authority, changes, s3, admin: admin.handler });
   if (!isReadOnly) services.defer(await createDefaultBuckets(defaultBuckets(environment), store, log));
   const frontEnds = await openFrontEnds(fronts, node, { s3, store, authority, changes, certificate, front });
   const web = settings.hasConsole

@@ -103,7 +103,6 @@ export class S3Connection {
    * that, large uploads ask first.
    */
   #expectsContinue = false;
-  /** The Server header of the last response. */
   #server = '';
   #servedCount = 0;
 
@@ -116,6 +115,11 @@ export class S3Connection {
     this.#routes = new Routes(this.#endpoint, alias.path);
     this.#encryption = options.encryption;
     this.transport = transport ?? new Transport(options);
+  }
+
+  /** The Server header of the last response. */
+  get serverName(): string {
+    return this.#server;
   }
 
   /** The credentials in use. Those of a provider are empty until the first request or `refreshCredentials`. */

@@ -30,7 +30,7 @@ function canonicalJson(value: unknown): string {
   return texts.length === 0 ? '' : `(${texts.sort().join(', ')})`;
 }
 
-/** MinIO stores an address as its network, and reformats dates. */
+/** MinIO stores an address as its network, and a date in whole seconds. */
 function canonicalConditions(conditions: unknown): Json {
   const mapped = (members: unknown, convert: (value: unknown, name: string) => unknown): Json =>
     Object.fromEntries(Object.entries(members ?? {}).map(([name, value]) => [name, convert(value, name)]));
@@ -41,7 +41,7 @@ function canonicalConditions(conditions: unknown): Json {
         .map((text) => {
           if (operator.includes('IpAddress')) return networkOf(text);
           if (/Bool|Null/.test(operator)) return text.toLowerCase();
-          return operator.includes('Date') ? Date.parse(text) || text : text;
+          return operator.includes('Date') ? Math.floor(Date.parse(text) / 1000) || text : text;
         }),
     ),
   );
@@ -49,10 +49,15 @@ function canonicalConditions(conditions: unknown): Json {
 
 function networkOf(text: string): string {
   const [address = '', length = address.includes(':') ? '128' : '32'] = text.split('/');
-  if (URL.canParse(`http://[${address}]`)) return `${new URL(`http://[${address}]`).host}/${length}`;
-  const mask = (index: number): number => 0xff00 >> Math.min(Math.max(Number(length) - 8 * index, 0), 8);
-  return `${address
-    .split('.')
-    .map((octet, index) => Number(octet) & mask(index))
-    .join('.')}/${length}`;
+  const masked = (groups: readonly string[], radix: number, bits: number): string[] =>
+    groups.map((group, index) => {
+      const hostBits = bits - Math.min(Math.max(Number(length) - bits * index, 0), bits);
+      return ((parseInt(group, radix) >> hostBits) << hostBits).toString(radix);
+    });
+  if (!URL.canParse(`http://[${address}]`)) return `${masked(address.split('.'), 10, 8).join('.')}/${length}`;
+  const [head = [], tail = []] = new URL(`http://[${address}]`).host
+    .split('::')
+    .map((part) => part.match(/\w+/g) ?? []);
+  const zeros = Array<string>(8 - head.length - tail.length).fill('0');
+  return `${masked([...head, ...zeros, ...tail], 16, 16).join(':')}/${length}`;
 }

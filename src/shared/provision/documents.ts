@@ -21,8 +21,17 @@ export const tidied = (document: object): Json =>
   ) as Json;
 
 /** A server's policy in the form that the validator gives those of a file. */
-export const storedPolicy = (document: object, bucket?: string): Json =>
-  tidied(unlessStorageError(() => validatePolicy(document, bucket)) ?? document);
+export function storedPolicy(document: object, bucket?: string): Json {
+  const valid = unlessStorageError(() => validatePolicy(document, bucket)) ?? document;
+  // The values of conditions are text in a file.
+  return tidied(
+    JSON.parse(
+      JSON.stringify(valid, (_, value: unknown) =>
+        typeof value === 'number' || typeof value === 'boolean' ? String(value) : value,
+      ),
+    ) as Json,
+  );
+}
 
 export const statementsOf = (policy: Json = {}): Json[] => [policy['Statement'] ?? []].flat().filter(isRecord);
 

@@ -37,6 +37,12 @@ export async function makePlan(target: Target, file: ProvisioningFile, { prunes 
   const transition =
     current && new Transition(current, wantedIdentities(current, file, { prunes, nowMs: Date.now(), warnings }));
   if (transition) checkIdentityLockout(transition);
+  for (const section of ['policies', 'accessKeys'] as const)
+    for (const [name, { policy = {} }] of file.declared[section]) {
+      const obstacle =
+        transition?.changedFields(section, name).includes('policy') && (await support.obstacle('policy', policy));
+      if (obstacle) throw file.problem([section, name, 'policy'], obstacle);
+    }
   await checkBucketPolicies(target, bucketPolicies, current);
   const namedPolicies = transition ? policyUpdates(target.iam, transition) : [];
   const others = transition ? identitySteps(target.iam, transition) : [];

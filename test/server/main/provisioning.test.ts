@@ -18,14 +18,19 @@ function start(folder: string, file: object): Promise<RunningServer> {
   return startServer({ drives: [join(folder, 'drive')], apply: join(folder, 'file.json') });
 }
 
-it('applies only what is new in a file, and restores nothing that was revoked', async () => {
-  using folder = temporaryFolder('provisioning');
-  const restart = async (file: object, ...commands: string[]): Promise<Record<string, unknown>> => {
-    await using server = await start(String(folder), file);
+/** Starts with a file, runs commands, and returns the export. */
+const restarting =
+  (folder: string) =>
+  async (file: object, ...commands: string[]): Promise<Record<string, unknown>> => {
+    await using server = await start(folder, file);
     const alias = { MC_HOST_srv: server.url.replace('//', '//minioadmin:minioadmin@') };
     for (const command of commands) expect(await runMts(command.split(' '), alias)).toMatchObject({ code: 0 });
     return (await runMts(['export', '--json', 'srv'], alias)).objects[0]!;
   };
+
+it('applies only what is new in a file, and restores nothing that was revoked', async () => {
+  using folder = temporaryFolder('provisioning');
+  const restart = restarting(String(folder));
   const revoked = await restart(
     FIRST,
     'admin accesskey remove srv leaked',
@@ -44,6 +49,30 @@ it('applies only what is new in a file, and restores nothing that was revoked', 
 
   const third = await restart({ users: [user('ann')], accessKeys: [{ ...KEY, secretKey: 'renewed-secret' }] });
   expect(third).toMatchObject({ users: [{ policies: [] }, {}], accessKeys: [{ accessKey: 'leaked' }] });
+});
+
+it('gives a renewed user their groups, and leaves a removed one out of new entries', async () => {
+  using folder = temporaryFolder('provisioning');
+  const restart = restarting(String(folder));
+  const group = (name: string): object => ({ name, members: ['ann', 'bob'] });
+  await restart(
+    { users: [user('ann'), user('bob')], groups: [group('limited')] },
+    'admin user remove srv ann',
+    'admin user remove srv bob',
+  );
+  const users = [user('ann'), { ...user('bob'), secretKey: 'renewed-secret' }];
+  const state = await restart({ users, groups: [group('limited'), group('new')], accessKeys: [KEY] });
+  expect(state).toMatchObject({ users: [{ accessKey: 'bob' }], groups: [{ members: ['bob'] }, { members: ['bob'] }] });
+  expect(state).not.toHaveProperty('accessKeys');
+});
+
+it('does not apply a file again that mts apply has applied', async () => {
+  using folder = temporaryFolder('provisioning');
+  const [restart, path] = [restarting(String(folder)), join(String(folder), 'next.json')];
+  writeFileSync(path, JSON.stringify(FIRST));
+  const revoked = await restart({}, `apply srv ${path}`, 'admin user remove srv bob');
+  expect(await restart(FIRST)).toEqual(revoked);
+  expect((await restart({ ...FIRST, buckets: [{ name: 'more' }] }))['users']).toEqual(revoked['users']);
 });
 
 it('does not start with an invalid file, or with one that needs a confirmation', async () => {

@@ -74,7 +74,7 @@ it.each([
   ['Filter.Prefix: has no value', withRule('Filter: {Prefix: }, Expiration: {Days: 1}')],
   ['line 3: users[0].secretKey: the environment variable UNSET is not set', withSecret('$(env:UNSET)')],
   ['EMPTY is empty', withRule('Prefix: $(env:EMPTY), Expiration: {Days: 1}')],
-  ['write $(env:NAME)', withSecret('${APP_SECRET}')],
+  ...['${APP_SECRET}', 'pre-${APP:-x}', '$app_secret'].map((text) => ['write $(env:NAME)', withSecret(text)]),
   ['unknown reference', withSecret('a$(hunter22)')],
   ['8 to 1024 characters', withSecret('true')],
   ...['*', '!', '&', '#', '@', 'a: '].map((start) => ['quote text', withSecret(`${start}hunter22`)]),

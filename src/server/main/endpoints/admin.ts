@@ -33,6 +33,7 @@ interface AdminOptions extends Pick<
   | 'kms'
   | 'authority'
   | 'changes'
+  | 'documents'
   | 'authorities'
   | 'isIsolated'
   | 'region'
@@ -168,6 +169,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
       layout: serverLayout({ self: endpoint, cluster }, options.layout),
       authority: options.authority,
       changes: options.changes,
+      documents: options.documents,
       adoptRoot: options.adoptRoot,
       sites: options.sites,
       settings: options.settings,

@@ -1,20 +1,21 @@
 /** Applies the file of MTS_APPLY_FILE before the server reports ready. Only a server with such a file loads this. */
-import { errorMessage, isStorageError, plural, UsageError, whileHeld } from '../../../shared/base/index.js';
+import { errorMessage, isStorageError, plural, UsageError, whileHeld, type Log } from '../../../shared/base/index.js';
 import { isTransient } from '../../../shared/client/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { RequestHandler } from '../../../shared/net/index.js';
 import {
   applyPlan,
   connect,
+  HOLD_POLICY,
   makePlan,
   readIdentities,
   readProvisioningFile,
   type ProvisioningFile,
   type Target,
 } from '../../../shared/provision/index.js';
-import { isAdminPath } from '../../admin/index.js';
+import { appliedFilePath, isAdminPath } from '../../admin/index.js';
 import { loadLocalClient } from '../../batch/index.js';
-import type { Authority } from '../../iam/index.js';
+import type { Authority, Changes } from '../../iam/index.js';
 import { pauseUnless, StoppedError } from '../node/stopping.js';
 import type { SystemDocuments } from '../node/system-documents.js';
 import type { OpenNode, ServerConfig } from '../open-node.js';
@@ -36,6 +37,7 @@ const CALLER = {
 interface Tools {
   readonly documents: SystemDocuments;
   readonly authority: Authority;
+  readonly changes: Changes;
   readonly s3: RequestHandler;
   readonly admin: RequestHandler;
 }
@@ -62,7 +64,8 @@ export async function prepareProvisioning(
       );
     for (;;) {
       try {
-        return await new Provisioning(file, node, tools).run(checkRunning);
+        await new Provisioning(file, node, tools).run(checkRunning);
+        return void warnOfHolds(tools.changes, node.log);
       } catch (error) {
         if (error instanceof UsageError || error instanceof StoppedError) throw error;
         if (
@@ -78,6 +81,14 @@ export async function prepareProvisioning(
       }
     }
   };
+}
+
+/** A file that is skipped does not finish the interrupted run of another. Never rejects. */
+async function warnOfHolds(changes: Changes, log: Log): Promise<void> {
+  if ((await changes.directory().catch(() => undefined))?.policy(HOLD_POLICY) !== undefined)
+    log.error(
+      `another file is not completely applied, and users with the policy ${HOLD_POLICY} are denied; run "mts apply"`,
+    );
 }
 
 class Provisioning {
@@ -100,7 +111,11 @@ class Provisioning {
     await whileHeld(acquiring, async (lock) => {
       const record = await this.#read();
       if (this.#isApplied(record)) return;
-      const { authority, s3, admin } = this.tools;
+      const { documents, authority, s3, admin } = this.tools;
+      if ((await documents.readStored(appliedFilePath(this.#digests.whole))) !== undefined) {
+        this.node.log.info(`${this.file.name} is already applied, by "mts apply"`);
+        return documents.write(RECORD_PATH, RECORD.encode(this.#digests.addedTo(record)));
+      }
       const { localClient } = await loadLocalClient();
       const handler: RequestHandler = (request, response) =>
         (isAdminPath(request.url ?? '') ? admin : s3)(request, response);

@@ -1,7 +1,14 @@
 /** What a deployment has applied at startup. With it, a restart restores nothing that was revoked since. */
 import { createHmac } from 'node:crypto';
 import { storedDocument } from '../../../shared/encoding/index.js';
-import { SECTION_NAMES, unordered, type Declared, type Json, type Section } from '../../../shared/provision/index.js';
+import {
+  digestOf,
+  meaningOf,
+  SECTION_NAMES,
+  type Declared,
+  type Json,
+  type Section,
+} from '../../../shared/provision/index.js';
 
 export const RECORD_PATH = 'mts/provisioning.json';
 
@@ -24,7 +31,10 @@ export const RECORD = storedDocument<AppliedRecord>({
 /** The entries that the server has now. */
 export type Existing = Readonly<Record<Section, ReadonlyMap<string, Json>>>;
 
-/** The digests of a file. They depend on its meaning and its secrets, not on its layout. */
+/** The lists whose items name the entries of another section. */
+const NAME_LISTS = { users: 'members', policies: 'policies' } as const;
+
+/** The digests of a file and of its fields. */
 export class FileDigests {
   readonly #entries: Record<string, Fields> = {};
   readonly whole: string;
@@ -41,7 +51,7 @@ export class FileDigests {
             [value].flat().map((item) => this.#digest(field, item)),
           ]),
         );
-    this.whole = this.#digest('', this.#entries);
+    this.whole = digestOf(declared);
   }
 
   /** The record once the file is applied. */
@@ -52,7 +62,7 @@ export class FileDigests {
 
   /**
    * Forgets the removed entries that the file creates again: an account with a new secret key, or anything else with a
-   * changed field. They are then applied completely.
+   * changed field. They are then applied completely, with their places in lists: a group may be what restricts a user.
    */
   withoutRenewed({ files, entries }: AppliedRecord, existing: Existing): AppliedRecord {
     const renewed = new Set(
@@ -66,7 +76,26 @@ export class FileDigests {
         }),
       ),
     );
-    return { files, entries: Object.fromEntries(Object.entries(entries).filter(([id]) => !renewed.has(id))) };
+    const items = new Set(
+      (['users', 'policies'] as const).flatMap((section) =>
+        [...this.declared[section].keys()]
+          .filter((name) => renewed.has(`${section}/${name}`))
+          .map((name) => `${NAME_LISTS[section]} ${this.#digest('', name)}`),
+      ),
+    );
+    const withoutItems = (fields: Fields): Fields =>
+      Object.fromEntries(
+        Object.entries(fields).map(([field, digests]) => [
+          field,
+          digests.filter((digest) => !items.has(`${field} ${digest}`)),
+        ]),
+      );
+    return {
+      files,
+      entries: Object.fromEntries(
+        Object.entries(entries).flatMap(([id, fields]) => (renewed.has(id) ? [] : [[id, withoutItems(fields)]])),
+      ),
+    };
   }
 
   /** The part of the file that was not applied before. */
@@ -87,7 +116,24 @@ export class FileDigests {
       }
       return [section, remaining];
     });
-    return Object.fromEntries(sections) as Declared;
+    return this.#withValidReferences(Object.fromEntries(sections) as Declared);
+  }
+
+  /** New entries do not bring a removed user back. A removed policy returns for its new holders, whom it may restrict. */
+  #withValidReferences(part: Declared): Declared {
+    const isPresent = (user = ''): boolean => part.users.has(user) || !this.declared.users.has(user);
+    const attached = new Set([...part.users.values(), ...part.groups.values()].flatMap(({ policies }) => policies));
+    return {
+      ...part,
+      policies: new Map([...[...this.declared.policies].filter(([name]) => attached.has(name)), ...part.policies]),
+      groups: new Map(
+        [...part.groups].map(([name, group]) => [
+          name,
+          { ...group, ...(group.members && { members: group.members.filter((user) => isPresent(user)) }) },
+        ]),
+      ),
+      accessKeys: new Map([...part.accessKeys].filter(([, { user }]) => isPresent(user))),
+    };
   }
 
   /** In a list, only the items that the file adds or drops change. An item that was added by hand may be a Deny. */
@@ -110,8 +156,6 @@ export class FileDigests {
   }
 
   #digest(field: string, value: unknown): string {
-    // The first matching CORS or routing rule applies, so their order has a meaning.
-    const text = field === 'cors' || field === 'website' ? JSON.stringify(value) : unordered(value);
-    return createHmac('sha256', this.salt).update(text).digest('base64url').slice(0, 22);
+    return createHmac('sha256', this.salt).update(meaningOf(field, value)).digest('base64url').slice(0, 22);
   }
 }

@@ -2,12 +2,16 @@
 import { getOrInsert } from '../../base/index.js';
 import { lifecycleDocument } from '../../bucket/index.js';
 import { isS3Error, loadTiers, minioRelease, unknownLifecycleElement, type ServerInfo } from '../../client/index.js';
+import { statementsOf } from '../documents.js';
 import type { Target } from '../target.js';
 import { isEmpty, type Entries, type Json, type SettingName } from '../types.js';
 import { lifecycleRules } from './risks.js';
 import { rulesOf } from './settings.js';
 
 const ABORT = 'AbortIncompleteMultipartUpload';
+
+/** MinIO RELEASE.2025-01-20 stores a statement without `Action`, and can then neither export its identities nor load them. */
+const NOT_ACTION_SINCE = '2025-10-15';
 
 export class Support {
   readonly warnings = new Set<string>();
@@ -36,7 +40,7 @@ export class Support {
   }
 
   /** Why the server cannot take a setting. @param current undefined for a new bucket */
-  async obstacle(name: SettingName, wanted: Json, current: Json | undefined): Promise<string | false> {
+  async obstacle(name: SettingName, wanted: Json, current?: Json): Promise<string | false> {
     if (isEmpty(wanted)) return false;
     if (name === 'cors' || name === 'website') return (await this.#isMinio()) && 'MinIO does not support this setting';
     if (name === 'objectLock')
@@ -46,9 +50,23 @@ export class Support {
         (await this.#isMinio()) &&
         'MinIO can enable object lock only for a new bucket'
       );
+    if (name === 'policy') return this.#policyObstacle(wanted);
     if (name === 'encryption') return this.#missingKey(wanted);
     if (name === 'notifications') return this.#missingTarget(wanted);
     return name === 'lifecycle' && this.#lifecycleObstacle(wanted);
+  }
+
+  async #policyObstacle(wanted: Json): Promise<string | false> {
+    if (statementsOf(wanted).every((statement) => 'Action' in statement)) return false;
+    const release = (await this.#release()) ?? NOT_ACTION_SINCE;
+    return (
+      release < NOT_ACTION_SINCE &&
+      `NotAction is not safe to store on MinIO before RELEASE.${NOT_ACTION_SINCE}; use Action`
+    );
+  }
+
+  #release(): Promise<string | undefined> {
+    return this.#ask('release', () => minioRelease(this.target.s3));
   }
 
   async #missingKey(wanted: Json): Promise<string | false> {
@@ -82,9 +100,7 @@ export class Support {
   async #lifecycleObstacle(wanted: Json): Promise<string | false> {
     const { s3 } = this.target;
     const rules = lifecycleRules(wanted);
-    const unknown = await unknownLifecycleElement(lifecycleDocument({ rules }), () =>
-      this.#ask('release', () => minioRelease(s3)),
-    );
+    const unknown = await unknownLifecycleElement(lifecycleDocument({ rules }), () => this.#release());
     if (unknown !== undefined) return `${unknown.element} needs MinIO RELEASE.${unknown.since} or later`;
     for (const { tier } of rules.flatMap((rule) => [...rule.transitions, ...rule.noncurrentTransitions])) {
       const tiers = await this.#ask('tiers', async () => new (await loadTiers()).TierCalls(s3).list());

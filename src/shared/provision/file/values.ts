@@ -11,7 +11,7 @@ import type { References } from './references.js';
 export const YAML_LIMITS = { tokens: 500_000, aliases: 100_000 };
 
 /** A variable in the syntax of shells, Compose and Helm would become a password that anyone can read in the file. */
-const FOREIGN_VARIABLE = /^(?:\$\{\w+(?::?[-?][^}]*)?\}|\$[A-Z][A-Z\d_]*|\$?\{\{.*\}\})$/;
+const FOREIGN_VARIABLE = /\$\{\w+(?:\}|:?[-?])|^(?:\$[A-Z][A-Z\d]*|\$[A-Za-z\d]+_\w*|\$?\{\{.*\}\})$/;
 
 /** Throws SchemaError. Whatever does not fit the schema is left to the validator. */
 export async function resolveValue(

@@ -60,6 +60,9 @@ export function checkIdentityLockout(transition: Transition): void {
     const field = transition.changedFields(section, name).find((one) => one === 'secretKey' || one === 'status');
     if (field !== undefined) refuse(caller, `the ${field} of ${name} would change`);
   }
+  const [oldEnd = '', end = ''] = [current, wanted].map((state) => state.accessKeys.get(accessKey)?.expiration);
+  // `never` sorts after every time.
+  if (end < oldEnd) refuse(caller, 'the key would expire earlier');
   const ofKey = ({ accessKeys }: IdentityState): readonly Json[] => {
     const { policy = {} } = accessKeys.get(accessKey) ?? {};
     return isEmpty(policy) ? UNRESTRICTED : statementsOf(policy);
@@ -78,6 +81,15 @@ export function checkIdentityLockout(transition: Transition): void {
   if (!isAtomic) compare(statements(current, before), statements(wanted, stable), ' during the change');
 }
 
+/** A client does not know the address and time that the server will see, so such a condition may hold. */
+function withoutUnknownConditions({ Condition = {}, ...statement }: Json): Json {
+  const known = Object.entries(Condition as Readonly<Record<string, Json>>).flatMap(([operator, keys]) => {
+    const left = Object.entries(keys).filter(([key]) => !/:(?:SourceIp|CurrentTime|EpochTime|UserAgent)$/i.test(key));
+    return left.length > 0 ? [[operator, Object.fromEntries(left)] as const] : [];
+  });
+  return known.length > 0 ? { ...statement, Condition: Object.fromEntries(known) } : statement;
+}
+
 /** mts applies the denials of a bucket policy to everyone but the root user. Throws UsageError. */
 export function checkBucketLockout(
   { accessKeys, caller }: Pick<ServerIdentities, 'accessKeys' | 'caller'>,
@@ -91,7 +103,9 @@ export function checkBucketLockout(
     userid: [caller.user],
   };
   const names = { exact: [caller.user, caller.accessKey], ofDirectory: [caller.user.toLowerCase()] };
-  const denials = parseBucketDenials({ Statement: notAmong(denialsOf(after), denialsOf(before)) });
+  const denials = parseBucketDenials({
+    Statement: notAmong(denialsOf(after), denialsOf(before)).map(withoutUnknownConditions),
+  });
   const action = BUCKET_ACTIONS.find((one) =>
     denialByBucket(denials, names, { action: one, bucket, key: '', conditionValues: (name) => values[name] }),
   );

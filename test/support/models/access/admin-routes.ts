@@ -43,7 +43,7 @@ const TABLE = `
   ListServiceAccounts: GET list-service-accounts?user=bob
   ListTemporaryAccounts: GET temporary-account-info
   ExportIAM: GET export-iam
-  ImportIAM: PUT import-iam, PUT import-iam-v2
+  ImportIAM: PUT mts/applied-file, PUT import-iam, PUT import-iam-v2
   ExportBucketMetadata: GET export-bucket-metadata
   ImportBucketMetadata: PUT import-bucket-metadata
   StartBatchJob: POST start-job, POST mts/batch-dry-run
