@@ -31,7 +31,7 @@ import { Random } from '../support/transfers/random.js';
 import { MINIO } from './servers.js';
 
 const SEED = process.env['MTS_TEST_SEED'];
-const ROUNDS = SEED === undefined ? scaled(4, 40) : 25;
+const ROUNDS = SEED === undefined ? scaled(2, 40) : 25;
 
 /** Passes one request at a time, and calls `afterWrite` before the client gets the response to a write. */
 async function pausingProxy(

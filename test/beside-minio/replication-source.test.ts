@@ -17,7 +17,7 @@ const ENV = {
   MINIO_KMS_SECRET_KEY: `main:${Buffer.alloc(32, 1).toString('base64')}`,
 };
 
-it('rules and pending work continue from MinIO to mts and back, and mc manages them', async () => {
+it('rules and pending work continue from MinIO to mts and back, and mc manages them', { tags: ['soak'] }, async () => {
   using folder = temporaryFolder('replication-source');
   const root = folder.toString();
   const port = await reservePort();

@@ -267,10 +267,10 @@ async function follow(title: string, parity: number, diskMib: number): Promise<v
 
 for (const [title, parity, tags] of [
   ['One drive to four', 2, []],
-  ['Three machines to two', 4, []],
+  ['Three machines to two', 4, ['soak']],
   ['Four drives to six', 3, ['soak']],
   ['Six drives to four', 2, ['soak']],
-  ['One machine to four', 2, ['soak']],
+  ['One machine to four', 2, []],
 ] as const)
   it(
     `${title}: all data stays, for MinIO too, and survives the promised failures`,

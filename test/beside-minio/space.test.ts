@@ -26,6 +26,7 @@ const used = (drives: readonly string[]): { bytes: number; inodes: number } =>
 
 it.each(sampled<FileSystem>(['ext4'], ['xfs']))(
   'explains and reclaims the space that MinIO left on %s',
+  { tags: ['soak'] },
   async (type) => {
     const root = temporaryFolder('space');
     const disks: LoopDrive[] = [];

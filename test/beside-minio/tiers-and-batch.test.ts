@@ -112,66 +112,70 @@ async function isSettled(): Promise<boolean> {
   return local.every(({ storageClass }) => storageClass === 'COLD') && onTier.length === local.length;
 }
 
-it('transitions and restores across a kill, and leaves no orphan on the tier', { timeout: 240_000 }, async () => {
-  const location = ['--endpoint', link.url, '--bucket', 'archive', '--prefix', 'site/'];
-  await mc(
-    'ilm',
-    'tier',
-    'add',
-    'minio',
-    'hot',
-    'COLD',
-    ...location,
-    '--access-key',
-    ACCESS_KEY,
-    '--secret-key',
-    SECRET_KEY,
-  );
-  await mc('ilm', 'tier', 'check', 'hot', 'COLD');
-  expect(JSON.stringify(await mc('ilm', 'tier', 'ls', 'hot'))).toMatch(/"SecretKey":"REDACTED"/);
-  await versionedBucket(s3, 'tiered');
-  const current = ['--transition-days', '0', '--transition-tier', 'COLD'];
-  await mc(
-    'ilm',
-    'rule',
-    'add',
-    'hot/tiered',
-    ...current,
-    '--noncurrent-transition-days',
-    '1',
-    '--noncurrent-transition-tier',
-    'COLD',
-  );
-  for (const [key, bytes, headers] of SAMPLES) await put('tiered', key, bytes, headers);
-  await expect.poll(isSettled, SOON).toBe(true);
+it(
+  'transitions and restores across a kill, and leaves no orphan on the tier',
+  { tags: ['soak'], timeout: 240_000 },
+  async () => {
+    const location = ['--endpoint', link.url, '--bucket', 'archive', '--prefix', 'site/'];
+    await mc(
+      'ilm',
+      'tier',
+      'add',
+      'minio',
+      'hot',
+      'COLD',
+      ...location,
+      '--access-key',
+      ACCESS_KEY,
+      '--secret-key',
+      SECRET_KEY,
+    );
+    await mc('ilm', 'tier', 'check', 'hot', 'COLD');
+    expect(JSON.stringify(await mc('ilm', 'tier', 'ls', 'hot'))).toMatch(/"SecretKey":"REDACTED"/);
+    await versionedBucket(s3, 'tiered');
+    const current = ['--transition-days', '0', '--transition-tier', 'COLD'];
+    await mc(
+      'ilm',
+      'rule',
+      'add',
+      'hot/tiered',
+      ...current,
+      '--noncurrent-transition-days',
+      '1',
+      '--noncurrent-transition-tier',
+      'COLD',
+    );
+    for (const [key, bytes, headers] of SAMPLES) await put('tiered', key, bytes, headers);
+    await expect.poll(isSettled, SOON).toBe(true);
 
-  // The tier has stored an upload, and is sending a restore, when the server dies.
-  const hold = link.hold(
-    ({ method, url = '' }) => method === 'PUT' || (method === 'GET' && !url.includes('list-type')),
-  );
-  const body = Buffer.from('<RestoreRequest><Days>3000</Days></RestoreRequest>');
-  (await s3.request({ method: 'POST', bucket: 'tiered', key: 'secret', query: { restore: '' }, body })).body.resume();
-  await put('tiered', 'small', content(200));
-  await killedUnderWrites('tiered', () => expect.poll(hold.count, SOON).toBeGreaterThanOrEqual(3));
-  hold.release();
-  await expect.poll(() => restoreOf('secret'), SOON).toMatch(/ongoing-request="false"/);
-  await expect.poll(isSettled, SOON).toBe(true);
+    // The tier has stored an upload, and is sending a restore, when the server dies.
+    const hold = link.hold(
+      ({ method, url = '' }) => method === 'PUT' || (method === 'GET' && !url.includes('list-type')),
+    );
+    const body = Buffer.from('<RestoreRequest><Days>3000</Days></RestoreRequest>');
+    (await s3.request({ method: 'POST', bucket: 'tiered', key: 'secret', query: { restore: '' }, body })).body.resume();
+    await put('tiered', 'small', content(200));
+    await killedUnderWrites('tiered', () => expect.poll(hold.count, SOON).toBeGreaterThanOrEqual(3));
+    hold.release();
+    await expect.poll(() => restoreOf('secret'), SOON).toMatch(/ongoing-request="false"/);
+    await expect.poll(isSettled, SOON).toBe(true);
 
-  expect(await mc('ilm', 'restore', '--days', '3000', 'hot/tiered/words.txt')).toEqual([
-    { status: 'success', restored: 1 },
-  ]);
-  const brief = Buffer.from('<RestoreRequest><Days>1</Days></RestoreRequest>');
-  (
-    await s3.request({ method: 'POST', bucket: 'tiered', key: 'large', query: { restore: '' }, body: brief })
-  ).body.resume();
-  await expect.poll(() => restoreOf('large'), SOON).toBeUndefined();
-  const versions = (await versionsIn(s3, 'tiered')).length;
-  await expect
-    .poll(async () => (await mc('ilm', 'tier', 'info', 'hot'))[0]?.['tiers'], { ...SOON, interval: 1000 })
-    .toMatchObject([{ Name: 'STANDARD' }, { Name: 'COLD', Stats: { numVersions: versions } }]);
-  await expectEverything();
-  expect(hot.output).not.toContain(SECRET_KEY);
-});
+    expect(await mc('ilm', 'restore', '--days', '3000', 'hot/tiered/words.txt')).toEqual([
+      { status: 'success', restored: 1 },
+    ]);
+    const brief = Buffer.from('<RestoreRequest><Days>1</Days></RestoreRequest>');
+    (
+      await s3.request({ method: 'POST', bucket: 'tiered', key: 'large', query: { restore: '' }, body: brief })
+    ).body.resume();
+    await expect.poll(() => restoreOf('large'), SOON).toBeUndefined();
+    const versions = (await versionsIn(s3, 'tiered')).length;
+    await expect
+      .poll(async () => (await mc('ilm', 'tier', 'info', 'hot'))[0]?.['tiers'], { ...SOON, interval: 1000 })
+      .toMatchObject([{ Name: 'STANDARD' }, { Name: 'COLD', Stats: { numVersions: versions } }]);
+    await expectEverything();
+    expect(hot.output).not.toContain(SECRET_KEY);
+  },
+);
 
 it('finishes each type of batch job across a kill', { timeout: 240_000, tags: ['soak'] }, async () => {
   await Promise.all([

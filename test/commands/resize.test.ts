@@ -8,6 +8,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { startServer, type RunningServer } from '../../src/server/main/index.js';
 import { runMts } from '../support/clients/mts.js';
 import { temporaryFolder } from '../support/folders.js';
+import { sampled } from '../support/soak.js';
 import { until } from '../support/wait.js';
 
 const Bucket = 'bucket';
@@ -133,25 +134,28 @@ it('refuses drives that the server could not use', async () => {
   expect(await resize(at('new'))).toMatch(/^1 .*mts convert/s);
 });
 
-it.each(['old', 'old{1...2}'])('damaged versions on %s stop the move until their loss is acknowledged', async (old) => {
-  await restart(at(old));
-  await s3.createBucket({ Bucket });
-  for (const key of ['bitrot', 'intact', 'metadata', 'missing']) await put(key, 'x'.repeat(200_000));
-  await put('inline', 'x'.repeat(1000));
-  await server!.close();
-  for (const name of readdirSync(root.toString(), { recursive: true, encoding: 'utf8' })) {
-    if (/missing.*part/.test(name)) rmSync(at(name));
-    if (/metadata\/xl/.test(name) && !name.includes('.minio.sys')) writeFileSync(at(name), 'damaged');
-    if (/bitrot.*part|inline\/xl/.test(name))
-      writeFileSync(at(name), readFileSync(at(name), 'latin1').replace('xxxxxx', 'yyyyyy'), 'latin1');
-  }
-  const wanted = at('new{1...2}');
-  await restart(at(old), 'resize-to', wanted);
-  expect(await moveTo(wanted)).toMatch(/^1 .*bitrot.*--acknowledge/s);
-  const listed = await cluster('losses', 'srv');
-  for (const key of ['bitrot', 'inline', 'metadata', 'missing']) expect(listed).toContain(`${Bucket}/${key}`);
-  expect(await cluster('losses', '--acknowledge', '--yes', 'srv')).toMatch(/^0 /);
-  expect(await moveTo(wanted)).toContain('All data has moved');
-  await restart(wanted);
-  expect(await keys()).toEqual(['intact']);
-});
+it.each(sampled(['old'], ['old{1...2}']))(
+  'damaged versions on %s stop the move until their loss is acknowledged',
+  async (old) => {
+    await restart(at(old));
+    await s3.createBucket({ Bucket });
+    for (const key of ['bitrot', 'intact', 'metadata', 'missing']) await put(key, 'x'.repeat(200_000));
+    await put('inline', 'x'.repeat(1000));
+    await server!.close();
+    for (const name of readdirSync(root.toString(), { recursive: true, encoding: 'utf8' })) {
+      if (/missing.*part/.test(name)) rmSync(at(name));
+      if (/metadata\/xl/.test(name) && !name.includes('.minio.sys')) writeFileSync(at(name), 'damaged');
+      if (/bitrot.*part|inline\/xl/.test(name))
+        writeFileSync(at(name), readFileSync(at(name), 'latin1').replace('xxxxxx', 'yyyyyy'), 'latin1');
+    }
+    const wanted = at('new{1...2}');
+    await restart(at(old), 'resize-to', wanted);
+    expect(await moveTo(wanted)).toMatch(/^1 .*bitrot.*--acknowledge/s);
+    const listed = await cluster('losses', 'srv');
+    for (const key of ['bitrot', 'inline', 'metadata', 'missing']) expect(listed).toContain(`${Bucket}/${key}`);
+    expect(await cluster('losses', '--acknowledge', '--yes', 'srv')).toMatch(/^0 /);
+    expect(await moveTo(wanted)).toContain('All data has moved');
+    await restart(wanted);
+    expect(await keys()).toEqual(['intact']);
+  },
+);

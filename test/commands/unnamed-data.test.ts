@@ -126,7 +126,7 @@ it('keeps the delete marker of a version that cannot be removed', async () => {
   expect((await s3.listVersions('locked')).entries.map(({ key }) => key)).toEqual(['ON', 'ON']);
 });
 
-it('removes the versions and markers of more than one page', async () => {
+it('removes the versions and markers of more than one page', { tags: ['soak'] }, async () => {
   const { s3 } = harness;
   await s3.createBucket('many');
   await s3.setVersioning('many', 'Enabled');

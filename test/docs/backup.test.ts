@@ -27,7 +27,7 @@ async function backUp(run: GuideRun, flags: readonly string[] = []): Promise<[lo
   return [local, next];
 }
 
-it('a restore brings everything back, and its check notices each kind of loss', async () => {
+it('a restore brings everything back, and its check notices each kind of loss', { tags: ['soak'] }, async () => {
   await using run = new GuideRun();
   const [local, next] = await backUp(run);
   await run.follow([restore, check]);

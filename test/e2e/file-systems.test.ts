@@ -103,18 +103,22 @@ async function followModel(server: ServerProcess, beforeRound?: (round: number) 
   for (const [key, body] of model) expect((await send(server, 'GET', `/files/${key}`)).body === body, key).toBe(true);
 }
 
-it('lists every object on mergerfs while the fuller disk changes, and doctor names it', async () => {
-  const fill = mountPool('pool');
-  await using server = await serve('pool/drive');
-  await followModel(server, (round) => fill((round + 1) % 2));
-  expect((await findingsOf(server)).map(lineOf)).toContainEqual(
-    expect.stringMatching(/^warning file-system .*fuse\.mergerfs/),
-  );
-  for (const target of ['srv', at('pool/drive')])
-    expect(featureRows(await mtsOn(server, ['doctor', '--migration', '--json', target]))).toContain(
-      `differs file system fuse.mergerfs: ${at('pool/drive')}`,
+it(
+  'lists every object on mergerfs while the fuller disk changes, and doctor names it',
+  { tags: ['soak'] },
+  async () => {
+    const fill = mountPool('pool');
+    await using server = await serve('pool/drive');
+    await followModel(server, (round) => fill((round + 1) % 2));
+    expect((await findingsOf(server)).map(lineOf)).toContainEqual(
+      expect.stringMatching(/^warning file-system .*fuse\.mergerfs/),
     );
-});
+    for (const target of ['srv', at('pool/drive')])
+      expect(featureRows(await mtsOn(server, ['doctor', '--migration', '--json', target]))).toContain(
+        `differs file system fuse.mergerfs: ${at('pool/drive')}`,
+      );
+  },
+);
 
 it('heals a corrupted part that is on another disk of the pool than its replacement', async () => {
   const fill = mountPool('pool');

@@ -55,7 +55,7 @@ const SERVED_IN_SOAK = [
   'life-xl6',
   '2025-xl4',
 ];
-const HEALED_IN_CI = ['2017-xl4', '2025-xl4'];
+const HEALED_IN_CI = ['2017-xl4'];
 
 async function expectUploads(s3: S3Client, { manifest }: Fixture): Promise<void> {
   for (const [name, { unfinishedUploads = [] }] of Object.entries(manifest.buckets)) {

@@ -63,7 +63,7 @@ function partsNoted(drive: string, bucket: string, key: string): number {
 const PHOTOS: Readonly<Record<string, string>> = { '2017-fs': 'lsdgys-photos', '2020-fs': 'pklcja-photos' };
 
 for (const name of ['2017-fs', '2020-fs', 'life-fs'])
-  describe(`the drive of ${name}`, { tags: name === 'life-fs' ? ['soak'] : [] }, () => {
+  describe(`the drive of ${name}`, { tags: name === '2020-fs' ? [] : ['soak'] }, () => {
     it('is served as its manifest describes, without changes to its content or timestamps', async () => {
       using folder = temporaryFolder(name);
       const fixture = unpackFixture(name, folder.toString());

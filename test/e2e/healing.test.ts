@@ -65,39 +65,43 @@ describe('a server that is killed repeatedly', () => {
     expect(readdirSync(join(drives[SLOT]!, '.minio.sys/tmp'))).toEqual([]);
   });
 
-  it('heals the missed writes of a drive within 30 seconds of its return, without a read', async () => {
-    using root = temporaryFolder('healing');
-    const drives = drivesIn(String(root));
-    await using server = await ServerProcess.start(drives, { MINIO_CI_CD: '1' });
-    const s3 = clientOf(server);
-    await s3.send(new CreateBucketCommand({ Bucket: BUCKET }));
-    for (const key of ['kept', 'overwritten', 'deleted']) await put(s3, key, 300_000);
-    // Damage might be evidence of another disk: the drive is left out until the file is right again.
-    const format = join(drives[SLOT]!, '.minio.sys/format.json');
-    const identity = readFileSync(format);
-    writeFileSync(format, '{}');
-    await until(() => /d2 went offline/.test(server.output), 'the drive is left out');
-    await put(s3, 'overwritten', 400_000);
-    await put(s3, 'new', 2000);
-    await s3.send(new DeleteObjectCommand({ Bucket: BUCKET, Key: 'deleted' }));
-    await server.end('SIGKILL');
+  it(
+    'heals the missed writes of a drive within 30 seconds of its return, without a read',
+    { tags: ['soak'] },
+    async () => {
+      using root = temporaryFolder('healing');
+      const drives = drivesIn(String(root));
+      await using server = await ServerProcess.start(drives, { MINIO_CI_CD: '1' });
+      const s3 = clientOf(server);
+      await s3.send(new CreateBucketCommand({ Bucket: BUCKET }));
+      for (const key of ['kept', 'overwritten', 'deleted']) await put(s3, key, 300_000);
+      // Damage might be evidence of another disk: the drive is left out until the file is right again.
+      const format = join(drives[SLOT]!, '.minio.sys/format.json');
+      const identity = readFileSync(format);
+      writeFileSync(format, '{}');
+      await until(() => /d2 went offline/.test(server.output), 'the drive is left out');
+      await put(s3, 'overwritten', 400_000);
+      await put(s3, 'new', 2000);
+      await s3.send(new DeleteObjectCommand({ Bucket: BUCKET, Key: 'deleted' }));
+      await server.end('SIGKILL');
 
-    await server.start();
-    await put(s3, 'newer', 900_000);
-    await server.end('SIGKILL');
-    await server.start();
-    writeFileSync(format, identity);
-    const others = (): string[] => readdirSync(join(drives[0]!, BUCKET)).sort();
-    const own = (): string[] => readdirSync(join(drives[SLOT]!, BUCKET)).sort();
-    await until(
-      () => JSON.stringify(own()) === JSON.stringify(others()),
-      'the drive has the same objects as the others',
-    );
-    expect(own()).toEqual(['kept', 'new', 'newer', 'overwritten']);
-    const missed = join(drives[0]!, '.minio.sys/mts/missed', String(SLOT));
-    await until(() => readdirSync(missed).length === 0, 'nothing is noted any more');
-    await server.end();
-    const names = (drive: string): string[] => [...lasting(drive).keys()].filter((name) => name.startsWith(BUCKET));
-    expect(names(drives[SLOT]!)).toEqual(names(drives[0]!));
-  });
+      await server.start();
+      await put(s3, 'newer', 900_000);
+      await server.end('SIGKILL');
+      await server.start();
+      writeFileSync(format, identity);
+      const others = (): string[] => readdirSync(join(drives[0]!, BUCKET)).sort();
+      const own = (): string[] => readdirSync(join(drives[SLOT]!, BUCKET)).sort();
+      await until(
+        () => JSON.stringify(own()) === JSON.stringify(others()),
+        'the drive has the same objects as the others',
+      );
+      expect(own()).toEqual(['kept', 'new', 'newer', 'overwritten']);
+      const missed = join(drives[0]!, '.minio.sys/mts/missed', String(SLOT));
+      await until(() => readdirSync(missed).length === 0, 'nothing is noted any more');
+      await server.end();
+      const names = (drive: string): string[] => [...lasting(drive).keys()].filter((name) => name.startsWith(BUCKET));
+      expect(names(drives[SLOT]!)).toEqual(names(drives[0]!));
+    },
+  );
 });

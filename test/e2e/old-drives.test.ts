@@ -32,6 +32,7 @@ import { startServer } from '../../src/server/main/index.js';
 import { ofFixture, unpackFixture, type Fixture } from '../support/fixtures/fixture.js';
 import { snapshotOf } from '../support/fixtures/snapshot.js';
 import { temporaryFolder } from '../support/folders.js';
+import { sampled } from '../support/soak.js';
 
 async function serve(fixture: Fixture, readOnly = false): Promise<{ readonly s3: S3Client } & AsyncDisposable> {
   const { accessKey, secretKey } = fixture.manifest.credentials;
@@ -159,123 +160,135 @@ for (const name of ['2017-xl4', '2018-xl4', '2020-xl4'])
         .toEqual(fixture.drives.map(() => false));
     });
 
-    it('complete an unfinished upload after a restart, verifying and rewriting its old parts', async () => {
-      using folder = temporaryFolder(name);
-      const fixture = unpackFixture(name, folder.toString());
-      const { key: Key, uploadId: UploadId } = fixture.manifest.buckets[Bucket]!.unfinishedUploads![0]!;
-      const second = Buffer.alloc(1_234_567, 'second');
-      const partsOf = async (s3: S3Client): Promise<{ PartNumber: number; ETag: string }[]> =>
-        (await s3.send(new ListPartsCommand({ Bucket, Key, UploadId }))).Parts!.map(({ PartNumber, ETag }) => ({
-          PartNumber: PartNumber!,
-          ETag: ETag!,
-        }));
-      const uploadsOf = async (s3: S3Client): Promise<(string | undefined)[]> =>
-        ((await s3.send(new ListMultipartUploadsCommand({ Bucket, Prefix: Key }))).Uploads ?? []).map(
-          (upload) => upload.UploadId,
-        );
-      const [first] = readdirSync(join(fixture.drives[0]!, '.minio.sys/multipart'), {
-        recursive: true,
-        encoding: 'utf8',
-      }).filter((path) => path.endsWith('part.1'));
-      const damage = (drive: number): void => {
-        const file = join(fixture.drives[drive]!, '.minio.sys/multipart', first!);
-        const bytes = readFileSync(file);
-        bytes[bytes.length - 9]! ^= 1;
-        writeFileSync(file, bytes);
-      };
-      damage(0);
-      {
+    it(
+      'complete an unfinished upload after a restart, verifying and rewriting its old parts',
+      { tags: ['soak'] },
+      async () => {
+        using folder = temporaryFolder(name);
+        const fixture = unpackFixture(name, folder.toString());
+        const { key: Key, uploadId: UploadId } = fixture.manifest.buckets[Bucket]!.unfinishedUploads![0]!;
+        const second = Buffer.alloc(1_234_567, 'second');
+        const partsOf = async (s3: S3Client): Promise<{ PartNumber: number; ETag: string }[]> =>
+          (await s3.send(new ListPartsCommand({ Bucket, Key, UploadId }))).Parts!.map(({ PartNumber, ETag }) => ({
+            PartNumber: PartNumber!,
+            ETag: ETag!,
+          }));
+        const uploadsOf = async (s3: S3Client): Promise<(string | undefined)[]> =>
+          ((await s3.send(new ListMultipartUploadsCommand({ Bucket, Prefix: Key }))).Uploads ?? []).map(
+            (upload) => upload.UploadId,
+          );
+        const [first] = readdirSync(join(fixture.drives[0]!, '.minio.sys/multipart'), {
+          recursive: true,
+          encoding: 'utf8',
+        }).filter((path) => path.endsWith('part.1'));
+        const damage = (drive: number): void => {
+          const file = join(fixture.drives[drive]!, '.minio.sys/multipart', first!);
+          const bytes = readFileSync(file);
+          bytes[bytes.length - 9]! ^= 1;
+          writeFileSync(file, bytes);
+        };
+        damage(0);
+        {
+          await using served = await serve(fixture);
+          await served.s3.send(
+            new PutBucketVersioningCommand({ Bucket, VersioningConfiguration: { Status: 'Enabled' } }),
+          );
+          await served.s3.send(new UploadPartCommand({ Bucket, Key, UploadId, PartNumber: 2, Body: second }));
+          expect(await uploadsOf(served.s3)).toEqual([UploadId]);
+        }
         await using served = await serve(fixture);
-        await served.s3.send(
-          new PutBucketVersioningCommand({ Bucket, VersioningConfiguration: { Status: 'Enabled' } }),
-        );
-        await served.s3.send(new UploadPartCommand({ Bucket, Key, UploadId, PartNumber: 2, Body: second }));
-        expect(await uploadsOf(served.s3)).toEqual([UploadId]);
-      }
-      await using served = await serve(fixture);
-      const { s3 } = served;
-      const Parts = await partsOf(s3);
-      expect(Parts.map(({ PartNumber }) => PartNumber)).toEqual([1, 2]);
-      for (const drive of [1, 2]) damage(drive);
-      const complete = (): Promise<CompleteMultipartUploadCommandOutput> =>
-        s3.send(new CompleteMultipartUploadCommand({ Bucket, Key, UploadId, MultipartUpload: { Parts } }));
-      // Three of four drives damaged: part 1 is lost, and only then refused.
-      await expect(complete()).rejects.toThrow(/part/i);
-      expect(await partsOf(s3)).toEqual(Parts);
-      for (const drive of [1, 2]) damage(drive);
-      const { ETag, VersionId } = await complete();
-      expect(VersionId).toMatch(/-/);
-      const bytes = await bytesOf(s3, Bucket, Key);
-      const md5 = (part: Buffer): string => createHash('md5').update(part).digest('hex');
-      expect(`"${md5(bytes.subarray(0, -second.length))}"`).toBe(Parts[0]!.ETag);
-      expect(bytes.subarray(-second.length).equals(second)).toBe(true);
-      expect(ETag).toBe(`"${md5(Buffer.concat(Parts.map((part) => Buffer.from(part.ETag.slice(1, -1), 'hex'))))}-2"`);
-      expect((await complete()).ETag).toBe(ETag);
-      expect(await uploadsOf(s3)).toEqual([]);
-      await expect
-        .poll(() => filesOf(join(fixture.drives[0]!, '.minio.sys/multipart')), { timeout: 20_000 })
-        .toEqual([]);
-    });
+        const { s3 } = served;
+        const Parts = await partsOf(s3);
+        expect(Parts.map(({ PartNumber }) => PartNumber)).toEqual([1, 2]);
+        for (const drive of [1, 2]) damage(drive);
+        const complete = (): Promise<CompleteMultipartUploadCommandOutput> =>
+          s3.send(new CompleteMultipartUploadCommand({ Bucket, Key, UploadId, MultipartUpload: { Parts } }));
+        // Three of four drives damaged: part 1 is lost, and only then refused.
+        await expect(complete()).rejects.toThrow(/part/i);
+        expect(await partsOf(s3)).toEqual(Parts);
+        for (const drive of [1, 2]) damage(drive);
+        const { ETag, VersionId } = await complete();
+        expect(VersionId).toMatch(/-/);
+        const bytes = await bytesOf(s3, Bucket, Key);
+        const md5 = (part: Buffer): string => createHash('md5').update(part).digest('hex');
+        expect(`"${md5(bytes.subarray(0, -second.length))}"`).toBe(Parts[0]!.ETag);
+        expect(bytes.subarray(-second.length).equals(second)).toBe(true);
+        expect(ETag).toBe(`"${md5(Buffer.concat(Parts.map((part) => Buffer.from(part.ETag.slice(1, -1), 'hex'))))}-2"`);
+        expect((await complete()).ETag).toBe(ETag);
+        expect(await uploadsOf(s3)).toEqual([]);
+        await expect
+          .poll(() => filesOf(join(fixture.drives[0]!, '.minio.sys/multipart')), { timeout: 20_000 })
+          .toEqual([]);
+      },
+    );
 
-    it('show the policy of their bucket and their half-finished uploads, which can be aborted', async () => {
-      using folder = temporaryFolder(name);
-      const fixture = unpackFixture(name, folder.toString());
-      const [upload] = fixture.manifest.buckets[Bucket]!.unfinishedUploads!;
-      const { key: Key, uploadId: UploadId } = upload!;
-      await using served = await serve(fixture);
-      const { s3 } = served;
-      expect((await s3.send(new GetBucketPolicyCommand({ Bucket }))).Policy).toContain(`${Bucket}/docs/*`);
-      const { Uploads = [] } = await s3.send(new ListMultipartUploadsCommand({ Bucket, Prefix: Key }));
-      expect(Uploads.map((found) => [found.Key, found.UploadId])).toEqual([[Key, UploadId]]);
-      await s3.send(new AbortMultipartUploadCommand({ Bucket, Key, UploadId }));
-      expect((await s3.send(new ListMultipartUploadsCommand({ Bucket, Prefix: Key }))).Uploads ?? []).toEqual([]);
-    });
+    it(
+      'show the policy of their bucket and their half-finished uploads, which can be aborted',
+      { tags: ['soak'] },
+      async () => {
+        using folder = temporaryFolder(name);
+        const fixture = unpackFixture(name, folder.toString());
+        const [upload] = fixture.manifest.buckets[Bucket]!.unfinishedUploads!;
+        const { key: Key, uploadId: UploadId } = upload!;
+        await using served = await serve(fixture);
+        const { s3 } = served;
+        expect((await s3.send(new GetBucketPolicyCommand({ Bucket }))).Policy).toContain(`${Bucket}/docs/*`);
+        const { Uploads = [] } = await s3.send(new ListMultipartUploadsCommand({ Bucket, Prefix: Key }));
+        expect(Uploads.map((found) => [found.Key, found.UploadId])).toEqual([[Key, UploadId]]);
+        await s3.send(new AbortMultipartUploadCommand({ Bucket, Key, UploadId }));
+        expect((await s3.send(new ListMultipartUploadsCommand({ Bucket, Prefix: Key }))).Uploads ?? []).toEqual([]);
+      },
+    );
   });
 
 describe('empty directories on drives of 2018', () => {
   const Bucket = PHOTOS['2018-xl4']!;
 
-  it('are keys that end in a slash, as their MinIO showed them: read, listed, replaced and removed like any other', async () => {
-    using folder = temporaryFolder('old-folders');
-    const fixture = unpackFixture('2018-xl4', folder.toString());
-    const makeFolder = (drive: string, path: string, changed: Date): void => {
-      mkdirSync(join(drive, Bucket, path), { recursive: true });
-      utimesSync(join(drive, Bucket, path), changed, changed);
-    };
-    for (const drive of fixture.drives) {
-      for (const path of ['folders/a', 'folders/b', 'folders/c']) makeFolder(drive, path, new Date('2018-07-01'));
-      // What a removal under way leaves for a moment.
-      makeFolder(drive, 'folders/new', new Date());
-    }
-    await using served = await serve(fixture);
-    const { s3 } = served;
-    const keysIn = async (Prefix: string): Promise<(string | undefined)[]> =>
-      ((await s3.send(new ListObjectsV2Command({ Bucket, Prefix }))).Contents ?? []).map(({ Key }) => Key);
-    expect(await keysIn('folders/')).toEqual(['folders/a/', 'folders/b/', 'folders/c/']);
-    expect(await keysIn('folders/b/')).toEqual(['folders/b/']);
-    const rolledUp = await s3.send(new ListObjectsV2Command({ Bucket, Prefix: 'folders/', Delimiter: '/' }));
-    expect(rolledUp.CommonPrefixes?.map(({ Prefix }) => Prefix)).toEqual(['folders/a/', 'folders/b/', 'folders/c/']);
-    const head = await s3.send(new HeadObjectCommand({ Bucket, Key: 'folders/a/' }));
-    expect([head.ContentLength, head.ETag, head.ContentType]).toEqual([
-      0,
-      '"d41d8cd98f00b204e9800998ecf8427e"',
-      'application/octet-stream',
-    ]);
-    expect((await bytesOf(s3, Bucket, 'folders/a/')).length).toBe(0);
-    await expect(bytesOf(s3, Bucket, 'folders/new/')).rejects.toMatchObject({ name: 'NoSuchKey' });
+  it(
+    'are keys that end in a slash, as their MinIO showed them: read, listed, replaced and removed like any other',
+    { tags: ['soak'] },
+    async () => {
+      using folder = temporaryFolder('old-folders');
+      const fixture = unpackFixture('2018-xl4', folder.toString());
+      const makeFolder = (drive: string, path: string, changed: Date): void => {
+        mkdirSync(join(drive, Bucket, path), { recursive: true });
+        utimesSync(join(drive, Bucket, path), changed, changed);
+      };
+      for (const drive of fixture.drives) {
+        for (const path of ['folders/a', 'folders/b', 'folders/c']) makeFolder(drive, path, new Date('2018-07-01'));
+        // What a removal under way leaves for a moment.
+        makeFolder(drive, 'folders/new', new Date());
+      }
+      await using served = await serve(fixture);
+      const { s3 } = served;
+      const keysIn = async (Prefix: string): Promise<(string | undefined)[]> =>
+        ((await s3.send(new ListObjectsV2Command({ Bucket, Prefix }))).Contents ?? []).map(({ Key }) => Key);
+      expect(await keysIn('folders/')).toEqual(['folders/a/', 'folders/b/', 'folders/c/']);
+      expect(await keysIn('folders/b/')).toEqual(['folders/b/']);
+      const rolledUp = await s3.send(new ListObjectsV2Command({ Bucket, Prefix: 'folders/', Delimiter: '/' }));
+      expect(rolledUp.CommonPrefixes?.map(({ Prefix }) => Prefix)).toEqual(['folders/a/', 'folders/b/', 'folders/c/']);
+      const head = await s3.send(new HeadObjectCommand({ Bucket, Key: 'folders/a/' }));
+      expect([head.ContentLength, head.ETag, head.ContentType]).toEqual([
+        0,
+        '"d41d8cd98f00b204e9800998ecf8427e"',
+        'application/octet-stream',
+      ]);
+      expect((await bytesOf(s3, Bucket, 'folders/a/')).length).toBe(0);
+      await expect(bytesOf(s3, Bucket, 'folders/new/')).rejects.toMatchObject({ name: 'NoSuchKey' });
 
-    await s3.send(new DeleteObjectCommand({ Bucket, Key: 'folders/a/' }));
-    await s3.send(new PutObjectCommand({ Bucket, Key: 'folders/b/', Body: '', ContentType: 'text/plain' }));
-    expect(await keysIn('folders/')).toEqual(['folders/b/', 'folders/c/']);
-    expect((await s3.send(new HeadObjectCommand({ Bucket, Key: 'folders/b/' }))).ContentType).toBe('text/plain');
-    await s3.send(new DeleteObjectCommand({ Bucket, Key: 'folders/b/' }));
-    expect(await keysIn('folders/')).toEqual(['folders/c/']);
-    await expect
-      .poll(() => fixture.drives.map((drive) => readdirSync(join(drive, Bucket, 'folders')).sort()), {
-        timeout: 20_000,
-      })
-      .toEqual(fixture.drives.map(() => ['c', 'new']));
-  });
+      await s3.send(new DeleteObjectCommand({ Bucket, Key: 'folders/a/' }));
+      await s3.send(new PutObjectCommand({ Bucket, Key: 'folders/b/', Body: '', ContentType: 'text/plain' }));
+      expect(await keysIn('folders/')).toEqual(['folders/b/', 'folders/c/']);
+      expect((await s3.send(new HeadObjectCommand({ Bucket, Key: 'folders/b/' }))).ContentType).toBe('text/plain');
+      await s3.send(new DeleteObjectCommand({ Bucket, Key: 'folders/b/' }));
+      expect(await keysIn('folders/')).toEqual(['folders/c/']);
+      await expect
+        .poll(() => fixture.drives.map((drive) => readdirSync(join(drive, Bucket, 'folders')).sort()), {
+          timeout: 20_000,
+        })
+        .toEqual(fixture.drives.map(() => ['c', 'new']));
+    },
+  );
 });
 
 describe('the settings of buckets', () => {
@@ -294,7 +307,7 @@ describe('the settings of buckets', () => {
   };
   const LIFECYCLE = [{ ID: 'old', Status: 'Enabled', Filter: { Prefix: 'tmp/' }, Expiration: { Days: 30 } }];
 
-  it.each(['2017-settings', '2018-settings', '2020-settings'])(
+  it.each(sampled(['2017-settings', '2020-settings'], ['2018-settings']))(
     'of %s are read as that release wrote them, and survive the first change of a setting',
     async (name) => {
       using folder = temporaryFolder(name);

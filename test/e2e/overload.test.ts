@@ -134,7 +134,7 @@ it.each(HANGS)('serves with %i of %i disks hung, %j', async (hungCount, driveCou
   expect(await refused('files')).toEqual([0]);
 });
 
-it.each(['1', '2'])('limits a node with %s serving processes to requests_max', async (workers) => {
+it.each(sampled(['2'], ['1']))('limits a node with %s serving processes to requests_max', async (workers) => {
   const { server, begin, send, hold, set, refused, untilWaiting } = await open(1, { MTS_REQUEST_WORKERS: workers });
   await set('api requests_max=3 requests_deadline=50ms');
   const held = await Promise.all(times(3, hold));
@@ -184,7 +184,7 @@ it('refuses a request whose secret key was replaced while it waited', async () =
   await expect(listed).rejects.toMatchObject({ $metadata: { httpStatusCode: 403 } });
 });
 
-it('admits 500 transfers with the budget of a 512 MB container', async () => {
+it('admits 500 transfers with the budget of a 512 MB container', { tags: ['soak'] }, async () => {
   const { send, hold } = await open(1, { MTS_MEMORY_BUDGET: '80MiB' });
   await Promise.all(times(500, hold));
   expect(await send('PUT', 'bkt/key', LARGE)).toMatchObject(OK);

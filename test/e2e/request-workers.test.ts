@@ -215,7 +215,7 @@ describe(`${WORKERS} request workers`, () => {
   });
 });
 
-it('audits the requests that workers hold during startup', async () => {
+it('audits the requests that workers hold during startup', { tags: ['soak'] }, async () => {
   let audited = '';
   const webhook = createServer((message, response) => {
     void text(message).then(

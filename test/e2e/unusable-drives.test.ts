@@ -58,7 +58,7 @@ it('reports read-only drives, and their recovery, without any request', async ()
   }
 });
 
-it('formats the empty drives of a whole set only with the command that it names', async () => {
+it('formats the empty drives of a whole set only with the command that it names', { tags: ['soak'] }, async () => {
   using folder = temporaryFolder('empty-set');
   const drives = Array.from({ length: 8 }, (_, index) => join(String(folder), `d${index + 1}`));
   const lost = drives.slice(4);

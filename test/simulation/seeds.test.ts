@@ -18,7 +18,7 @@ beforeAll(() => {
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 /** Seeds that once failed. */
-const FIXED = sampled([93, 654, 9151024], [33, 83, 124, 554, 149, 170, 7708833, 9022992]);
+const FIXED = sampled([93], [654, 9151024, 33, 83, 124, 554, 149, 170, 7708833, 9022992]);
 const FIXED_DRILLS = [3961902];
 const FIXED_LOSS_DRILLS = IS_SOAK ? [52076, 52084, 52102] : [];
 /** CI runs every second layout, which includes the one with two pools. */
@@ -38,19 +38,19 @@ it.each(SEEDS)(
   },
 );
 
-it.each([...Array.from({ length: scaled(2, 10 * DRILL_SEEDS) }, (_, index) => FIRST_SEED + index), ...FIXED_DRILLS])(
+it.each([...Array.from({ length: scaled(1, 10 * DRILL_SEEDS) }, (_, index) => FIRST_SEED + index), ...FIXED_DRILLS])(
   'the probe allows only safe stops, and healing ends with complete drives (seed %i)',
   { timeout: 900_000 },
   async (seed) => expect(await drill(seed)).toEqual([]),
 );
 
-it.each([...Array.from({ length: scaled(2, 200) }, (_, index) => FIRST_SEED + index), ...FIXED_LOSS_DRILLS])(
+it.each([...Array.from({ length: scaled(1, 200) }, (_, index) => FIRST_SEED + index), ...FIXED_LOSS_DRILLS])(
   'the promised drive failures lose nothing, and every version lost to further ones is listed (seed %i)',
   { timeout: 900_000 },
   async (seed) => expect(await lossDrill(new World(seed))).toEqual([]),
 );
 
-it.each(Array.from({ length: scaled(2, 300) }, (_, index) => FIRST_SEED + index))(
+it.each(Array.from({ length: scaled(1, 300) }, (_, index) => FIRST_SEED + index))(
   'a change of layout loses and hides nothing, and ends or says what it needs (seed %i)',
   { timeout: 900_000 },
   async (seed) => expect(await resizeDrill(new World(seed))).toEqual([]),

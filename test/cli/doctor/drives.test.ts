@@ -83,31 +83,35 @@ it('reports a damaged format.json, with a command that returns the drive to serv
     .toEqual([]);
 });
 
-it('reports a drive that is being healed, and the loss of write quorum and read quorum', async () => {
-  const drives = drivesNamed('healing', 4);
-  const [replaced = '', first = '', second = ''] = drives;
-  let isInterrupted = false;
-  // The heal would end at once, so its sources are unplugged as it begins.
-  const info = (message: string): void => {
-    if (isInterrupted || !message.startsWith('healing drive')) return;
-    isInterrupted = true;
+it(
+  'reports a drive that is being healed, and the loss of write quorum and read quorum',
+  { tags: ['soak'] },
+  async () => {
+    const drives = drivesNamed('healing', 4);
+    const [replaced = '', first = '', second = ''] = drives;
+    let isInterrupted = false;
+    // The heal would end at once, so its sources are unplugged as it begins.
+    const info = (message: string): void => {
+      if (isInterrupted || !message.startsWith('healing drive')) return;
+      isInterrupted = true;
+      [first, second].forEach(unplug);
+    };
+    await using server = await startServer({ ...KEYS, drives, log: { ...silentLog, info } });
+    await putObject(server);
     [first, second].forEach(unplug);
-  };
-  await using server = await startServer({ ...KEYS, drives, log: { ...silentLog, info } });
-  await putObject(server);
-  [first, second].forEach(unplug);
-  await reports(server, 'critical quorum pool 1, set 1: the set is below write quorum: 2 of 4 drives are online');
-  [first, second].forEach(plugIn);
-  await expect.poll(() => lines(server), WAIT).toEqual([]);
+    await reports(server, 'critical quorum pool 1, set 1: the set is below write quorum: 2 of 4 drives are online');
+    [first, second].forEach(plugIn);
+    await expect.poll(() => lines(server), WAIT).toEqual([]);
 
-  unplug(replaced);
-  mkdirSync(replaced);
-  await reports(
-    server,
-    `warning drives ${replaced}: the drive is being healed`,
-    'critical quorum pool 1, set 1: the set is below read quorum',
-  );
-});
+    unplug(replaced);
+    mkdirSync(replaced);
+    await reports(
+      server,
+      `warning drives ${replaced}: the drive is being healed`,
+      'critical quorum pool 1, set 1: the set is below read quorum',
+    );
+  },
+);
 
 it('reports a drive that lacks recent writes', async () => {
   const drives = drivesNamed('behind', 4);

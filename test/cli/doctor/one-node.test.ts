@@ -301,7 +301,7 @@ it('reports site replication that is configured but not running', async () => {
   expect((await doctor(site, ANY_DISK)).summary).toEqual(['warning site-replication']);
 });
 
-it('reports a certificate that expires soon or has expired, and a wrong local clock', async () => {
+it('reports a certificate that expires soon or has expired, and a wrong local clock', { tags: ['soak'] }, async () => {
   const certsDir = join(root, 'certs');
   mkdirSync(certsDir);
   const sign = (days: number): void =>

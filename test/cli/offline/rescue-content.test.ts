@@ -149,7 +149,7 @@ describe('encrypted and compressed objects', () => {
     },
   );
 
-  it('are written to standard output by `rescue cat`, given the keys', () => {
+  it('are written to standard output by `rescue cat`, given the keys', { tags: ['soak'] }, () => {
     const fixture = unpackFixture('2025-content', join(root, 'cat'));
     const { kms, customer } = keysOf(fixture);
     const cat = (key: string, env: Record<string, string>, ...flags: string[]): string =>

@@ -12,6 +12,7 @@ import { bucketsOf, copyBucket, openRescue, serverSink } from '../../../src/cli/
 import { unpackFixture, type Fixture } from '../../support/fixtures/fixture.js';
 import { contentKeys } from '../../support/fixtures/content-keys.js';
 import { scrambleDrives } from '../../support/drives/rescue-harness.js';
+import { sampled } from '../../support/soak.js';
 
 let root: string;
 let server: Awaited<ReturnType<typeof startServer>>;
@@ -64,7 +65,7 @@ async function copyTo(
   return outcomes;
 }
 
-it.each(['2018-xl4', '2025-content'])(
+it.each(sampled(['2018-xl4'], ['2025-content']))(
   '%s, with half of its drives and no drive names, is copied with bytes, ETags and metadata',
   async (name) => {
     const fixture = unpackFixture(name, root);

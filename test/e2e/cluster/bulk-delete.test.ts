@@ -64,30 +64,34 @@ it(
   },
 );
 
-it('completes overlapping large requests with repeated keys, while a writer holds one key', async () => {
-  await fill('overlap', names(40));
-  let resume: (() => void) | undefined;
-  const resumed = new Promise<void>((resolve) => (resume = resolve));
-  // eslint-disable-next-line @typescript-eslint/unbound-method -- it is called on its drive
-  const { stage } = LocalDrive.prototype;
-  let isHeld = false;
-  const spy = vi.spyOn(LocalDrive.prototype, 'stage').mockImplementation(async function (this: LocalDrive, ...args) {
-    if (args[2] === 'key-0' && args[3].kind === 'put') {
-      isHeld = true;
-      await resumed;
-    }
-    return stage.apply(this, args);
-  });
-  onTestFinished(() => spy.mockRestore());
-  const writing = put(node(2), 'key-0', 'y', 'overlap');
-  await until(() => isHeld, 'the writer has the lock');
+it(
+  'completes overlapping large requests with repeated keys, while a writer holds one key',
+  { tags: ['soak'] },
+  async () => {
+    await fill('overlap', names(40));
+    let resume: (() => void) | undefined;
+    const resumed = new Promise<void>((resolve) => (resume = resolve));
+    // eslint-disable-next-line @typescript-eslint/unbound-method -- it is called on its drive
+    const { stage } = LocalDrive.prototype;
+    let isHeld = false;
+    const spy = vi.spyOn(LocalDrive.prototype, 'stage').mockImplementation(async function (this: LocalDrive, ...args) {
+      if (args[2] === 'key-0' && args[3].kind === 'put') {
+        isHeld = true;
+        await resumed;
+      }
+      return stage.apply(this, args);
+    });
+    onTestFinished(() => spy.mockRestore());
+    const writing = put(node(2), 'key-0', 'y', 'overlap');
+    await until(() => isHeld, 'the writer has the lock');
 
-  const entries = [...new Array<string>(100).fill('key-0'), ...names(scaled(200, 900))];
-  const requests = [entries, entries.toReversed()];
-  const responses = Promise.all(requests.map((request, index) => removeAll(node(index), request, 'overlap')));
-  await until(async () => (await keys(node(3), 'overlap')).join() === 'key-0', 'the other keys are deleted');
-  resume?.();
-  await writing;
-  expect((await responses).map(({ Deleted }) => Deleted?.map(({ Key }) => Key))).toEqual(requests);
-  expect(await keys(node(3), 'overlap')).toEqual([]);
-});
+    const entries = [...new Array<string>(100).fill('key-0'), ...names(scaled(200, 900))];
+    const requests = [entries, entries.toReversed()];
+    const responses = Promise.all(requests.map((request, index) => removeAll(node(index), request, 'overlap')));
+    await until(async () => (await keys(node(3), 'overlap')).join() === 'key-0', 'the other keys are deleted');
+    resume?.();
+    await writing;
+    expect((await responses).map(({ Deleted }) => Deleted?.map(({ Key }) => Key))).toEqual(requests);
+    expect(await keys(node(3), 'overlap')).toEqual([]);
+  },
+);

@@ -66,30 +66,34 @@ describe('a cluster of three machines with two drives each', () => {
   afterEach(healthy);
   afterAll(() => cluster[Symbol.asyncDispose]());
 
-  it('P3: refuses all requests when one node of three is left, and resumes when a second returns', async () => {
-    await Promise.all([node(2).kill(), node(3).kill()]);
-    // The requests of the first moment too, all at once.
-    const first = await Promise.all([
-      outcomeOf(get(node(1), 'kept')),
-      outcomeOf(put(node(1), 'x', 'x')),
-      outcomeOf(keys(node(1))),
-      outcomeOf(buckets(node(1))),
-      outcomeOf(remove(node(1), 'small')),
-    ]);
-    for (const { status, code } of first) {
-      expect(status, code).toBe(503);
-    }
-    await expectRefusals(node(1), 'kept');
-    expect(await node(1).health('cluster')).toBe(503);
-    expect(await node(1).health('cluster/read')).toBe(503);
-    expect(await node(1).health('live')).toBe(200);
-    await node(2).start();
-    await until(async () => (await outcomeOf(put(node(1), 'after', 'x'))).status === 200, 'a write succeeds', {
-      details: () => cluster.output,
-    });
-    expect((await get(node(1), 'kept')).equals(LARGE)).toBe(true);
-    expect(await text(node(2), 'small')).toBe('hello');
-  });
+  it(
+    'P3: refuses all requests when one node of three is left, and resumes when a second returns',
+    { tags: ['soak'] },
+    async () => {
+      await Promise.all([node(2).kill(), node(3).kill()]);
+      // The requests of the first moment too, all at once.
+      const first = await Promise.all([
+        outcomeOf(get(node(1), 'kept')),
+        outcomeOf(put(node(1), 'x', 'x')),
+        outcomeOf(keys(node(1))),
+        outcomeOf(buckets(node(1))),
+        outcomeOf(remove(node(1), 'small')),
+      ]);
+      for (const { status, code } of first) {
+        expect(status, code).toBe(503);
+      }
+      await expectRefusals(node(1), 'kept');
+      expect(await node(1).health('cluster')).toBe(503);
+      expect(await node(1).health('cluster/read')).toBe(503);
+      expect(await node(1).health('live')).toBe(200);
+      await node(2).start();
+      await until(async () => (await outcomeOf(put(node(1), 'after', 'x'))).status === 200, 'a write succeeds', {
+        details: () => cluster.output,
+      });
+      expect((await get(node(1), 'kept')).equals(LARGE)).toBe(true);
+      expect(await text(node(2), 'small')).toBe('hello');
+    },
+  );
 
   it(
     'K4, K5: loses no acknowledged write of a node that is killed, also right after its start',

@@ -166,7 +166,7 @@ describe.each([
     }
   });
 
-  it('are distinguished from swapped drives if the parity holds in any order', async () => {
+  it('are distinguished from swapped drives if the parity holds in any order', { tags: ['soak'] }, async () => {
     await using testSet = await TestSet.begin(4);
     for (const key of KEYS) {
       const files = await put(testSet, key, bytes, 'REDUCED_REDUNDANCY');

@@ -10,7 +10,7 @@ import { isStorageError } from '../../../src/shared/base/index.js';
 import { healObject } from '../../../src/engine/store/heal/heal-object.js';
 import { statObject } from '../../../src/engine/store/read/get.js';
 import { updateMetadata } from '../../../src/engine/store/write/update-metadata.js';
-import { scaled } from '../../support/soak.js';
+import { sampled, scaled } from '../../support/soak.js';
 import { BUCKET, TestSet, content } from '../../support/drives/test-set.js';
 
 /** A legal hold goes with each tag, because records whose order is unknown are merged to the strongest lock. */
@@ -34,7 +34,7 @@ function stepsOf(driveCount: number) {
   return fc.noBias(fc.array(step, { minLength: 6, maxLength: 10 }));
 }
 
-it.each([4, 6])('no acknowledged change is undone on %i drives', async (driveCount) => {
+it.each(sampled([6], [4]))('no acknowledged change is undone on %i drives', async (driveCount) => {
   await using testSet = await TestSet.begin(driveCount);
   const { context, faulty } = testSet;
   const set = context.deployment.pools[0]!.sets[0]!;

@@ -223,26 +223,30 @@ it('a new user changes their password unless a policy denies it, and works in th
   }
 });
 
-it('an LDAP user has one home folder, shares beyond the logout, and edits keys once a policy allows it', async () => {
-  const server = await openServer();
-  await server.admin('POST', 'idp/ldap/policy/attach', { policies: ['bob'], group: READERS });
-  await server.admin('PUT', 'idp/ldap/add-service-account', keyOf('ada'));
-  const page = await openAs(server, { accessKey: 'ADA', secretKey: 'ada-secret' });
-  await workAtHome(page, 'ada');
-  await button(page, 'Share').click();
-  await confirm(page);
-  const url = await page.getByLabel('Presigned URL').inputValue();
+it(
+  'an LDAP user has one home folder, shares beyond the logout, and edits keys once a policy allows it',
+  { tags: ['soak'] },
+  async () => {
+    const server = await openServer();
+    await server.admin('POST', 'idp/ldap/policy/attach', { policies: ['bob'], group: READERS });
+    await server.admin('PUT', 'idp/ldap/add-service-account', keyOf('ada'));
+    const page = await openAs(server, { accessKey: 'ADA', secretKey: 'ada-secret' });
+    await workAtHome(page, 'ada');
+    await button(page, 'Share').click();
+    await confirm(page);
+    const url = await page.getByLabel('Presigned URL').inputValue();
 
-  await server.admin('POST', 'idp/ldap/policy/attach', { policies: ['consoleAdmin'], user: 'ada' });
-  await show(page, 'access/keys');
-  await editKey(server, page);
-  await show(page, 'access/users');
-  await row(page, 'uid=ada').waitFor();
-  await button(page, 'Attach policies to an LDAP user').waitFor();
-  await button(page, 'ada').click();
-  await button(page, 'Log out').waitFor();
-  expect(await button(page, 'Change password').count()).toBe(0);
-  await button(page, 'Log out').click();
-  await page.getByLabel('Secret key').waitFor();
-  expect(await (await fetch(url)).text()).toBe('new');
-});
+    await server.admin('POST', 'idp/ldap/policy/attach', { policies: ['consoleAdmin'], user: 'ada' });
+    await show(page, 'access/keys');
+    await editKey(server, page);
+    await show(page, 'access/users');
+    await row(page, 'uid=ada').waitFor();
+    await button(page, 'Attach policies to an LDAP user').waitFor();
+    await button(page, 'ada').click();
+    await button(page, 'Log out').waitFor();
+    expect(await button(page, 'Change password').count()).toBe(0);
+    await button(page, 'Log out').click();
+    await page.getByLabel('Secret key').waitFor();
+    expect(await (await fetch(url)).text()).toBe('new');
+  },
+);

@@ -149,7 +149,7 @@ it('a long folder is fetched on scroll, and only the visible rows are drawn', as
   await page.context().close();
 });
 
-it('a folder whose listing arrives just as it is canceled shows its contents', async () => {
+it('a folder whose listing arrives just as it is canceled shows its contents', { tags: ['soak'] }, async () => {
   const page = await openConsole(browser, server.url);
   await logIn(page, server);
   const root = new Visitor(server.url);

@@ -54,7 +54,7 @@ it('the AWS CLI gets S3', { tags: ['soak'] }, async () => {
   expect(await run(PYTHON, '-m', 'awscli', 's3', 'ls', '--endpoint-url', server.url)).toMatch(/ papers$/m);
 });
 
-it('boto3 gets S3', async () => {
+it('boto3 gets S3', { tags: ['soak'] }, async () => {
   expect(await run(PYTHON, '-c', BOTO3, server.url)).toBe("['papers']\n");
 });
 

@@ -14,43 +14,47 @@ import { AccessServer, keysOf } from '../../support/servers/access-fixture.js';
 const folder = temporaryFolder('former-root');
 afterAll(() => folder[Symbol.dispose]());
 
-it('settings encrypted with previous root credentials are recovered once those are supplied', async () => {
-  const { layout, manifest } = unpackFixture('2020-xl4', folder.toString());
-  const logged: string[] = [];
-  const line = (message: string): void => void logged.push(message);
-  const log = { info: line, warn: line, error: line };
-  const open = (environment: Environment): Promise<OpenServer> =>
-    openServer({
-      drives: layout,
-      address: '127.0.0.1:0',
-      accessKey: 'new-root',
-      secretKey: 'new-secret',
-      allowRootDrive: true,
-      log,
-      environment,
-    });
-  /** What the log says of sealed settings. */
-  const complaints = async (server: OpenServer): Promise<string[]> => {
-    await server.logUnsupportedRules({ isWhole: false });
-    return logged.splice(0).filter((message) => message.includes('encrypted with another key'));
-  };
+it(
+  'settings encrypted with previous root credentials are recovered once those are supplied',
+  { tags: ['soak'] },
+  async () => {
+    const { layout, manifest } = unpackFixture('2020-xl4', folder.toString());
+    const logged: string[] = [];
+    const line = (message: string): void => void logged.push(message);
+    const log = { info: line, warn: line, error: line };
+    const open = (environment: Environment): Promise<OpenServer> =>
+      openServer({
+        drives: layout,
+        address: '127.0.0.1:0',
+        accessKey: 'new-root',
+        secretKey: 'new-secret',
+        allowRootDrive: true,
+        log,
+        environment,
+      });
+    /** What the log says of sealed settings. */
+    const complaints = async (server: OpenServer): Promise<string[]> => {
+      await server.logUnsupportedRules({ isWhole: false });
+      return logged.splice(0).filter((message) => message.includes('encrypted with another key'));
+    };
 
-  const stranger = await open({});
-  expect(await complaints(stranger)).toHaveLength(1);
-  await stranger.close(0);
+    const stranger = await open({});
+    expect(await complaints(stranger)).toHaveLength(1);
+    await stranger.close(0);
 
-  const { accessKey, secretKey } = manifest.credentials;
-  const heir = await open({ MINIO_ROOT_USER_OLD: accessKey, MINIO_ROOT_PASSWORD_OLD: secretKey });
-  await expect
-    .poll(() => logged.filter((message) => message.includes('re-encrypted')), { timeout: 60_000 })
-    .toHaveLength(1);
-  expect(await complaints(heir)).toEqual([]);
-  await heir.close(0);
+    const { accessKey, secretKey } = manifest.credentials;
+    const heir = await open({ MINIO_ROOT_USER_OLD: accessKey, MINIO_ROOT_PASSWORD_OLD: secretKey });
+    await expect
+      .poll(() => logged.filter((message) => message.includes('re-encrypted')), { timeout: 60_000 })
+      .toHaveLength(1);
+    expect(await complaints(heir)).toEqual([]);
+    await heir.close(0);
 
-  const alone = await open({});
-  expect(await complaints(alone)).toEqual([]);
-  await alone.close(0);
-});
+    const alone = await open({});
+    expect(await complaints(alone)).toEqual([]);
+    await alone.close(0);
+  },
+);
 
 it('a command transfers the identities of the previous root name to the root user', async () => {
   const { layout, manifest } = unpackFixture('2020-xl4', join(folder.toString(), 'by-command'));

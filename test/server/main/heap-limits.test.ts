@@ -33,7 +33,7 @@ async function youngHeapMiB(how: 'limited' | 'free'): Promise<number> {
   return Number(stdout);
 }
 
-it('keeps the young heap of a serving process small', { tags: ['long'] }, async () => {
+it('keeps the young heap of a serving process small', { tags: ['soak', 'long'] }, async () => {
   const limited = await youngHeapMiB('limited');
   const free = await youngHeapMiB('free');
   expect(free).toBeGreaterThan(16);

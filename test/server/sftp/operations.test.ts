@@ -74,7 +74,7 @@ describe('as with S3', () => {
       .toEqual(['s3:ObjectCreated:Copy', 's3:ObjectCreated:Put', 's3:ObjectCreated:Put', 's3:ObjectRemoved:Delete']);
   });
 
-  it('uploads and renames are replicated, with the redirect location of a website', async () => {
+  it('uploads and renames are replicated, with the redirect location of a website', { tags: ['soak'] }, async () => {
     const [server, target] = [await startSftp(), await startSftp()];
     const body = '<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>';
     for (const one of [server, target]) await one.status(ROOT, 'PUT', '/docs?versioning', { body });

@@ -8,7 +8,7 @@ import { WAIT } from '../../support/sites/site.js';
 
 it(
   'dates the lag of a forwarded deletion by its arrival, and does not count compared versions',
-  { tags: ['long'] },
+  { tags: ['soak', 'long'] },
   async () => {
     skewClocks();
     shortenTimers();

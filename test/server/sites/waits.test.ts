@@ -9,35 +9,39 @@ import { Site } from '../../support/servers/replication-site.js';
 import { Member, shortenTimers } from '../../support/models/sites/member.js';
 import { allowing, WAIT } from '../../support/sites/site.js';
 
-it('names what a catch-up waits for, and does not take an object that has yet to arrive for a missing one', async () => {
-  shortenTimers();
-  await using a = await Member.start('a');
-  await using b = await Member.start('b');
-  await a.makeBucket('docs');
-  await a.put('docs', 'late');
-  b.gateway.refuses = /^(PUT|HEAD) \/docs\/late/;
-  await a.join([b]);
-  const put = (key: string, headers: Record<string, string>) =>
-    b.call({ method: 'PUT', bucket: 'docs', key, headers, body: Buffer.alloc(0) });
-  const copy = () => put('copy', { 'x-amz-copy-source': 'docs/late' });
-  await expect(put('late', { 'if-none-match': '*' })).rejects.toMatchObject({ code: 'PreconditionFailed' });
-  await put('new', { 'if-none-match': '*' });
-  await expect(copy()).rejects.toMatchObject({ code: 'ServiceUnavailable' });
-  for (const words of [['admin', 'replicate', 'status'], ['doctor']])
-    await expect
-      .poll(async () => (await runMts([...words, 'b'], b.alias)).stdout, WAIT)
-      .toMatch(/waiting for "late".*mts replicate status a\/docs/);
-  b.gateway.refuses = undefined;
-  await expect.poll(copy, WAIT).toContain('CopyObjectResult');
-  await expect.poll(async () => (await b.sites.sitesStatus({ buckets: 'true' })).mts?.incomplete, WAIT).toEqual([]);
+it(
+  'names what a catch-up waits for, and does not take an object that has yet to arrive for a missing one',
+  { tags: ['soak'] },
+  async () => {
+    shortenTimers();
+    await using a = await Member.start('a');
+    await using b = await Member.start('b');
+    await a.makeBucket('docs');
+    await a.put('docs', 'late');
+    b.gateway.refuses = /^(PUT|HEAD) \/docs\/late/;
+    await a.join([b]);
+    const put = (key: string, headers: Record<string, string>) =>
+      b.call({ method: 'PUT', bucket: 'docs', key, headers, body: Buffer.alloc(0) });
+    const copy = () => put('copy', { 'x-amz-copy-source': 'docs/late' });
+    await expect(put('late', { 'if-none-match': '*' })).rejects.toMatchObject({ code: 'PreconditionFailed' });
+    await put('new', { 'if-none-match': '*' });
+    await expect(copy()).rejects.toMatchObject({ code: 'ServiceUnavailable' });
+    for (const words of [['admin', 'replicate', 'status'], ['doctor']])
+      await expect
+        .poll(async () => (await runMts([...words, 'b'], b.alias)).stdout, WAIT)
+        .toMatch(/waiting for "late".*mts replicate status a\/docs/);
+    b.gateway.refuses = undefined;
+    await expect.poll(copy, WAIT).toContain('CopyObjectResult');
+    await expect.poll(async () => (await b.sites.sitesStatus({ buckets: 'true' })).mts?.incomplete, WAIT).toEqual([]);
 
-  await expect.poll(() => b.isDrained('docs'), WAIT).toBe(true);
-  b.gateway.refuses = /^DELETE /;
-  const removal = runMts(['rb', '--force', 'a/docs'], a.alias);
-  await expect.poll(async () => (await a.targets('docs'))[0]?.failing.count, WAIT).toBeGreaterThan(0);
-  b.gateway.refuses = undefined;
-  expect(await removal).toMatchObject({ code: 0 });
-});
+    await expect.poll(() => b.isDrained('docs'), WAIT).toBe(true);
+    b.gateway.refuses = /^DELETE /;
+    const removal = runMts(['rb', '--force', 'a/docs'], a.alias);
+    await expect.poll(async () => (await a.targets('docs'))[0]?.failing.count, WAIT).toBeGreaterThan(0);
+    b.gateway.refuses = undefined;
+    expect(await removal).toMatchObject({ code: 0 });
+  },
+);
 
 it('lists a refused change until the item is changed here or is gone', async () => {
   await using a = await Member.start('a');

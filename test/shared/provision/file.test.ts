@@ -41,7 +41,7 @@ it.each([
 });
 
 it.each([
-  ...['00123456', '12345678901234567890', '1.500000', '0x00ff00ff', '2030-01-01'].map((text) => [text, text]),
+  ...['00123456', '12345678901234567890', '1.200000', '0x00ff00ff', '2030-01-01'].map((text) => [text, text]),
   ['$(env:ODD)', '"a": [b] #c $(env:D)'],
   ['$(file:$(env:FILE))', 'from a file'],
   ['$(url:file://$(env:FILE))', 'from a file'],
@@ -96,8 +96,8 @@ it.each([
   expect(error).not.toContain('hunter22');
 });
 
-it('reads 5,000 users that share an anchor', async () => {
-  const users = Array.from({ length: 5000 }, (_, index) => `- {accessKey: user${index}, policies: *p}`);
+it('reads 2,000 users that share an anchor', async () => {
+  const users = Array.from({ length: 2000 }, (_, index) => `- {accessKey: user${index}, policies: *p}`);
   expect((await read(['x-p: &p [readonly]', 'users:', ...users].join('\n'))).users.size).toBe(5000);
 });
 

@@ -139,7 +139,16 @@ const ROUTES: Readonly<Record<string, Route>> = {
 };
 
 /** These routes share their copy code with another one. */
-const IN_SOAK = ['cp --preserve', 'mirror --backup-dir', 'replicate verify --repair', 'a batch push', 'rescue cp'];
+const IN_SOAK = [
+  'cp --preserve',
+  'mirror --backup-dir',
+  'replicate verify --repair',
+  'a batch push',
+  'rescue cp',
+  'replication',
+  'convert',
+  'a batch pull',
+];
 
 /** @param minio the program of the second server, which is otherwise mts too */
 export function testCopyRoutes(minio?: string): void {

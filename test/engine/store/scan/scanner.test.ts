@@ -74,28 +74,32 @@ describe('the scanner', () => {
     expect(store.healing.background().itemsHealed).toBe(2);
   });
 
-  it('checks every object within a fixed number of cycles, and every hash within a month', async () => {
-    await using testSet = await TestSet.begin(4);
-    await testSet.put('lost', content(300_000, 1));
-    await testSet.put('rotten', content(300_000, 2));
-    await testSet.idle();
-    const lost = new ObjectFiles(testSet, BUCKET, 'lost');
-    const rotten = new ObjectFiles(testSet, BUCKET, 'rotten');
-    lost.damage(3, 'no part');
-    rotten.damage(1, 'flipped part');
-    const clock = new MovedClock();
-    const store = storeOver(testSet, clock);
-    store.healing.start();
-    for (let cycle = 1; cycle <= 16; cycle++) {
-      await until(() => store.healing.scanner().cycle >= cycle);
-      await put(store, 'changing', 10);
-    }
-    expect(lost.changed()).toEqual([]);
-    expect(rotten.changed()).toEqual([1]);
-    clock.aheadMs = 31 * 24 * 3_600_000;
-    await until(() => rotten.changed().length === 0);
-    await store.healing.close();
-  });
+  it(
+    'checks every object within a fixed number of cycles, and every hash within a month',
+    { tags: ['soak'] },
+    async () => {
+      await using testSet = await TestSet.begin(4);
+      await testSet.put('lost', content(300_000, 1));
+      await testSet.put('rotten', content(300_000, 2));
+      await testSet.idle();
+      const lost = new ObjectFiles(testSet, BUCKET, 'lost');
+      const rotten = new ObjectFiles(testSet, BUCKET, 'rotten');
+      lost.damage(3, 'no part');
+      rotten.damage(1, 'flipped part');
+      const clock = new MovedClock();
+      const store = storeOver(testSet, clock);
+      store.healing.start();
+      for (let cycle = 1; cycle <= 16; cycle++) {
+        await until(() => store.healing.scanner().cycle >= cycle);
+        await put(store, 'changing', 10);
+      }
+      expect(lost.changed()).toEqual([]);
+      expect(rotten.changed()).toEqual([1]);
+      clock.aheadMs = 31 * 24 * 3_600_000;
+      await until(() => rotten.changed().length === 0);
+      await store.healing.close();
+    },
+  );
 
   it('scans after midnight if rules expire objects, although nothing changed', async () => {
     await using testSet = await TestSet.begin(4);
