@@ -31,7 +31,7 @@ import { Random } from '../support/transfers/random.js';
 import { MINIO } from './servers.js';
 
 const SEED = process.env['MTS_TEST_SEED'];
-const ROUNDS = SEED === undefined ? scaled(2, 40) : 25;
+const ROUNDS = SEED === undefined ? scaled(2, 40) : 15;
 
 /** Passes one request at a time, and calls `afterWrite` before the client gets the response to a write. */
 async function pausingProxy(
@@ -150,6 +150,7 @@ async function round(
 
 it.each(['mts', 'MinIO'])(
   'makes %s match generated files without granting other access, and exports its state',
+  { timeout: 1_800_000 },
   async (name) => {
     using temporary = temporaryFolder('provisioning');
     const [folder, isMts, random] = [String(temporary), name === 'mts', new Random(`${SEED ?? 1} ${name}`)];

@@ -76,8 +76,8 @@ export interface AdminContext {
   readonly settings: StoredDocument;
   /** Overrides `settings`. */
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Writes small documents below `.minio.sys`. */
-  readonly documents: { writePlain(path: string, bytes: Uint8Array): Promise<void> };
+  /** Adds a file of `mts apply` to the record of what is not applied again at startup. */
+  readonly recordAppliedFile: (digest: string, entries: ReadonlyMap<string, Record<string, string[]>>) => Promise<void>;
   /** Additional CA certificates (PEM) for verifying other servers. */
   readonly authorities: readonly string[];
   /** The server was started with --isolated. */

@@ -18,4 +18,3 @@ export { soleNode, type IdentitySync, type NodeReport, type Nodes, type WorkerRe
 export type { AdminContext } from './context.js';
 export { clusterDiagnostics, loadCpuProfile, type ProcessProfile } from './diagnostics/diagnostics.js';
 export { serverLayout, type LayoutSettings } from './resize/server-layout.js';
-export { appliedFilePath } from './calls/applied-file.js';

@@ -1,5 +1,5 @@
 /** Every admin call: method, path below `/minio/admin/v3/`, MinIO's handler name, and the handler. */
-import { recordAppliedFile } from './calls/applied-file.js';
+import { APPLIED_FILE_CALL } from './calls/applied-file.js';
 import { LOSS_CALLS } from './calls/losses.js';
 import type { AdminCall } from './context.js';
 import {
@@ -34,7 +34,7 @@ import { backgroundHealStatus, emptyQuarantine, heal, listQuarantine, restoreQua
 import * as jobs from './calls/jobs.js';
 import { createKey, keyStatus, kmsStatus, listKeys } from './calls/kms.js';
 import { dataUsageInfo, serverInfo, storageInfo } from './calls/info.js';
-import { exportIam, importIam, importIamV1 } from './calls/iam-archive.js';
+import { IAM_ARCHIVE_CALLS } from './calls/iam-archive.js';
 import { addProvider, editProvider, removeProvider, showProviders } from './calls/identity-providers.js';
 import { inspectData } from './calls/inspect.js';
 import {
@@ -296,15 +296,7 @@ export const ADMIN_CALLS: readonly Row[] = [
     call: temporaryInfo,
   },
   { method: 'POST', path: 'revoke-tokens/', name: 'RevokeTokens', needs: [], call: revokeTokens },
-  { method: 'GET', path: 'export-iam', name: 'ExportIAM', needs: ['ExportIAM'], call: exportIam },
-  {
-    method: 'PUT',
-    path: 'import-iam-v2',
-    name: 'ImportIAMV2',
-    needs: ['ImportIAM'],
-    call: oneImportAtATime(importIam),
-  },
-  { method: 'PUT', path: 'import-iam', name: 'ImportIAM', needs: ['ImportIAM'], call: oneImportAtATime(importIamV1) },
+  ...IAM_ARCHIVE_CALLS,
   {
     method: 'GET',
     path: 'export-bucket-metadata',
@@ -395,7 +387,7 @@ export const ADMIN_CALLS: readonly Row[] = [
   { method: 'POST', path: 'mts/restart-node', name: 'RestartNode', needs: ['ServiceRestart'], call: restartNode },
   { method: 'GET', path: 'mts/traffic', name: 'Traffic', needs: ['ServerInfo'], call: traffic },
   { method: 'POST', path: 'mts/former-root', name: 'AdoptFormerRoot', needs: ['ConfigUpdate'], call: adoptFormerRoot },
-  { method: 'PUT', path: 'mts/applied-file', name: 'RecordAppliedFile', needs: ['ImportIAM'], call: recordAppliedFile },
+  APPLIED_FILE_CALL,
   { method: 'POST', path: 'mts/batch-dry-run', name: 'DryRunBatchJob', needs: ['StartBatchJob'], call: dryRunBatchJob },
   { method: 'POST', path: 'mts/tier-recall', name: 'RecallTier', needs: ['SetTier'], call: recallTier },
   {

@@ -255,15 +255,8 @@ async function openServices(
     { opened, drives, locker, store, announceBucket, targets, replication, sites, admission: node.admission },
   );
 
-  const { asked, admin } = openAdminApi(config, node, front, {
-    documents,
-    identities,
-    replication,
-    tiers,
-    settings,
-    targets,
-    records,
-  });
+  const forAdmin = { documents, identities, replication, tiers, settings, targets, records };
+  const { asked, admin } = openAdminApi(config, node, front, forAdmin);
   services.defer(() => admin.close());
   const region = regionIn(served.atStart);
   const events = openEventDispatcher({ targets, store, admin, endpoint, region, deploymentId, tracer, clock });

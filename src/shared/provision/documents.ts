@@ -1,7 +1,7 @@
 /** Compares documents by meaning, and replaces policies in steps. */
 import { isRecord, unlessStorageError } from '../base/index.js';
 import { policyPermissions, validatePolicy } from '../policy/index.js';
-import type { Json, Step } from './types.js';
+import { withoutField, type Json, type Step } from './types.js';
 
 /** A text that is equal for values that differ only in the order of fields and items. */
 export function unordered(value: unknown): string {
@@ -68,7 +68,7 @@ export function policySteps({ subject, bucket, before, after, write }: PolicyUpd
   if (isAlone) return [step('documents', after)];
   const joined = (statements: readonly Json[], denials: readonly Json[]): Json => ({
     Version: '2012-10-17',
-    Statement: [...statements, ...denials.map(({ Sid: _, ...denial }) => denial)],
+    Statement: [...statements, ...denials.map((denial) => withoutField(denial, 'Sid'))],
   });
   // The server would not take back an invalid Allow that an older release stored.
   const isKept = (Statement: Json): boolean =>

@@ -2,10 +2,10 @@
  * provision: makes a server match a file of buckets, policies, users, groups and access keys, and writes that file for
  * an existing server. It uses only the S3 and admin APIs, and keeps no state. Import it on first use.
  */
-export { digestOf, meaningOf, reportApplied } from './applied.js';
 export { exportServer } from './export.js';
 export { readProvisioningFile, type ProvisioningFile } from './file/read.js';
 export { HOLD_POLICY, readIdentities } from './identities/state.js';
 export { applyPlan, makePlan, type Plan } from './plan.js';
+export { FileDigests, withFile, type AppliedRecord } from './record.js';
 export { connect, type Target } from './target.js';
-export { SECTION_NAMES, type Change, type Declared, type Json, type Section } from './types.js';
+export type { Change, Declared } from './types.js';

@@ -6,6 +6,9 @@ export type Json = Readonly<Record<string, unknown>>;
 
 export const isEmpty = (document: Json): boolean => Object.keys(document).length === 0;
 
+export const withoutField = (document: Json, name: string): Json =>
+  Object.fromEntries(Object.entries(document).filter(([field]) => field !== name));
+
 /** The lists of a file, each with the field that names an entry and the noun for messages. */
 export const SECTIONS = {
   buckets: { key: 'name', kind: 'bucket' },

@@ -10,6 +10,13 @@ const TEXT_ONLY = { schema: 'failsafe' as const, customTags: ['null' as const] }
 /** These errors usually come from text with a character that has a meaning in YAML. */
 const NEEDS_QUOTES = ['BAD_SCALAR_START', 'BLOCK_AS_IMPLICIT_KEY', 'TAG_RESOLVE_FAILED', 'UNEXPECTED_TOKEN'];
 
+/** Pasted text often has these, and the parser's error would be on another line. */
+const PASTED = [
+  [/^ *```/, 'remove the Markdown fence'],
+  [/^\s*\/\//, 'a comment must start with #'],
+  [/(?:^ *|[:-])\u00a0/, 'replace the no-break space with a space'],
+] as const;
+
 export interface ParsedYaml {
   readonly value: unknown;
   /** Adds the line of the error's path. */
@@ -18,11 +25,24 @@ export interface ParsedYaml {
 
 /** Throws SchemaError, with the line of the problem. */
 export function parseYaml(input: Uint8Array | string, limits: YamlLimits): ParsedYaml {
+  // The library does not take a carriage return alone for a line break.
+  const text = documentText(input).replace(/\r\n?/g, '\n');
+  try {
+    return parseText(text, limits);
+  } catch (error) {
+    const lines = text.split('\n', limits.tokens);
+    for (const [pattern, advice] of PASTED) {
+      const index = lines.findIndex((line) => pattern.test(line));
+      if (index >= 0) throw new SchemaError(`invalid YAML: ${advice}`, [], index + 1);
+    }
+    throw error;
+  }
+}
+
+function parseText(text: string, limits: YamlLimits): ParsedYaml {
   const lineCounter = new LineCounter();
   const lineAt = (offset = 0): number => lineCounter.linePos(offset).line;
   const options = { ...TEXT_ONLY, lineCounter, merge: false, prettyErrors: false, uniqueKeys: false };
-  // The library does not take a carriage return alone for a line break.
-  const text = documentText(input).replace(/\r\n?/g, '\n');
   checkYamlSize(text, limits);
   const document = withoutStackTraces(() => parseDocument(text, { ...options, logLevel: 'error' }));
   const [first] = [...document.errors, ...document.warnings];

@@ -129,7 +129,7 @@ describe.each(WAYS)('an operator $name', ({ input, screen, tags }) => {
     await button('papers-reader').waitFor({ state: 'detached' });
   });
 
-  it('sees a drive as offline, until its empty replacement is healed', { tags: ['soak'], tags }, async () => {
+  it('sees a drive as offline, until its empty replacement is healed', { tags }, async () => {
     await open('Cluster');
     await page.getByText('Healthy', { exact: false }).first().waitFor();
     const drive = server.drives[1]!;
@@ -143,7 +143,7 @@ describe.each(WAYS)('an operator $name', ({ input, screen, tags }) => {
     rmSync(`${drive}-dead`, { recursive: true });
   });
 
-  it('sees that the server is offline, and resumes when it returns', { tags: ['soak'], tags }, async () => {
+  it('sees that the server is offline, and resumes when it returns', { tags: ['soak'] }, async () => {
     await open('Objects', 'papers');
     await page.getByRole('grid').getByText('1.txt', { exact: true }).waitFor();
     await server.end('SIGKILL');

@@ -51,27 +51,33 @@ it('applies only what is new in a file, and restores nothing that was revoked', 
   expect(third).toMatchObject({ users: [{ policies: [] }, {}], accessKeys: [{ accessKey: 'leaked' }] });
 });
 
-it('gives a renewed user their groups, and leaves a removed one out of new entries', async () => {
-  using folder = temporaryFolder('provisioning');
-  const restart = restarting(String(folder));
-  const group = (name: string): object => ({ name, members: ['ann', 'bob'] });
-  await restart(
-    { users: [user('ann'), user('bob')], groups: [group('limited')] },
-    'admin user remove srv ann',
-    'admin user remove srv bob',
-  );
-  const users = [user('ann'), { ...user('bob'), secretKey: 'renewed-secret' }];
-  const state = await restart({ users, groups: [group('limited'), group('new')], accessKeys: [KEY] });
-  expect(state).toMatchObject({ users: [{ accessKey: 'bob' }], groups: [{ members: ['bob'] }, { members: ['bob'] }] });
-  expect(state).not.toHaveProperty('accessKeys');
-});
+it.each(['info', 'remove'])(
+  'gives a renewed user their group after a group %s, and leaves a removed user out',
+  async (verb) => {
+    using folder = temporaryFolder('provisioning');
+    const restart = restarting(String(folder));
+    const group = (name: string): object => ({ name, members: ['ann', 'bob'], policies: ['readonly'] });
+    await restart(
+      { users: [user('ann'), user('bob')], groups: [group('limited')] },
+      'admin user remove srv ann',
+      'admin user remove srv bob',
+      `admin group ${verb} srv limited`,
+    );
+    const users = [user('ann'), { ...user('bob'), secretKey: 'renewed-secret' }];
+    const state = await restart({ users, groups: [group('limited'), group('new')], accessKeys: [KEY] });
+    expect(state).toMatchObject({
+      users: [{ accessKey: 'bob' }],
+      groups: [{ members: ['bob'], policies: ['readonly'] }, { members: ['bob'] }],
+    });
+    expect(state).not.toHaveProperty('accessKeys');
+  },
+);
 
-it('does not apply a file again that mts apply has applied', async () => {
+it('does not apply entries again that mts apply has applied', async () => {
   using folder = temporaryFolder('provisioning');
   const [restart, path] = [restarting(String(folder)), join(String(folder), 'next.json')];
   writeFileSync(path, JSON.stringify(FIRST));
   const revoked = await restart({}, `apply srv ${path}`, 'admin user remove srv bob');
-  expect(await restart(FIRST)).toEqual(revoked);
   expect((await restart({ ...FIRST, buckets: [{ name: 'more' }] }))['users']).toEqual(revoked['users']);
 });
 

@@ -85,6 +85,9 @@ it.each([
   ['did you mean "s3:GetObject"?', `policies: [{name: home, policy: ${POLICY.replace('s3:*', 's3:GetObjet')}}]`],
   ['buckets[0].policy.Statement[0]', `buckets: [{name: logs, policy: ${POLICY}}]`],
   ['at least one statement', 'accessKeys: [{accessKey: KEY, user: app, policy: {Version: 2012-10-17, Statement: []}}]'],
+  ['line 1: invalid YAML: remove the Markdown fence', `\`\`\`yaml\n${PLAIN}`],
+  ['line 1: invalid YAML: a comment must start with #', '// users\n{\n"users": []\n}'],
+  ['line 2: invalid YAML: replace the no-break space', PLAIN.replace(': app', ':\u00a0app')],
   ['the file is empty', '# users:'],
   ['larger than 4 MiB', '#'.repeat(5 * 2 ** 20)],
   ['the limit is 32 levels', '['.repeat(100_000)],
@@ -98,7 +101,7 @@ it.each([
 
 it('reads 2,000 users that share an anchor', async () => {
   const users = Array.from({ length: 2000 }, (_, index) => `- {accessKey: user${index}, policies: *p}`);
-  expect((await read(['x-p: &p [readonly]', 'users:', ...users].join('\n'))).users.size).toBe(5000);
+  expect((await read(['x-p: &p [readonly]', 'users:', ...users].join('\n'))).users.size).toBe(2000);
 });
 
 it.each([
@@ -114,4 +117,18 @@ it.each([
   expect(risksOf({ lifecycle: { Rules: [rule] } }, { lifecycle: { Rules: [{ ...rule, ...change }] } }).length > 0).toBe(
     isRisky,
   );
+});
+
+it('asks before a rule that keeps more versions is removed or moved, because MinIO obeys only the first', () => {
+  const keeping = (...counts: number[]) => ({
+    lifecycle: {
+      Rules: counts.map((NewerNoncurrentVersions) => ({
+        Status: 'Enabled',
+        NoncurrentVersionExpiration: { NewerNoncurrentVersions },
+      })),
+    },
+  });
+  expect(
+    [keeping(1), keeping(1, 5), keeping(5), keeping(5, 1)].map((after) => risksOf(keeping(5, 1), after).length),
+  ).toEqual([1, 1, 0, 0]);
 });

@@ -13,14 +13,26 @@ import {
 } from '../../iam/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError, invalidArgument, type AdminErrorCode } from '../errors.js';
-import { archiveLimits, archiveResponse, readArchiveBody } from './archive-body.js';
+import { archiveLimits, archiveResponse, oneImportAtATime, readArchiveBody } from './archive-body.js';
 import { grantorOf } from './grantor.js';
 
 const FOLDER = 'iam-assets';
 /** Older MinIO releases export the group mappings a second time under this name. */
 const REDUNDANT_FILE = 'stsgroup_mappings.json';
 
-export async function exportIam({ changes }: AdminContext): Promise<AdminResponse> {
+export const IAM_ARCHIVE_CALLS = [
+  { method: 'GET', path: 'export-iam', name: 'ExportIAM', needs: ['ExportIAM'], call: exportIam },
+  {
+    method: 'PUT',
+    path: 'import-iam-v2',
+    name: 'ImportIAMV2',
+    needs: ['ImportIAM'],
+    call: oneImportAtATime(importIam),
+  },
+  { method: 'PUT', path: 'import-iam', name: 'ImportIAM', needs: ['ImportIAM'], call: oneImportAtATime(importIamV1) },
+];
+
+async function exportIam({ changes }: AdminContext): Promise<AdminResponse> {
   const directory = await changes.latest();
   const unusable = await changes.unusable();
   if (unusable.length > 0)
@@ -39,7 +51,7 @@ export async function exportIam({ changes }: AdminContext): Promise<AdminRespons
 }
 
 /** Reports the result of each entry. */
-export async function importIam(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+async function importIam(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const all = await take(context, request);
   const listed = (isMeant: (entry: Imported) => boolean, form: (entry: Imported) => unknown): object => {
     const lists: Record<string, unknown[]> = {};
@@ -57,7 +69,7 @@ export async function importIam(context: AdminContext, request: AdminRequest): P
 }
 
 /** For older clients, which get no per-entry results: an entry that cannot be imported fails the call. */
-export async function importIamV1(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+async function importIamV1(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const failed = (await take(context, request)).find(({ outcome }) => typeof outcome === 'object');
   if (failed === undefined) return { empty: 200 };
   const { failure } = failed.outcome as { readonly failure: string };

@@ -25,6 +25,7 @@ import type { Traffic } from '../../s3/index.js';
 import type { Store } from '../../../engine/store/index.js';
 import { clusterTiers, type RemoteTiers } from '../../tiers/index.js';
 import type { SettingsDocument } from '../node/settings-document.js';
+import type { SystemDocuments } from '../node/system-documents.js';
 import type { RequestWorkers } from '../workers/request-workers.js';
 import type { FreezeGate } from './gate.js';
 
@@ -33,7 +34,6 @@ interface AdminOptions extends Pick<
   | 'kms'
   | 'authority'
   | 'changes'
-  | 'documents'
   | 'authorities'
   | 'isIsolated'
   | 'region'
@@ -49,6 +49,7 @@ interface AdminOptions extends Pick<
   readonly opened: OpenedDeployment;
   readonly layout: LayoutSettings;
   readonly store: Store;
+  readonly documents: SystemDocuments;
   readonly tiers: RemoteTiers;
   readonly targets: EventTargets;
   readonly records: Pick<LogTargets, 'states' | 'deadLetterSources'>;
@@ -85,6 +86,13 @@ export interface OpenAdmin {
   /** Stops heals that clients started. */
   close(): Promise<void>;
 }
+
+const appliedFileRecorder =
+  ({ documents, locker }: AdminOptions): AdminContext['recordAppliedFile'] =>
+  async (digest, entries) => {
+    const { StoredRecord } = await import('../provisioning/stored-record.js');
+    await new StoredRecord(documents, locker).add(digest, entries);
+  };
 
 export function openAdmin(options: AdminOptions): OpenAdmin {
   const { opened, store, clock, random, log, tracer, gate, version, region, endpoint, environment } = options;
@@ -169,7 +177,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
       layout: serverLayout({ self: endpoint, cluster }, options.layout),
       authority: options.authority,
       changes: options.changes,
-      documents: options.documents,
+      recordAppliedFile: appliedFileRecorder(options),
       adoptRoot: options.adoptRoot,
       sites: options.sites,
       settings: options.settings,

@@ -1,28 +1,29 @@
 /** Applies the file of MTS_APPLY_FILE before the server reports ready. Only a server with such a file loads this. */
-import { errorMessage, isStorageError, plural, UsageError, whileHeld, type Log } from '../../../shared/base/index.js';
+import type { LockHandle } from '../../../engine/cluster/index.js';
+import { errorMessage, isStorageError, plural, UsageError, type Log } from '../../../shared/base/index.js';
 import { isTransient } from '../../../shared/client/index.js';
-import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { RequestHandler } from '../../../shared/net/index.js';
 import {
   applyPlan,
   connect,
+  FileDigests,
   HOLD_POLICY,
   makePlan,
   readIdentities,
   readProvisioningFile,
+  type AppliedRecord,
   type ProvisioningFile,
   type Target,
 } from '../../../shared/provision/index.js';
-import { appliedFilePath, isAdminPath } from '../../admin/index.js';
+import { isAdminPath } from '../../admin/index.js';
 import { loadLocalClient } from '../../batch/index.js';
 import type { Authority, Changes } from '../../iam/index.js';
 import { pauseUnless, StoppedError } from '../node/stopping.js';
 import type { SystemDocuments } from '../node/system-documents.js';
 import type { OpenNode, ServerConfig } from '../open-node.js';
-import { FileDigests, RECORD, RECORD_PATH, type AppliedRecord } from './record.js';
+import { StoredRecord } from './stored-record.js';
 
 const RETRY_MS = 1000;
-const LOCK_WAIT_MS = 5000;
 const CALLER = {
   client: {
     address: '127.0.0.1',
@@ -93,46 +94,36 @@ async function warnOfHolds(changes: Changes, log: Log): Promise<void> {
 
 class Provisioning {
   readonly #digests: FileDigests;
+  readonly #stored: StoredRecord;
 
   constructor(
     private readonly file: ProvisioningFile,
     private readonly node: OpenNode,
     private readonly tools: Tools,
   ) {
-    this.#digests = new FileDigests(file.declared, node.opened.deployment.id);
+    this.#digests = new FileDigests(file.declared);
+    this.#stored = new StoredRecord(tools.documents, node.locker);
   }
 
   async run(checkRunning: () => void): Promise<void> {
     // A file that is applied already needs neither a lock nor a write quorum.
-    if (this.#isApplied(await this.#read())) return;
-    const acquiring = this.node.locker.acquire([`${SYSTEM_VOLUME}/${RECORD_PATH}.lock`], 'write', {
-      timeoutMs: LOCK_WAIT_MS,
-    });
-    await whileHeld(acquiring, async (lock) => {
-      const record = await this.#read();
+    if (this.#isApplied(await this.#stored.read())) return;
+    await this.#stored.exclusively(async (record, lock) => {
       if (this.#isApplied(record)) return;
-      const { documents, authority, s3, admin } = this.tools;
-      if ((await documents.readStored(appliedFilePath(this.#digests.whole))) !== undefined) {
-        this.node.log.info(`${this.file.name} is already applied, by "mts apply"`);
-        return documents.write(RECORD_PATH, RECORD.encode(this.#digests.addedTo(record)));
-      }
+      const { authority, s3, admin } = this.tools;
       const { localClient } = await loadLocalClient();
       const handler: RequestHandler = (request, response) =>
         (isAdminPath(request.url ?? '') ? admin : s3)(request, response);
       await authority.withOwnCredentials(async (credentials) => {
         const client = localClient(handler, { ...credentials, sessionToken: '' }, CALLER);
-        const check = async (): Promise<void> => {
-          checkRunning();
-          await lock.check();
-        };
-        await this.#apply(await connect(client, this.node.s3.accessKey), record, check).finally(() =>
+        await this.#apply(await connect(client, this.node.s3.accessKey), record, lock, checkRunning).finally(() =>
           client.transport.close(),
         );
       });
     });
   }
 
-  async #apply(target: Target, stored: AppliedRecord, check: () => Promise<void>): Promise<void> {
+  async #apply(target: Target, stored: AppliedRecord, lock: LockHandle, checkRunning: () => void): Promise<void> {
     const { log } = this.node;
     const buckets = new Map((await target.s3.listBuckets()).map(({ name }) => [name, {}]));
     const existing = { ...(await readIdentities(target)), buckets };
@@ -145,15 +136,14 @@ class Provisioning {
         `${file.name} was not applied, because ${risky.kind} ${risky.name} needs a confirmation: ${risky.confirmation}`,
         'start the server with the previous file or with none, and confirm the change with "mts apply"',
       );
-    const save = async (value: AppliedRecord): Promise<void> => {
-      await check();
-      await this.tools.documents.write(RECORD_PATH, RECORD.encode(value));
-    };
     for (const warning of plan.warnings) log.warn(warning);
     // After an interruption, the renewed entries exist but may be incomplete.
-    await save(record);
-    await applyPlan(target, file, plan, check);
-    await save(this.#digests.addedTo(record));
+    await this.#stored.write(record, lock);
+    await applyPlan(target, file, plan, () => {
+      checkRunning();
+      return lock.check();
+    });
+    await this.#stored.write(this.#digests.addedTo(record), lock);
     log.info(`applied ${file.name}: ${plural(plan.changes.length, 'change')}`);
   }
 
@@ -166,16 +156,5 @@ class Provisioning {
     if (files.at(-1) === this.#digests.whole) log.info(`${name} is already applied`);
     else log.warn(`${name} is skipped, because a newer file has replaced it; to return to it, run "mts apply"`);
     return true;
-  }
-
-  async #read(): Promise<AppliedRecord> {
-    const { documents } = this.tools;
-    if ((await documents.readStored(RECORD_PATH)) === undefined) return { files: [], entries: {} };
-    const bytes = await documents.read(RECORD_PATH);
-    if (bytes !== undefined) return RECORD.decode(bytes, RECORD_PATH);
-    throw new UsageError(
-      `${SYSTEM_VOLUME}/${RECORD_PATH} cannot be decrypted`,
-      'start the server with the KMS key that wrote it',
-    );
   }
 }

@@ -40,6 +40,9 @@ function deletionsOf(rules: readonly LifecycleRule[]): Deletion[] {
   });
 }
 
+const deletesNoMore = (next: Deletion, old: Deletion): boolean =>
+  old.thresholds.every((threshold, index) => threshold <= (next.thresholds[index] ?? 0));
+
 function covers(old: Deletion, next: Deletion): boolean {
   const [{ prefix = '', ...conditions }, { prefix: nextPrefix = '', ...nextConditions }] = [
     old.rule.filter,
@@ -48,8 +51,24 @@ function covers(old: Deletion, next: Deletion): boolean {
   return (
     old.action === next.action &&
     nextPrefix.startsWith(prefix) &&
-    old.thresholds.every((threshold, index) => threshold <= (next.thresholds[index] ?? 0)) &&
+    deletesNoMore(next, old) &&
     JSON.stringify(conditions) === JSON.stringify(nextConditions)
+  );
+}
+
+/** Of several matching rules with a number of versions to keep, MinIO obeys the first. That rule protects versions from the others. */
+function uncoversVersions(old: readonly Deletion[], next: readonly Deletion[]): boolean {
+  const [before = [], after = []] = [old, next].map((all) =>
+    all.filter(({ action, thresholds }) => action === 'noncurrent' && thresholds[1]),
+  );
+  const textOf = (all: readonly Deletion[]): string =>
+    JSON.stringify(all.map(({ rule, thresholds }) => [rule.filter, thresholds]));
+  const overlap = (a = '', b = ''): boolean => a.startsWith(b) || b.startsWith(a);
+  return (
+    textOf(before) !== textOf(after) &&
+    after.some((one) =>
+      before.some((other) => overlap(one.rule.filter.prefix, other.rule.filter.prefix) && !deletesNoMore(one, other)),
+    )
   );
 }
 
@@ -70,9 +89,9 @@ export function risksOf(before: Settings, after: Settings): string[] {
   const [old, next] = [deletionsOf(lifecycleRules(before.lifecycle)), deletionsOf(lifecycleRules(after.lifecycle))];
   const [oldLock = {}, lock = {}] = [before.objectLock, after.objectLock];
   const isLocking = unordered(oldLock) !== unordered(lock) && ('Rule' in lock || !('ObjectLockEnabled' in oldLock));
+  const isExpiring = !next.every((deletion) => old.some((one) => covers(one, deletion))) || uncoversVersions(old, next);
   return [
-    !next.every((deletion) => old.some((one) => covers(one, deletion))) &&
-      'the lifecycle rules can expire existing objects',
+    isExpiring && 'the lifecycle rules can expire existing objects',
     reducesVersioning(before, after) &&
       next.length > 0 &&
       'without versioning, the lifecycle rules can delete objects permanently',

@@ -4,7 +4,7 @@ import { lifecycleDocument } from '../../bucket/index.js';
 import { isS3Error, loadTiers, minioRelease, unknownLifecycleElement, type ServerInfo } from '../../client/index.js';
 import { statementsOf } from '../documents.js';
 import type { Target } from '../target.js';
-import { isEmpty, type Entries, type Json, type SettingName } from '../types.js';
+import { isEmpty, withoutField, type Entries, type Json, type SettingName } from '../types.js';
 import { lifecycleRules } from './risks.js';
 import { rulesOf } from './settings.js';
 
@@ -32,7 +32,7 @@ export class Support {
     if (rulesOf(declared.lifecycle).some((rule) => ABORT in rule) && (await this.#isMinio())) {
       this.warnings.add(`Bucket ${bucket}: ${ABORT} is not set, because MinIO does not store it.`);
       const Rules = rulesOf(declared.lifecycle)
-        .map(({ [ABORT]: _, ...rule }) => rule)
+        .map((rule) => withoutField(rule, ABORT))
         .filter((rule) => Object.keys(rule).some((field) => /Expiration|Transition/.test(field)));
       settings.lifecycle = Rules.length > 0 ? { Rules } : {};
     }

@@ -16,7 +16,7 @@ import {
 } from '../../policy/index.js';
 import { BUCKET_SETTINGS } from '../buckets/settings.js';
 import { HOLD_POLICY } from '../identities/state.js';
-import { expirationOf, isEmpty, nameSet, type Json, type Section } from '../types.js';
+import { expirationOf, isEmpty, nameSet, withoutField, type Json, type Section } from '../types.js';
 import { jsonSchemaOf } from './json-schema.js';
 
 const TIME = /^\d{4}-\d\d-\d\d(?:T\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:\d\d))?$/;
@@ -39,7 +39,7 @@ const identityPolicy = (v: SchemaBuilders, lengthMax = Infinity): Schema<Json> =
     if (JSON.stringify(document).length > lengthMax)
       throw new UsageError(`the policy is longer than ${lengthMax} characters`);
     // The only valid principal has no effect here, and MinIO does not store it.
-    return { ...document, Statement: document.Statement.map(({ Principal: _, ...statement }) => statement) };
+    return { ...document, Statement: document.Statement.map((statement) => withoutField(statement, 'Principal')) };
   });
 
 function expiration(text: string): string {

@@ -2,7 +2,7 @@
 import { UsageError } from '../../base/index.js';
 import { decide, denialByBucket, parseBucketDenials, parseStoredPolicy } from '../../policy/index.js';
 import { denialsOf, notAmong, statementsOf, type PolicyUpdate } from '../documents.js';
-import { isEmpty, type Json } from '../types.js';
+import { isEmpty, withoutField, type Json } from '../types.js';
 import type { Caller, IdentityState, ServerIdentities } from './state.js';
 import type { Transition } from './transition.js';
 
@@ -31,8 +31,8 @@ function lostAction(before: readonly Json[], after: readonly Json[]): string | u
     const request = { action, bucket: '', key: '', conditionValues: () => undefined };
     const deciding = (statements: readonly Json[], decision: string): Json[] =>
       statements.filter(
-        ({ Condition: _, ...statement }) =>
-          decide([parseStoredPolicy({ Statement: [statement] })], request) === decision,
+        (statement) =>
+          decide([parseStoredPolicy({ Statement: [withoutField(statement, 'Condition')] })], request) === decision,
       );
     const [had, has] = [deciding(before, 'allowed'), deciding(after, 'allowed')];
     const keepsAllow = has.some((statement) => !('Condition' in statement)) || notAmong(had, has).length === 0;

@@ -145,8 +145,12 @@ export class Transition {
   #change(section: IdentitySection, name: string): Change | [] {
     const { kind } = SECTIONS[section];
     const [before, after] = this.#entries(section, name);
-    if (after === undefined)
-      return { action: 'remove', kind, name, fields: [], confirmation: 'the file does not declare it' };
+    if (after === undefined) {
+      const fields = ['user', 'members', 'policies'].flatMap((field) =>
+        ifSet(field, before?.[field]) ? { field, before: before?.[field] } : [],
+      );
+      return { action: 'remove', kind, name, fields, confirmation: 'the file does not declare it' };
+    }
     const fields = this.changedFields(section, name).flatMap((field): FieldChange | [] => {
       if (field === 'secretKey') return { field, before: before && '(hidden)', after: '(hidden, new)' };
       if (field === 'status' && before === undefined && after[field] === 'enabled') return [];

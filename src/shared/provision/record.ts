@@ -1,16 +1,9 @@
-/** What a deployment has applied at startup. With it, a restart restores nothing that was revoked since. */
-import { createHmac } from 'node:crypto';
-import { storedDocument } from '../../../shared/encoding/index.js';
-import {
-  digestOf,
-  meaningOf,
-  SECTION_NAMES,
-  type Declared,
-  type Json,
-  type Section,
-} from '../../../shared/provision/index.js';
-
-export const RECORD_PATH = 'mts/provisioning.json';
+/** What an mts deployment has applied. With this record, a restart restores nothing that was revoked since. */
+import { hash } from 'node:crypto';
+import { isS3Error, isUnknownAdminCall, namesMts } from '../client/index.js';
+import { unordered } from './documents.js';
+import { about, type Target } from './target.js';
+import { SECTION_NAMES, type Declared, type Json, type Section } from './types.js';
 
 /** For each field, the digests of its value or of the items of its list. */
 type Fields = Readonly<Record<string, readonly string[]>>;
@@ -22,42 +15,57 @@ export interface AppliedRecord {
   readonly entries: Readonly<Record<string, Fields>>;
 }
 
-export const RECORD = storedDocument<AppliedRecord>({
-  name: 'record of provisioning files',
-  version: 1,
-  schema: (v) => v.openFields({ files: v.array(v.string()), entries: v.recordOf(v.recordOf(v.array(v.string()))) }),
-});
+function digestOf(value: unknown, field = ''): string {
+  // The first matching CORS or routing rule applies, so only their order has a meaning.
+  const text = field === 'cors' || field === 'website' ? JSON.stringify(value) : unordered(value);
+  return hash('sha256', text, 'base64url').slice(0, 22);
+}
+
+/** The record once a file with this digest and these entries is applied. */
+export function withFile(
+  { files, entries }: AppliedRecord,
+  whole: string,
+  added: Iterable<readonly [string, Fields]>,
+): AppliedRecord {
+  const merged = new Map(Object.entries(entries));
+  for (const [id, fields] of added) merged.set(id, { ...merged.get(id), ...fields });
+  return { files: [...files.filter((file) => file !== whole), whole], entries: Object.fromEntries(merged) };
+}
 
 /** The entries that the server has now. */
-export type Existing = Readonly<Record<Section, ReadonlyMap<string, Json>>>;
+type Existing = Readonly<Record<Section, ReadonlyMap<string, Json>>>;
 
 /** The lists whose items name the entries of another section. */
 const NAME_LISTS = { users: 'members', policies: 'policies' } as const;
 
-/** The digests of a file and of its fields. */
+/** The digests of a file and of its fields. They depend on its meaning and its secrets, not on its layout. */
 export class FileDigests {
   readonly #entries: Record<string, Fields> = {};
   readonly whole: string;
 
-  constructor(
-    private readonly declared: Declared,
-    private readonly salt: string,
-  ) {
+  constructor(private readonly declared: Declared) {
     for (const section of SECTION_NAMES)
       for (const [name, entry] of declared[section])
         this.#entries[`${section}/${name}`] = Object.fromEntries(
-          Object.entries(entry).map(([field, value]) => [
-            field,
-            [value].flat().map((item) => this.#digest(field, item)),
-          ]),
+          Object.entries(entry).map(([field, value]) => [field, [value].flat().map((item) => digestOf(item, field))]),
         );
-    this.whole = digestOf(declared);
+    this.whole = digestOf(this.#entries);
   }
 
   /** The record once the file is applied. */
-  addedTo({ files, entries }: AppliedRecord): AppliedRecord {
-    const own = Object.entries(this.#entries).map(([id, fields]) => [id, { ...entries[id], ...fields }] as const);
-    return { files: [...files, this.whole], entries: { ...entries, ...Object.fromEntries(own) } };
+  addedTo(record: AppliedRecord): AppliedRecord {
+    return withFile(record, this.whole, Object.entries(this.#entries));
+  }
+
+  /** Adds the file to the record of an mts server. Does nothing for a caller without `admin:ImportIAM`. */
+  async report({ s3 }: Target): Promise<void> {
+    if (!namesMts(s3.serverName)) return;
+    const [query, body] = [{ digest: this.whole }, Buffer.from(JSON.stringify(this.#entries))];
+    const request = s3.request({ method: 'PUT', plainPath: '/minio/admin/v3/mts/applied-file', query, body });
+    const unlessRefused = request.catch((error: unknown) => {
+      if (!isS3Error(error, 'AccessDenied') && !isUnknownAdminCall(error)) throw error;
+    });
+    await about('Recording the file on the server', unlessRefused);
   }
 
   /**
@@ -80,7 +88,7 @@ export class FileDigests {
       (['users', 'policies'] as const).flatMap((section) =>
         [...this.declared[section].keys()]
           .filter((name) => renewed.has(`${section}/${name}`))
-          .map((name) => `${NAME_LISTS[section]} ${this.#digest('', name)}`),
+          .map((name) => `${NAME_LISTS[section]} ${digestOf(name)}`),
       ),
     );
     const withoutItems = (fields: Fields): Fields =>
@@ -90,12 +98,16 @@ export class FileDigests {
           digests.filter((digest) => !items.has(`${field} ${digest}`)),
         ]),
       );
-    return {
-      files,
-      entries: Object.fromEntries(
-        Object.entries(entries).flatMap(([id, fields]) => (renewed.has(id) ? [] : [[id, withoutItems(fields)]])),
-      ),
-    };
+    const kept = new Map(
+      Object.entries(entries).flatMap(([id, fields]) => (renewed.has(id) ? [] : [[id, withoutItems(fields)] as const])),
+    );
+    // A removed group returns for a renewed member, but not for the others.
+    for (const name of this.declared.groups.keys()) {
+      const [id, last] = [`groups/${name}`, kept.get(`groups/${name}`)];
+      if (last?.['members'] && !existing.groups.has(name) && this.#changedFields(id, last).includes('members'))
+        kept.set(id, { members: last['members'] });
+    }
+    return { files, entries: Object.fromEntries(kept) };
   }
 
   /** The part of the file that was not applied before. */
@@ -106,10 +118,10 @@ export class FileDigests {
         const id = `${section}/${name}`;
         const [last, now] = [entries[id], existing[section].get(name)];
         if (last === undefined) remaining.set(name, entry);
-        else if (now !== undefined) {
+        else if (now !== undefined || this.#changedFields(id, last).includes('members')) {
           const fields = this.#changedFields(id, last).map((field) => [
             field,
-            this.#withoutRevoked(field, entry[field], last, now),
+            this.#withoutRevoked(field, entry[field], last, now ?? {}),
           ]);
           remaining.set(name, Object.fromEntries(fields) as Json);
         }
@@ -145,7 +157,7 @@ export class FileDigests {
       new Set(now[field] as string[]),
     ];
     return [...new Set([...wanted, ...present])]
-      .filter((item) => (wanted.has(item) && present.has(item)) || !applied.has(this.#digest(field, item)))
+      .filter((item) => (wanted.has(item) && present.has(item)) || !applied.has(digestOf(item, field)))
       .sort();
   }
 
@@ -153,9 +165,5 @@ export class FileDigests {
     return Object.entries(this.#entries[id] ?? {}).flatMap(([field, digests]) =>
       digests.join() === last[field]?.join() ? [] : field,
     );
-  }
-
-  #digest(field: string, value: unknown): string {
-    return createHmac('sha256', this.salt).update(meaningOf(field, value)).digest('base64url').slice(0, 22);
   }
 }
