@@ -164,7 +164,7 @@ export class Authority {
     return now;
   }
 
-  /** Gives the server's own work the root user's permissions, even if root access is disabled. Only this process knows the keys. */
+  /** Gives the server's own work root permissions, even if root access is disabled. The keys stay in this process. */
   async withOwnCredentials(work: (credentials: RootUser) => Promise<void>): Promise<void> {
     await this.ready();
     const credentials = { accessKey: newAccessKey(), secretKey: newSecretKey() };

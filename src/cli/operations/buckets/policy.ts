@@ -1,5 +1,5 @@
 /** Reads and writes the policy of a bucket. */
-import { isS3Error, readText, type S3 } from '../../../shared/client/index.js';
+import { isS3Error, putBucketDocument, readText, type S3 } from '../../../shared/client/index.js';
 import type { BucketPolicy } from '../../../shared/bucket/anonymous.js';
 
 /** Returns undefined if the bucket has no policy. */
@@ -15,10 +15,5 @@ export async function getBucketPolicy(s3: S3, bucket: string, signal?: AbortSign
 
 /** An empty document deletes the policy. */
 export async function putBucketPolicy(s3: S3, bucket: string, document: string): Promise<void> {
-  const query = { policy: '' };
-  await s3.request(
-    document === ''
-      ? { method: 'DELETE', bucket, query }
-      : { method: 'PUT', bucket, query, body: Buffer.from(document) },
-  );
+  await putBucketDocument(s3, bucket, 'policy', document);
 }

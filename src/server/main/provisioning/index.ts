@@ -116,9 +116,8 @@ class Provisioning {
         (isAdminPath(request.url ?? '') ? admin : s3)(request, response);
       await authority.withOwnCredentials(async (credentials) => {
         const client = localClient(handler, { ...credentials, sessionToken: '' }, CALLER);
-        await this.#apply(await connect(client, this.node.s3.accessKey), record, lock, checkRunning).finally(() =>
-          client.transport.close(),
-        );
+        const target = await connect(client, this.node.s3.accessKey);
+        await this.#apply(target, record, lock, checkRunning).finally(() => client.transport.close());
       });
     });
   }
@@ -148,13 +147,11 @@ class Provisioning {
   }
 
   #isApplied({ files }: AppliedRecord): boolean {
-    const {
-      file: { name },
-      node: { log },
-    } = this;
+    const { name } = this.file;
+    const { log } = this.node;
     if (!files.includes(this.#digests.whole)) return false;
     if (files.at(-1) === this.#digests.whole) log.info(`${name} is already applied`);
-    else log.warn(`${name} is skipped, because a newer file has replaced it; to return to it, run "mts apply"`);
+    else log.warn(`${name} is skipped, because it was applied before another file; to return to it, run "mts apply"`);
     return true;
   }
 }

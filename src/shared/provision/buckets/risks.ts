@@ -56,7 +56,7 @@ function covers(old: Deletion, next: Deletion): boolean {
   );
 }
 
-/** Of several matching rules with a number of versions to keep, MinIO obeys the first. That rule protects versions from the others. */
+/** MinIO obeys only the first matching rule that keeps a number of versions, which so shields them from later rules. */
 function uncoversVersions(old: readonly Deletion[], next: readonly Deletion[]): boolean {
   const [before = [], after = []] = [old, next].map((all) =>
     all.filter(({ action, thresholds }) => action === 'noncurrent' && thresholds[1]),

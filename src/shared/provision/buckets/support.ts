@@ -10,7 +10,10 @@ import { rulesOf } from './settings.js';
 
 const ABORT = 'AbortIncompleteMultipartUpload';
 
-/** MinIO RELEASE.2025-01-20 stores a statement without `Action`, and can then neither export its identities nor load them. */
+/**
+ * MinIO RELEASE.2025-01-20 stores a statement without `Action`, and can then neither export nor load its identities.
+ * The first release without that fault is not known.
+ */
 const NOT_ACTION_SINCE = '2025-10-15';
 
 export class Support {
