@@ -1,5 +1,5 @@
 /**
- * The throughput table of docs/performance.md, as Markdown. MTS_MINIO and MTS_MC are the paths of the programs to compare
+ * The throughput table (see bench/README.md), as Markdown. MTS_MINIO and MTS_MC are the paths of the programs to compare
  * with, and MTS_BENCH_ONLY selects rows.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
