@@ -43,8 +43,8 @@ it('the guides for incidents have current transcripts', SOAK, async () => {
     export MC_HOST_local=http://operator:operator-secret@127.0.0.1:9000
     ${serve('/mnt/drive{1...4}')}
     mkdir photos; for name in beach forest; do head -c 5M /dev/urandom > photos/$name.jpg; done
-    mts mb local/photos; mts mirror photos local/photos; mts mb --with-versioning local/docs
-    echo text | mts pipe local/docs/report.txt; mts rm local/docs/report.txt`);
+    mts mb local/photos; mts mirror photos local/photos; mts mb --with-versioning local/work
+    echo text | mts pipe local/work/report.txt; mts rm local/work/report.txt`);
   await shell.follow('docs/guides/disk-space.md');
   await shell.run(`umount -l /mnt/drive3; rmdir /mnt/drive3; ${statusShows('drive3.*offline')}`);
   await shell.follow('docs/guides/troubleshooting.md');
