@@ -175,6 +175,7 @@ export const WITHOUT_ROW: Readonly<Record<string, string>> = {
   'replaces a whole document': `admin:cluster:bucket:import admin:config:import admin:config:restore alias:import alias:set
     anonymous:set-json cors:set encrypt:set ilm:rule:import legalhold:set quota:set replicate:import retention:set tag:set
     version:enable version:suspend website:set`,
+  'has a model test that leaves fields out': 'apply',
   'only creates': `admin:accesskey:create admin:kms:key:create admin:replicate:add admin:user:svcacct:add idp:ldap:add
     idp:ldap:accesskey:create idp:ldap:accesskey:create-with-login idp:openid:add ilm:tier:add`,
   'only removes': `admin:accesskey:remove admin:accesskey:sts-revoke admin:policy:remove admin:replicate:remove
@@ -184,6 +185,6 @@ export const WITHOUT_ROW: Readonly<Record<string, string>> = {
     admin:profile admin:prometheus:* admin:quarantine:* admin:rebalance:* admin:replicate:resync:* admin:root:adopt
     admin:service:* admin:support-bundle admin:top:* admin:trace admin:user:policy anonymous:links autocomplete:* batch:*
     cluster:* config:convert event:dead-letter:* format:* ilm:restore ilm:tier:recall replicate:backlog
-    replicate:resync:* rescue:* share:* autocomplete cat convert cp dashboard diff doctor du find get head inspect ls mb
+    replicate:resync:* rescue:* share:* autocomplete cat convert cp dashboard diff doctor du export find get head inspect ls mb
     mirror mv perf ping pipe put rb ready rm server sql stat tree undo verify watch`,
 };
