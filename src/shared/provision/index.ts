@@ -8,4 +8,4 @@ export { HOLD_POLICY, readIdentities } from './identities/state.js';
 export { applyPlan, makePlan, type Plan } from './plan.js';
 export { FileDigests, withFile, type AppliedRecord } from './record.js';
 export { connect, type Target } from './target.js';
-export type { Change, Declared } from './types.js';
+export { SECTION_NAMES, type Change, type Declared } from './types.js';

@@ -11,6 +11,7 @@ import {
   makePlan,
   readIdentities,
   readProvisioningFile,
+  SECTION_NAMES,
   type AppliedRecord,
   type ProvisioningFile,
   type Target,
@@ -136,6 +137,13 @@ class Provisioning {
         'start the server with the previous file or with none, and confirm the change with "mts apply"',
       );
     for (const warning of plan.warnings) log.warn(warning);
+    for (const section of SECTION_NAMES)
+      for (const name of this.file.declared[section].keys())
+        if (!file.declared[section].has(name))
+          log.warn(`an entry of ${file.name} is skipped, because it or its user was removed from the server`, {
+            section,
+            name,
+          });
     // After an interruption, the renewed entries exist but may be incomplete.
     await this.#stored.write(record, lock);
     await applyPlan(target, file, plan, () => {
