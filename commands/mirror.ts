@@ -49,6 +49,10 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     '<%= config.bin %> mirror --overwrite --remove local/album other/album',
     '<%= config.bin %> mirror --overwrite --remove --backup-dir local/old/monday ./photos local/album',
     '<%= config.bin %> mirror -w --exclude "*.tmp" ./photos local/album',
+    {
+      description: 'Roll a versioned bucket back by two days.',
+      command: '<%= config.bin %> mirror --rewind 2d local/album local/album',
+    },
   ];
   static override flags = {
     ...bulkFlags,

@@ -13,8 +13,10 @@ import {
 } from '../src/cli/framework/index.js';
 
 export default class Undo extends ObjectCommand<typeof Undo> {
-  static override summary = 'Undo the last upload or deletion of objects in a versioned bucket.';
-  static override description = `The bucket must have versioning enabled. The undone versions are permanently deleted. ${EXIT_HELP}`;
+  static override summary = 'Permanently remove the latest version or delete marker of objects.';
+  static override description =
+    'The bucket must have versioning enabled. Each run removes one more version, even the only one. With --action DELETE, ' +
+    `it removes only delete markers. To return to an earlier time and keep all versions, use "mts mirror --rewind". ${EXIT_HELP}`;
   static override args = { target: argument('ALIAS/BUCKET/KEY, or a prefix with -r') };
   static override flags = {
     last: Flags.integer({ min: 1, default: 1, description: 'number of changes to undo per object' }),
@@ -28,7 +30,7 @@ export default class Undo extends ObjectCommand<typeof Undo> {
     ...walkFlags,
   };
   static override examples = [
-    { description: 'Restore a deleted object.', command: '<%= config.bin %> undo local/site/a.txt' },
+    { description: 'Restore a deleted object.', command: '<%= config.bin %> undo --action DELETE local/site/a.txt' },
     {
       description: 'Restore all deleted objects under a prefix.',
       command: '<%= config.bin %> undo -r --force --action DELETE local/site/logs/',

@@ -115,6 +115,17 @@ it('restores only a deleted folder, and prints its time in the retry command', a
   expect((await mts('undo --dry-run loc/homes/user/a')).stdout).toMatch(/^DRYRUN/);
 });
 
+it('keeps the only version after a repeated restore, and after a rollback to a time before it', async () => {
+  const { s3 } = harness;
+  await s3.createBucket('single');
+  await s3.setVersioning('single', 'Enabled');
+  await s3.put('single', 'a', Buffer.from('a'));
+  await s3.delete('single', 'a');
+  for (const code of [0, 1]) expect((await mts('undo --action DELETE loc/single/a')).code).toBe(code);
+  expect((await mts('mirror --rewind 1h loc/single loc/single')).stderr).toContain('had no matching objects at');
+  expect(await harness.keys('single')).toEqual(['a']);
+});
+
 it('keeps the delete marker of a version that cannot be removed', async () => {
   const { s3 } = harness;
   await s3.createBucket('locked', { withLock: true });

@@ -85,7 +85,7 @@ function adviceLines({ categories }: Counted, alias: string): string[] {
   const bucket = `${alias}/BUCKET`;
   const reclaim = shell`mts cluster space --reclaim ${alias}`;
   const advice: Partial<Record<SpaceCategory, string>> = {
-    current: shell`mts ilm rule add --expire-days DAYS ${bucket}`,
+    current: shell`mts ilm rule add --expire-days DAYS ${bucket}    # deletes live objects`,
     noncurrent: shell`mts ilm rule add --noncurrent-expire-days DAYS ${bucket}`,
     parity: 'is freed with its versions',
     overhead: 'is freed with its versions; small objects have the most',

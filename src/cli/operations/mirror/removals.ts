@@ -114,6 +114,11 @@ export async function refuseEmpty(source: Location, target: Location, options: M
   const filter = new NameFilter(counted);
   for await (const entry of listFolder(source, options.signal, await sourceSettings(source, target, counted)))
     if (entry.obstacle === undefined && !isFolder(entry) && filter.selects(entry.name, entry.sizeBytes)) return;
+  if (options.rewindMs !== undefined)
+    throw new Error(
+      `\`${locationName(source)}\` had no matching objects at ${new Date(options.rewindMs).toISOString()}, or their ` +
+        'versions have expired, so nothing is removed. Choose another time for --rewind.',
+    );
   throw new Error(
     `\`${locationName(source)}\` is empty but the target is not, so nothing is removed. Directories and excluded files ` +
       'do not count. Check that the source is ' +
