@@ -89,6 +89,8 @@ export default class Undo extends ObjectCommand<typeof Undo> {
         isDryRun ? `DRYRUN: Reverting the last ${change}.` : `✓ Last ${change} is reverted.`,
       );
     }
+    if (isEmpty && action === 'DELETE')
+      throw new Failure(`Unable to find any object version to undo: \`${target}\` has no deleted object to restore.`);
     if (isEmpty) throw new Failure('Unable to find any object version to undo.');
   }
 

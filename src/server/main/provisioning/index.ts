@@ -140,7 +140,7 @@ class Provisioning {
     for (const section of SECTION_NAMES)
       for (const name of this.file.declared[section].keys())
         if (!file.declared[section].has(name))
-          log.warn(`an entry of ${file.name} is skipped, because it or its user was removed from the server`, {
+          log.warn(`an entry of ${file.name} is skipped, because it or its user was removed; delete it from the file`, {
             section,
             name,
           });
