@@ -3,7 +3,7 @@
  * line with --json), failures, exit codes and Ctrl-C.
  */
 import { setMaxListeners } from 'node:events';
-import { Command, Config, Flags, loadHelpClass, type Interfaces } from '@oclif/core';
+import { Command, Config, Flags, Help, type Interfaces } from '@oclif/core';
 import { lastValues, lenient, spellValues, UsageError, withLimit } from '../../../shared/base/index.js';
 import type { Encryption, S3Options } from '../../../shared/client/index.js';
 import { defaultConfigDir, Session, type Location, type LocationUse } from '../../operations/index.js';
@@ -145,7 +145,6 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     const [least = 0, most = Infinity] = limits.length > 0 ? limits : countsOf(this.ctor.args);
     if (this.#arguments.length >= least && this.#arguments.length <= most) return this.#arguments;
     const config = await Config.load(this.config.root);
-    const Help = await loadHelpClass(config);
     await new Help(config, config.pjson.oclif.helpOptions).showHelp([...this.words.split(' '), '--help']);
     return this.exit(this.failureCode);
   }
