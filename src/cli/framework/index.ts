@@ -49,13 +49,12 @@ export {
   walkFlags,
 } from './objects/object-flags.js';
 export { Failure, failureSentence, failWith, parserMessage } from './command/failure.js';
-export { bar, formatListingSize, formatPreciseSize, formatSize, formatTightSize } from './output/size.js';
+export { bar, formatListingSize, formatSize, formatTightSize } from './output/size.js';
 export { listingLine, listingObject, locationUrl } from './objects/listing.js';
 export { printable } from './output/printable.js';
 export { renderTable } from './output/table.js';
-export type { Palette, Terminal } from './output/terminal.js';
 export { formatCallTime, formatRemaining, formatRoughDuration } from './output/short-time.js';
-export { formatJsonTime, formatLongDuration, formatTime } from './output/time.js';
+export { formatJsonTime, formatTime } from './output/time.js';
 export * from './buckets/object-lock.js';
 export * from './buckets/legal-hold.js';
 export * from './buckets/retention.js';

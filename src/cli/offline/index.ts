@@ -15,7 +15,7 @@ export { inspectMetadata, type MetadataReport } from './inspect/metadata-report.
 export { inspectObject, type ObjectSummary, type ObjectReport, type VersionReport } from './inspect/object-report.js';
 export { inspectLocations, type SourceAccess } from './format/sources.js';
 export { applyRebuild, prepareRebuild } from './rebuild/rebuild.js';
-export { candidateText, slotText } from './rebuild/slots.js';
+export { candidateText } from './rebuild/slots.js';
 export type { DriveSlot, RebuildPlan, SlotCandidate } from './rebuild/types.js';
 export { completeArguments, verifyLayout, type VerifyReport } from './format/verify-layout.js';
 /** Loads the store, which only the `rescue` and `verify` commands need. */

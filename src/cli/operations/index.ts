@@ -3,7 +3,7 @@
  * configuration and cluster status. It reaches servers only through `client` and prints nothing. Large parts are loaded
  * on demand, so that small commands start quickly.
  */
-export { AliasConfig, defaultConfigDir } from './session/alias-config.js';
+export { defaultConfigDir } from './session/alias-config.js';
 export { contentsOf, emptyBucket, isBucketEmpty, removeEmptiedBucket } from './buckets/empty-bucket.js';
 export { FirstLines } from './objects/first-lines.js';
 export { kindOf, list, type Listed, type ListingOptions } from './objects/list.js';
@@ -15,7 +15,6 @@ export { readSettings } from './input/settings-file.js';
 export { parseCutoff, parseEnd, parseRewind, zoneName } from './input/time-arguments.js';
 export type { LocalLocation, Location, RemoteLocation } from './transfer/location.js';
 export type {
-  CopyItem,
   CopyRun,
   ReadChoice,
   RemovalOptions,
@@ -59,7 +58,6 @@ export * from '../../shared/bucket/anonymous.js';
 export { getBucketPolicy, putBucketPolicy } from './buckets/policy.js';
 /** S3 Select queries. */
 export const loadSelect = () => import('./objects/select.js');
-export type { SelectOptions } from './objects/select.js';
 /** Retention and legal hold. */
 export const loadObjectLock = () => import('./object-lock/index.js');
 export type * from './object-lock/index.js';
@@ -91,7 +89,6 @@ export const loadDocumentFile = () => import('./input/document-file.js');
 export const loadPolicyFile = () => import('./input/policy-file.js');
 /** The `config.json` of old MinIO releases. */
 export const loadOldConfig = () => import('./input/old-config.js');
-export type { OldConfig } from './input/old-config.js';
 /** Templates and files of batch jobs. */
 export const loadBatchFiles = () => import('./batch/index.js');
 /** The busiest API calls and drives. */

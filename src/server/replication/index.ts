@@ -3,7 +3,7 @@
  * so the versions themselves are the durable backlog. This module keeps remote targets and rules, and sends the changes.
  * The sending code and the S3 client are loaded when the first bucket needs them.
  */
-export type { BucketReplication, NewTarget, ReplicationConfiguration } from './configuration.js';
+export type { BucketReplication, NewTarget } from './configuration.js';
 export { ReplicationError } from './errors.js';
 export { keyPages } from './pending.js';
 export { TargetProxy, type ProxiedOperation, type TargetCopy } from './proxy.js';
