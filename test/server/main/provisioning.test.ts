@@ -1,8 +1,9 @@
 /** The provisioning file of a starting server. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { startServer, type RunningServer } from '../../../src/server/main/start-server.js';
+import { silentLog, type Log } from '../../../src/shared/base/index.js';
 import { runMts } from '../../support/clients/mts.js';
 import { request } from '../../support/clients/requester.js';
 import { TestCluster } from '../../support/cluster/harness.js';
@@ -13,9 +14,9 @@ const user = (accessKey: string, ...policies: string[]): object => ({ accessKey,
 const KEY = { accessKey: 'leaked', user: 'ann', secretKey: 'key-secret' };
 const FIRST = { buckets: [{ name: 'files' }], users: [user('ann', 'readwrite'), user('bob')], accessKeys: [KEY] };
 
-function start(folder: string, file: object): Promise<RunningServer> {
+function start(folder: string, file: object, log: Log = silentLog): Promise<RunningServer> {
   writeFileSync(join(folder, 'file.json'), JSON.stringify(file));
-  return startServer({ drives: [join(folder, 'drive')], apply: join(folder, 'file.json') });
+  return startServer({ drives: [join(folder, 'drive')], apply: join(folder, 'file.json'), log });
 }
 
 /** Starts with a file, runs commands, and returns the export. */
@@ -72,6 +73,17 @@ it.each(['info', 'remove'])(
     expect(state).not.toHaveProperty('accessKeys');
   },
 );
+
+it('warns of the entries that it skips because their user was removed', async () => {
+  using folder = temporaryFolder('provisioning');
+  await restarting(String(folder))(FIRST, 'admin user remove srv ann');
+  const warn = vi.fn<Log['warn']>();
+  await (await start(String(folder), { ...FIRST, buckets: [{ name: 'more' }] }, { ...silentLog, warn })).close();
+  expect(warn.mock.calls.filter(([message]) => message.includes('is skipped')).map(([, entry]) => entry)).toEqual([
+    { section: 'users', name: 'ann' },
+    { section: 'accessKeys', name: 'leaked' },
+  ]);
+});
 
 it('does not apply entries again that mts apply has applied', async () => {
   using folder = temporaryFolder('provisioning');
