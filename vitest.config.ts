@@ -44,8 +44,16 @@ const withRelease = process.env['MTS_TEST_RELEASE'] !== undefined;
 /** Tests often wait for disks, processes and timers, so two extra workers keep the cores busy. */
 const maxWorkers = availableParallelism() + 2;
 
-/** A large young generation saves a sixth of the CPU time of tests that run servers in their own process. */
-const execArgv = ['--min-semi-space-size=64', '--max-semi-space-size=64'];
+/** These options save CPU time in tests that run servers in their own process. Child processes have V8's defaults. */
+const execArgv = [
+  // Large heaps are collected less often, and the next file can reuse compiled functions.
+  '--min-semi-space-size=64',
+  '--max-semi-space-size=64',
+  '--initial-old-space-size=512',
+  '--no-flush-bytecode',
+  // Node.js 20 optimizes functions too early for short tests. Later versions do not have this option.
+  ...(parseInt(process.versions.node) === 20 ? ['--interrupt-budget=1000000'] : []),
+];
 
 // Tests connect only to loopback. Loading extra CA certificates would triple the startup time of every child process.
 if (withRelease && process.env['NODE_EXTRA_CA_CERTS'])
@@ -83,7 +91,6 @@ export default defineConfig({
         description: 'Needs root, a service, a browser or another language; runs in `npm run test:all`.',
       },
       { name: 'soak', description: 'Tests a feature at greater depth; runs only in `npm run test:soak`.' },
-      { name: 'node24', description: 'A slow test that `npm run test:node24` runs beside the quick ones.' },
       { name: 'runtimes', description: 'A slow test that `npm run test:runtimes` runs on several Node.js versions.' },
       { name: 'exhaustive', description: 'A test against MinIO that `npm run test:minio` runs only with `--all`.' },
       { name: 'calibration', description: 'Checks a model against MinIO, without mts; fresh seeds leave it out.' },

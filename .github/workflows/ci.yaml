@@ -13,7 +13,7 @@ permissions:
   contents: read
 
 jobs:
-  # The suites of .ci/run, in parallel.
+  # The suites of `npm run test:all`, in parallel.
   test:
     name: ${{ matrix.suite }}
     strategy:
@@ -29,8 +29,7 @@ jobs:
             run: npm run test:rest
             nightly: MTS_TEST_SOAK=1 npx vitest run --tags-filter='(long || system || soak) && !runtimes'
           - suite: node24
-            tools: true
-            run: npm run test:node24 -- --tags-filter=node24
+            run: npm run test:node24
             nightly: MTS_TEST_SOAK=1 npm run test:node24
           - suite: runtimes
             run: npm run test:runtimes

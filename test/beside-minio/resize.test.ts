@@ -270,7 +270,7 @@ for (const [title, parity, tags] of [
   ['Three machines to two', 4, ['soak']],
   ['Four drives to six', 3, ['soak']],
   ['Six drives to four', 2, ['soak']],
-  ['One machine to four', 2, []],
+  ['One machine to four', 2, ['soak']],
 ] as const)
   it(
     `${title}: all data stays, for MinIO too, and survives the promised failures`,

@@ -1,5 +1,4 @@
 // @module-tag long
-// @module-tag node24
 import { existsSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Harness, sha256 } from '../support/clients/cp-harness.js';

@@ -2,7 +2,6 @@
 /**
  * Nodes whose requests are served by several processes each.
  * @module-tag long
- * @module-tag node24
  */
 import { randomBytes } from 'node:crypto';
 import { Agent as HttpAgent } from 'node:http';

@@ -1,9 +1,26 @@
 /** Builds what the selected test files need. Bundles take ten times as long as modules, and most tests run none. */
+import { existsSync, writeFileSync } from 'node:fs';
 import type { TestProject } from 'vitest/node';
+import bundles from '../../../bin/bundles.js';
 import { ALL_STEPS, build } from '../../../packaging/steps.js';
 import { runsProgram } from './source-scan.js';
 
+/** Another Node.js may have built the bundles. An installation has code caches for the one that runs it. */
+function addCodeCaches(): void {
+  for (const name of bundles.CACHED) {
+    const file = `dist/bundles/${name}.js${bundles.CACHE_SUFFIX}`;
+    try {
+      if (!existsSync(file)) writeFileSync(file, bundles.createCache(name), { flag: 'wx' });
+    } catch (error) {
+      // A parallel suite may have written the file meanwhile.
+      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
+    }
+  }
+}
+
 export default function setup(project: TestProject): void {
   if (!project.isRootProject()) return;
-  build(project.vitest.state.getPaths().some(runsProgram) ? ALL_STEPS : ['kernels', 'console', 'modules']);
+  if (!project.vitest.state.getPaths().some(runsProgram)) return build(['kernels', 'console', 'modules']);
+  build(ALL_STEPS);
+  addCodeCaches();
 }

@@ -55,7 +55,7 @@ from_pip() {
   venv=node_modules/.cache/test-python
   if ! [ "$venv/installed" -nt test/support/setup/requirements.txt ]; then
     python3 -m venv "$venv" || { apt-get update -qq && apt-get install -y -qq python3-venv >/dev/null && python3 -m venv "$venv"; }
-    "$venv/bin/pip" install --quiet --no-compile --disable-pip-version-check --requirement test/support/setup/requirements.txt
+    "$venv/bin/pip" install --quiet --no-compile --no-deps --disable-pip-version-check --requirement test/support/setup/requirements.txt
     touch "$venv/installed"
   fi
 }
