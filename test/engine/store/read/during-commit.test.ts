@@ -1,10 +1,11 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 
 import { acrossCommits } from '../../../../src/engine/store/read/during-commit.js';
 import { statObject } from '../../../../src/engine/store/read/get.js';
 import { deleteObject } from '../../../../src/engine/store/write/delete.js';
+import { isErrno } from '../../../../src/shared/base/index.js';
 import { BUCKET, TestSet, content, md5 } from '../../../support/drives/test-set.js';
 import { until } from '../../../support/wait.js';
 
@@ -17,8 +18,12 @@ describe('a read of a 12+4 set while only some drives have committed a change', 
   async function during<T>(key: string, change: () => Promise<unknown>, read: () => Promise<T>, count = 9): Promise<T> {
     await testSet.idle();
     const metaOn = (path: string): string => {
-      const file = join(path, BUCKET, key, 'xl.meta');
-      return existsSync(file) ? readFileSync(file, 'hex') : '';
+      try {
+        return readFileSync(join(path, BUCKET, key, 'xl.meta'), 'hex');
+      } catch (error) {
+        if (isErrno(error, 'ENOENT')) return '';
+        throw error;
+      }
     };
     const before = testSet.paths.map(metaOn);
     const held = testSet.faulty.slice(count);
