@@ -1,3 +1,5 @@
+// @module-tag long
+// @module-tag runtimes
 /** Large downloads, whose sockets mts reads itself, from a server that writes raw bytes. The oracle is what it sent. */
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';

@@ -1,3 +1,4 @@
+// @module-tag long
 /** The syncs of multipart uploads on a simulated XFS: their number, and what a power failure between them leaves. */
 import { mkdirSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag long
 /** A server that lacks the key of its data fails `doctor`, and exports nothing that could pass for a backup. */
 import { expect, it } from 'vitest';
 

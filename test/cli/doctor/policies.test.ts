@@ -1,3 +1,4 @@
+// @module-tag long
 import { expect, it, vi } from 'vitest';
 
 import { Admin } from '../../../src/shared/client/admin/admin.js';

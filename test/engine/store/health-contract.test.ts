@@ -1,3 +1,4 @@
+// @module-tag long
 /** For every combination of drive states, each operation succeeds if the health model says that its kind can. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';

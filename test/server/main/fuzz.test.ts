@@ -1,3 +1,4 @@
+// @module-tag long
 /**
  * Seeded mutations of every kind of document that clients send, against a real server: each is accepted or refused, and
  * none gets a 500, ends the server or hangs. test/server/s3/fuzz and test/shared/format/fuzz cover signatures and the files on drives.

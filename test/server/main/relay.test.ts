@@ -1,3 +1,5 @@
+// @module-tag long
+// @module-tag runtimes
 import { randomBytes } from 'node:crypto';
 import { request, type IncomingMessage } from 'node:http';
 import { buffer, text } from 'node:stream/consumers';

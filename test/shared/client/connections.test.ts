@@ -1,3 +1,5 @@
+// @module-tag long
+// @module-tag runtimes
 /** What the client does with its connections, whatever the server responds. */
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Bytes that nobody vouches for, into every codec of the room: they may be refused, never more than that. */
 import { describe } from 'vitest';
 import {

@@ -1,3 +1,4 @@
+// @module-tag long
 import { describe, expect, it } from 'vitest';
 import { StorageError } from '../../../src/shared/base/index.js';
 import { framedFileSize, shardFileSize } from '../../../src/shared/erasure/index.js';

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Runs the steps of generated plans on a model, in a random order within each stage. The test beside MinIO calibrates the model. */
 import { expect, it } from 'vitest';
 import { policySteps } from '../../../src/shared/provision/documents.js';

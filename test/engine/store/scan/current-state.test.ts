@@ -1,3 +1,4 @@
+// @module-tag long
 /** A deletion or an overwrite is decided by the state at that moment, not by the state when it was planned. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Walks of a directory with more entries than are read in one call, which the test changes as another program would. */
 import { randomUUID } from 'node:crypto';
 import fs, { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
