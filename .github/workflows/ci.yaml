@@ -13,7 +13,7 @@ permissions:
   contents: read
 
 jobs:
-  # The suites of `npm run test:all`, in parallel.
+  # The suites of .ci/run, in parallel.
   test:
     name: ${{ matrix.suite }}
     strategy:
@@ -24,13 +24,11 @@ jobs:
             run: git diff --exit-code oclif.manifest.json && npm run lint
           - suite: quick
             run: npm test
+            nightly: MTS_TEST_SOAK=1 npm run test:node24
           - suite: rest
             tools: true
             run: npm run test:rest
             nightly: MTS_TEST_SOAK=1 npx vitest run --tags-filter='(long || system || soak) && !runtimes'
-          - suite: node24
-            run: npm run test:node24
-            nightly: MTS_TEST_SOAK=1 npm run test:node24
           - suite: runtimes
             run: npm run test:runtimes
             nightly: MTS_TEST_SOAK=1 npm run test:runtimes
