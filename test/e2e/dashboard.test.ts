@@ -190,8 +190,8 @@ describe('the dashboard', () => {
       await head(cluster.node(2), 'nothing', 'photos').catch(() => undefined);
     }
     terminal.keys('t');
-    // The path is cut or wrapped where the time takes more room.
-    await terminal.shows(/404 .*HeadObject\s+\/photo/);
+    // A long duration wraps the path to the next line, which begins with the panel on the left.
+    await terminal.shows(/404 .*HeadObject(?: *\n.*)? \/photo/);
 
     terminal.resize(200, 60);
     const large = await terminal.shows([/^ mts prod .{185,}$/m, /^>photos +3\.8MiB +200 obj/m, /^tab panel/m]);
