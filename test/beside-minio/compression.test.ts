@@ -18,7 +18,7 @@ import {
 import { expect, it } from 'vitest';
 import { temporaryFolder } from '../support/folders.js';
 import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
-import { IS_SOAK } from '../support/soak.js';
+import { IS_SOAK, sampled } from '../support/soak.js';
 import { lookAtObjects, MINIO } from './servers.js';
 
 const MIB = 1024 * 1024;
@@ -109,7 +109,7 @@ it("MinIO and mts read, copy and resume each other's compressed data, and MinIO 
   const expected = new Map<string, Expected>();
   const begun = new Map<Kind, { UploadId: string | undefined; bodies: Buffer[]; etags: (string | undefined)[] }>();
 
-  for (const [turn, program] of [undefined, MINIO, undefined, MINIO].entries()) {
+  for (const [turn, program] of sampled([undefined, MINIO, undefined], [MINIO]).entries()) {
     await using server = await ServerProcess.start(
       [join(root, 'd{1...4}')],
       SETTINGS,

@@ -26,7 +26,7 @@ import {
 import { aliasOf, observedState, runMc } from '../support/models/provisioning/observed.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 import { WebhookReceiver } from '../support/services/webhook-receiver.js';
-import { scaled } from '../support/soak.js';
+import { sampled, scaled } from '../support/soak.js';
 import { Random } from '../support/transfers/random.js';
 import { MINIO } from './servers.js';
 
@@ -148,7 +148,8 @@ async function round(
   return after;
 }
 
-it.each(['mts', 'MinIO'])(
+// In CI, test/commands/apply.test.ts covers mts as the target.
+it.each(SEED === undefined ? sampled(['MinIO'], ['mts']) : ['MinIO', 'mts'])(
   'makes %s match generated files without granting other access, and exports its state',
   { timeout: 1_800_000 },
   async (name) => {

@@ -50,7 +50,8 @@ it.each([...Array.from({ length: scaled(1, 200) }, (_, index) => FIRST_SEED + in
   async (seed) => expect(await lossDrill(new World(seed))).toEqual([]),
 );
 
-it.each(Array.from({ length: scaled(1, 300) }, (_, index) => FIRST_SEED + index))(
+// CI runs seed 5, which grows one node to three.
+it.each(Array.from({ length: scaled(1, 300) }, (_, index) => FIRST_SEED + 4 + index))(
   'a change of layout loses and hides nothing, and ends or says what it needs (seed %i)',
   { timeout: 900_000 },
   async (seed) => expect(await resizeDrill(new World(seed))).toEqual([]),
