@@ -18,8 +18,8 @@ beforeAll(() => {
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 /** Seeds that once failed. */
-const FIXED = sampled([93], [654, 9151024, 33, 83, 124, 554, 149, 170, 7708833, 9022992]);
-const FIXED_DRILLS = [3961902];
+const FIXED = sampled([], [93, 654, 9151024, 33, 83, 124, 554, 149, 170, 7708833, 9022992]);
+const FIXED_DRILLS = sampled([], [3961902]);
 const FIXED_LOSS_DRILLS = IS_SOAK ? [52076, 52084, 52102] : [];
 /** CI runs every second layout, which includes the one with two pools. */
 const GENERATED = Array.from({ length: scaled(1, 20) * LAYOUT_COUNT }, (_, index) => FIRST_SEED + index).filter(
