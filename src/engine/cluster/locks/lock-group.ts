@@ -197,6 +197,7 @@ export class LockGroup implements Locker {
     hold.asked.add(voter);
     try {
       const vote = await voter.vote(this.#options.owner, hold.claim, waitMs);
+      this.#noteLoss(hold);
       // The lease began when the table granted it, which is never before the request was sent.
       if (vote === 'starting') hold.starting.add(voter);
       else {
@@ -213,7 +214,14 @@ export class LockGroup implements Locker {
   #tick(): void {
     this.#tickNumber = (this.#tickNumber + 1) % RENEW_TICKS;
     if (this.#tickNumber === 0) for (const voter of this.#options.voters) void this.#renew(voter);
-    for (const hold of this.#holds) if (hold.onLost !== undefined && !this.#isValid(hold)) hold.onLost();
+    for (const hold of this.#holds) this.#noteLoss(hold);
+  }
+
+  /** A loss is final. Tables renew an expired claim if its name is free, but another owner may have held it meanwhile. */
+  #noteLoss(hold: Hold): void {
+    if (hold.onLost === undefined || hold.isLost || hold.isReleased || this.#isValid(hold)) return;
+    hold.isLost = true;
+    hold.onLost();
   }
 
   async #renew(voter: LockVoter): Promise<void> {
@@ -234,6 +242,8 @@ export class LockGroup implements Locker {
       this.#informed.add(voter);
       for (const hold of holds) {
         if (hold.isReleased) continue;
+        // The new lease would hide that the previous ones have expired.
+        this.#noteLoss(hold);
         if (gone.has(hold.claim.id)) hold.until.delete(voter);
         else hold.until.set(voter, askedMs + LOCK_LEASE_MS);
       }
@@ -242,12 +252,12 @@ export class LockGroup implements Locker {
     }
   }
 
-  /** True while a quorum of leases is valid. */
+  /** True while a quorum of leases has been valid without interruption. */
   #isValid(hold: Hold): boolean {
     const nowMs = this.#options.clock.monotonicMs();
     let running = 0;
     for (const untilMs of hold.until.values()) if (untilMs - LEASE_MARGIN_MS > nowMs) running++;
-    return running >= hold.quorum && !hold.isReleased;
+    return running >= hold.quorum && !hold.isReleased && !hold.isLost;
   }
 
   #newHold(name: string, mode: LockMode, voters: readonly LockVoter[], quorum: number): Hold {
@@ -262,6 +272,7 @@ export class LockGroup implements Locker {
       starting: new Set(),
       until: new Map(),
       isReleased: false,
+      isLost: false,
       onLost: undefined,
     };
     this.#holds.add(hold);
@@ -293,6 +304,8 @@ interface Hold {
   /** Voters that granted it, with the earliest expiry of each lease. */
   readonly until: Map<LockVoter, number>;
   isReleased: boolean;
+  isLost: boolean;
+  /** Set when the lock is returned to its requester. */
   onLost: (() => void) | undefined;
 }
 
@@ -305,7 +318,7 @@ function lost({ claim, quorum, voters }: Hold): StorageError {
   return new StorageError(
     'write-quorum',
     `the lock on ${claim.name} was lost: fewer than ${quorum} of ${voters.length} nodes responded in time; ` +
-      'nothing was changed, retry the request',
+      'retry the request',
   );
 }
 

@@ -121,8 +121,7 @@ export function serveNodeLocks(service: PeerService, locker: Locker, onChange: (
 function lost(cause?: unknown): StorageError {
   return new StorageError(
     'write-quorum',
-    "the lock was lost: the process that manages this node's locks is not responding; nothing was changed, " +
-      'retry the request',
+    "the lock was lost: the process that manages this node's locks is not responding; retry the request",
     { cause },
   );
 }

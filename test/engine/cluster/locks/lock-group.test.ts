@@ -200,6 +200,48 @@ describe('a lock whose holder is partitioned', () => {
     expect(() => first.check()).toThrow('was lost');
   });
 
+  it('stays lost after the partition ends, because another node may have used it', async () => {
+    await started();
+    const first = await locked('a');
+    net.cut('a', 'b');
+    net.cut('a', 'c');
+    await pass(10_000);
+    (await locked('b')).release();
+    net.heal();
+    await pass(5000);
+    expect(() => first.check()).toThrow('was lost');
+    first.release();
+    await (await locked('a')).check();
+  });
+
+  it('stays lost if a paused holder renews it before any check', async () => {
+    await started();
+    const first = await locked('a');
+    net.node('a').jumpMs = 30_000;
+    for (const name of THREE) net.node('a').group.renewAt(name);
+    await pass(1000);
+    expect(() => first.check()).toThrow('was lost');
+    expect(first.signal.aborted).toBe(true);
+  });
+
+  it('stays valid through short partitions and a restart of each other node', async () => {
+    await started();
+    const first = await locked('a');
+    for (let round = 0; round < 20; round++) {
+      net.cut('a', 'b');
+      net.cut('a', 'c');
+      await pass(3000);
+      net.heal();
+      await pass(2100);
+      const name = THREE[1 + (round % 2)]!;
+      net.node(name).kill();
+      await pass(30_000);
+      net.start(name);
+    }
+    await first.check();
+    expect(first.signal.aborted).toBe(false);
+  });
+
   it('is refused on the minority side within ten seconds, and immediately once the partition is known', async () => {
     await started();
     net.cut('a', 'b');
@@ -279,7 +321,7 @@ describe('under random faults', () => {
           node: fc.nat(2),
           name: fc.nat(1),
           mode: fc.constantFrom<LockMode>('read', 'write', 'write'),
-          holdMs: fc.integer({ min: 1, max: 15_000 }),
+          holdMs: fc.oneof(fc.integer({ min: 1, max: 15_000 }), fc.constantFrom(10, 35_000)),
         }),
       },
       {
@@ -287,12 +329,20 @@ describe('under random faults', () => {
         arbitrary: fc.record({ kind: fc.constant('restart' as const), node: fc.nat(2), afterMs: fc.nat(4000) }),
       },
       { weight: 2, arbitrary: fc.record({ kind: fc.constant('cut' as const), a: fc.nat(2), b: fc.nat(2) }) },
+      {
+        weight: 2,
+        arbitrary: fc.record({
+          kind: fc.constant('isolate' as const),
+          node: fc.nat(2),
+          ms: fc.constantFrom(5000, 9000, 15_000),
+        }),
+      },
       { weight: 2, arbitrary: fc.record({ kind: fc.constant('heal' as const) }) },
       { weight: 6, arbitrary: fc.record({ kind: fc.constant('pass' as const), ms: fc.nat(3000) }) },
     );
     await fc.assert(
       fc.asyncProperty(
-        fc.array(step, { minLength: 5, maxLength: 40 }),
+        fc.array(step, { minLength: 5, maxLength: 40, size: 'max' }),
         fc.integer({ min: 1, max: 400 }),
         async (steps, latencyMs) => {
           net.close();
@@ -311,7 +361,10 @@ describe('under random faults', () => {
               return false;
             }
           };
+          /** The locks whose name was granted in a conflicting mode before their release. */
+          const overtaken = new Set<LockHandle>();
           const look = (): void => {
+            expect([...overtaken].filter(isValid), 'valid locks that another holder has used').toEqual([]);
             const valid = [...held]
               .filter(([lock, { isAlive }]) => isAlive() && isValid(lock))
               .map(([, facts]) => facts);
@@ -328,6 +381,8 @@ describe('under random faults', () => {
                 const name = String(one.name);
                 void node.group.acquire([name], mode, { timeoutMs: 20_000 }).then(
                   (lock) => {
+                    for (const [earlier, facts] of held)
+                      if (facts.name === name && [mode, facts.mode].includes('write')) overtaken.add(earlier);
                     held.set(lock, { name, mode, isAlive: () => node.isAlive });
                     look();
                     setTimeout(() => {
@@ -339,6 +394,12 @@ describe('under random faults', () => {
                 );
                 break;
               }
+              case 'isolate':
+                for (const other of THREE) net.cut(THREE[one.node]!, other);
+                await pass(one.ms);
+                net.heal();
+                await pass(3000);
+                break;
               case 'restart': {
                 const name = THREE[one.node]!;
                 net.node(name).kill();
@@ -368,7 +429,7 @@ describe('under random faults', () => {
           expect(tables.map(({ size }) => size)).toEqual([0, 0, 0]);
         },
       ),
-      { numRuns: scaled(20, 60) },
+      { numRuns: scaled(60, 600) },
     );
   });
 });
