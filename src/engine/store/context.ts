@@ -173,6 +173,22 @@ export async function withLock<T>(
   }
 }
 
+/** The context for work that depends on `outer`: the check of each lock that it takes also checks that one. */
+export function underLock(context: StoreContext, outer: LockHandle): StoreContext {
+  const acquire: Locker['acquire'] = async (...request) => {
+    const inner = await context.locker.acquire(...request);
+    return {
+      signal: inner.signal,
+      check: async () => {
+        await outer.check();
+        await inner.check();
+      },
+      release: () => inner.release(),
+    };
+  };
+  return { ...context, locker: { acquire } };
+}
+
 /** The name of an object's lock. */
 export function lockName(ref: ObjectRef): string {
   return `${ref.bucket}/${ref.path}`;

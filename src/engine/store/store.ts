@@ -6,7 +6,7 @@ import { JobManager, Throttle, type Jobs } from '../jobs/index.js';
 import { Activity } from './activity.js';
 import { Admission } from './buckets/admission.js';
 import { BucketSettingsFile } from './buckets/bucket-settings.js';
-import { Buckets } from './buckets/buckets.js';
+import { Buckets, type BucketsOptions } from './buckets/buckets.js';
 import { bucketCapacity } from './buckets/capacity.js';
 import { Quotas, type QuotaLedgers } from './buckets/quota.js';
 import { RecentlyChecked } from './buckets/recently-checked.js';
@@ -123,7 +123,7 @@ export function createStore(options: StoreOptions): Store {
   const poolStates = new PoolStates((): StoreContext => context);
   const context = contextOf(options, notices, poolStates);
   const objects = systemObjects(context);
-  const exclusively = <T>(bucket: string, work: () => Promise<T>): Promise<T> =>
+  const exclusively: BucketsOptions['exclusively'] = (bucket, work) =>
     withLock(context, `${SYSTEM_VOLUME}/buckets/${bucket}`, work);
   const settings = new BucketSettingsFile({ objects, clock, exclusively, announce: options.announceBucket });
   const quotas = new Quotas({ objects, clock, settings, node: options.quotas });

@@ -1,7 +1,8 @@
 /** The servers' internal data: small objects under `.minio.sys`, stored like client objects. */
 import { orUndefined } from '../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../shared/format/index.js';
-import type { StoreContext } from './context.js';
+import type { LockHandle } from '../cluster/index.js';
+import { underLock, type StoreContext } from './context.js';
 import { openObject } from './read/get.js';
 import type { ReadSystemObject } from './buckets/old-bucket-files.js';
 import { deleteObject } from './write/delete.js';
@@ -13,7 +14,8 @@ export interface SystemObjects {
   read(path: string): Promise<Uint8Array>;
   /** As `read`, with the time of writing. */
   readDated: ReadSystemObject;
-  write(path: string, bytes: Uint8Array): Promise<void>;
+  /** Commits only while `lock` is held, if there is one. */
+  write(path: string, bytes: Uint8Array, lock?: LockHandle): Promise<void>;
   /** Harmless if the object does not exist. */
   remove(path: string): Promise<void>;
 }
@@ -37,9 +39,9 @@ export function systemObjects(context: StoreContext): SystemObjects {
         'delete-marker',
       );
     },
-    async write(path, bytes) {
+    async write(path, bytes, lock) {
       const body = { size: bytes.length, stream: oneChunk(bytes), digests: ['md5'] as const };
-      await putObject(context, SYSTEM_VOLUME, path, body, {
+      await putObject(lock === undefined ? context : underLock(context, lock), SYSTEM_VOLUME, path, body, {
         versioning: 'unversioned',
         metaUser: new Map([['content-type', 'application/octet-stream']]),
         finalize: (digests) => ({ etag: Buffer.from(digests.get('md5') ?? []).toString('hex') }),

@@ -1,15 +1,23 @@
 /** A store whose locks can be lost, and the states of one key that its writers start from. */
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { StorageError } from '../../../src/shared/base/index.js';
+import { SYSTEM_VOLUME, uploadsFolder } from '../../../src/shared/format/index.js';
 import type { ErasureSet, LockHandle } from '../../../src/engine/cluster/index.js';
 import { objectRef, type StoreContext } from '../../../src/engine/store/context.js';
+import { DriveProblems } from '../../../src/engine/store/heal/drive-problems.js';
 import { healObject } from '../../../src/engine/store/heal/heal-object.js';
 import type { ObjectHealOptions } from '../../../src/engine/store/heal/heal-options.js';
+import { HealQueue } from '../../../src/engine/store/heal/heal-queue.js';
+import { Journal } from '../../../src/engine/store/heal/journal.js';
 import { DriveQuarantine } from '../../../src/engine/store/heal/quarantine.js';
 import { createStore, type Store, type Tiers, type TierTarget } from '../../../src/engine/store/index.js';
-import { withWorkLock } from '../../../src/engine/store/tier/key-work.js';
+import { findUpload, type Upload } from '../../../src/engine/store/multipart/upload.js';
+import { JournalSweep } from '../../../src/engine/store/tier/journal-sweep.js';
+import { TierJournal } from '../../../src/engine/store/tier/journal.js';
+import { withWorkLock, type KeyWorkContext } from '../../../src/engine/store/tier/key-work.js';
 import { copyFromTier } from '../../../src/engine/store/tier/restore.js';
 import { transition } from '../../../src/engine/store/tier/transition.js';
 import type { TierContext } from '../../../src/engine/store/tier/types.js';
@@ -25,6 +33,20 @@ export const { signal } = new AbortController();
 const LIFECYCLE =
   '<LifecycleConfiguration><Rule><ID>r</ID><Status>Enabled</Status><Filter></Filter>' +
   '<Transition><Days>0</Days><StorageClass>COLD</StorageClass></Transition></Rule></LifecycleConfiguration>';
+
+const OLD_UPLOAD = {
+  version: '1.0.1',
+  format: 'xl',
+  stat: { size: 0, modTime: '2020-01-01T00:00:00Z' },
+  erasure: {
+    algorithm: 'klauspost/reedsolomon/vandermonde',
+    data: 2,
+    parity: 2,
+    blockSize: 10 << 20,
+    distribution: [1, 2, 3, 4],
+  },
+  meta: {},
+};
 
 /** A tier whose only object is `INLINE`. */
 const TARGET = {
@@ -46,6 +68,10 @@ export class Scene implements AsyncDisposable {
   readonly store: Store;
   readonly quarantine: DriveQuarantine;
   isLost: (lockName: string) => boolean = () => false;
+  /** Background work reports its failures here. */
+  readonly warnings: unknown[] = [];
+  /** A tier's object is a file, so that snapshots show its deletion. */
+  readonly #tierObject = join(this.drives.root, 'tier-object');
   /** Of the last `put` and `createUpload`. */
   versionId = '';
   uploadId = '';
@@ -55,7 +81,9 @@ export class Scene implements AsyncDisposable {
     const { id } = deployment;
     const halves = [drives.slice(0, 2), drives.slice(2)].map((half, index) => poolOf([half], id, index));
     this.context = {
-      ...contextOver(hasTwoPools ? { id, pools: halves } : deployment),
+      ...contextOver(hasTwoPools ? { id, pools: halves } : deployment, {
+        warn: (...entry) => this.warnings.push(entry),
+      }),
       locker: { acquire: (names) => Promise.resolve(this.#lock(names.join())) },
       tiers: TIERS,
     };
@@ -80,7 +108,8 @@ export class Scene implements AsyncDisposable {
 
   async snapshot(pattern: RegExp): Promise<Record<string, string>> {
     await this.idle();
-    return Object.fromEntries(this.files(pattern).map((path) => [path, md5(readFileSync(path))]));
+    const buckets = this.drives.paths.filter((path) => existsSync(join(path, BUCKET))).join();
+    return { buckets, ...Object.fromEntries(this.files(pattern).map((path) => [path, md5(readFileSync(path))])) };
   }
 
   async put(bytes = INLINE): Promise<void> {
@@ -106,6 +135,59 @@ export class Scene implements AsyncDisposable {
   async putPart(number: number): Promise<void> {
     await this.store.putPart(BUCKET, KEY, this.uploadId, number, body(SHARDED), { finalize: finalizeWithMd5 });
     await this.idle();
+  }
+
+  /** Leaves the deletion of the object staged on all drives, and committed on the first. */
+  async interruptDeletion(): Promise<void> {
+    const id = this.context.random.uuid();
+    const { drives } = this.drives;
+    for (const drive of drives) await drive.stage(id, BUCKET, KEY, { kind: 'remove', versionId: 'null' });
+    await drives[0]!.commit(id, { leavesTrace: true });
+  }
+
+  /** Creates an upload without parts whose record is that of a release before 2021. */
+  async createOldUpload(): Promise<void> {
+    this.uploadId = this.context.random.uuid();
+    for (const [slot, path] of this.drives.paths.entries()) {
+      const directory = join(path, SYSTEM_VOLUME, uploadsFolder(BUCKET, KEY), this.uploadId);
+      await mkdir(directory, { recursive: true });
+      const record = { ...OLD_UPLOAD, erasure: { ...OLD_UPLOAD.erasure, index: slot + 1 } };
+      writeFileSync(join(directory, 'xl.json'), JSON.stringify(record));
+    }
+  }
+
+  upload(): Promise<Upload> {
+    return findUpload(this.context, BUCKET, KEY, this.uploadId);
+  }
+
+  /** Removes the bucket's directory from the first `count` drives. */
+  async removeDirectories(count: number): Promise<void> {
+    for (const drive of this.drives.drives.slice(0, count)) await drive.deleteVolume(BUCKET, { force: true });
+  }
+
+  healJournal(): Promise<void> {
+    const nothing = (): Promise<void> => Promise.resolve();
+    const tools = { queue: new HealQueue(1), problems: new DriveProblems(this.context.log) };
+    return new Journal({ ...this.context, ...tools, heal: nothing, healWholeDrive: nothing }).round(signal);
+  }
+
+  async interruptTransition(): Promise<void> {
+    const place = { tier: 'COLD', object: 'remote', versionId: '' };
+    await new TierJournal(this.context).add({ kind: 'upload', bucket: BUCKET, key: KEY, size: INLINE.length, place });
+    writeFileSync(this.#tierObject, INLINE);
+  }
+
+  sweepTierJournal(): Promise<number> {
+    const target = { remove: () => rm(this.#tierObject) };
+    const tools = {
+      context: this.context,
+      journal: new TierJournal(this.context),
+      health: {
+        using: (_operation: string, _tier: string, _signal: AbortSignal, use: (one: object) => unknown) => use(target),
+      },
+      onFailure: (_: unknown, error: unknown) => this.warnings.push(error),
+    };
+    return new JournalSweep(tools as unknown as KeyWorkContext, () => {}).run(signal);
   }
 
   heal(options: Partial<ObjectHealOptions> = {}): Promise<unknown> {

@@ -1,19 +1,25 @@
 /** Contract: a writer that has lost its lock reports it and commits nothing, because another writer may hold the lock. */
-import { rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { describe, expect, it, vi } from 'vitest';
 
+import { orUndefined } from '../../../src/shared/base/index.js';
+import { healBucket } from '../../../src/engine/store/heal/heal-bucket.js';
 import { healUpload } from '../../../src/engine/store/heal/heal-upload.js';
 import { removeStale } from '../../../src/engine/store/heal/remove-stale.js';
 import type { Store } from '../../../src/engine/store/index.js';
-import { findUpload } from '../../../src/engine/store/multipart/upload.js';
+import { resumedUpload } from '../../../src/engine/store/multipart/resume.js';
 import { updatePoolList, updateRebalance } from '../../../src/engine/store/pools/pool-list.js';
 import { Reclaim } from '../../../src/engine/store/space/reclaim.js';
 import { RemoteReferences, removeFreeVersion } from '../../../src/engine/store/tier/remote-deletion.js';
 import { dropRestore, requestRestore } from '../../../src/engine/store/tier/restore.js';
 import { moveKey } from '../../../src/engine/store/transfer/move-key.js';
+import { moveUpload } from '../../../src/engine/store/transfer/move-upload.js';
+import { movableDirectory } from '../../../src/engine/store/transfer/old-upload.js';
 import { upgradeVersion } from '../../../src/engine/store/transfer/upgrade-parity.js';
 import { exportVersion } from '../../../src/engine/store/transfer/version-source.js';
+import { recover } from '../../../src/engine/store/write/recovery.js';
 import { BUCKET, content, leftovers, md5 } from '../../support/drives/test-set.js';
 import { sourcesMatching } from '../../support/source-search.js';
 import { INLINE, KEY, REF, Scene, SHARDED, signal } from './lost-lock-scene.js';
@@ -25,9 +31,11 @@ interface Writer {
   readonly hasTwoPools?: boolean;
   /** By default, a small object is written. */
   readonly given?: readonly Step[];
+  /** `given` leaves a change in the work area, which must stay there. */
+  readonly hasStagedChange?: boolean;
   readonly write: Step;
   /** By default, all locks are lost when a drive stages the change, so that an earlier check is not enough. */
-  readonly isLost?: (scene: Scene, lockName: string) => boolean;
+  readonly isLost?: (scene: Scene, lockName: string, isStaged: boolean) => boolean;
   /** The files that must not change. By default all. */
   readonly files?: RegExp;
 }
@@ -38,7 +46,10 @@ const MARKER = { kind: 'delete-marker', versionId: 'null', modTimeNs: 1n, metaSy
 
 const always = (): boolean => true;
 /** For a writer whose write takes a second lock, which stays valid. */
-const only = (part: string) => (_: Scene, lockName: string) => lockName.includes(part);
+const only = (part: string | RegExp) => (_: Scene, lockName: string) => lockName.search(part) >= 0;
+const onceStaged = (part: string | RegExp) => (scene: Scene, lockName: string, isStaged: boolean) =>
+  isStaged && only(part)(scene, lockName);
+const BUCKET_LOCK = new RegExp(`buckets/${BUCKET}$`);
 
 const put: Step = (scene) => scene.put();
 const damaged =
@@ -57,6 +68,28 @@ const record =
     store.records.update(BUCKET, KEY, 'null', change);
 const move: Step = (scene) => moveKey(scene.context, REF, scene.sets[scene.files(/d1.bucket.key/).length > 0 ? 0 : 1]!);
 const losePart: Step = (scene) => Promise.resolve(scene.files(/^.d1\b.*part\.1/).forEach((path) => rmSync(path)));
+
+const complete: Step = ({ store, uploadId }) =>
+  store.completeUpload(BUCKET, KEY, uploadId, [{ number: 1, etag: md5(SHARDED) }], {
+    finalize: () => ({ etag: 'e-1' }),
+  });
+const abort: Step = ({ store, uploadId }) => store.abortUpload(BUCKET, KEY, uploadId);
+const oldUpload: Step = (scene) => scene.createOldUpload();
+const resume: Step = async (scene) =>
+  resumedUpload(scene.context, await scene.upload(), () => Promise.resolve('unversioned'));
+const convert: Step = async (scene) => movableDirectory(scene.context, await scene.upload());
+const relocate: Step = async (scene) => moveUpload(scene.context, await scene.upload());
+
+const create: Step = ({ store }) => store.makeBucket(BUCKET, {});
+const removeBucket =
+  (force: boolean): Step =>
+  ({ store }) =>
+    store.deleteBucket(BUCKET, { force });
+const withoutDirectories =
+  (count: number): Step =>
+  (scene) =>
+    scene.removeDirectories(count);
+const healDirectories: Step = ({ context }) => healBucket(context, BUCKET, { isDryRun: false, remove: true });
 
 const orphan: Step = (scene) => Promise.resolve(scene.files(/bucket.key.xl\.meta/).forEach((path) => rmSync(path)));
 const reclaim: Step = async ({ context }) => {
@@ -100,12 +133,100 @@ const WRITERS: Record<string, Record<string, Writer>> = {
     'a part upload': { given: [upload], write: (scene) => scene.putPart(2), isLost: always },
   },
   'multipart/complete.ts': {
-    'a multipart completion': {
+    'a multipart completion': { given: [put, upload], write: complete },
+    'a multipart completion that still has the lock of the key': {
       given: [put, upload],
-      write: ({ store, uploadId }) =>
-        store.completeUpload(BUCKET, KEY, uploadId, [{ number: 1, etag: md5(SHARDED) }], {
-          finalize: () => ({ etag: 'e-1' }),
-        }),
+      write: complete,
+      isLost: onceStaged('multipart'),
+    },
+  },
+  'multipart/abort.ts': {
+    'an abort': { given: [upload], write: abort, isLost: always },
+    'an abort of a resumed upload': {
+      given: [oldUpload, resume],
+      write: abort,
+      isLost: (scene, name) => name.endsWith(scene.uploadId),
+    },
+  },
+  'multipart/list-uploads.ts': {
+    'the expiration of an upload': {
+      given: [upload],
+      write: ({ store }) => store.expireUploads(-60_000),
+      isLost: always,
+    },
+  },
+  'multipart/resume.ts': { 'the resumption of an old upload': { given: [oldUpload], write: resume } },
+  'transfer/old-upload.ts': {
+    'the conversion of an old upload': { given: [oldUpload], write: convert },
+    'the removal of a converted upload': { given: [oldUpload, resume], write: convert, isLost: always },
+  },
+  'transfer/move-upload.ts': {
+    'the start of the move of an upload': { hasTwoPools: true, given: [upload], write: relocate, isLost: always },
+    'the record of a moved upload': { hasTwoPools: true, given: [upload], write: relocate, files: /xl\.meta/ },
+    'the move of an upload that another node has taken over': {
+      hasTwoPools: true,
+      given: [upload],
+      write: relocate,
+      isLost: onceStaged('/move'),
+      files: /xl\.meta/,
+    },
+  },
+  'store.ts': {
+    'a bucket creation that replaces earlier settings': {
+      given: [withoutDirectories(4)],
+      write: create,
+      isLost: only(BUCKET_LOCK),
+    },
+    'a bucket creation': { given: [removeBucket(false)], write: create, isLost: onceStaged(BUCKET_LOCK) },
+    'the completion of a bucket creation': {
+      given: [withoutDirectories(1)],
+      write: (scene) => orUndefined(create(scene), 'bucket-exists'),
+      isLost: always,
+    },
+    'a bucket deletion': { given: [], write: removeBucket(false), isLost: always },
+    'a forced bucket deletion': { write: removeBucket(true), isLost: always },
+    'a change of bucket settings': {
+      write: ({ store }) => store.updateBucket(BUCKET, new Map([['TaggingConfigXML', Buffer.from('<Tagging/>')]])),
+      isLost: onceStaged(BUCKET_LOCK),
+    },
+  },
+  'buckets/remove-uploads.ts': {
+    "the removal of an earlier bucket's uploads": {
+      given: [upload, withoutDirectories(4)],
+      write: create,
+      isLost: (scene, name) => BUCKET_LOCK.test(name) && scene.files(/metadata\.bin/).length === 0,
+      files: /multipart/,
+    },
+  },
+  'heal/heal-bucket.ts': {
+    'a heal of a bucket': { given: [withoutDirectories(1)], write: healDirectories, isLost: always },
+    "a removal of a bucket's remains": { given: [withoutDirectories(3)], write: healDirectories, isLost: always },
+  },
+  'heal/journal.ts': {
+    'a missed bucket deletion': {
+      given: [
+        put,
+        withoutDirectories(3),
+        ({ drives }) => drives.drives[0]!.noteMissed([3], { volume: BUCKET, path: '' }),
+      ],
+      write: (scene) => scene.healJournal(),
+      isLost: always,
+      files: /bucket/,
+    },
+  },
+  'write/recovery.ts': {
+    'the recovery of a deletion': {
+      given: [put, (scene) => scene.interruptDeletion()],
+      hasStagedChange: true,
+      write: ({ context }) => recover(context, { abandonedMs: 0 }),
+      isLost: always,
+    },
+  },
+  'tier/journal-sweep.ts': {
+    'the cleanup after an interrupted transition': {
+      given: [put, (scene) => scene.interruptTransition()],
+      write: (scene) => scene.sweepTierJournal(),
+      isLost: only('tier-work'),
     },
   },
   'replication/version-records.ts': {
@@ -155,9 +276,9 @@ const WRITERS: Record<string, Record<string, Writer>> = {
   'heal/heal-upload.ts': {
     'a heal of a part': {
       given: [upload, losePart],
-      async write({ context, uploadId }) {
-        const { set, directory } = await findUpload(context, BUCKET, KEY, uploadId);
-        return healUpload(context, set, directory, { isDryRun: false });
+      async write(scene) {
+        const { set, directory } = await scene.upload();
+        return healUpload(scene.context, set, directory, { isDryRun: false });
       },
       isLost: always,
     },
@@ -240,34 +361,66 @@ const WRITERS: Record<string, Record<string, Writer>> = {
   },
 };
 
-/** These take a lock but never check it: that of a bucket or an upload, or that of a key during recovery. */
-const UNCHECKED =
-  `buckets/remove-uploads.ts heal/heal-bucket.ts heal/journal.ts losses/diagnosis.ts multipart/abort.ts multipart/list-parts.ts
-  multipart/list-uploads.ts multipart/resume.ts store.ts tier/journal-sweep.ts transfer/move-upload.ts
-  transfer/old-upload.ts write/recovery.ts`.split(/\s+/);
+/** These only read under a lock, or wait for its holder. */
+const READERS = ['losses/diagnosis.ts', 'multipart/list-parts.ts'];
 
 it('covers every file that takes a lock', () => {
   const files = sourcesMatching('src/engine/store', /\bwith(?:Work)?Lock\(\s*(?:[\w.]*context|\{)/);
-  expect(files).toEqual([...Object.keys(WRITERS), ...UNCHECKED].sort());
+  expect(files).toEqual([...Object.keys(WRITERS), ...READERS].sort());
 });
 
 describe.each(Object.entries(WRITERS))('%s', (_file, writers) => {
   it.each(Object.entries(writers))('%s needs its lock', async (_name, writer) => {
-    const { bucket = {}, given = [put], write, isLost, files = /./ } = writer;
+    const { bucket = {}, given = [put], write, isLost = onceStaged(''), files = /./ } = writer;
     await using scene = new Scene(writer.hasTwoPools);
     await scene.store.makeBucket(BUCKET, bucket);
     for (const step of given) await step(scene).then(() => scene.idle());
     const before = await scene.snapshot(files);
+    const staged = writer.hasStagedChange === true ? leftovers(scene.drives) : [];
 
     const stagings = scene.drives.drives.map((drive) => vi.spyOn(drive, 'stage'));
-    scene.isLost = (name) => isLost?.(scene, name) ?? stagings.some(({ mock }) => mock.calls.length > 0);
+    scene.isLost = (name) =>
+      isLost(
+        scene,
+        name,
+        stagings.some(({ mock }) => mock.calls.length > 0),
+      );
     const outcome = await write(scene).catch((error: unknown) => error);
-    expect(inspect(outcome, { depth: 4 })).toContain('the lock was lost');
+    expect(inspect([outcome, scene.warnings], { depth: 5 })).toContain('the lock was lost');
     expect(await scene.snapshot(files)).toEqual(before);
-    await expect.poll(() => leftovers(scene.drives)).toEqual([]);
+    await expect.poll(() => leftovers(scene.drives)).toEqual(staged);
 
     scene.isLost = () => false;
     await write(scene);
     expect(await scene.snapshot(files)).not.toEqual(before);
+  });
+});
+
+describe('a bucket deletion that loses its lock midway', () => {
+  /** The lock is lost once `count` drives have deleted the bucket. */
+  async function deleteBucket(scene: Scene, count: number): Promise<void> {
+    await scene.store.makeBucket(BUCKET, VERSIONED);
+    await scene.createUpload();
+    scene.isLost = () => scene.drives.paths.filter((path) => !existsSync(join(path, BUCKET))).length >= count;
+    await scene.store.deleteBucket(BUCKET, { force: false });
+  }
+
+  it('keeps the bucket in every erasure set', async () => {
+    await using scene = new Scene(true);
+    await expect(deleteBucket(scene, 2)).rejects.toThrow('the lock was lost');
+    expect(scene.drives.paths.filter((path) => existsSync(join(path, BUCKET)))).toHaveLength(4);
+  });
+
+  it('leaves settings and uploads to the next creation, because they may belong to a new bucket', async () => {
+    await using scene = new Scene();
+    await deleteBucket(scene, 4);
+    expect(await scene.store.listBuckets()).toEqual([]);
+    await expect(scene.store.bucketSettings(BUCKET)).rejects.toMatchObject({ code: 'bucket-not-found' });
+    expect(scene.files(/(metadata\.bin|multipart).*xl\.meta/)).toHaveLength(8);
+
+    scene.isLost = () => false;
+    await create(scene);
+    expect(await scene.store.bucketSettings(BUCKET)).toMatchObject({ versioning: 'unversioned' });
+    expect(scene.files(/multipart/)).toEqual([]);
   });
 });

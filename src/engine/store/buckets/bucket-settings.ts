@@ -26,6 +26,7 @@ import {
   type BucketDocumentName,
   type BucketMetadata,
 } from '../../../shared/format/index.js';
+import type { LockHandle } from '../../cluster/index.js';
 import { withOldFiles } from './old-bucket-files.js';
 import type { SystemObjects } from '../system-objects.js';
 
@@ -39,7 +40,7 @@ export interface BucketSettingsOptions {
   readonly objects: SystemObjects;
   readonly clock: Clock;
   /** Runs work while no other request, of this or another server, changes the bucket. */
-  readonly exclusively: <T>(bucket: string, work: () => Promise<T>) => Promise<T>;
+  readonly exclusively: <T>(bucket: string, work: (lock: LockHandle) => Promise<T>) => Promise<T>;
   /** If other servers share the drives: resolves when the reachable ones have invalidated their cache of the bucket. */
   readonly announce?: ((bucket: string) => Promise<void>) | undefined;
 }
@@ -71,6 +72,7 @@ export class BucketSettingsFile {
       readonly objectLock?: boolean;
       readonly documents?: BucketSettings['documents'];
     },
+    lock: LockHandle,
   ): Promise<void> {
     const documents = new Map<BucketDocumentName, BucketDocument>();
     const set = (name: BucketDocumentName, xml: string | Uint8Array): void => {
@@ -81,17 +83,18 @@ export class BucketSettingsFile {
     const versioning = options.objectLock === true ? 'enabled' : options.versioning;
     if (versioning !== undefined && versioning !== 'unversioned')
       set('VersioningConfigXML', NEW_VERSIONING_DOCUMENTS[versioning]);
-    return this.#write(bucket, { name: bucket, createdNs: msToNs(options.createdMs), isLockEnabled: false, documents });
+    const createdNs = msToNs(options.createdMs);
+    return this.#write(bucket, { name: bucket, createdNs, isLockEnabled: false, documents }, lock);
   }
 
   /** Restores settings from elsewhere. Throws bucket-locked if the bucket has object lock and they do not. */
   restore(bucket: string, { createdMs, documents }: Pick<BucketSettings, 'createdMs' | 'documents'>): Promise<void> {
     const createdNs = msToNs(createdMs);
     const kept = [...documents].map(([name, bytes]) => [name, { bytes, updatedNs: createdNs }] as const);
-    return this.options.exclusively(bucket, async () => {
+    return this.options.exclusively(bucket, async (lock) => {
       const { settings } = await this.#loaded(bucket);
       if (!documents.has('ObjectLockConfigXML')) checkObjectLock(bucket, settings, NO_LOCK);
-      await this.#write(bucket, { name: bucket, createdNs, isLockEnabled: false, documents: new Map(kept) });
+      await this.#write(bucket, { name: bucket, createdNs, isLockEnabled: false, documents: new Map(kept) }, lock);
     });
   }
 
@@ -107,7 +110,7 @@ export class BucketSettingsFile {
 
   /** Replaces documents; an empty one unsets it. Throws bucket-locked. */
   async update(bucket: string, documents: BucketSettings['documents'], updatedMs?: number): Promise<void> {
-    await this.options.exclusively(bucket, () => this.#replaceDocuments(bucket, documents, updatedMs));
+    await this.options.exclusively(bucket, (lock) => this.#replaceDocuments(bucket, documents, lock, updatedMs));
   }
 
   /** Invalidates a deleted bucket's settings, here and on the other servers. */
@@ -122,7 +125,12 @@ export class BucketSettingsFile {
     this.#cache.delete(bucket);
   }
 
-  async #replaceDocuments(bucket: string, documents: BucketSettings['documents'], updatedMs?: number): Promise<void> {
+  async #replaceDocuments(
+    bucket: string,
+    documents: BucketSettings['documents'],
+    lock: LockHandle,
+    updatedMs?: number,
+  ): Promise<void> {
     if (this.options.announce !== undefined) this.invalidate(bucket);
     const { metadata, settings } = await this.#loaded(bucket);
     checkObjectLock(bucket, settings, documents);
@@ -135,12 +143,12 @@ export class BucketSettingsFile {
     const merged = new Map<BucketDocumentName, BucketDocument>(before.documents);
     const updatedNs = msToNs(updatedMs ?? this.options.clock.now());
     for (const [name, bytes] of documents) merged.set(name, { bytes, updatedNs });
-    await this.#write(bucket, { ...before, documents: merged });
+    await this.#write(bucket, { ...before, documents: merged }, lock);
   }
 
-  async #write(bucket: string, metadata: BucketMetadata): Promise<void> {
+  async #write(bucket: string, metadata: BucketMetadata, lock: LockHandle): Promise<void> {
     this.invalidate(bucket);
-    await this.options.objects.write(pathOf(bucket), encodeBucketMetadata(metadata));
+    await this.options.objects.write(pathOf(bucket), encodeBucketMetadata(metadata), lock);
     const written = loaded(metadata);
     const cached = this.#addToCache(bucket);
     cached.loaded.set(written);

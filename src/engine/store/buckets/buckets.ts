@@ -5,10 +5,10 @@
  */
 import { checkNewBucketName, isBucketName, type BucketSettings } from '../../../shared/bucket/index.js';
 import { getOrInsert, isStorageError, orUndefined, StorageError } from '../../../shared/base/index.js';
-import { allSets, halfOf, majorityOf, type ErasureSet } from '../../cluster/index.js';
+import { allSets, halfOf, majorityOf, type ErasureSet, type LockHandle } from '../../cluster/index.js';
 import type { Drive, VolumeInfo } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
-import { inUse, movingPools, poolsToList, type StoreContext } from '../context.js';
+import { inUse, movingPools, poolsToList, underLock, type StoreContext } from '../context.js';
 import { listObjectVersions } from '../list/list.js';
 import type { BucketSettingsFile } from './bucket-settings.js';
 import { journalRemoteObjects } from '../tier/remote-deletion.js';
@@ -25,7 +25,7 @@ export interface BucketsOptions {
   readonly context: StoreContext;
   readonly settings: BucketSettingsFile;
   /** Runs work while no other request, of this or another server, changes the bucket. */
-  readonly exclusively: <T>(bucket: string, work: () => Promise<T>) => Promise<T>;
+  readonly exclusively: <T>(bucket: string, work: (lock: LockHandle) => Promise<T>) => Promise<T>;
 }
 
 const RESPONSES = ['volume-not-found', 'volume-exists', 'volume-not-empty', 'file-not-found'] as const;
@@ -51,13 +51,16 @@ export class Buckets {
   /** Throws bucket-exists, bucket-name-invalid, write-quorum, storage-full. */
   async create(bucket: string, options: CreateOptions): Promise<void> {
     checkNewBucketName(bucket);
-    return this.options.exclusively(bucket, () => this.#create(bucket, options));
+    return this.options.exclusively(bucket, (lock) => this.#create(bucket, options, lock));
   }
 
-  async #create(bucket: string, options: CreateOptions): Promise<void> {
-    const { context, settings } = this.options;
+  async #create(bucket: string, options: CreateOptions, lock: LockHandle): Promise<void> {
+    const { settings } = this.options;
+    const context = underLock(this.options.context, lock);
     const sets = await this.#sets();
-    if (await this.#exists(sets, bucket)) {
+    const exists = await this.#exists(sets, bucket);
+    await lock.check();
+    if (exists) {
       // An interrupted creation may have reached only some of the sets.
       for (const set of sets) await createDirectories(set, bucket);
       throw new StorageError('bucket-exists', `The bucket ${bucket} already exists`, { bucket });
@@ -66,12 +69,18 @@ export class Buckets {
     await this.#removeSettings(sets, bucket);
     const newestUploadMs = await removeUploads(context, bucket);
     if (newestUploadMs !== undefined) await recordEarlierUploads(context, bucket, newestUploadMs);
-    await settings.create(bucket, { createdMs: context.clock.now(), ...options });
+    await settings.create(bucket, { createdMs: context.clock.now(), ...options }, lock);
     const created: Drive[] = [];
     try {
       for (const set of sets) await createDirectories(set, bucket, created);
+      // Another creation may have replaced the settings, so success would not mean that these apply.
+      await lock.check();
     } catch (error) {
-      await Promise.allSettled(created.map((drive) => drive.deleteVolume(bucket, { force: false })));
+      const undo = async (drive: Drive): Promise<void> => {
+        await lock.check();
+        await drive.deleteVolume(bucket, { force: false });
+      };
+      await Promise.allSettled(created.map(undo));
       // The settings stay: a slow drive may still create its directory, and the next creation replaces them.
       await settings.remove(bucket);
       throw error;
@@ -177,11 +186,11 @@ export class Buckets {
 
   /** Throws bucket-not-found, bucket-not-empty, bucket-locked, write-quorum. */
   remove(bucket: string, options: { readonly force: boolean }): Promise<void> {
-    return this.options.exclusively(bucket, () => this.#remove(bucket, options));
+    return this.options.exclusively(bucket, (lock) => this.#remove(bucket, options, lock));
   }
 
-  async #remove(bucket: string, options: { readonly force: boolean }): Promise<void> {
-    const { context } = this.options;
+  async #remove(bucket: string, options: { readonly force: boolean }, lock: LockHandle): Promise<void> {
+    const context = underLock(this.options.context, lock);
     await this.check(bucket);
     if (options.force) await this.#rejectIfLocked(bucket);
     else if (!(await isEmpty(context, bucket)))
@@ -190,9 +199,17 @@ export class Buckets {
     const isJournaled = await journalRemoteObjects(context, bucket);
     if (!options.force) await dropFreeVersions(context, bucket, isJournaled);
     const sets = await this.#sets();
+    const restoreFirst = (count: number): Promise<unknown> =>
+      Promise.all(sets.slice(0, count).map((set) => onMostDrives(set, (drive) => drive.makeVolume(bucket))));
     for (const [index, set] of sets.entries()) {
       // Wait for the cleanup that object deletions do after their response.
       await context.driveQueues.settled(set.drives, bucket);
+      try {
+        await lock.check();
+      } catch (error) {
+        await restoreFirst(index);
+        throw error;
+      }
       const outcomes = await onMostDrives(set, (drive) => drive.deleteVolume(bucket, options));
       const gone = outcomes.filter(
         ({ error }) => error === undefined || isStorageError(error, 'volume-not-found'),
@@ -213,22 +230,25 @@ export class Buckets {
         continue;
       }
       // A write arrived in the meantime, or there is no quorum: keep the bucket, also in the sets that deleted it.
-      const visited = sets.slice(0, index + 1);
-      await Promise.all(visited.map((each) => onMostDrives(each, (drive) => drive.makeVolume(bucket))));
+      await restoreFirst(index + 1);
       if (refused.length > 0)
         throw new StorageError('bucket-not-empty', `The bucket ${bucket} is not empty`, { bucket });
       throw quorumError('write-quorum', 'Removing the bucket', bucket, set, outcomes);
     }
-    await this.#inEmptiedPools(sets, (drive) => drive.deleteVolume(bucket, options));
-    await this.#removeSettings(allSets(context.deployment), bucket);
+    // The bucket is deleted. Without the lock, what is left under its name may belong to a new one.
+    const cleanUp = async (what: string, remove: () => Promise<unknown>): Promise<void> => {
+      try {
+        await lock.check();
+        await remove();
+      } catch (error) {
+        if (!isStorageError(error)) throw error;
+        context.log.warn(`the ${what} of a deleted bucket could not be removed`, { bucket, reason: error.message });
+      }
+    };
+    await cleanUp('last directories', () => this.#inEmptiedPools(sets, (drive) => drive.deleteVolume(bucket, options)));
+    await cleanUp('settings', () => this.#removeSettings(allSets(context.deployment), bucket));
     await this.options.settings.remove(bucket);
-    await removeUploads(context, bucket).catch((error: unknown) => {
-      if (!isStorageError(error)) throw error;
-      context.log.warn('the multipart uploads of a deleted bucket remain until they expire', {
-        bucket,
-        reason: error.message,
-      });
-    });
+    await cleanUp('multipart uploads', () => removeUploads(context, bucket));
   }
 
   async #rejectIfLocked(bucket: string): Promise<void> {

@@ -31,7 +31,9 @@ export async function removeUploads(context: StoreContext, bucket: string): Prom
       if (target?.startsWith(`${bucket}/`) !== true && !directory.startsWith(oldUploadsFolder(bucket, '')))
         return target === undefined ? record : undefined;
       const ref = { bucket, key: directory, path: directory };
-      await withLock(context, uploadLock({ directory }), () => removeUpload(context, { set, directory, ref }));
+      await withLock(context, uploadLock({ directory }), (lock) =>
+        removeUpload(context, { set, directory, ref }, lock),
+      );
       return undefined;
     },
   );

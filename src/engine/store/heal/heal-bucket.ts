@@ -1,6 +1,6 @@
 /** Heals a bucket: its directory on every drive of every set. */
 import { StorageError, isStorageError } from '../../../shared/base/index.js';
-import { allSets, halfOf, type ErasureSet } from '../../cluster/index.js';
+import { allSets, halfOf, type ErasureSet, type LockHandle } from '../../cluster/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { inUse, withLock, type StoreContext } from '../context.js';
 import { onEachDrive, type DriveOutcome } from '../outcomes.js';
@@ -29,15 +29,22 @@ export async function healBucket(
   if (options.isDryRun || (look.outcome !== 'healable' && look.outcome !== 'dangling')) return look;
   try {
     // A bucket that is being created or deleted is on only some drives, and a heal must not complete it.
-    return await withLock(context, `${SYSTEM_VOLUME}/buckets/${bucket}`, () => checkBucket(context, bucket, options));
+    return await withLock(context, `${SYSTEM_VOLUME}/buckets/${bucket}`, (lock) =>
+      checkBucket(context, bucket, options, lock),
+    );
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
     return { ...look, outcome: 'failed', reason: error.message };
   }
 }
 
-/** Checks the directories, and repairs them unless it is a dry run. */
-async function checkBucket(context: BucketContext, bucket: string, options: BucketHealOptions): Promise<HealItem> {
+/** Checks the directories, and repairs them unless it is a dry run, which needs no lock. */
+async function checkBucket(
+  context: BucketContext,
+  bucket: string,
+  options: BucketHealOptions,
+  lock?: LockHandle,
+): Promise<HealItem> {
   const looks = await Promise.all(
     allSets(inUse(context)).map(async (set) => ({
       set,
@@ -52,6 +59,7 @@ async function checkBucket(context: BucketContext, bucket: string, options: Buck
     looks.some(({ set, outcomes }) => outcomes.filter((one) => stateOf(one) !== 'missing').length >= halfOf(set.size));
   const drives: HealDrive[] = [];
   for (const { set, outcomes } of looks) {
+    await lock?.check();
     const repaired = options.isDryRun || isUndecided ? undefined : await repair(set, outcomes, bucket, exists, options);
     outcomes.forEach((outcome, slot) => {
       const before = stateOf(outcome);

@@ -4,7 +4,15 @@
  * is removed once the drive is up to date. Each server does this for its own drives.
  */
 import { getOrInsert, isStorageError, mapInOrder, StorageError, type Log } from '../../../shared/base/index.js';
-import { allSets, halfOf, majorityOf, type Deployment, type ErasureSet, type Locker } from '../../cluster/index.js';
+import {
+  allSets,
+  halfOf,
+  majorityOf,
+  type Deployment,
+  type ErasureSet,
+  type Locker,
+  type LockHandle,
+} from '../../cluster/index.js';
 import type { ChangedName, Drive } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { withLock } from '../context.js';
@@ -210,8 +218,8 @@ export class Journal {
       await this.options.queue.run(set, volume === SYSTEM_VOLUME ? 'system' : 'journal', async () => {
         const { locker } = this.options;
         if (path === '')
-          await withLock({ locker }, `${SYSTEM_VOLUME}/buckets/${volume}`, async () =>
-            forget(await healBucketChange(set, volume, slots, this.options.problems)),
+          await withLock({ locker }, `${SYSTEM_VOLUME}/buckets/${volume}`, async (lock) =>
+            forget(await healBucketChange(set, volume, slots, this.options.problems, lock)),
           );
         else
           await this.options.heal(missed, async (items, silent) => {
@@ -258,6 +266,7 @@ async function healBucketChange(
   bucket: string,
   slots: ReadonlySet<number>,
   problems: DriveProblems,
+  lock: LockHandle,
 ): Promise<number[]> {
   const looks = await onEachDrive(set, (drive) => drive.statVolume(bucket));
   const others = looks.filter((_, slot) => !slots.has(slot));
@@ -280,11 +289,13 @@ async function healBucketChange(
   for (const slot of slots) {
     const drive = set.drives[slot];
     if (drive?.state !== 'online') continue;
+    await lock.check();
     // Nothing in a deleted bucket is readable any more: its objects were deleted with it.
     const outcome = await outcomeOf(exists ? drive.makeVolume(bucket) : drive.deleteVolume(bucket, { force: true }));
     const isDone = outcome.ok || isStorageError(outcome.error, exists ? 'volume-exists' : 'volume-not-found');
     problems.recordAttempt(drive, bucket, isDone ? undefined : failureReason(outcome.error));
     if (!isDone) continue;
+    await lock.check();
     if (!exists) await outcomeOf(drive.remove(SYSTEM_VOLUME, `buckets/${bucket}`));
     done.push(slot);
   }

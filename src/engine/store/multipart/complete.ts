@@ -3,7 +3,15 @@ import { PART_SIZE_MIN, isStorageError, StorageError } from '../../../shared/bas
 import { isReplica } from '../../../shared/bucket/index.js';
 import { writeQuorum, type LockHandle } from '../../cluster/index.js';
 import { encodeVersion, NULL_VERSION_ID, withShardIndex, type ObjectVersion } from '../../../shared/format/index.js';
-import { checkPrecondition, lockName, modTimeAfter, nextModTime, withLock, type StoreContext } from '../context.js';
+import {
+  checkPrecondition,
+  lockName,
+  modTimeAfter,
+  nextModTime,
+  underLock,
+  withLock,
+  type StoreContext,
+} from '../context.js';
 import { hasRebuildingDrive } from '../buckets/rebuilding-drives.js';
 import { healUpload } from '../heal/heal-upload.js';
 import { rejectIfReplacingLocked } from '../locks.js';
@@ -55,8 +63,8 @@ export async function completeUpload(
   const known = await findUpload(context, bucket, key, uploadId);
   if (!isOldUpload(known)) {
     const attempt = (): Promise<ObjectInfo> =>
-      withLock(context, uploadLock(known), async () =>
-        complete(context, await findUpload(context, bucket, key, uploadId), parts, options),
+      withLock(context, uploadLock(known), async (lock) =>
+        complete(context, await findUpload(context, bucket, key, uploadId), parts, options, lock),
       );
     return attempt().catch(async (error: unknown) => {
       if (!isStorageError(error, 'write-quorum') || !hasRebuildingDrive(known.set)) throw error;
@@ -67,35 +75,36 @@ export async function completeUpload(
     });
   }
   const { directory } = await successorWith(context, known, parts, options);
-  const info = await withLock(context, uploadLock({ directory }), async () => {
+  const info = await withLock(context, uploadLock({ directory }), async (lock) => {
     const successor = await findSuccessor(context, known);
     return successor === undefined || (await isCompleted(context, successor))
       ? undefined
-      : complete(context, successor, parts, options);
+      : complete(context, successor, parts, options, lock);
   });
   await removeOrphanedUpload(context, known);
   if (info === undefined) throw notFound(known.ref, uploadId);
   return info;
 }
 
-/** The caller holds the upload's lock. */
+/** @param lock of the upload; without it, an abort or a part upload can change the files that are committed */
 async function complete(
   context: StoreContext,
   upload: Upload,
   parts: readonly CompletePart[],
   options: CompleteOptions,
+  lock: LockHandle,
 ): Promise<ObjectInfo> {
   const there = await readParts(context, upload);
-  if (there.size === 0) await rejectIfCompleted(context, upload);
+  if (there.size === 0) await rejectIfCompleted(context, upload, lock);
   const chosen = selectParts(upload, parts, await withClientEtags(upload, there, options));
   const bodyMetadata = await options.finalize(
     chosen.map(({ info }) => info),
     upload.info,
   );
-  const { info, lacking } = await withLock(context, lockName(upload.ref), (lock) =>
-    commit(context, upload, chosen, bodyMetadata, options, lock),
+  const { info, lacking } = await withLock(underLock(context, lock), lockName(upload.ref), (both) =>
+    commit(context, upload, chosen, bodyMetadata, options, both),
   );
-  const isReplaced = await cleanUp(context, upload, chosen);
+  const isReplaced = await cleanUp(context, upload, chosen, lock);
   // A drive that was replaced or cut off during the upload may not have been healed yet, although it is online.
   const { set, ref, version } = upload;
   if (isReplaced || lacking.some((slot) => isHealable(context, set, slot)))
@@ -127,7 +136,9 @@ async function successorWith(
 }
 
 async function removeOrphanedUpload(context: StoreContext, old: Upload): Promise<void> {
-  const removed = await outcomeOf(withLock(context, uploadLock(old), () => removeWithSuccessor(context, old)));
+  const removed = await outcomeOf(
+    withLock(context, uploadLock(old), (lock) => removeWithSuccessor(context, old, lock)),
+  );
   if (!removed.ok)
     context.log.warn('a completed legacy upload could not be removed', {
       bucket: old.ref.bucket,
@@ -139,9 +150,9 @@ async function removeOrphanedUpload(context: StoreContext, old: Upload): Promise
  * Removes an upload, left without parts by a completion that was interrupted after the object was committed. Then
  * throws upload-not-found, as for any completed upload.
  */
-async function rejectIfCompleted(context: StoreContext, upload: Upload): Promise<void> {
+async function rejectIfCompleted(context: StoreContext, upload: Upload, lock: LockHandle): Promise<void> {
   if (!(await isCompleted(context, upload))) return;
-  await removeUpload(context, upload);
+  await removeUpload(context, upload, lock);
   throw notFound(upload.ref, upload.info.uploadId);
 }
 
@@ -231,7 +242,7 @@ async function commit(
   const { dataShards, parityShards, distribution } = version.erasure;
   const quorum = writeQuorum(dataShards, parityShards);
   const hasAllParts = set.drives.map((_, slot) => chosen.every(({ slots }) => slots.includes(slot)));
-  const contributions = await contributionsOf(context, upload, chosen, hasAllParts);
+  const contributions = await contributionsOf(context, upload, chosen, hasAllParts, lock);
   const changes = (newestModTimeNs: bigint | undefined): DriveChange[] => {
     if (newestModTimeNs !== undefined && options.origin?.modTimeNs === undefined)
       version = { ...version, modTimeNs: modTimeAfter(ref.key, newestModTimeNs) };
@@ -290,10 +301,12 @@ async function contributionsOf(
   upload: Upload,
   chosen: readonly AgreedPart[],
   hasAllParts: readonly boolean[],
+  lock: LockHandle,
 ): Promise<('parts' | 'record' | 'nothing')[]> {
   const quorum = writeQuorum(upload.version.erasure.dataShards, upload.version.erasure.parityShards);
   if (hasAllParts.filter(Boolean).length >= quorum)
     return hasAllParts.map((isWhole) => (isWhole ? 'parts' : 'nothing'));
+  await lock.check();
   const removals = hasAllParts.map((_, slot) => outcomeOf(removeOutdatedParts(context, upload, chosen, slot)));
   const outcomes = await context.driveQueues.outcomes(upload.set.drives, removals, quorum);
   return outcomes.map((outcome) => (outcome?.ok !== true ? 'nothing' : outcome.value ? 'parts' : 'record'));
@@ -334,7 +347,12 @@ function finalVersion(
  * Removes the part metadata, the unused parts and the upload. A failure here only leaves orphaned data. Returns true if
  * a drive turned out to have another upload of a listed part.
  */
-async function cleanUp(context: StoreContext, upload: Upload, chosen: readonly AgreedPart[]): Promise<boolean> {
+async function cleanUp(
+  context: StoreContext,
+  upload: Upload,
+  chosen: readonly AgreedPart[],
+  lock: LockHandle,
+): Promise<boolean> {
   const { set, ref, version } = upload;
   const votes = set.drives.map((drive) =>
     outcomeOf(
@@ -347,7 +365,7 @@ async function cleanUp(context: StoreContext, upload: Upload, chosen: readonly A
     ...LONG_GRACE,
     isWaitedFor: (slot) => set.drives[slot]?.state === 'online',
   });
-  const removed = await outcomeOf(removeUploadAndCopies(context, upload));
+  const removed = await outcomeOf(removeUploadAndCopies(context, upload, lock));
   if (!removed.ok)
     context.log.warn('a completed upload could not be removed; it will be removed when it expires', {
       bucket: ref.bucket,

@@ -1,6 +1,6 @@
 /** ListMultipartUploads, and the expiry of abandoned uploads. */
 import { allSets, halfOf, type ErasureSet } from '../../cluster/index.js';
-import { compareKeys, mapInOrder, StorageError } from '../../../shared/base/index.js';
+import { errorMessage, compareKeys, mapInOrder, StorageError } from '../../../shared/base/index.js';
 import { bucketLifecycle, uploadDueMs, type BucketSettings } from '../../../shared/bucket/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
@@ -129,14 +129,18 @@ export async function expireUploads(
     if (!(await isDue())) continue;
     const ref = { bucket: SYSTEM_VOLUME, key: directory, path: directory };
     const removed = await outcomeOf(
-      withLock(context, `${SYSTEM_VOLUME}/${directory}`, async () => {
+      withLock(context, `${SYSTEM_VOLUME}/${directory}`, async (lock) => {
         // The rule may have been removed while this waited for the lock.
         if (!(await isDue())) return;
-        await removeUpload(context, { set, directory, ref });
+        await removeUpload(context, { set, directory, ref }, lock);
         count++;
       }),
     );
-    if (!removed.ok) context.log.warn('an expired upload could not be removed', { upload: directory });
+    if (!removed.ok)
+      context.log.warn('an expired upload could not be removed', {
+        upload: directory,
+        reason: errorMessage(removed.error),
+      });
   }
   return count;
 }

@@ -45,7 +45,7 @@ export async function resumedUpload(
   versioning: ReadVersioning,
 ): Promise<Upload> {
   if (!isOldUpload(upload)) return upload;
-  return withLock(context, uploadLock(upload), async () => {
+  return withLock(context, uploadLock(upload), async (lock) => {
     const found = await findSuccessor(context, upload);
     if (found !== undefined) return found;
     const { ref, set, info } = upload;
@@ -56,6 +56,7 @@ export async function resumedUpload(
       context,
       { ref, set, directory: successorDirectory(upload), dataDir: info.uploadId },
       { versioning: await versioning(), metaUser: info.metaUser, metaSys: info.metaSys },
+      lock,
     );
     return {
       ref,

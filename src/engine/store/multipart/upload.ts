@@ -4,7 +4,7 @@
  */
 import { isStorageError, StorageError } from '../../../shared/base/index.js';
 import { isReplica, type Versioning } from '../../../shared/bucket/index.js';
-import { deleteQuorum, writeQuorum, type ErasureSet } from '../../cluster/index.js';
+import { deleteQuorum, writeQuorum, type ErasureSet, type LockHandle } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
   LEGACY_DATA_DIR,
@@ -69,6 +69,7 @@ export async function beginUpload(
   context: StoreContext,
   { ref, set, directory, dataDir }: Pick<Upload, 'ref' | 'set' | 'directory'> & Pick<ObjectVersion, 'dataDir'>,
   options: CreateOptions,
+  lock?: LockHandle,
 ): Promise<ObjectVersion> {
   const { bucket, key } = ref;
   const { erasure, metaSys } = shapeFor(set, ref, options.storageClass);
@@ -84,7 +85,7 @@ export async function beginUpload(
     metaUser: new Map([...options.metaUser, ...storageClassMeta(options.storageClass)]),
     metaSys: new Map([...metaSys, ...(options.metaSys ?? []), [UPLOAD_TARGET_KEY, Buffer.from(`${bucket}/${key}`)]]),
   };
-  await writeUploadRecord(context, { ref, set, directory, version });
+  await writeUploadRecord(context, { ref, set, directory, version }, lock);
   return version;
 }
 
@@ -92,6 +93,7 @@ export async function beginUpload(
 export async function writeUploadRecord(
   context: StoreContext,
   { ref: { bucket, key }, set, directory, version }: Omit<Upload, 'info'>,
+  lock?: LockHandle,
 ): Promise<void> {
   const { erasure } = version;
   const entry = encodeVersion(version, { shardIndex: 1 });
@@ -109,6 +111,7 @@ export async function writeUploadRecord(
     drives: set.drives,
     volume: SYSTEM_VOLUME,
     path: directory,
+    ...(lock && { lock }),
   };
   await runTransaction(
     context.driveQueues,
@@ -203,11 +206,11 @@ export async function movedUpload(context: StoreContext, upload: Upload): Promis
   return isSame ? undefined : current;
 }
 
-/** Removes an upload and the copy that an interrupted move left. The caller holds its lock. Throws write-quorum. */
-export async function removeUploadAndCopies(context: StoreContext, upload: Upload): Promise<void> {
+/** Removes an upload and the copy that an interrupted move left. Throws write-quorum. */
+export async function removeUploadAndCopies(context: StoreContext, upload: Upload, lock: LockHandle): Promise<void> {
   const others = setsOf(context, upload.ref).filter(({ poolIndex }) => poolIndex !== upload.set.poolIndex);
-  await Promise.all(others.map((set) => outcomeOf(removeUpload(context, { ...upload, set }))));
-  await removeUpload(context, upload);
+  await Promise.all(others.map((set) => outcomeOf(removeUpload(context, { ...upload, set }, lock))));
+  await removeUpload(context, upload, lock);
 }
 
 /**
@@ -252,11 +255,13 @@ function directoriesOf({ bucket, path }: ObjectRef, name: string): string[] {
   ];
 }
 
-/** Removes an upload's directory with all its parts. The caller holds its lock. Throws write-quorum. */
+/** Removes an upload's directory with all its parts. Throws write-quorum. */
 export async function removeUpload(
   context: StoreContext,
   { set, directory, ref }: Pick<Upload, 'set' | 'directory' | 'ref'>,
+  lock: LockHandle,
 ): Promise<void> {
+  await lock.check();
   const votes = set.drives.map(async (drive): Promise<Outcome<void>> => {
     const refusal = context.driveQueues.refuse(drive);
     if (refusal !== undefined || drive === undefined) return { ok: false, error: refusal };

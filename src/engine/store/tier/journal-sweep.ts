@@ -1,6 +1,7 @@
 /** Resolves the entries of the tier journal, whichever node wrote them. */
 import { isStorageError, mapInOrder } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import type { LockHandle } from '../../cluster/index.js';
 import { objectRef, withLock } from '../context.js';
 import { keyVersions } from '../write/key-versions.js';
 import { dueActions, NO_TIER_RULES } from './due.js';
@@ -65,8 +66,8 @@ export class JournalSweep {
     const nowMs = context.clock.monotonicMs();
     const deletedMs = this.#deletedMs.get(path);
     if (deletedMs !== undefined && nowMs - deletedMs < LATE_UPLOAD_MS) return false;
-    const outcome = await withWorkLock(context, objectRef(bucket, entry.key), { signal }, (_, held) =>
-      this.#delete(bucket, entry, held),
+    const outcome = await withWorkLock(context, objectRef(bucket, entry.key), { signal }, (lock, held) =>
+      this.#delete(bucket, entry, held, lock),
     );
     if (outcome !== 'deleted') return outcome === 'kept';
     this.#deletedMs.set(path, deletedMs ?? nowMs);
@@ -77,12 +78,14 @@ export class JournalSweep {
     bucket: string,
     { key, place: location, size }: RemoteObject & { readonly size?: number },
     signal: AbortSignal,
+    lock?: LockHandle,
   ): Promise<'deleted' | 'kept' | 'undecided'> {
     const { context, health, onFailure } = this.tools;
     if (this.#failedTiers.has(location.tier)) return 'undecided';
     const references = await RemoteReferences.read(context, objectRef(bucket, key), signal);
     const usage = references.usage(location, size === undefined ? 'quorum' : 'all');
     if (usage !== 'unused') return usage === 'used' ? 'kept' : 'undecided';
+    await lock?.check();
     try {
       await health.using('deletion', location.tier, signal, (target) =>
         target.remove({ ...location, uploadSize: size }, signal),

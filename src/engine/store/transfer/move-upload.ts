@@ -3,9 +3,9 @@
  * has no record and is therefore invisible. The record follows under the upload's lock, and then the source is removed.
  */
 import { StorageError } from '../../../shared/base/index.js';
-import { withCurrentDrives, type ErasureSet } from '../../cluster/index.js';
+import { withCurrentDrives, type ErasureSet, type LockHandle } from '../../cluster/index.js';
 import { SYSTEM_VOLUME, findName, type ObjectVersion } from '../../../shared/format/index.js';
-import { inUse, objectRef, setWithSpace, withLock, type ObjectRef, type StoreContext } from '../context.js';
+import { inUse, objectRef, setWithSpace, underLock, withLock, type ObjectRef, type StoreContext } from '../context.js';
 import { readParts, type AgreedPart } from '../multipart/part-metas.js';
 import {
   findUploadIn,
@@ -35,28 +35,29 @@ export function moveUpload(
   signal?: AbortSignal,
 ): Promise<number | undefined> {
   const lockName = uploadLock({ directory });
-  const locked = <T>(work: () => Promise<T>): Promise<T> => withLock(context, lockName, work);
-  const move = async (): Promise<number | undefined> => {
+  const move = async (moveLock: LockHandle): Promise<number | undefined> => {
+    const locked = <T>(work: (lock: LockHandle) => Promise<T>): Promise<T> =>
+      withLock(underLock(context, moveLock), lockName, work);
     const source = await findSource(context, withCurrentDrives(set), directory);
     if (source === undefined) return undefined;
     const target = await chooseTarget(context, source);
     const copied = new Map<number, AgreedPart>();
     const isOpen = async (): Promise<boolean> => (await findUploadIn(context, source)) !== undefined;
     try {
-      if (!(await locked(async () => (await isOpen()) && prepare(context, source, target)))) return undefined;
+      if (!(await locked(async (lock) => (await isOpen()) && prepare(context, source, target, lock)))) return undefined;
       // Under the lock, a second round copies what arrived meanwhile and reports the errors that persist.
       await outcomeOf(copyParts(context, { source, target, copied }, signal));
-      return await locked(async () => {
+      return await locked(async (lock) => {
         if (!(await isOpen())) return undefined;
         await copyParts(context, { source, target, copied }, signal);
         await verifyParts(context, target, copied);
-        await writeUploadRecord(context, target);
+        await writeUploadRecord(context, target, lock);
         await onEachDrive(target.set, (drive) => drive.remove(SYSTEM_VOLUME, `${directory}/${PLACEHOLDER}`));
-        await removeUpload(context, source);
+        await removeUpload(context, source, lock);
         return [...copied.values()].reduce((sum, { meta }) => sum + meta.size, 0);
       });
     } finally {
-      await outcomeOf(locked(() => removeIfUnrecorded(context, target)));
+      await outcomeOf(locked((lock) => removeIfUnrecorded(context, target, lock)));
     }
   };
   return withLock(context, `${lockName}/move`, move, signal);
@@ -115,15 +116,15 @@ function unmovable(directory: string, reason: string): StorageError {
 
 /**
  * Clears what an interrupted move left. False if that move had finished its copy and clients already use it: lookups
- * take the earliest pool. The caller holds the upload's lock.
+ * take the earliest pool.
  */
-async function prepare(context: StoreContext, source: Upload, target: Upload): Promise<boolean> {
+async function prepare(context: StoreContext, source: Upload, target: Upload, lock: LockHandle): Promise<boolean> {
   for (const set of candidateSets(context, source)) {
     if ((await findUploadIn(context, { ...source, set })) !== undefined && set.poolIndex < source.set.poolIndex) {
-      await removeUpload(context, source);
+      await removeUpload(context, source, lock);
       return false;
     }
-    await removeUpload(context, { ...source, set });
+    await removeUpload(context, { ...source, set }, lock);
   }
   const placeholder = `${target.directory}/${PLACEHOLDER}`;
   await onEachDrive(target.set, (drive) => drive.writeFile(SYSTEM_VOLUME, placeholder, new Uint8Array()));
@@ -168,6 +169,6 @@ async function verifyParts(
       );
 }
 
-async function removeIfUnrecorded(context: StoreContext, target: Upload): Promise<void> {
-  if ((await findUploadIn(context, target)) === undefined) await removeUpload(context, target);
+async function removeIfUnrecorded(context: StoreContext, target: Upload, lock: LockHandle): Promise<void> {
+  if ((await findUploadIn(context, target)) === undefined) await removeUpload(context, target, lock);
 }

@@ -13,6 +13,7 @@ import {
   uploadUuid,
   type ObjectVersion,
 } from '../../../shared/format/index.js';
+import type { LockHandle } from '../../cluster/index.js';
 import { objectRef, withLock, type ObjectRef, type StoreContext } from '../context.js';
 import { findSuccessor, healParts, isOldUpload, successorDirectory } from '../multipart/resume.js';
 import {
@@ -39,7 +40,7 @@ export async function movableDirectory(context: StoreContext, location: Location
   const upload = await uploadAt(context, location);
   if (upload === undefined) return undefined;
   if (!isOldUpload(upload)) return (await continuesOldUpload(context, upload)) ? undefined : upload.directory;
-  return withLock(context, uploadLock(upload), async () => {
+  return withLock(context, uploadLock(upload), async (lock) => {
     if ((await findUploadIn(context, upload)) === undefined) return undefined;
     const existing = await findSuccessor(context, upload);
     const reason = existing === undefined ? await unmovableReason(context, upload) : undefined;
@@ -50,7 +51,7 @@ export async function movableDirectory(context: StoreContext, location: Location
       });
       return undefined;
     }
-    const successor = await rewrite(context, upload, existing).catch((error: unknown) => {
+    const successor = await rewrite(context, upload, existing, lock).catch((error: unknown) => {
       if (!isStorageError(error, 'storage-full')) throw error;
       // Not storage-full, which would end the job: this pool gains space as its objects move.
       throw new StorageError(
@@ -58,7 +59,7 @@ export async function movableDirectory(context: StoreContext, location: Location
         `The upload ${upload.directory} cannot be converted: ${error.message}`,
       );
     });
-    await removeUpload(context, upload);
+    await removeUpload(context, upload, lock);
     return successor.directory;
   });
 }
@@ -98,8 +99,13 @@ async function unmovableReason(context: StoreContext, { ref, set, version }: Upl
 }
 
 /** Returns the successor, with every part that can still be read. The client must upload the others again. */
-async function rewrite(context: StoreContext, old: Upload, existing: Upload | undefined): Promise<Upload> {
-  const successor = existing ?? (await beginSuccessor(context, old));
+async function rewrite(
+  context: StoreContext,
+  old: Upload,
+  existing: Upload | undefined,
+  lock: LockHandle,
+): Promise<Upload> {
+  const successor = existing ?? (await beginSuccessor(context, old, lock));
   for (const { number } of old.version.parts)
     await healParts(context, old, successor, [number]).catch((error: unknown) => {
       if (!isStorageError(error, 'part-invalid')) throw error;
@@ -109,7 +115,7 @@ async function rewrite(context: StoreContext, old: Upload, existing: Upload | un
 }
 
 /** Unlike one that a client causes, it keeps the start time, and may not know its key. */
-async function beginSuccessor(context: StoreContext, old: Upload): Promise<Upload> {
+async function beginSuccessor(context: StoreContext, old: Upload, lock: LockHandle): Promise<Upload> {
   const { ref, set, info } = old;
   const { erasure, metaSys } = shapeFor(set, ref, undefined);
   const target = ref.bucket === '' ? [] : [[UPLOAD_TARGET_KEY, Buffer.from(`${ref.bucket}/${ref.key}`)] as const];
@@ -125,6 +131,6 @@ async function beginSuccessor(context: StoreContext, old: Upload): Promise<Uploa
     metaSys: new Map([...metaSys, ...info.metaSys, ...target]),
   };
   const successor = { ref, set, directory: successorDirectory(old), version };
-  await writeUploadRecord(context, successor);
+  await writeUploadRecord(context, successor, lock);
   return { ...successor, info: uploadInfoOf(ref.key, info.uploadId, version) };
 }

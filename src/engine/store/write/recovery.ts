@@ -8,7 +8,7 @@
  * was not acknowledged.
  */
 import { errorMessage, isStorageError, StorageError } from '../../../shared/base/index.js';
-import { allSets, type ErasureSet } from '../../cluster/index.js';
+import { allSets, type ErasureSet, type LockHandle } from '../../cluster/index.js';
 import type { Drive, ListStagedOptions } from '../../drive/index.js';
 import { withLock, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
@@ -54,7 +54,7 @@ export async function recover(
         const isCompleted = await withLock(
           context,
           name,
-          () => recoverOne(context, set, id, leftovers, options),
+          (lock) => recoverOne(context, set, id, leftovers, options, lock),
           AbortSignal.timeout(LOCK_WAIT_MS),
         );
         if (isCompleted === true) completed++;
@@ -105,6 +105,7 @@ async function recoverOne(
   id: string,
   before: Leftovers,
   options: RecoverOptions,
+  lock: LockHandle,
 ): Promise<boolean | undefined> {
   // At startup with only local drives, no other server can have changed anything.
   const mayHaveChanged = options.abandonedMs !== undefined || set.drives.some((drive) => drive?.isLocal === false);
@@ -112,6 +113,7 @@ async function recoverOne(
   if (leftovers === undefined) return undefined;
   const decision = await decideOutcome(set, leftovers);
   if (decision === 'open') return undefined;
+  await lock.check();
   const isDone = decision === 'done';
   // Drives without leftovers either settled the transaction or missed it; healing checks which. An offline drive may
   // have committed a dropped one, whose version would look lost without a journal entry.
