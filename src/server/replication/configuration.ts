@@ -7,7 +7,7 @@ import {
   type BucketSettings,
   type ReplicationRule,
 } from '../../shared/bucket/index.js';
-import type { Locker } from '../../engine/cluster/index.js';
+import type { Locker, LockHandle } from '../../engine/cluster/index.js';
 import type { Kms } from '../../engine/content/index.js';
 import { SYSTEM_VOLUME } from '../../shared/format/index.js';
 import type { ObjectStore } from '../../engine/store/index.js';
@@ -112,7 +112,7 @@ export class ReplicationConfiguration {
 
   /** As in MinIO, the targets are removed with the rules. It works without the KMS key that encrypts them. */
   async removeAll(bucket: string): Promise<void> {
-    await this.#exclusively(bucket, () => this.#store(bucket, { rules: [], targets: [] }));
+    await this.#exclusively(bucket, (lock) => this.#store(bucket, { rules: [], targets: [] }, lock));
   }
 
   /** Checks every target that an enabled rule uses, including the permissions of its credentials. */
@@ -133,16 +133,16 @@ export class ReplicationConfiguration {
 
   /** Replaces rules, targets or both in one step, without contacting any target. The caller chooses the ARNs. */
   edit(bucket: string, change: (current: BucketReplication) => Partial<BucketReplication>): Promise<void> {
-    return this.#exclusively(bucket, async () => this.#store(bucket, change(await this.read(bucket))));
+    return this.#exclusively(bucket, async (lock) => this.#store(bucket, change(await this.read(bucket)), lock));
   }
 
-  async #exclusively(bucket: string, work: () => Promise<void>): Promise<void> {
+  async #exclusively(bucket: string, work: (lock: LockHandle) => Promise<void>): Promise<void> {
     const name = `${SYSTEM_VOLUME}/replication-configuration/${bucket}`;
     await whileHeld(this.options.locker.acquire([name], 'write', { timeoutMs: LOCK_TIMEOUT_MS }), work);
     await this.options.onChange(bucket);
   }
 
-  async #store(bucket: string, { rules, targets }: Partial<BucketReplication>): Promise<void> {
+  async #store(bucket: string, { rules, targets }: Partial<BucketReplication>, lock: LockHandle): Promise<void> {
     if (targets !== undefined && targets.length > TARGETS_MAX)
       throw new ReplicationError('InvalidRequest', `A bucket can have at most ${TARGETS_MAX} remote targets.`);
     const documents = new Map(targets && (await targetDocuments(bucket, targets, this.options.kms)));
@@ -150,6 +150,7 @@ export class ReplicationConfiguration {
       if (rules.length > 0) checkReplication(rules);
       documents.set('ReplicationConfigXML', Buffer.from(rules.length === 0 ? '' : replicationDocument(rules)));
     }
+    await lock.check();
     if (documents.size > 0) await this.options.store.updateBucket(bucket, documents);
   }
 

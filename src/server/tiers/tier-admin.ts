@@ -1,6 +1,6 @@
 /** Adds, changes, checks and removes tiers. Methods throw TierError, and what the store throws. */
 import { httpOrigin, shortened, whileHeld } from '../../shared/base/index.js';
-import type { Locker } from '../../engine/cluster/index.js';
+import type { Locker, LockHandle } from '../../engine/cluster/index.js';
 import { isBucketName } from '../../shared/bucket/index.js';
 import type { Tier, TierRemote } from '../../shared/format/index.js';
 import { TIER_CONFIG_LOCK } from '../../engine/store/index.js';
@@ -115,10 +115,11 @@ export class TierAdmin {
   }
 
   #change(edit: (tiers: Map<string, Tier>) => void | Promise<void>): Promise<void> {
-    return this.#locked(TIER_CONFIG_LOCK, async () => {
+    return this.#locked(TIER_CONFIG_LOCK, async (lock) => {
       const { storeOf, kms } = this.tiers.options;
       const tiers = new Map(await this.list());
       await edit(tiers);
+      await lock.check();
       await writeTierConfig(storeOf(), kms, tiers);
       await this.tiers.current();
     });
@@ -130,7 +131,7 @@ export class TierAdmin {
     );
   }
 
-  async #locked(name: string, work: () => Promise<void>): Promise<void> {
+  async #locked(name: string, work: (lock: LockHandle) => Promise<void>): Promise<void> {
     await whileHeld(this.locker.acquire([name], 'write', { timeoutMs: LOCK_MS }), work);
   }
 

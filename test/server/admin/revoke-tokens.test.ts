@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { revokeTokens } from '../../../src/server/admin/calls/access-keys.js';
 import type { AdminContext, AdminRequest } from '../../../src/server/admin/context.js';
 import { silentLog } from '../../../src/shared/base/index.js';
+import { LocalLocker } from '../../../src/engine/cluster/index.js';
 import { Authority, Identities } from '../../../src/server/iam/index.js';
 import { shareIdentities } from '../../../src/server/main/node/shared-identities.js';
 import { FailingDocuments } from '../../support/doubles/failing-documents.js';
@@ -26,7 +27,7 @@ async function openProcesses(): Promise<Fixture> {
     open: { identities, documents },
     caches: { follow: () => undefined, record: () => Promise.resolve() },
     root: ROOT.accessKey,
-    locker: { acquire: () => Promise.resolve({ release: () => undefined }) },
+    locker: new LocalLocker(),
     clock,
     log: silentLog,
   } as unknown as Parameters<typeof shareIdentities>[0]);

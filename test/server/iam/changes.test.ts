@@ -73,7 +73,7 @@ function openServers(count: number): { readonly drives: Map<string, Uint8Array>;
       clock,
       refresh: async () => void (await identities.refresh()),
       exclusively: <T>(work: () => Promise<T>) => {
-        const done = busy.then(work);
+        const done = busy.then(() => work());
         busy = done.catch(() => undefined);
         return done;
       },

@@ -25,8 +25,8 @@ interface ChangesOptions {
   readonly documents: IamDocuments;
   readonly root: string;
   readonly clock: Pick<Clock, 'now'>;
-  /** Runs work while no other server changes identities. */
-  readonly exclusively: <T>(work: () => Promise<T>) => Promise<T>;
+  /** Runs work while no other server changes identities. It passes its lock, if that can be lost. */
+  readonly exclusively: <T>(work: (lock?: { check(): void | Promise<void> }) => Promise<T>) => Promise<T>;
   /** Loads unannounced changes by other processes. Throws store errors. */
   readonly refresh: () => Promise<void>;
   /** Resolves when all other serving processes have reloaded these documents. */
@@ -87,11 +87,12 @@ export class Changes {
   async make<T>(work: (draft: Draft) => Promise<T>): Promise<T> {
     const { identities, documents, root, clock, exclusively, announce } = this.options;
     const directory = await this.directory();
-    const result = await exclusively(async () => {
+    const result = await exclusively(async (lock) => {
       this.options.authorize?.();
       const nowMs = clock.now();
       const changed = new Set<string>();
       const change = async (path: string, apply: () => Promise<void>): Promise<void> => {
+        await lock?.check();
         changed.add(path);
         await apply();
         await identities.learn([path]);

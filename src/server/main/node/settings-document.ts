@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 
 import { StorageError } from '../../../shared/base/index.js';
-import type { Locker } from '../../../engine/cluster/index.js';
+import type { Locker, LockHandle } from '../../../engine/cluster/index.js';
 import { openStored, type StoredSettings } from '../../../shared/config/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { SystemDocuments } from './system-documents.js';
@@ -42,7 +42,7 @@ export class SettingsDocument {
   ): Promise<void> {
     const lock = await this.locker.acquire([LOCK], 'write', { timeoutMs: LOCK_TIMEOUT_MS });
     try {
-      await this.#write(await edit(await this.read()));
+      await this.#write(await edit(await this.read()), lock);
       if (typed !== undefined) await this.documents.write(HISTORY + randomUUID() + ENDING, Buffer.from(typed));
     } finally {
       lock.release();
@@ -64,7 +64,7 @@ export class SettingsDocument {
     const lock = await this.locker.acquire([LOCK], 'write', { timeoutMs: LOCK_TIMEOUT_MS });
     try {
       if (await this.isThere()) return false;
-      await this.#write(settings);
+      await this.#write(settings, lock);
     } finally {
       lock.release();
     }
@@ -113,7 +113,8 @@ export class SettingsDocument {
     return undefined;
   }
 
-  #write(settings: StoredSettings): Promise<void> {
-    return this.documents.write(SETTINGS_PATH, Buffer.from(JSON.stringify(settings)));
+  async #write(settings: StoredSettings, lock: LockHandle): Promise<void> {
+    await lock.check();
+    await this.documents.write(SETTINGS_PATH, Buffer.from(JSON.stringify(settings)));
   }
 }

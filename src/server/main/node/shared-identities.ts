@@ -1,6 +1,6 @@
 /** Synchronizes identities across processes: a change takes effect in all of them before it is acknowledged. */
 import type { IdentitySync } from '../../admin/index.js';
-import { errorMessage, type Clock, type Log } from '../../../shared/base/index.js';
+import { errorMessage, whileHeld, type Clock, type Log } from '../../../shared/base/index.js';
 import type { Locker } from '../../../engine/cluster/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { Changes } from '../../iam/index.js';
@@ -73,14 +73,7 @@ export function shareIdentities(options: Options): SharedIdentities {
       root,
       clock,
       refresh,
-      async exclusively(work) {
-        const lock = await locker.acquire([LOCK], 'write', { timeoutMs: LOCK_TIMEOUT_MS });
-        try {
-          return await work();
-        } finally {
-          lock.release();
-        }
-      },
+      exclusively: (work) => whileHeld(locker.acquire([LOCK], 'write', { timeoutMs: LOCK_TIMEOUT_MS }), work),
       announce: async (paths) => {
         await Promise.all([
           caches.record(paths.map((path) => IDENTITIES + path)),
