@@ -1,5 +1,12 @@
 /** The services that jobs run on. */
-import { isStorageError, orUndefined, type Clock, type Log, type Schedule } from '../../shared/base/index.js';
+import {
+  isStorageError,
+  orUndefined,
+  type Clock,
+  type Log,
+  type Schedule,
+  type OuterLock,
+} from '../../shared/base/index.js';
 import type { Deployment, LockHandle, Locker } from '../cluster/index.js';
 import { SYSTEM_VOLUME } from '../../shared/format/index.js';
 import type { StoredDocument } from '../../shared/encoding/index.js';
@@ -8,7 +15,7 @@ import type { StoredDocument } from '../../shared/encoding/index.js';
 interface JobDocuments {
   /** Throws object-not-found. */
   read(path: string): Promise<Uint8Array>;
-  write(path: string, bytes: Uint8Array): Promise<void>;
+  write(path: string, bytes: Uint8Array, outerLock?: OuterLock): Promise<void>;
   remove(path: string): Promise<void>;
 }
 

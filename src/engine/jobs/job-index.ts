@@ -35,7 +35,7 @@ export async function changeIndex(
     const expired = all.filter((one) => !isActive(one)).slice(HISTORY_MAX);
     const jobs = all.filter((one) => !expired.includes(one));
     await lock.check();
-    await context.objects.write(INDEX_PATH, indexDocument.encode({ jobs }));
+    await context.objects.write(INDEX_PATH, indexDocument.encode({ jobs }), lock);
     for (const dropped of before.filter(({ run }) => !jobs.some((kept) => kept.run === run)))
       await removeDocuments(context, dropped);
     return entry;

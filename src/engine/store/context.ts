@@ -7,6 +7,7 @@ import {
   type Clock,
   type Log,
   type Random,
+  type OuterLock,
 } from '../../shared/base/index.js';
 import {
   choosePool,
@@ -174,7 +175,8 @@ export async function withLock<T>(
 }
 
 /** The context for work that depends on `outer`: the check of each lock that it takes also checks that one. */
-export function underLock(context: StoreContext, outer: LockHandle): StoreContext {
+export function underLock(context: StoreContext, outer: OuterLock | undefined): StoreContext {
+  if (outer === undefined) return context;
   const acquire: Locker['acquire'] = async (...request) => {
     const inner = await context.locker.acquire(...request);
     return {

@@ -5,12 +5,12 @@ import { SYSTEM_VOLUME, type XlVersionEntry } from '../../shared/format/index.js
 import { JobManager, Throttle, type Jobs } from '../jobs/index.js';
 import { Activity } from './activity.js';
 import { Admission } from './buckets/admission.js';
-import { BucketSettingsFile } from './buckets/bucket-settings.js';
-import { Buckets, type BucketsOptions } from './buckets/buckets.js';
+import { BucketSettingsFile, type BucketSettingsOptions } from './buckets/bucket-settings.js';
+import { Buckets } from './buckets/buckets.js';
 import { bucketCapacity } from './buckets/capacity.js';
 import { Quotas, type QuotaLedgers } from './buckets/quota.js';
 import { RecentlyChecked } from './buckets/recently-checked.js';
-import { inUse, objectRef, poolsToList, withLock, type HealNotices, type StoreContext } from './context.js';
+import { inUse, objectRef, poolsToList, underLock, withLock, type HealNotices, type StoreContext } from './context.js';
 import { DamageNotices } from './heal/damage-notices.js';
 import { StoreHealing, type HealingOptions } from './heal/healing.js';
 import { reportingUnreadable } from './losses/failed-reads.js';
@@ -123,8 +123,8 @@ export function createStore(options: StoreOptions): Store {
   const poolStates = new PoolStates((): StoreContext => context);
   const context = contextOf(options, notices, poolStates);
   const objects = systemObjects(context);
-  const exclusively: BucketsOptions['exclusively'] = (bucket, work) =>
-    withLock(context, `${SYSTEM_VOLUME}/buckets/${bucket}`, work);
+  const exclusively: BucketSettingsOptions['exclusively'] = (bucket, work, outerLock) =>
+    withLock(underLock(context, outerLock), `${SYSTEM_VOLUME}/buckets/${bucket}`, work);
   const settings = new BucketSettingsFile({ objects, clock, exclusively, announce: options.announceBucket });
   const quotas = new Quotas({ objects, clock, settings, node: options.quotas });
   const admission = new Admission(context, settings, quotas, options.onRecorded);
@@ -174,9 +174,9 @@ export function createStore(options: StoreOptions): Store {
       await checked.check(bucket);
       return settings.read(bucket);
     },
-    async updateBucket(bucket, documents, updatedMs) {
+    async updateBucket(bucket, documents, updatedMs, outerLock) {
       await buckets.check(bucket);
-      await settings.update(bucket, documents, updatedMs);
+      await settings.update(bucket, documents, updatedMs, outerLock);
       await quotas.bucketChanged(bucket);
       if (documents.has('LifecycleConfigXML')) activity.change();
     },

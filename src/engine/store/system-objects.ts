@@ -1,8 +1,7 @@
 /** The servers' internal data: small objects under `.minio.sys`, stored like client objects. */
-import { orUndefined } from '../../shared/base/index.js';
+import { orUndefined, type OuterLock } from '../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../shared/format/index.js';
-import type { LockHandle } from '../cluster/index.js';
-import { underLock, type StoreContext } from './context.js';
+import type { StoreContext } from './context.js';
 import { openObject } from './read/get.js';
 import type { ReadSystemObject } from './buckets/old-bucket-files.js';
 import { deleteObject } from './write/delete.js';
@@ -14,8 +13,7 @@ export interface SystemObjects {
   read(path: string): Promise<Uint8Array>;
   /** As `read`, with the time of writing. */
   readDated: ReadSystemObject;
-  /** Commits only while `lock` is held, if there is one. */
-  write(path: string, bytes: Uint8Array, lock?: LockHandle): Promise<void>;
+  write(path: string, bytes: Uint8Array, outerLock?: OuterLock): Promise<void>;
   /** Harmless if the object does not exist. */
   remove(path: string): Promise<void>;
 }
@@ -39,9 +37,10 @@ export function systemObjects(context: StoreContext): SystemObjects {
         'delete-marker',
       );
     },
-    async write(path, bytes, lock) {
+    async write(path, bytes, outerLock) {
       const body = { size: bytes.length, stream: oneChunk(bytes), digests: ['md5'] as const };
-      await putObject(lock === undefined ? context : underLock(context, lock), SYSTEM_VOLUME, path, body, {
+      await putObject(context, SYSTEM_VOLUME, path, body, {
+        outerLock,
         versioning: 'unversioned',
         metaUser: new Map([['content-type', 'application/octet-stream']]),
         finalize: (digests) => ({ etag: Buffer.from(digests.get('md5') ?? []).toString('hex') }),

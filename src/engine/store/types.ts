@@ -1,7 +1,7 @@
 /**
  * The interface of the store. Object codes of StorageError are all that it throws.
  */
-import type { FeedProgress } from '../../shared/base/index.js';
+import type { FeedProgress, OuterLock } from '../../shared/base/index.js';
 import type { BucketSettings, ReplicaUpdate, VersionLock, Versioning } from '../../shared/bucket/index.js';
 import type { DigestName } from '../../shared/hash/index.js';
 import type { BriefObject, DeleteMarker, ObjectVersion, PartMeta, TierLocation } from '../../shared/format/index.js';
@@ -78,6 +78,7 @@ export interface Origin {
 
 /** The store looks up the bucket's versioning itself, for puts and for deletes. */
 export interface PutOptions {
+  readonly outerLock?: OuterLock | undefined;
   readonly origin?: Origin;
   /** The bytes count towards the bucket's quota, but may exceed it. */
   readonly ignoresQuota?: boolean;
@@ -169,6 +170,7 @@ export interface OpenedObject {
 }
 
 export interface DeleteOptions {
+  readonly outerLock?: OuterLock | undefined;
   readonly versionId?: string;
   /** True if the caller may bypass governance retention. */
   readonly mayBypass?: boolean;
@@ -304,7 +306,12 @@ export interface ObjectStore {
    * Replaces documents of `.metadata.bin` (an empty one unsets it). Throws bucket-locked if object lock forbids it.
    * @param updatedMs the time of a change that another site made
    */
-  updateBucket(bucket: string, documents: BucketSettings['documents'], updatedMs?: number): Promise<void>;
+  updateBucket(
+    bucket: string,
+    documents: BucketSettings['documents'],
+    updatedMs?: number,
+    outerLock?: OuterLock,
+  ): Promise<void>;
   /** Throws bucket-not-empty, and bucket-locked for a forced delete of a bucket with object lock. */
   deleteBucket(bucket: string, options: { readonly force: boolean }): Promise<void>;
 

@@ -10,6 +10,7 @@ import {
   StorageError,
   withLimit,
   type Log,
+  type OuterLock,
 } from '../../shared/base/index.js';
 import type { PolicyListener } from '../../shared/policy/index.js';
 import { Directory } from './accounts/directory.js';
@@ -22,9 +23,9 @@ export interface IamDocuments {
   list(folder: string): AsyncIterable<{ readonly path: string; readonly tag: string }>;
   /** Decrypts if necessary. Returns undefined if the document or its key is missing. Throws store errors. */
   read(path: string): Promise<Uint8Array | undefined>;
-  write(path: string, bytes: Uint8Array): Promise<void>;
+  write(path: string, bytes: Uint8Array, lock?: OuterLock): Promise<void>;
   /** Does nothing if the document does not exist. */
-  remove(path: string): Promise<void>;
+  remove(path: string, lock?: OuterLock): Promise<void>;
   /** Called after a change, with no lock held, before the change is acknowledged. Never rejects. */
   settled?(): Promise<void>;
 }

@@ -150,8 +150,7 @@ export class ReplicationConfiguration {
       if (rules.length > 0) checkReplication(rules);
       documents.set('ReplicationConfigXML', Buffer.from(rules.length === 0 ? '' : replicationDocument(rules)));
     }
-    await lock.check();
-    if (documents.size > 0) await this.options.store.updateBucket(bucket, documents);
+    if (documents.size > 0) await this.options.store.updateBucket(bucket, documents, undefined, lock);
   }
 
   async #of(bucket: string, settings: BucketSettings): Promise<BucketReplication> {

@@ -1,5 +1,5 @@
 /** Records this site's own changes of identities and buckets in the outbox. It runs in every process that serves requests. */
-import { StorageError, type Clock } from '../../shared/base/index.js';
+import { StorageError, type Clock, type OuterLock } from '../../shared/base/index.js';
 import { bucketSiteState, isCatchingUp, siteStateDocuments, type BucketSettings } from '../../shared/bucket/index.js';
 import type { Locker } from '../../engine/cluster/index.js';
 import { SITE_REPLICATION_PATH } from '../../shared/format/index.js';
@@ -55,8 +55,9 @@ export class SiteRecorder {
 
   identityDocuments(documents: IamDocuments): IamDocuments {
     let hasRecorded = false;
-    const change = async (path: string, bytes: Uint8Array | undefined): Promise<void> => {
-      const apply = (): Promise<void> => (bytes === undefined ? documents.remove(path) : documents.write(path, bytes));
+    const change = async (path: string, bytes: Uint8Array | undefined, lock?: OuterLock): Promise<void> => {
+      const apply = (): Promise<void> =>
+        bytes === undefined ? documents.remove(path, lock) : documents.write(path, bytes, lock);
       const [state, subject] = [await this.state(), identityAt(path)];
       if (subject === undefined) return apply();
       // A former member still records its revocations, because it may join again.
@@ -88,14 +89,14 @@ export class SiteRecorder {
         after && isCredential(subject.kind) && withCreationTime(after, before ? creationTimeMs(before) : atMs);
       hasRecorded ||= state !== undefined;
       return this.outbox.record(state?.peers ?? [], recorded, async () => {
-        await (dated ? documents.write(path, Buffer.from(JSON.stringify(dated))) : apply());
+        await (dated ? documents.write(path, Buffer.from(JSON.stringify(dated)), lock) : apply());
         if (isRemoval || atMs > nowMs) await this.outbox.noteTombstone(recorded);
       });
     };
     return {
       ...documents,
       write: change,
-      remove: (path) => change(path, undefined),
+      remove: (path, lock) => change(path, undefined, lock),
       settled: async () => {
         if (hasRecorded) await this.options.deliver();
       },
@@ -116,7 +117,7 @@ export class SiteRecorder {
   store<Store extends ObjectStore>(store: Store): Store {
     const changes: BucketChanges = {
       makeBucket: (bucket, options) => this.#makeBucket(store, bucket, options),
-      updateBucket: (bucket, documents) => this.#updateBucket(store, bucket, documents),
+      updateBucket: (bucket, documents, _updatedMs, lock) => this.#updateBucket(store, bucket, documents, lock),
       deleteBucket: (bucket, options) => this.#deleteBucket(store, bucket, options),
     };
     return { ...store, ...changes };
@@ -149,18 +150,23 @@ export class SiteRecorder {
     await this.options.deliver(name);
   }
 
-  async #updateBucket(store: ObjectStore, name: string, documents: BucketSettings['documents']): Promise<void> {
+  async #updateBucket(
+    store: ObjectStore,
+    name: string,
+    documents: BucketSettings['documents'],
+    lock: OuterLock | undefined,
+  ): Promise<void> {
     const state = await this.state();
     const changed = SETTINGS.filter(
       ({ document, type }) =>
         documents.has(document) && (type !== 'lc-config' || state === undefined || replicatesExpiry(state)),
     );
-    if (!this.#hasEverJoined || changed.length === 0) return store.updateBucket(name, documents);
+    if (!this.#hasEverJoined || changed.length === 0) return store.updateBucket(name, documents, undefined, lock);
     const settings = await store.bucketSettings(name);
     // The previous value, or the bucket itself, may come from a site whose clock is ahead.
     const before = changed.map(({ document }) => settings.updatedMs.get(document) ?? 0);
     const atMs = Math.max(this.options.clock.now(), Math.max(bucketSiteState(name, settings).originMs, ...before) + 1);
-    let apply = (): Promise<void> => store.updateBucket(name, documents, atMs);
+    let apply = (): Promise<void> => store.updateBucket(name, documents, atMs, lock);
     for (const setting of changed) {
       const replaced = [settingDigest(setting, sharedDocument(setting, settings))];
       const inner = apply;

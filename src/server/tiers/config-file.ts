@@ -1,6 +1,6 @@
 /** The stored tier configuration: an ordinary object, encrypted with SSE-S3 if the server has a KMS. */
 import { Readable } from 'node:stream';
-import { isStorageError } from '../../shared/base/index.js';
+import { isStorageError, type OuterLock } from '../../shared/base/index.js';
 import { Content, isTransformed, NewContent, type Kms } from '../../engine/content/index.js';
 import { encodeTierConfig, parseTierConfig, SYSTEM_VOLUME, type Tier } from '../../shared/format/index.js';
 import type { Store } from '../../engine/store/index.js';
@@ -28,6 +28,7 @@ export async function writeTierConfig(
   store: ConfigStore,
   kms: Kms | undefined,
   tiers: ReadonlyMap<string, Tier>,
+  outerLock?: OuterLock,
 ): Promise<void> {
   const bytes = encodeTierConfig(tiers);
   const content = await NewContent.ofObject({ encryption: kms && { kind: 'SSE-S3' } }, NAME, kms);
@@ -36,5 +37,5 @@ export async function writeTierConfig(
     (digests) => ({ etag: Buffer.from(digests.get('md5') ?? []).toString('hex') }),
   );
   const metaUser = new Map([['content-type', 'application/octet-stream']]);
-  await store.put(SYSTEM_VOLUME, TIERS_PATH, body, { metaUser, finalize });
+  await store.put(SYSTEM_VOLUME, TIERS_PATH, body, { metaUser, finalize, outerLock });
 }

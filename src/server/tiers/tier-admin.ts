@@ -119,8 +119,7 @@ export class TierAdmin {
       const { storeOf, kms } = this.tiers.options;
       const tiers = new Map(await this.list());
       await edit(tiers);
-      await lock.check();
-      await writeTierConfig(storeOf(), kms, tiers);
+      await writeTierConfig(storeOf(), kms, tiers, lock);
       await this.tiers.current();
     });
   }

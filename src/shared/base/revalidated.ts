@@ -34,7 +34,7 @@ export class Revalidated<T> {
     if (this.#last === previous) this.#last = { value, startedMs, isSettled: true };
   }
 
-  /** Caches a value that this process has just written. */
+  /** Caches a value that this process has just written, and that no other process can have replaced. */
   set(value: T): void {
     this.#last = { value: Promise.resolve(value), startedMs: this.clock.monotonicMs(), isSettled: true };
   }

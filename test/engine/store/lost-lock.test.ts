@@ -1,14 +1,16 @@
 /** Contract: a writer that has lost its lock reports it and commits nothing, because another writer may hold the lock. */
+import { EventEmitter, once } from 'node:events';
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { describe, expect, it, vi } from 'vitest';
 
 import { orUndefined } from '../../../src/shared/base/index.js';
+import { NEW_VERSIONING_DOCUMENTS } from '../../../src/shared/bucket/index.js';
 import { healBucket } from '../../../src/engine/store/heal/heal-bucket.js';
 import { healUpload } from '../../../src/engine/store/heal/heal-upload.js';
 import { removeStale } from '../../../src/engine/store/heal/remove-stale.js';
-import type { Store } from '../../../src/engine/store/index.js';
+import { createStore, type Store } from '../../../src/engine/store/index.js';
 import { resumedUpload } from '../../../src/engine/store/multipart/resume.js';
 import { updatePoolList, updateRebalance } from '../../../src/engine/store/pools/pool-list.js';
 import { Reclaim } from '../../../src/engine/store/space/reclaim.js';
@@ -178,6 +180,12 @@ const WRITERS: Record<string, Record<string, Writer>> = {
       isLost: only(BUCKET_LOCK),
     },
     'a bucket creation': { given: [removeBucket(false)], write: create, isLost: onceStaged(BUCKET_LOCK) },
+    'a bucket creation that has written its settings': {
+      given: [removeBucket(false)],
+      write: create,
+      isLost: (scene) => scene.files(/metadata\.bin/).length > 0,
+      files: /^.d\d.bucket/,
+    },
     'the completion of a bucket creation': {
       given: [withoutDirectories(1)],
       write: (scene) => orUndefined(create(scene), 'bucket-exists'),
@@ -352,11 +360,11 @@ const WRITERS: Record<string, Record<string, Writer>> = {
   'pools/pool-list.ts': {
     'a pool list update': {
       write: ({ context }) => updatePoolList(context, 'every', (pools) => pools),
-      isLost: only('.lock'),
+      isLost: onceStaged('.lock'),
     },
     'a rebalance update': {
       write: ({ context }) => updateRebalance(context, () => ({ id: 'id', stoppedNs: 0n, freeGoal: 0.5, pools: [] })),
-      isLost: only('.lock'),
+      isLost: onceStaged('.lock'),
     },
   },
 };
@@ -365,7 +373,7 @@ const WRITERS: Record<string, Record<string, Writer>> = {
 const READERS = ['losses/diagnosis.ts', 'multipart/list-parts.ts'];
 
 it('covers every file that takes a lock', () => {
-  const files = sourcesMatching('src/engine/store', /\bwith(?:Work)?Lock\(\s*(?:[\w.]*context|\{)/);
+  const files = sourcesMatching('src/engine/store', /\bwith(?:Work)?Lock\(\s*(?:[\w.]*context|underLock|locking|\{)/);
   expect(files).toEqual([...Object.keys(WRITERS), ...READERS].sort());
 });
 
@@ -411,6 +419,19 @@ describe('a bucket deletion that loses its lock midway', () => {
     expect(scene.drives.paths.filter((path) => existsSync(join(path, BUCKET)))).toHaveLength(4);
   });
 
+  it('does not restore a bucket that another node has deleted meanwhile', async () => {
+    await using scene = new Scene(true);
+    await scene.store.makeBucket(BUCKET, {});
+    const directories = scene.drives.paths.map((path) => join(path, BUCKET));
+    scene.isLost = () => {
+      if (directories.every(existsSync)) return false;
+      for (const directory of directories) rmSync(directory, { recursive: true, force: true });
+      return true;
+    };
+    await expect(removeBucket(false)(scene)).rejects.toMatchObject({ code: 'bucket-not-found' });
+    expect(directories.filter(existsSync)).toEqual([]);
+  });
+
   it('leaves settings and uploads to the next creation, because they may belong to a new bucket', async () => {
     await using scene = new Scene();
     await deleteBucket(scene, 4);
@@ -423,4 +444,30 @@ describe('a bucket deletion that loses its lock midway', () => {
     expect(await scene.store.bucketSettings(BUCKET)).toMatchObject({ versioning: 'unversioned' });
     expect(scene.files(/multipart/)).toEqual([]);
   });
+});
+
+it('a writer that resumes after its commit does not cache bucket settings that another node has replaced', async () => {
+  await using scene = new Scene();
+  const slow = createStore({ ...scene.context, announceBucket: () => Promise.resolve() });
+  const other = createStore({
+    ...scene.context,
+    announceBucket: (bucket) => Promise.resolve(slow.forgetBucket(bucket)),
+  });
+  await slow.makeBucket(BUCKET, {});
+  await slow.idle();
+  const resumed = new EventEmitter();
+  for (const drive of scene.drives.drives) {
+    const commit = drive.commit.bind(drive);
+    vi.spyOn(drive, 'commit').mockImplementationOnce(async (...call) => {
+      await commit(...call);
+      await once(resumed, 'resume');
+    });
+  }
+  const tagging = slow.updateBucket(BUCKET, new Map([['TaggingConfigXML', Buffer.from('<Tagging/>')]]));
+  await expect.poll(() => resumed.listenerCount('resume')).toBe(4);
+  await other.updateBucket(BUCKET, new Map([['VersioningConfigXML', Buffer.from(NEW_VERSIONING_DOCUMENTS.enabled)]]));
+  resumed.emit('resume');
+  await tagging;
+  expect(await slow.bucketSettings(BUCKET)).toMatchObject(VERSIONED);
+  await Promise.all([slow.idle(), other.idle()]);
 });

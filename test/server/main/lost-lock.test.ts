@@ -1,60 +1,114 @@
-/** Contract: a change of the server's configuration is not written once its lock is lost. */
-import { expect, it, vi } from 'vitest';
+/** Contract: a change of the server's configuration commits only while it holds the lock under which it read the old one. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, expect, it, vi } from 'vitest';
 
-import { silentLog, StorageError, SystemClock } from '../../../src/shared/base/index.js';
-import type { Locker } from '../../../src/engine/cluster/index.js';
-import { Identities, type Changes } from '../../../src/server/iam/index.js';
-import { SettingsDocument } from '../../../src/server/main/node/settings-document.js';
-import { shareIdentities } from '../../../src/server/main/node/shared-identities.js';
-import { ReplicationConfiguration } from '../../../src/server/replication/configuration.js';
-import { TierAdmin } from '../../../src/server/tiers/tier-admin.js';
+import { StorageError } from '../../../src/shared/base/index.js';
+import { writeZip } from '../../../src/shared/encoding/index.js';
+import { LocalLocker } from '../../../src/engine/cluster/index.js';
+import { runMts } from '../../support/clients/mts.js';
+import { request } from '../../support/clients/requester.js';
+import { AccessServer, ROOT } from '../../support/servers/access-fixture.js';
 
-interface Tools {
-  readonly locker: Locker;
-  /** Stands for every call that changes the drives. */
-  readonly write: () => Promise<void>;
+interface Writer {
+  /** Commands; `t` is the tested server, and `r` another one. */
+  readonly given: readonly string[];
+  readonly write: (server: AccessServer) => Promise<number>;
+  /** Both names are below `.minio.sys`. */
+  readonly lock: string;
+  readonly document: string;
 }
 
-const nothing = (): Promise<undefined> => Promise.resolve(undefined);
-const documentsOf = ({ write }: Tools) => ({ async *list() {}, read: nothing, write, remove: write });
-const settings = (tools: Tools): SettingsDocument => new SettingsDocument(documentsOf(tools), tools.locker, nothing);
+afterEach(() => void vi.restoreAllMocks());
 
-function identities(tools: Tools): Changes {
-  const documents = documentsOf(tools);
-  return shareIdentities({
-    open: { identities: new Identities(documents, silentLog), documents },
-    caches: { follow: nothing, record: nothing } as never,
-    root: 'root',
-    peers: undefined,
-    workers: undefined,
-    locker: tools.locker,
-    clock: new SystemClock(),
-    log: silentLog,
-  }).changes;
+/** The lock is lost when the write of the document has begun, so that an earlier check is not enough. */
+function loseLock({ lock, document }: Pick<Writer, 'lock' | 'document'>): void {
+  const acquire = Reflect.get(LocalLocker.prototype, 'acquire');
+  let isLost = false;
+  vi.spyOn(LocalLocker.prototype, 'acquire').mockImplementation(async function (this: LocalLocker, names, ...more) {
+    const held = await acquire.call(this, names, ...more);
+    isLost ||= names.includes(`.minio.sys/${document}`);
+    const check = (): void => {
+      if (isLost && names.includes(`.minio.sys/${lock}`)) throw new StorageError('write-quorum', 'the lock was lost');
+    };
+    return { signal: held.signal, check, release: () => held.release() };
+  });
 }
 
-const WRITERS: Record<string, (tools: Tools) => Promise<unknown>> = {
-  'a change of a user': (tools) => identities(tools).make((draft) => draft.write('users/alice/identity.json', {})),
-  'a removal of a user': (tools) => identities(tools).make((draft) => draft.remove('users/alice/identity.json')),
-  'the first write of settings': (tools) => settings(tools).begin({}),
-  'a change of settings': (tools) => settings(tools).change((stored) => stored),
-  'a change of replication rules': ({ locker, write }) =>
-    new ReplicationConfiguration({ locker, store: { updateBucket: write }, onChange: nothing } as never).removeAll('b'),
-  'a change of tiers'({ locker, write }) {
-    const tiers = { options: { storeOf: () => ({ put: write }) }, current: () => new Map([['COLD', {}]]) };
-    return new TierAdmin(tiers as never, locker).remove('COLD', true);
+const admin =
+  (...call: Parameters<AccessServer['admin']>): Writer['write'] =>
+  async (server) =>
+    (await server.admin(...call)).status;
+const USER = {
+  given: ['admin user add t alice alice-secret'],
+  lock: 'config/iam',
+  document: 'config/iam/users/alice/identity.json',
+};
+const SITE_USER = { ...USER, given: ['admin replicate add t r', ...USER.given] };
+const disableUser = admin('PUT', 'set-user-status?accessKey=alice&status=disabled');
+
+const WRITERS: Record<string, Writer> = {
+  'a change of a user': { ...USER, write: disableUser },
+  'a change of a user of replicated sites': { ...SITE_USER, write: disableUser },
+  'a removal of a user': { ...USER, write: admin('DELETE', 'remove-user?accessKey=alice') },
+  'a change of settings': {
+    given: [],
+    write: admin('PUT', 'set-config-kv', 'api stale_uploads_expiry=12h'),
+    lock: 'config',
+    document: 'config/config.json',
+  },
+  'a change of replication rules': {
+    given: ['mb --with-versioning t/docs r/docs', 'replicate add t/docs --remote-bucket r/docs'],
+    write: (server) => server.status(ROOT, 'DELETE', '/docs?replication='),
+    lock: 'replication-configuration/docs',
+    document: 'buckets/docs/.metadata.bin',
+  },
+  'a change of tiers': {
+    given: [
+      'mb r/warm',
+      `ilm tier add s3 t WARM --endpoint REMOTE --bucket warm --access-key ${ROOT.accessKey} --secret-key ${ROOT.secretKey}`,
+    ],
+    write: admin('DELETE', 'tier/WARM'),
+    lock: 'mts/tier-config',
+    document: 'config/tier-config.bin',
   },
 };
 
-it.each(Object.entries(WRITERS))('%s needs its lock', async (_name, change) => {
-  const check = vi.fn().mockRejectedValue(new StorageError('write-quorum', 'the lock was lost'));
-  const lock = { check, release: vi.fn(), signal: new AbortController().signal };
-  const tools = { locker: { acquire: () => Promise.resolve(lock) }, write: vi.fn(nothing) };
-  await expect(change(tools)).rejects.toThrow('the lock was lost');
-  expect(tools.write).not.toHaveBeenCalled();
-  expect(lock.release).toHaveBeenCalledOnce();
+it.each(Object.entries(WRITERS))('%s needs its lock', async (_name, writer) => {
+  const [server, remote] = [await AccessServer.start(), await AccessServer.start()];
+  const aliasOf = ({ url }: AccessServer): string => url.replace('//', `//${ROOT.accessKey}:${ROOT.secretKey}@`);
+  for (const line of writer.given) {
+    const words = line.replace('REMOTE', remote.url).split(' ');
+    const { code, stderr } = await runMts(words, { MC_HOST_t: aliasOf(server), MC_HOST_r: aliasOf(remote) });
+    expect(code, stderr).toBe(0);
+  }
+  const path = join(server.drive, '.minio.sys', writer.document, 'xl.meta');
+  const stored = (): string | undefined => (existsSync(path) ? readFileSync(path, 'hex') : undefined);
+  const before = stored();
 
-  check.mockResolvedValue(undefined);
-  await change(tools);
-  expect(tools.write).toHaveBeenCalledOnce();
+  loseLock(writer);
+  expect(await writer.write(server)).toBe(503);
+  expect(stored()).toBe(before);
+
+  vi.restoreAllMocks();
+  expect(await writer.write(server)).toBeLessThan(300);
+  expect(stored()).not.toBe(before);
+});
+
+it('an import for an older client reports how many entries failed', async () => {
+  const server = await AccessServer.start();
+  const user = { secretKey: 'long-enough', status: 'enabled' };
+  const bytes = Buffer.from(JSON.stringify({ aaron: user, alice: user, bob: user }));
+  const body = Buffer.from(writeZip([{ name: 'iam-assets/users.json', bytes }]));
+  loseLock(USER);
+  const response = await request(server.port, {
+    method: 'PUT',
+    target: '/minio/admin/v3/import-iam',
+    body,
+    ...ROOT,
+    timeMs: Date.now(),
+  });
+  expect(String(response.body)).toContain(
+    '2 of 3 entries could not be imported. The first is alice: the lock was lost',
+  );
 });

@@ -16,6 +16,7 @@ import {
   Revalidated,
   StorageError,
   type Clock,
+  type OuterLock,
 } from '../../../shared/base/index.js';
 import {
   ZERO_TIME_NS,
@@ -40,7 +41,11 @@ export interface BucketSettingsOptions {
   readonly objects: SystemObjects;
   readonly clock: Clock;
   /** Runs work while no other request, of this or another server, changes the bucket. */
-  readonly exclusively: <T>(bucket: string, work: (lock: LockHandle) => Promise<T>) => Promise<T>;
+  readonly exclusively: <T>(
+    bucket: string,
+    work: (lock: LockHandle) => Promise<T>,
+    outerLock?: OuterLock,
+  ) => Promise<T>;
   /** If other servers share the drives: resolves when the reachable ones have invalidated their cache of the bucket. */
   readonly announce?: ((bucket: string) => Promise<void>) | undefined;
 }
@@ -109,8 +114,17 @@ export class BucketSettingsFile {
   }
 
   /** Replaces documents; an empty one unsets it. Throws bucket-locked. */
-  async update(bucket: string, documents: BucketSettings['documents'], updatedMs?: number): Promise<void> {
-    await this.options.exclusively(bucket, (lock) => this.#replaceDocuments(bucket, documents, lock, updatedMs));
+  async update(
+    bucket: string,
+    documents: BucketSettings['documents'],
+    updatedMs?: number,
+    outerLock?: OuterLock,
+  ): Promise<void> {
+    await this.options.exclusively(
+      bucket,
+      (lock) => this.#replaceDocuments(bucket, documents, lock, updatedMs),
+      outerLock,
+    );
   }
 
   /** Invalidates a deleted bucket's settings, here and on the other servers. */
@@ -149,11 +163,15 @@ export class BucketSettingsFile {
   async #write(bucket: string, metadata: BucketMetadata, lock: LockHandle): Promise<void> {
     this.invalidate(bucket);
     await this.options.objects.write(pathOf(bucket), encodeBucketMetadata(metadata), lock);
+    if (this.options.announce !== undefined) {
+      // The result is not cached: if this process was suspended after the commit, another one may have replaced it.
+      this.invalidate(bucket);
+      return this.options.announce(bucket);
+    }
     const written = loaded(metadata);
     const cached = this.#addToCache(bucket);
     cached.loaded.set(written);
     this.#count(bucket, cached, written);
-    await this.options.announce?.(bucket);
   }
 
   #loaded(bucket: string): Promise<Loaded> {

@@ -58,13 +58,12 @@ export class Buckets {
     const { settings } = this.options;
     const context = underLock(this.options.context, lock);
     const sets = await this.#sets();
-    const exists = await this.#exists(sets, bucket);
-    await lock.check();
-    if (exists) {
+    if (await this.#exists(sets, bucket)) {
       // An interrupted creation may have reached only some of the sets.
-      for (const set of sets) await createDirectories(set, bucket);
+      for (const set of sets) await createDirectories(set, bucket, lock);
       throw new StorageError('bucket-exists', `The bucket ${bucket} already exists`, { bucket });
     }
+    await lock.check();
     // A deletion may have been interrupted, or made by MinIO, which keeps the uploads.
     await this.#removeSettings(sets, bucket);
     const newestUploadMs = await removeUploads(context, bucket);
@@ -72,7 +71,7 @@ export class Buckets {
     await settings.create(bucket, { createdMs: context.clock.now(), ...options }, lock);
     const created: Drive[] = [];
     try {
-      for (const set of sets) await createDirectories(set, bucket, created);
+      for (const set of sets) await createDirectories(set, bucket, lock, created);
       // Another creation may have replaced the settings, so success would not mean that these apply.
       await lock.check();
     } catch (error) {
@@ -207,6 +206,8 @@ export class Buckets {
       try {
         await lock.check();
       } catch (error) {
+        // The bucket must stay writable in all sets, unless another node has deleted it.
+        await this.check(bucket);
         await restoreFirst(index);
         throw error;
       }
@@ -265,7 +266,13 @@ export class Buckets {
  * Throws write-quorum, storage-full.
  * @param created receives the drives that did not have the directory
  */
-async function createDirectories(set: ErasureSet, bucket: string, created: Drive[] = []): Promise<void> {
+async function createDirectories(
+  set: ErasureSet,
+  bucket: string,
+  lock: LockHandle,
+  created: Drive[] = [],
+): Promise<void> {
+  await lock.check();
   const outcomes = await onMostDrives(set, (drive) => drive.makeVolume(bucket));
   for (const { drive, error } of outcomes) if (drive !== undefined && error === undefined) created.push(drive);
   const present = outcomes.filter(({ error }) => error === undefined || isStorageError(error, 'volume-exists')).length;

@@ -2,7 +2,7 @@
  * MinIO's records of the pools. `.minio.sys/pool.bin` has the drive arguments and the decommission state of each pool,
  * and every pool has a copy. `.minio.sys/rebalance.bin` is in the first pool only.
  */
-import { assert, isStorageError, orUndefined } from '../../../shared/base/index.js';
+import { assert, isStorageError, orUndefined, type OuterLock } from '../../../shared/base/index.js';
 import { isResizing, LocalLocker, type Pool, type PoolList } from '../../cluster/index.js';
 import {
   NO_DECOMMISSION,
@@ -116,7 +116,7 @@ export function updatePoolList(
     const bytesOf = (pool: Pool): Uint8Array => encodePoolBin(states, needsOtherLayout(context, pool, states));
     await lock.check();
     const writes = await Promise.all(
-      context.deployment.pools.map((pool) => outcomeOf(writeCopy(context, pool, bytesOf(pool)))),
+      context.deployment.pools.map((pool) => outcomeOf(writeCopy(context, pool, bytesOf(pool), lock))),
     );
     const failure = pools.map(({ index }) => writes[index]).find((write) => write?.ok === false);
     if (failure?.ok === false && (required === 'every' || !writes.some(({ ok }) => ok))) throw failure.error;
@@ -149,7 +149,7 @@ export function updateRebalance(
     const next = change(current);
     await lock.check();
     if (next !== undefined && next !== current)
-      await systemObjects(firstPool(context)).write(REBALANCE_PATH, encodeRebalanceBin(next));
+      await systemObjects(firstPool(context)).write(REBALANCE_PATH, encodeRebalanceBin(next), lock);
     return next;
   });
 }
@@ -180,8 +180,8 @@ async function readCopy(context: StoreContext): Promise<PoolList | undefined> {
   return copy && { pools: decodePoolBin(copy.bytes), writtenNs: copy.modTimeNs };
 }
 
-function writeCopy(context: StoreContext, pool: Pool, bytes: Uint8Array): Promise<void> {
-  return systemObjects(withPool(context, pool)).write(POOL_LIST_PATH, bytes);
+function writeCopy(context: StoreContext, pool: Pool, bytes: Uint8Array, lock?: OuterLock): Promise<void> {
+  return systemObjects(withPool(context, pool)).write(POOL_LIST_PATH, bytes, lock);
 }
 
 function firstPool(context: StoreContext): StoreContext {

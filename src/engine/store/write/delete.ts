@@ -16,6 +16,7 @@ import {
   objectRef,
   setForMarker,
   setsOf,
+  underLock,
   withLock,
   type ObjectRef,
   type StoreContext,
@@ -53,7 +54,7 @@ export async function deleteObject(
   const ref = objectRef(bucket, key, options.versionId);
   const removing = (versionId: string, change: () => Promise<DeleteResult>): Promise<DeleteResult> =>
     reportingRemoval(context, { ref, versionId }, options, change);
-  return withLock(context, lockName(ref), async (lock) => {
+  return withLock(underLock(context, options.outerLock), lockName(ref), async (lock) => {
     if (precondition !== undefined) {
       const current = await locate(
         context,

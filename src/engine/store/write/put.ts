@@ -17,6 +17,7 @@ import {
   nextModTime,
   objectRef,
   setForWrite,
+  underLock,
   withLock,
   type ObjectRef,
   type StoreContext,
@@ -203,7 +204,8 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
     const result = await reportingRemoval(context, copy, options, () => writeOnlyCopy(context, copy, write));
     return [{ key, ...version, isLatest: true }, result];
   };
-  const [info, { missed, unreachable }] = await withLock(context, lockName(ref), work, options.signal);
+  const locking = underLock(context, options.outerLock);
+  const [info, { missed, unreachable }] = await withLock(locking, lockName(ref), work, options.signal);
   const version = { set, ref, erasure: put.shape.erasure, lacking: missed };
   // A drive that was only cut off can take its shard now. One that is full or failing would slow every write in vain.
   if (!hasSpareShard(version) && unreachable.some((slot) => isHealable(context, set, slot)))

@@ -70,10 +70,13 @@ async function importIam(context: AdminContext, request: AdminRequest): Promise<
 
 /** For older clients, which get no per-entry results: an entry that cannot be imported fails the call. */
 async function importIamV1(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const failed = (await take(context, request)).find(({ outcome }) => typeof outcome === 'object');
-  if (failed === undefined) return { empty: 200 };
-  const { failure } = failed.outcome as { readonly failure: string };
-  throw invalidArgument(`${failed.name} could not be imported: ${failure}. The other entries were imported.`);
+  const entries = await take(context, request);
+  const failures = entries.flatMap(({ name, outcome }) =>
+    typeof outcome === 'object' ? `${name}: ${outcome.failure}` : [],
+  );
+  const [first] = failures;
+  if (first === undefined) return { empty: 200 };
+  throw invalidArgument(`${failures.length} of ${entries.length} entries could not be imported. The first is ${first}`);
 }
 
 const NAMES: Readonly<Record<ArchiveKind, string>> = {

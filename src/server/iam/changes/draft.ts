@@ -1,5 +1,5 @@
 /** IAM changes: serialized across the cluster, and acknowledged only when all serving processes have loaded them. */
-import type { Clock } from '../../../shared/base/index.js';
+import type { Clock, OuterLock } from '../../../shared/base/index.js';
 import type { Directory } from '../accounts/directory.js';
 import { parseDocument, type Document } from '../accounts/documents.js';
 import type { IamDocuments, Identities } from '../identities.js';
@@ -26,7 +26,7 @@ interface ChangesOptions {
   readonly root: string;
   readonly clock: Pick<Clock, 'now'>;
   /** Runs work while no other server changes identities. It passes its lock, if that can be lost. */
-  readonly exclusively: <T>(work: (lock?: { check(): void | Promise<void> }) => Promise<T>) => Promise<T>;
+  readonly exclusively: <T>(work: (lock?: OuterLock) => Promise<T>) => Promise<T>;
   /** Loads unannounced changes by other processes. Throws store errors. */
   readonly refresh: () => Promise<void>;
   /** Resolves when all other serving processes have reloaded these documents. */
@@ -92,6 +92,7 @@ export class Changes {
       const nowMs = clock.now();
       const changed = new Set<string>();
       const change = async (path: string, apply: () => Promise<void>): Promise<void> => {
+        // Site replication records a change before it is written.
         await lock?.check();
         changed.add(path);
         await apply();
@@ -106,8 +107,9 @@ export class Changes {
           const bytes = await documents.read(path);
           return bytes === undefined ? undefined : parseDocument(bytes);
         },
-        write: (path, document) => change(path, () => documents.write(path, Buffer.from(JSON.stringify(document)))),
-        remove: (path) => change(path, () => documents.remove(path)),
+        write: (path, document) =>
+          change(path, () => documents.write(path, Buffer.from(JSON.stringify(document)), lock)),
+        remove: (path) => change(path, () => documents.remove(path, lock)),
       };
       try {
         await completeRevocations(draft, identities);

@@ -56,8 +56,7 @@ export class ChangeLog {
       const id = random.uuid();
       const changes = paths.length > PATHS_MAX ? [{ id, paths: [] }] : [...earlier, { id, paths }];
       while (changes.reduce((sum, change) => sum + change.paths.length, 0) > PATHS_MAX) changes.shift();
-      await lock.check();
-      await documents.writePlain(PATH, codec.encode({ changes }));
+      await documents.writePlain(PATH, codec.encode({ changes }), lock);
     } finally {
       lock.release();
     }

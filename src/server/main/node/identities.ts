@@ -124,6 +124,6 @@ const below = (folder: string, documents: SystemDocuments): IamDocuments => ({
     for await (const { path, tag } of documents.list(folder + prefix)) yield { path: path.slice(folder.length), tag };
   },
   read: (path) => documents.read(folder + path),
-  write: (path, bytes) => documents.write(folder + path, bytes),
-  remove: (path) => documents.remove(folder + path),
+  write: (path, bytes, lock) => documents.write(folder + path, bytes, lock),
+  remove: (path, lock) => documents.remove(folder + path, lock),
 });

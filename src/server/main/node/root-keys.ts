@@ -31,7 +31,8 @@ export function followingRootName(documents: IamDocuments, { current, former, ha
       const bytes = await documents.read(path);
       return bytes && changedKey(path, bytes, forThisNode);
     },
-    write: (path, bytes) => documents.write(path, isRenamed ? changedKey(path, bytes, forOtherNodes) : bytes),
+    write: (path, bytes, lock) =>
+      documents.write(path, isRenamed ? changedKey(path, bytes, forOtherNodes) : bytes, lock),
   };
 }
 

@@ -113,8 +113,7 @@ export class SettingsDocument {
     return undefined;
   }
 
-  async #write(settings: StoredSettings, lock: LockHandle): Promise<void> {
-    await lock.check();
-    await this.documents.write(SETTINGS_PATH, Buffer.from(JSON.stringify(settings)));
+  #write(settings: StoredSettings, lock: LockHandle): Promise<void> {
+    return this.documents.write(SETTINGS_PATH, Buffer.from(JSON.stringify(settings)), lock);
   }
 }

@@ -1,5 +1,5 @@
 /** Small system documents below `.minio.sys/`, read and written whole, and encrypted if the server has a key. */
-import { isStorageError } from '../../../shared/base/index.js';
+import { isStorageError, type OuterLock } from '../../../shared/base/index.js';
 import { openDocument, sealDocument, sealOf, type DocumentKeys } from '../../../engine/content/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { sealPayload } from '../../../shared/encoding/index.js';
@@ -58,8 +58,8 @@ export class SystemDocuments {
   }
 
   /** Resolves when it is durable. */
-  async write(path: string, bytes: Uint8Array): Promise<void> {
-    await this.writePlain(path, await sealDocument(bytes, path, this.keys.kms));
+  async write(path: string, bytes: Uint8Array, outerLock?: OuterLock): Promise<void> {
+    await this.writePlain(path, await sealDocument(bytes, path, this.keys.kms), outerLock);
   }
 
   /** Reads without decrypting; undefined if the document does not exist. */
@@ -76,7 +76,7 @@ export class SystemDocuments {
   }
 
   /** Stores the bytes as they are, even if there is a KMS. */
-  async writePlain(path: string, bytes: Uint8Array): Promise<void> {
+  async writePlain(path: string, bytes: Uint8Array, outerLock?: OuterLock): Promise<void> {
     const stream = (async function* () {
       await Promise.resolve();
       yield bytes;
@@ -86,6 +86,7 @@ export class SystemDocuments {
       path,
       { size: bytes.length, stream, digests: ['md5'] },
       {
+        outerLock,
         metaUser: new Map([['content-type', 'application/octet-stream']]),
         finalize: (digests) => ({ etag: Buffer.from(digests.get('md5') ?? []).toString('hex') }),
       },
@@ -93,9 +94,9 @@ export class SystemDocuments {
   }
 
   /** Does nothing if the document does not exist. */
-  async remove(path: string): Promise<void> {
+  async remove(path: string, outerLock?: OuterLock): Promise<void> {
     try {
-      await this.store.delete(SYSTEM_VOLUME, path, {});
+      await this.store.delete(SYSTEM_VOLUME, path, { outerLock });
     } catch (error) {
       if (!isMissing(error)) throw error;
     }

@@ -40,8 +40,7 @@ export class StoredRecord {
   }
 
   async write(record: AppliedRecord, lock: LockHandle): Promise<void> {
-    await lock.check();
-    await this.documents.write(PATH, RECORD.encode(record));
+    await this.documents.write(PATH, RECORD.encode(record), lock);
   }
 
   readonly add: AdminContext['recordAppliedFile'] = (digest, entries) =>
