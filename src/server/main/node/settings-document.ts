@@ -41,13 +41,15 @@ export class SettingsDocument {
     typed?: string,
   ): Promise<void> {
     const lock = await this.locker.acquire([LOCK], 'write', { timeoutMs: LOCK_TIMEOUT_MS });
+    let isWritten = false;
     try {
       await this.#write(await edit(await this.read()), lock);
+      isWritten = true;
       if (typed !== undefined) await this.documents.write(HISTORY + randomUUID() + ENDING, Buffer.from(typed));
     } finally {
       lock.release();
+      if (isWritten) await this.announce();
     }
-    await this.announce();
   }
 
   async isInvalid(): Promise<boolean> {
