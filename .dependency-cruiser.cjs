@@ -1,8 +1,15 @@
-// The dependency rules of docs/internals/architecture.md. Its table gives the order: a module imports only those above it.
+// The dependency rules of docs/internals/architecture.md. Its tables give the order: each row imports only those above it.
 const { readFileSync } = require('node:fs');
 
 const page = readFileSync(`${__dirname}/docs/internals/architecture.md`, 'utf8');
 const modules = page.match(/(?<=^\| `)(?:shared|engine|server|cli)\/\w+(?=`)/gm);
+
+/** The files and directories of the store, from the first column of its table. */
+const storeParts = page
+  .slice(page.indexOf('### Parts of the store'), page.indexOf('## Libraries and own code'))
+  .match(/(?<=^\| )`[^|]+/gm)
+  .flatMap((cell) => cell.match(/(?<=`)[\w./-]+(?=`)/g));
+const inStore = (parts) => `^src/engine/store/(${parts.join('|')})`;
 
 /** The console's pages are built separately, for browsers. */
 const pages = '^src/server/console/app/';
@@ -35,6 +42,14 @@ module.exports = {
         `${name}-imports-only-earlier-modules`,
         { path: `^src/${name}/` },
         { path: '^(src|commands)/', pathNot: `^src/(${modules.slice(0, index + 1).join('|')})/` },
+      ),
+    ),
+    forbid('store-file-is-in-a-listed-part', {}, { path: '^src/engine/store/', pathNot: inStore(storeParts) }),
+    ...storeParts.map((name, index) =>
+      forbid(
+        `store-${name}-imports-only-earlier-parts`,
+        { path: inStore([name]) },
+        { path: '^src/engine/store/', pathNot: inStore(storeParts.slice(0, index + 1)) },
       ),
     ),
     forbid(

@@ -18,7 +18,7 @@ import {
   serializeXlMeta,
   type ObjectVersion,
 } from '../src/shared/format/index.js';
-import { encodeInline } from '../src/engine/store/write/inline-shards.js';
+import { encodeInline } from '../src/engine/store/encode/inline-shards.js';
 
 const BUCKET = 'bench';
 /** Objects per prefix. */

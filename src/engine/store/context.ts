@@ -23,10 +23,10 @@ import {
 } from '../cluster/index.js';
 import type { Drive, DriveInfo } from '../drive/index.js';
 import type { LockTime } from './lock-time.js';
-import type { DriveQueues } from './write/drive-queues.js';
-import type { RunningUploads } from './write/running-uploads.js';
+import type { DriveQueues } from './encode/drive-queues.js';
+import type { RunningUploads } from './encode/running-uploads.js';
 import { outcomeOf } from './outcomes.js';
-import { poolSpace } from './pools/pool-space.js';
+import { poolSpace } from './pool-space.js';
 import type { Latency } from './read/latency.js';
 import { SYSTEM_VOLUME, encodeObjectPath, isPurged, revisionOf, type Version } from '../../shared/format/index.js';
 import { checkObjectName } from './object-name.js';

@@ -5,7 +5,7 @@ import { SYSTEM_VOLUME, type XlVersionEntry } from '../../shared/format/index.js
 import { JobManager, Throttle, type Jobs } from '../jobs/index.js';
 import { Activity } from './activity.js';
 import { Admission } from './buckets/admission.js';
-import { BucketSettingsFile, type BucketSettingsOptions } from './buckets/bucket-settings.js';
+import { BucketSettingsFile, type BucketSettingsOptions } from './settings/bucket-settings.js';
 import { Buckets } from './buckets/buckets.js';
 import { bucketCapacity } from './buckets/capacity.js';
 import { Quotas, type QuotaLedgers } from './buckets/quota.js';
@@ -24,9 +24,9 @@ import { openPools } from './pools/open-pools.js';
 import { rememberPools } from './pools/pool-list.js';
 import { PoolStates } from './pools/pool-states.js';
 import type { Pools } from './pools/types.js';
-import { openObject, statObject } from './read/get.js';
+import { openObject, statObject } from './get.js';
 import { Latency } from './read/latency.js';
-import type { RecorderOptions } from './replication/change-recorder.js';
+import type { RecorderOptions } from './write/change-recorder.js';
 import { versionRecords, type VersionRecords } from './replication/version-records.js';
 import { expiryIn } from './scan/bucket-expiry.js';
 import type { ScanHook } from './scan/hooks.js';
@@ -35,14 +35,14 @@ import { DEFAULT_SPEEDS } from './speeds.js';
 import { systemObjects } from './system-objects.js';
 import { StoreTiering, type TieringOptions } from './tier/tiering.js';
 import type { Tiering } from './tier/types.js';
-import { importVersion, type ImportOptions } from './transfer/import-version.js';
+import { importVersion, type ImportOptions } from './write/import-version.js';
 import type { VersionSource } from './transfer/version-source.js';
 import type { DeleteResult, ObjectStore, Tiers } from './types.js';
-import { DriveQueues } from './write/drive-queues.js';
-import { RunningUploads } from './write/running-uploads.js';
+import { DriveQueues } from './encode/drive-queues.js';
+import { RunningUploads } from './encode/running-uploads.js';
 import { spoolBody } from './write/spool.js';
-import { keyVersions } from './write/key-versions.js';
-import { recover, type RecoveryReport } from './write/recovery.js';
+import { keyVersions } from './commit/key-versions.js';
+import { recover, type RecoveryReport } from './commit/recovery.js';
 
 export interface StoreOptions
   extends

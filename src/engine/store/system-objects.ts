@@ -2,8 +2,7 @@
 import { orUndefined, type OuterLock } from '../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../shared/format/index.js';
 import type { StoreContext } from './context.js';
-import { openObject } from './read/get.js';
-import type { ReadSystemObject } from './buckets/old-bucket-files.js';
+import { openObject } from './get.js';
 import { deleteObject } from './write/delete.js';
 import { putObject } from './write/put.js';
 
@@ -11,8 +10,8 @@ import { putObject } from './write/put.js';
 export interface SystemObjects {
   /** Throws object-not-found. */
   read(path: string): Promise<Uint8Array>;
-  /** As `read`, with the time of writing. */
-  readDated: ReadSystemObject;
+  /** As `read`, with the time of writing; undefined if the object does not exist. */
+  readonly readDated: (path: string) => Promise<{ readonly bytes: Uint8Array; readonly modTimeNs: bigint } | undefined>;
   write(path: string, bytes: Uint8Array, outerLock?: OuterLock): Promise<void>;
   /** Harmless if the object does not exist. */
   remove(path: string): Promise<void>;

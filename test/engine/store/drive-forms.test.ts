@@ -12,7 +12,7 @@ import {
   serializeXlMeta,
   type ObjectVersion,
 } from '../../../src/shared/format/index.js';
-import { healObject } from '../../../src/engine/store/heal/heal-object.js';
+import { healObject } from '../../../src/engine/store/repair/heal-object.js';
 import { readSalvaged, salvagedKey, type HealScan } from '../../../src/engine/store/index.js';
 import { updateMetadata } from '../../../src/engine/store/write/update-metadata.js';
 import { ObjectFiles, choices } from '../../support/drives/damage.js';

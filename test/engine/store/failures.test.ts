@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { DriveErrorCode } from '../../../src/shared/base/index.js';
 import { parseXlMeta } from '../../../src/shared/format/index.js';
 import { deleteObject } from '../../../src/engine/store/write/delete.js';
-import { openObject, statObject } from '../../../src/engine/store/read/get.js';
+import { openObject, statObject } from '../../../src/engine/store/get.js';
 import { agreedVersions } from '../../../src/engine/store/read/merge-versions.js';
 import { putObject } from '../../../src/engine/store/write/put.js';
 import { updateMetadata } from '../../../src/engine/store/write/update-metadata.js';

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { expect } from 'vitest';
 import { findName } from '../../../src/shared/format/index.js';
 import type { StoreContext } from '../../../src/engine/store/context.js';
-import { statObject } from '../../../src/engine/store/read/get.js';
+import { statObject } from '../../../src/engine/store/get.js';
 import type { Fixture } from '../../support/fixtures/fixture.js';
 import { readAll } from '../../support/drives/test-set.js';
 

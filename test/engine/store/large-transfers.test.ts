@@ -13,7 +13,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { LocalDrive, RemoteDrive, serveDrives, type Drive } from '../../../src/engine/drive/index.js';
 import { highwayHash256 } from '../../../src/shared/hash/index.js';
 import type { StoreContext } from '../../../src/engine/store/context.js';
-import { openObject } from '../../../src/engine/store/read/get.js';
+import { openObject } from '../../../src/engine/store/get.js';
 import { putObject } from '../../../src/engine/store/write/put.js';
 import { scribbleOnFreeMemory, scribbleWhileReading } from '../../support/doubles/scribbler.js';
 import { watchSlabs } from '../../support/doubles/slab-watch.js';

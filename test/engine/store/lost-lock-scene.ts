@@ -8,9 +8,9 @@ import { SYSTEM_VOLUME, uploadsFolder } from '../../../src/shared/format/index.j
 import type { ErasureSet, LockHandle } from '../../../src/engine/cluster/index.js';
 import { objectRef, type StoreContext } from '../../../src/engine/store/context.js';
 import { DriveProblems } from '../../../src/engine/store/heal/drive-problems.js';
-import { healObject } from '../../../src/engine/store/heal/heal-object.js';
-import type { ObjectHealOptions } from '../../../src/engine/store/heal/heal-options.js';
-import { HealQueue } from '../../../src/engine/store/heal/heal-queue.js';
+import { healObject } from '../../../src/engine/store/repair/heal-object.js';
+import type { ObjectHealOptions } from '../../../src/engine/store/repair/heal-options.js';
+import { HealQueue } from '../../../src/engine/store/repair/heal-queue.js';
 import { Journal } from '../../../src/engine/store/heal/journal.js';
 import { DriveQuarantine } from '../../../src/engine/store/heal/quarantine.js';
 import { createStore, type Store, type Tiers, type TierTarget } from '../../../src/engine/store/index.js';

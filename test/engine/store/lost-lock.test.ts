@@ -7,8 +7,8 @@ import { describe, expect, it, vi } from 'vitest';
 
 import { orUndefined } from '../../../src/shared/base/index.js';
 import { NEW_VERSIONING_DOCUMENTS } from '../../../src/shared/bucket/index.js';
-import { healBucket } from '../../../src/engine/store/heal/heal-bucket.js';
-import { healUpload } from '../../../src/engine/store/heal/heal-upload.js';
+import { healBucket } from '../../../src/engine/store/repair/heal-bucket.js';
+import { healUpload } from '../../../src/engine/store/multipart/heal-upload.js';
 import { removeStale } from '../../../src/engine/store/heal/remove-stale.js';
 import { createStore, type Store } from '../../../src/engine/store/index.js';
 import { resumedUpload } from '../../../src/engine/store/multipart/resume.js';
@@ -17,11 +17,11 @@ import { Reclaim } from '../../../src/engine/store/space/reclaim.js';
 import { RemoteReferences, removeFreeVersion } from '../../../src/engine/store/tier/remote-deletion.js';
 import { dropRestore, requestRestore } from '../../../src/engine/store/tier/restore.js';
 import { moveKey } from '../../../src/engine/store/transfer/move-key.js';
-import { moveUpload } from '../../../src/engine/store/transfer/move-upload.js';
-import { movableDirectory } from '../../../src/engine/store/transfer/old-upload.js';
+import { moveUpload } from '../../../src/engine/store/multipart/move-upload.js';
+import { movableDirectory } from '../../../src/engine/store/multipart/old-upload.js';
 import { upgradeVersion } from '../../../src/engine/store/transfer/upgrade-parity.js';
 import { exportVersion } from '../../../src/engine/store/transfer/version-source.js';
-import { recover } from '../../../src/engine/store/write/recovery.js';
+import { recover } from '../../../src/engine/store/commit/recovery.js';
 import { BUCKET, content, leftovers, md5 } from '../../support/drives/test-set.js';
 import { sourcesMatching } from '../../support/source-search.js';
 import { INLINE, KEY, REF, Scene, SHARDED, signal } from './lost-lock-scene.js';
@@ -158,11 +158,11 @@ const WRITERS: Record<string, Record<string, Writer>> = {
     },
   },
   'multipart/resume.ts': { 'the resumption of an old upload': { given: [oldUpload], write: resume } },
-  'transfer/old-upload.ts': {
+  'multipart/old-upload.ts': {
     'the conversion of an old upload': { given: [oldUpload], write: convert },
     'the removal of a converted upload': { given: [oldUpload, resume], write: convert, isLost: always },
   },
-  'transfer/move-upload.ts': {
+  'multipart/move-upload.ts': {
     'the start of the move of an upload': { hasTwoPools: true, given: [upload], write: relocate, isLost: always },
     'the record of a moved upload': { hasTwoPools: true, given: [upload], write: relocate, files: /xl\.meta/ },
     'the move of an upload that another node has taken over': {
@@ -206,7 +206,7 @@ const WRITERS: Record<string, Record<string, Writer>> = {
       files: /multipart/,
     },
   },
-  'heal/heal-bucket.ts': {
+  'repair/heal-bucket.ts': {
     'a heal of a bucket': { given: [withoutDirectories(1)], write: healDirectories, isLost: always },
     "a removal of a bucket's remains": { given: [withoutDirectories(3)], write: healDirectories, isLost: always },
   },
@@ -222,7 +222,7 @@ const WRITERS: Record<string, Record<string, Writer>> = {
       files: /bucket/,
     },
   },
-  'write/recovery.ts': {
+  'commit/recovery.ts': {
     'the recovery of a deletion': {
       given: [put, (scene) => scene.interruptDeletion()],
       hasStagedChange: true,
@@ -242,7 +242,7 @@ const WRITERS: Record<string, Record<string, Writer>> = {
     'a record removal': { write: record(() => 'remove') },
     'a tombstone': { write: record(() => MARKER) },
   },
-  'heal/heal-object.ts': {
+  'repair/heal-object.ts': {
     'a heal of inline data': { given: [damaged('-...', INLINE)], write: heal },
     'a heal of shard files': { given: [damaged('-...')], write: heal },
     'a rewrite of corrupted metadata': {
@@ -281,7 +281,7 @@ const WRITERS: Record<string, Record<string, Writer>> = {
       write: async (scene) => scene.quarantine.restore((await scene.quarantine.list())[0]!.id),
     },
   },
-  'heal/heal-upload.ts': {
+  'multipart/heal-upload.ts': {
     'a heal of a part': {
       given: [upload, losePart],
       async write(scene) {
@@ -291,7 +291,7 @@ const WRITERS: Record<string, Record<string, Writer>> = {
       isLost: always,
     },
   },
-  'transfer/import-version.ts': {
+  'write/import-version.ts': {
     'an import': {
       write: async ({ store }) =>
         store.importVersion({ ...exportVersion(store, BUCKET, await store.stat(BUCKET, KEY, {})), key: 'copy' }),
@@ -325,7 +325,7 @@ const WRITERS: Record<string, Record<string, Writer>> = {
   'space/reclaim.ts': {
     'a quarantine of orphaned data': { given: [(scene) => scene.put(SHARDED), orphan], write: reclaim, isLost: always },
   },
-  'heal/quarantine-orphans.ts': {
+  'repair/quarantine-orphans.ts': {
     'a restore of orphaned data': {
       given: [(scene) => scene.put(SHARDED), orphan, reclaim],
       write: async ({ store: { healing } }) => healing.quarantine.restore((await healing.quarantine.list())[0]!.id),
@@ -370,7 +370,7 @@ const WRITERS: Record<string, Record<string, Writer>> = {
 };
 
 /** These only read under a lock, or wait for its holder. */
-const READERS = ['losses/diagnosis.ts', 'multipart/list-parts.ts'];
+const READERS = ['repair/diagnosis.ts', 'multipart/list-parts.ts'];
 
 it('covers every file that takes a lock', () => {
   const files = sourcesMatching('src/engine/store', /\bwith(?:Work)?Lock\(\s*(?:[\w.]*context|underLock|locking|\{)/);

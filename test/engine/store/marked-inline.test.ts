@@ -9,7 +9,7 @@ import {
   parseXlMeta,
   serializeXlMeta,
 } from '../../../src/shared/format/index.js';
-import { healObject } from '../../../src/engine/store/heal/heal-object.js';
+import { healObject } from '../../../src/engine/store/repair/heal-object.js';
 import { deleteObject } from '../../../src/engine/store/write/delete.js';
 import { updateMetadata } from '../../../src/engine/store/write/update-metadata.js';
 import { ObjectFiles } from '../../support/drives/damage.js';

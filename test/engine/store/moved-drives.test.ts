@@ -6,7 +6,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import type { Drive } from '../../../src/engine/drive/index.js';
 import { SYSTEM_VOLUME } from '../../../src/shared/format/index.js';
-import { healObject } from '../../../src/engine/store/heal/heal-object.js';
+import { healObject } from '../../../src/engine/store/repair/heal-object.js';
 import { putObject } from '../../../src/engine/store/write/put.js';
 import { ObjectFiles } from '../../support/drives/damage.js';
 import { BUCKET, TestSet, content, finalizeWithMd5 } from '../../support/drives/test-set.js';

@@ -4,8 +4,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } 
 import fc from 'fast-check';
 import { setBurst, StorageError } from '../../../src/shared/base/index.js';
 import { deleteObject } from '../../../src/engine/store/write/delete.js';
-import { openObject, statObject } from '../../../src/engine/store/read/get.js';
-import { importVersion } from '../../../src/engine/store/transfer/import-version.js';
+import { openObject, statObject } from '../../../src/engine/store/get.js';
+import { importVersion } from '../../../src/engine/store/write/import-version.js';
 import { putObject } from '../../../src/engine/store/write/put.js';
 import { updateMetadata } from '../../../src/engine/store/write/update-metadata.js';
 import {

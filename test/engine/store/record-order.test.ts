@@ -8,9 +8,9 @@ import {
   withRevision,
   type ObjectVersion,
 } from '../../../src/shared/format/index.js';
-import { healObject } from '../../../src/engine/store/heal/heal-object.js';
+import { healObject } from '../../../src/engine/store/repair/heal-object.js';
 import { decideVersion, type DriveVersions } from '../../../src/engine/store/quorum.js';
-import { statObject } from '../../../src/engine/store/read/get.js';
+import { statObject } from '../../../src/engine/store/get.js';
 import { mergeVersions } from '../../../src/engine/store/read/merge-versions.js';
 import { versionRecords } from '../../../src/engine/store/replication/version-records.js';
 import { deleteObject } from '../../../src/engine/store/write/delete.js';

@@ -9,7 +9,7 @@ import {
   serializeXlMeta,
   withShardIndex,
 } from '../../../src/shared/format/index.js';
-import { healObject } from '../../../src/engine/store/heal/heal-object.js';
+import { healObject } from '../../../src/engine/store/repair/heal-object.js';
 import { updateMetadata } from '../../../src/engine/store/write/update-metadata.js';
 import { ObjectFiles } from '../../support/drives/damage.js';
 import { BUCKET, TestSet, content } from '../../support/drives/test-set.js';

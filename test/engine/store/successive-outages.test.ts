@@ -7,8 +7,8 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
 import { isStorageError } from '../../../src/shared/base/index.js';
-import { healObject } from '../../../src/engine/store/heal/heal-object.js';
-import { statObject } from '../../../src/engine/store/read/get.js';
+import { healObject } from '../../../src/engine/store/repair/heal-object.js';
+import { statObject } from '../../../src/engine/store/get.js';
 import { updateMetadata } from '../../../src/engine/store/write/update-metadata.js';
 import { sampled, scaled } from '../../support/soak.js';
 import { BUCKET, TestSet, content } from '../../support/drives/test-set.js';

@@ -7,8 +7,8 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
 import { ReadWindow, type WindowSource } from '../../../src/engine/store/read/read-window.js';
-import { BodyReader } from '../../../src/engine/store/write/body-reader.js';
-import { receiveBlock } from '../../../src/engine/store/write/receive-block.js';
+import { BodyReader } from '../../../src/engine/store/encode/body-reader.js';
+import { receiveBlock } from '../../../src/engine/store/encode/receive-block.js';
 import { transferMemory } from '../../../src/shared/erasure/index.js';
 import { scribbleOnFreeMemory } from '../../support/doubles/scribbler.js';
 import { memoryUsage, NO_USAGE, withBudget } from '../../support/drives/slabs.js';

@@ -5,7 +5,7 @@ import { DamageNotices } from '../../../src/engine/store/heal/damage-notices.js'
 import { StoreHealing } from '../../../src/engine/store/heal/healing.js';
 import type { Schedule } from '../../../src/shared/base/index.js';
 import { isBucketName } from '../../../src/shared/bucket/bucket-name.js';
-import type { HealItem } from '../../../src/engine/store/heal/types.js';
+import type { HealItem } from '../../../src/engine/store/repair/types.js';
 import type { TestSet } from './test-set.js';
 
 const FASTER = 50;

@@ -7,9 +7,9 @@ import { LocalLocker, type Deployment } from '../../../src/engine/cluster/index.
 import type { Drive, LocalDrive } from '../../../src/engine/drive/index.js';
 import type { StoreContext } from '../../../src/engine/store/context.js';
 import { LockTime } from '../../../src/engine/store/lock-time.js';
-import { DriveQueues } from '../../../src/engine/store/write/drive-queues.js';
-import { RunningUploads } from '../../../src/engine/store/write/running-uploads.js';
-import { openObject } from '../../../src/engine/store/read/get.js';
+import { DriveQueues } from '../../../src/engine/store/encode/drive-queues.js';
+import { RunningUploads } from '../../../src/engine/store/encode/running-uploads.js';
+import { openObject } from '../../../src/engine/store/get.js';
 import { Latency } from '../../../src/engine/store/read/latency.js';
 import { putObject } from '../../../src/engine/store/write/put.js';
 import type { Body, ByteRange, FinalizeBody, ObjectInfo } from '../../../src/engine/store/types.js';

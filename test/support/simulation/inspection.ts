@@ -7,7 +7,7 @@ import {
   withShardIndex,
   type XlMeta,
 } from '../../../src/shared/format/index.js';
-import { encodeInline } from '../../../src/engine/store/write/inline-shards.js';
+import { encodeInline } from '../../../src/engine/store/encode/inline-shards.js';
 /** A drive's files, as they are. */
 export interface InspectedDisk {
   readonly path: string;

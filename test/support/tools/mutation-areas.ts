@@ -38,18 +38,18 @@ export const AREAS: Readonly<Record<string, Area>> = {
     processes: 'server/admin/permissions',
   },
   commit: {
-    sources: /^src\/engine\/store\/write\/(?:transaction|recovery|interrupted|revisions|only-copy|delete|remove-from)/,
+    sources: /^src\/engine\/store\/\w+\/(?:transaction|recovery|interrupted|revisions|only-copy|delete|remove-from)\./,
     quick:
-      'engine/store/write/transaction engine/store/write/interrupted engine/store/write/delete engine/store/lost-lock',
-    slow: 'engine/store/write/ engine/store/record-order engine/store/contract engine/store/failures engine/store/concurrency engine/store/successive-outages',
+      'engine/store/commit/transaction engine/store/read/interrupted engine/store/write/delete engine/store/lost-lock',
+    slow: 'engine/store/commit/ engine/store/write/ engine/store/record-order engine/store/contract engine/store/failures engine/store/concurrency engine/store/successive-outages',
     processes: 'simulation/',
   },
   heal: {
     sources:
-      /^src\/engine\/store\/heal\/(?:classify|heal-object|heal-version|object-state|remove-stale|journal|drive-heal)\./,
+      /^src\/engine\/store\/(?:heal|repair)\/(?:classify|heal-object|heal-version|object-state|remove-stale|journal|drive-heal)\./,
     quick:
-      'engine/store/heal/object-state engine/store/heal/journal-rounds engine/store/heal/drive-rebuild engine/store/heal/heal-outcomes engine/store/lost-lock',
-    slow: 'engine/store/heal/heal-object engine/store/heal/journal engine/store/heal/drive-heal engine/store/heal/',
+      'engine/store/repair/object-state engine/store/heal/journal-rounds engine/store/heal/drive-rebuild engine/store/heal/heal-outcomes engine/store/lost-lock',
+    slow: 'engine/store/repair/ engine/store/heal/journal engine/store/heal/drive-heal engine/store/heal/',
     processes: 'simulation/',
   },
   transfer: {

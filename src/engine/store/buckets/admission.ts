@@ -7,7 +7,7 @@ import { abortUpload } from '../multipart/abort.js';
 import { completeUpload } from '../multipart/complete.js';
 import { createUpload } from '../multipart/create.js';
 import { putPart } from '../multipart/put-part.js';
-import { ChangeRecorder, type RecorderOptions } from '../replication/change-recorder.js';
+import { ChangeRecorder, type RecorderOptions } from '../write/change-recorder.js';
 import type { Body, ObjectInfo, ObjectStore, Origin, PartInfo } from '../types.js';
 import { deleteObject } from '../write/delete.js';
 import { putObject } from '../write/put.js';
@@ -16,10 +16,10 @@ import { setLock } from '../write/set-lock.js';
 import { updateMetadata } from '../write/update-metadata.js';
 import { updateReplica } from '../write/update-replica.js';
 import { WritableSet } from '../write/writable-set.js';
-import type { BucketSettingsFile } from './bucket-settings.js';
+import type { BucketSettingsFile } from '../settings/bucket-settings.js';
 import { GrowingReservation } from './growing-reservation.js';
 import type { Quotas } from './quota.js';
-import { prepareRebuildingDrives, retryableIfBucketExists } from './rebuilding-drives.js';
+import { prepareRebuildingDrives, retryableIfBucketExists } from '../repair/rebuilding-drives.js';
 import { RecentlyChecked } from './recently-checked.js';
 
 export class Admission {

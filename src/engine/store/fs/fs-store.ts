@@ -16,7 +16,7 @@ import {
 } from '../../../shared/format/index.js';
 import { checkRange } from '../read/block-plan.js';
 import { objectRef } from '../context.js';
-import { withOldFiles, type ReadSystemObject } from '../buckets/old-bucket-files.js';
+import { withOldFiles } from '../settings/old-bucket-files.js';
 import { notFoundError } from '../quorum.js';
 import type {
   BucketInfo,
@@ -76,7 +76,7 @@ export class FsStore implements FsReads {
 
   async bucketSettings(bucket: string): Promise<BucketSettings> {
     const directory = await this.#directoryOf(bucket);
-    const read: ReadSystemObject = async (path) => {
+    const read: Parameters<typeof withOldFiles>[2] = async (path) => {
       const file = join(this.root, SYSTEM_VOLUME, path);
       const found = await stat(file, { bigint: true }).catch(() => undefined);
       return found?.isFile() === true ? { bytes: await readFile(file), modTimeNs: found.mtimeNs } : undefined;

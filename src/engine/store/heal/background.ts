@@ -3,8 +3,9 @@ import { setMaxListeners } from 'node:events';
 import { pause, StorageError, type Schedule } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { WAITING_MAX, type DamageNotices, type DamagedObject } from './damage-notices.js';
-import type { HealQueue } from './heal-queue.js';
-import type { BackgroundHealStatus, HealFailure, HealItem } from './types.js';
+import type { HealQueue } from '../repair/heal-queue.js';
+import type { BackgroundHealStatus } from './types.js';
+import type { HealFailure, HealItem } from '../repair/types.js';
 
 /** The delay before a heal, because a write that is just finishing looks like damage. */
 const DELAY_MS = 1000;

@@ -2,8 +2,8 @@
 import type { LockHandle } from '../../cluster/index.js';
 import type { Drive, VersionChange } from '../../drive/index.js';
 import { outcomeOf } from '../outcomes.js';
-import { stageOver } from '../write/stage-over.js';
-import type { HealSubject } from './survey.js';
+import { stageOver } from '../commit/stage-over.js';
+import type { HealSubject } from '../repair/survey.js';
 
 /** An object whose lock the caller holds. */
 export interface LockedObject {

@@ -4,7 +4,7 @@
  */
 import type { ErasureSet } from '../../cluster/index.js';
 import type { HealNotices } from '../context.js';
-import type { HealScan } from './types.js';
+import type { HealScan } from '../repair/types.js';
 
 /** The queue limit. Further objects are left to the next read or the scanner. */
 export const WAITING_MAX = 10_000;

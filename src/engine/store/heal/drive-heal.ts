@@ -25,12 +25,12 @@ import type { FoundUpload } from '../multipart/list-uploads.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import { describeOutOfSpace, capacityOf, describeTooSmall } from './drive-capacity.js';
 import { driveOf, type DriveProblems } from './drive-problems.js';
-import type { HealQueue } from './heal-queue.js';
-import { isHealableUpload } from './heal-upload.js';
-import { systemPrefixes } from './system-prefixes.js';
+import type { HealQueue } from '../repair/heal-queue.js';
+import { isHealableUpload } from '../multipart/heal-upload.js';
+import { systemPrefixes } from '../repair/system-prefixes.js';
 import { NOTHING, tally, withoutUnchanged, type Tally } from './tally.js';
 import { counted, freshTracker, readTracker, writeTracker } from './tracker-file.js';
-import type { HealFailure, HealItem } from './types.js';
+import type { HealFailure, HealItem } from '../repair/types.js';
 
 export interface DriveHealOptions {
   readonly clock: Clock;

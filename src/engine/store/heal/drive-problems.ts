@@ -2,7 +2,8 @@
 import type { Log } from '../../../shared/base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
-import type { DriveProblem, HealDrive, HealItem } from './types.js';
+import type { DriveProblem } from './types.js';
+import type { HealDrive, HealItem } from '../repair/types.js';
 
 /** The most names tracked per drive; the others are encountered again later. */
 const NAMES_MAX = 1000;

@@ -10,18 +10,17 @@ import type { LossList } from '../losses/loss-list.js';
 import { uploadsOfSet, type FoundUpload } from '../multipart/list-uploads.js';
 import { onEachDrive } from '../outcomes.js';
 import type { DriveProblems } from './drive-problems.js';
-import { healBucket } from './heal-bucket.js';
-import { healObject } from './heal-object.js';
-import type { ObjectHealOptions } from './heal-options.js';
-import { healMissedUpload, healUpload, isUploadDirectory } from './heal-upload.js';
-import type { MissedObject } from './journal.js';
-import type { OnLostBucket } from './lost-buckets.js';
+import { healBucket } from '../repair/heal-bucket.js';
+import { healObject } from '../repair/heal-object.js';
+import type { ObjectHealOptions } from '../repair/heal-options.js';
+import { healMissedUpload, healUpload, isUploadDirectory } from '../multipart/heal-upload.js';
+import type { MissedObject, HealItem, HealOptions } from '../repair/types.js';
+import type { OnLostBucket } from '../repair/lost-buckets.js';
 import type { DriveQuarantine } from './quarantine.js';
 import { removeStale } from './remove-stale.js';
-import type { HealSubject } from './survey.js';
-import { isListingCache } from './system-prefixes.js';
+import type { HealSubject } from '../repair/survey.js';
+import { isListingCache } from '../repair/system-prefixes.js';
 import { healWholeDrive } from './tracker-file.js';
-import type { HealItem, HealOptions } from './types.js';
 
 export interface HealerOptions {
   readonly context: StoreContext;

@@ -20,25 +20,23 @@ import type { DamageNotices } from './damage-notices.js';
 import { DriveHeals } from './drive-heals.js';
 import { DriveProblems } from './drive-problems.js';
 import { Generations } from './generations.js';
-import { HealQueue } from './heal-queue.js';
+import { HealQueue } from '../repair/heal-queue.js';
 import { Healer } from './healer.js';
 import { Journal } from './journal.js';
-import { missingDirectories } from './lost-buckets.js';
+import { missingDirectories } from '../repair/lost-buckets.js';
 import { RequestedHeals } from './on-request.js';
 import { DriveQuarantine } from './quarantine.js';
 import { healWholeDrive } from './tracker-file.js';
 import type {
   BackgroundHealStatus,
-  DataUsage,
   DriveHealStatus,
   DriveProblem,
-  HealItem,
-  HealOptions,
   HealTarget,
   Healing,
   JournalStatus,
-  ScannerStatus,
 } from './types.js';
+import type { DataUsage, ScannerStatus } from '../scan/types.js';
+import type { HealItem, HealOptions } from '../repair/types.js';
 
 /** This node among the others. */
 export interface JobCluster {

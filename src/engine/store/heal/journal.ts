@@ -19,11 +19,12 @@ import { withLock } from '../context.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import { setBehind } from '../read/missed-by.js';
 import type { DriveProblems } from './drive-problems.js';
-import { failureReason } from './heal-items.js';
-import type { ObjectHealOptions } from './heal-options.js';
-import type { HealQueue } from './heal-queue.js';
+import { failureReason } from '../repair/heal-items.js';
+import type { ObjectHealOptions } from '../repair/heal-options.js';
+import type { HealQueue } from '../repair/heal-queue.js';
 import { Retries } from './retries.js';
-import type { HealItem, JournalStatus } from './types.js';
+import type { HealItem, MissedObject } from '../repair/types.js';
+import type { JournalStatus } from './types.js';
 
 /** Journal entries read from one drive at a time. */
 const BATCH = 1000;
@@ -45,12 +46,6 @@ export interface JournalOptions {
   readonly healDiffering?: (set: ErasureSet, bucket: string, signal: AbortSignal) => Promise<unknown>;
   /** Schedules a rebuild of a drive that missed more than the journal recorded. Resolves once it is guaranteed. */
   readonly healWholeDrive: (set: ErasureSet, slot: number) => Promise<void>;
-}
-
-export interface MissedObject extends ChangedName {
-  readonly set: ErasureSet;
-  /** Drives that missed a change and are back online. */
-  readonly slots: ReadonlySet<number>;
 }
 
 interface Pending {

@@ -4,8 +4,9 @@ import { allSets, setFor, type Deployment, type ErasureSet } from '../../cluster
 import { SYSTEM_VOLUME, encodeObjectPath } from '../../../shared/format/index.js';
 import { keysOfSet } from '../list/set-keys.js';
 import type { Healer } from './healer.js';
-import { isListingCache, systemPrefixes } from './system-prefixes.js';
-import type { HealItem, HealOptions, HealTarget } from './types.js';
+import { isListingCache, systemPrefixes } from '../repair/system-prefixes.js';
+import type { HealItem, HealOptions } from '../repair/types.js';
+import type { HealTarget } from './types.js';
 
 /** Objects healed concurrently per request: enough to keep the drives busy. */
 const OBJECT_CONCURRENCY = 4;

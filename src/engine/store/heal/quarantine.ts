@@ -21,7 +21,7 @@ import {
 import { locate, lockName, objectRef, withLock, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
 import { changeDrive, type LockedObject } from './change-drive.js';
-import type { Remnant, DanglingVersion } from './heal-options.js';
+import type { Remnant, DanglingVersion } from '../repair/heal-options.js';
 import {
   DIRECTORY,
   DROPPED_PREFIX,
@@ -32,11 +32,11 @@ import {
   idOf,
   writeEntry,
   type EntryInfo,
-} from './quarantine-entry.js';
-import { restoreOrphan } from './quarantine-orphans.js';
-import type { HealSubject } from './survey.js';
+} from '../repair/quarantine-entry.js';
+import { restoreOrphan } from '../repair/quarantine-orphans.js';
+import type { HealSubject } from '../repair/survey.js';
 import type { Quarantine, QuarantinedObject, RestoreHooks } from './types.js';
-import { dataDirsBeside } from './unreadable.js';
+import { dataDirsBeside } from '../repair/unreadable.js';
 
 /** Two checks at least this far apart must agree, on a version at least this old. */
 const RECHECK_MS = 10 * 60_000;

@@ -2,8 +2,8 @@
 import { errorMessage } from '../../../shared/base/index.js';
 import { outcomeOf } from '../outcomes.js';
 import { changeDrive } from './change-drive.js';
-import type { VersionResult } from './heal-items.js';
-import type { DanglingVersion } from './heal-options.js';
+import type { VersionResult } from '../repair/heal-items.js';
+import type { DanglingVersion } from '../repair/heal-options.js';
 
 /** The caller holds the object's lock, and knows that exactly these drives missed what happened to it. */
 export async function removeStale({

@@ -1,6 +1,6 @@
 /** The counters of a drive's rebuild, from the results of object heals. */
 import type { HealingCounter } from '../../../shared/format/index.js';
-import type { HealFailure, HealItem } from './types.js';
+import type { HealFailure, HealItem } from '../repair/types.js';
 
 type Count = Partial<Record<HealingCounter, number>>;
 

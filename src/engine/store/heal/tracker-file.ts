@@ -12,7 +12,8 @@ import {
   type HealingCounter,
   type HealingTracker,
 } from '../../../shared/format/index.js';
-import type { DriveHealStatus, HealFailure } from './types.js';
+import type { DriveHealStatus } from './types.js';
+import type { HealFailure } from '../repair/types.js';
 
 const PATH = 'buckets/.healing.bin';
 

@@ -4,17 +4,16 @@ import { decodeObjectPath, encodeObjectPath, SYSTEM_VOLUME } from '../../../shar
 import { LOSS_PAGE_SIZE, type LossPage, type LossSummary, type LostVersion } from '../../../shared/health/index.js';
 import { setFor } from '../../cluster/index.js';
 import { inUse, type ObjectRef, type StoreContext } from '../context.js';
-import type { Assessment, Loss, ObjectHealOptions } from '../heal/heal-options.js';
-import { hashOf } from '../heal/quarantine-entry.js';
-import type { HealSubject, Survey } from '../heal/survey.js';
-import type { Losses } from '../heal/types.js';
+import type { Assessment, Loss, ObjectHealOptions } from '../repair/heal-options.js';
+import { hashOf } from '../repair/quarantine-entry.js';
+import type { HealSubject, Survey } from '../repair/survey.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import type { Outcome } from '../quorum.js';
 import { lossMarkOf } from '../read/missed-by.js';
 import { systemObjects, type SystemObjects } from '../system-objects.js';
 import { LossRecords, type LossRecord, type RecordState } from './records.js';
 import { contentOf, standingOf } from './standing.js';
-import { diagnose } from './diagnosis.js';
+import { diagnose } from '../repair/diagnosis.js';
 
 const CONCURRENCY = 8;
 /** Further losses are dropped until a heal finds them again. */
@@ -262,4 +261,15 @@ function shown(
     foundMs,
     ...(isCurrent !== undefined && { isCurrent }),
   };
+}
+
+export interface Losses {
+  /** One page, without the versions that have been restored. Throws read-quorum. */
+  list(after: string): Promise<LossPage>;
+  /** Waits at most a second for a current count. Never rejects. */
+  summary(): Promise<LossSummary>;
+  /** What this node has found but could not add to the stored list yet. */
+  unsaved(): LostVersion[];
+  /** Takes versions off the list, and returns how many of them were on it. */
+  acknowledge(ids: readonly string[]): Promise<number>;
 }

@@ -10,9 +10,9 @@ import {
 } from '../../../shared/format/index.js';
 import { halfOf } from '../../cluster/index.js';
 import { setsOf, type StoreContext } from '../context.js';
-import { survey, type HealSubject, type SurveyedVersion } from '../heal/survey.js';
+import { survey, type HealSubject, type SurveyedVersion } from '../repair/survey.js';
 import type { LossRecord } from './records.js';
-import { isSilent } from './diagnosis.js';
+import { isSilent } from '../repair/diagnosis.js';
 
 /**
  * `repaired`: the version is readable again. `replaced`: it was overwritten, or its content was written again.

@@ -12,15 +12,15 @@ import {
   withLock,
   type StoreContext,
 } from '../context.js';
-import { hasRebuildingDrive } from '../buckets/rebuilding-drives.js';
-import { healUpload } from '../heal/heal-upload.js';
+import { hasRebuildingDrive } from '../repair/rebuilding-drives.js';
+import { healUpload } from './heal-upload.js';
 import { rejectIfReplacingLocked } from '../locks.js';
 import { LONG_GRACE, gather, outcomeOf } from '../outcomes.js';
 import { writeOnlyCopy } from '../write/only-copy.js';
-import type { ChangeRecorder } from '../replication/change-recorder.js';
+import type { ChangeRecorder } from '../write/change-recorder.js';
 import { isHealable, restoreRedundancy } from '../write/redundancy.js';
 import { reportingRemoval, type RemovalObserver } from '../write/removed-bytes.js';
-import { runTransaction, type DriveChange, type TransactionResult } from '../write/transaction.js';
+import { runTransaction, type DriveChange, type TransactionResult } from '../commit/transaction.js';
 import type { BodyMetadata, CompletePart, ObjectInfo, ObjectStore } from '../types.js';
 import { removeWithSuccessor } from './abort.js';
 import {

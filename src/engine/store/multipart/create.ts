@@ -1,7 +1,7 @@
 /** CreateMultipartUpload. */
 import { encodeUploadId, uploadName, uploadsFolder } from '../../../shared/format/index.js';
 import { isClosedPool, objectRef, setForWrite, type StoreContext } from '../context.js';
-import { moveUpload } from '../transfer/move-upload.js';
+import { moveUpload } from './move-upload.js';
 import type { UploadInfo } from '../types.js';
 import { beginUpload, uploadInfoOf, type CreateOptions } from './upload.js';
 

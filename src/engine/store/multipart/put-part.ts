@@ -1,11 +1,11 @@
 /** UploadPart. */
 import { PART_NUMBER_MAX, StorageError, withLimit } from '../../../shared/base/index.js';
-import { BodyReader } from '../write/body-reader.js';
+import { BodyReader } from '../encode/body-reader.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
-import { hasRebuildingDrive } from '../buckets/rebuilding-drives.js';
+import { hasRebuildingDrive } from '../repair/rebuilding-drives.js';
 import type { StoreContext } from '../context.js';
-import { healObject } from '../heal/heal-object.js';
-import { isHealableUpload } from '../heal/heal-upload.js';
+import { healObject } from '../repair/heal-object.js';
+import { isHealableUpload } from './heal-upload.js';
 import { LONG_GRACE, outcomeOf } from '../outcomes.js';
 import type { Body, ObjectStore, PartInfo } from '../types.js';
 import { resumedUpload, type ReadVersioning } from './resume.js';

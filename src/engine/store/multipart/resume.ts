@@ -12,7 +12,7 @@ import {
   uploadsFolder,
   type ObjectVersion,
 } from '../../../shared/format/index.js';
-import { BodyReader } from '../write/body-reader.js';
+import { BodyReader } from '../encode/body-reader.js';
 import { withLock, type StoreContext } from '../context.js';
 import { storedVersionOf } from '../read/identify-shards.js';
 import { findVersion, type FoundVersion } from '../read/read-version.js';

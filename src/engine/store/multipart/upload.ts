@@ -20,14 +20,14 @@ import {
   withShardIndex,
   type ObjectVersion,
 } from '../../../shared/format/index.js';
-import { predatesBucket } from '../buckets/earlier-uploads.js';
+import { predatesBucket } from './earlier-uploads.js';
 import { locate, movingPools, objectRef, setsOf, type ObjectRef, type StoreContext } from '../context.js';
 import { SHORT_GRACE, gather, outcomeOf } from '../outcomes.js';
 import { objectInfo } from '../object-info.js';
 import { requireWriteQuorum, type Outcome } from '../quorum.js';
 import { findVersion } from '../read/read-version.js';
-import { shapeFor, storageClassMeta } from '../write/shape.js';
-import { runTransaction, type DriveChange } from '../write/transaction.js';
+import { shapeFor, storageClassMeta } from '../commit/shape.js';
+import { runTransaction, type DriveChange } from '../commit/transaction.js';
 import type { ObjectInfo, ObjectStore, UploadInfo } from '../types.js';
 
 export type CreateOptions = Parameters<ObjectStore['createUpload']>[2] & { readonly versioning: Versioning };

@@ -1,12 +1,12 @@
 /** A part's shards are written like an object's, then moved into the upload's directory. */
 import { writeQuorum, type LockHandle } from '../../cluster/index.js';
 import type { PartMeta } from '../../../shared/format/index.js';
-import type { BodyReader } from '../write/body-reader.js';
+import type { BodyReader } from '../encode/body-reader.js';
 import { withLock, type StoreContext } from '../context.js';
-import { copyPart } from '../transfer/copy-part.js';
+import { copyPart } from './copy-part.js';
 import { stagedLocation } from '../transfer/stage-part.js';
-import { ShardWriters } from '../write/shard-writers.js';
-import { writeStripes } from '../write/stripe-writer.js';
+import { ShardWriters } from '../encode/shard-writers.js';
+import { writeStripes } from '../encode/stripe-writer.js';
 import type { Body, FinalizeBody, PartInfo } from '../types.js';
 import { commitPart } from './commit-part.js';
 import { partInfo } from './part-metas.js';

@@ -3,7 +3,7 @@ import { sum, unlessStorageError } from '../../../shared/base/index.js';
 import { halfOf, type ErasureSet } from '../../cluster/index.js';
 import { SYSTEM_VOLUME, decodeVersion, type Version, type XlVersionEntry } from '../../../shared/format/index.js';
 import type { StoreContext } from '../context.js';
-import { WITHOUT_OBJECTS, isListingCache } from '../heal/system-prefixes.js';
+import { WITHOUT_OBJECTS, isListingCache } from '../repair/system-prefixes.js';
 import { keysOfSet, type SetKey } from '../list/set-keys.js';
 import type { WalkRange } from '../list/walk-set.js';
 import { directoriesIn } from '../multipart/list-uploads.js';

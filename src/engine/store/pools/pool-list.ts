@@ -22,8 +22,8 @@ import { LockTime } from '../lock-time.js';
 import { outcomeOf } from '../outcomes.js';
 import { Latency } from '../read/latency.js';
 import { systemObjects } from '../system-objects.js';
-import { DriveQueues } from '../write/drive-queues.js';
-import { RunningUploads } from '../write/running-uploads.js';
+import { DriveQueues } from '../encode/drive-queues.js';
+import { RunningUploads } from '../encode/running-uploads.js';
 
 export const POOL_LIST_PATH = 'pool.bin';
 export const REBALANCE_PATH = 'rebalance.bin';

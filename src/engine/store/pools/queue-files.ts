@@ -7,7 +7,7 @@ import { orUndefined } from '../../../shared/base/index.js';
 import type { Pool } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
-import { QUEUES_DIRECTORY } from '../heal/system-prefixes.js';
+import { QUEUES_DIRECTORY } from '../repair/system-prefixes.js';
 
 export const onlineDrives = (pools: readonly Pool[]): Drive[] =>
   pools.flatMap(({ sets }) => sets.flatMap(({ drives }) => drives.flatMap((d) => (d?.state === 'online' ? [d] : []))));

@@ -4,7 +4,7 @@ import { isResizing, majorityOf, type ErasureSet } from '../../cluster/index.js'
 import { encodeObjectPath } from '../../../shared/format/index.js';
 import type { FailedItem, Jobs, Task } from '../../jobs/index.js';
 import { setsOf, type StoreContext } from '../context.js';
-import { healBucket } from '../heal/heal-bucket.js';
+import { healBucket } from '../repair/heal-bucket.js';
 import type { SetKey } from '../list/set-keys.js';
 import { moveKey, storedBytes, type MoveOptions } from '../transfer/move-key.js';
 import type { BucketInfo } from '../types.js';

@@ -17,7 +17,7 @@ import { SHORT_GRACE, decideInTime, outcomeOf } from '../outcomes.js';
 import { haveOneSignature, splitOf, versionsOfError, type DriveVersions, type Outcome } from '../quorum.js';
 import { latestRecord } from '../record-order.js';
 import { identityOf } from '../same-version.js';
-import { completeInterrupted } from '../write/interrupted.js';
+import { completeInterrupted } from './interrupted.js';
 import { acrossCommits, type Reading } from './during-commit.js';
 import { withoutUnhealed } from './missed-by.js';
 

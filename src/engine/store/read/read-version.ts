@@ -19,7 +19,7 @@ import {
   type Named,
 } from '../quorum.js';
 import { sameHeader, sameVersions } from '../same-version.js';
-import { completeInterrupted } from '../write/interrupted.js';
+import { completeInterrupted } from './interrupted.js';
 import { acrossCommits, type Reading } from './during-commit.js';
 import { isLate, markLate } from './late-drives.js';
 import type { Latency } from './latency.js';

@@ -3,8 +3,8 @@ import { assert } from '../../../shared/base/index.js';
 import type { XlVersionEntry, Version } from '../../../shared/format/index.js';
 import { poolsToList, locate, lockName, objectRef, withLock, type StoreContext } from '../context.js';
 import { listKeys, type KeyPage } from '../list/list.js';
-import { keyVersions } from '../write/key-versions.js';
-import { removeFrom, replaceWithMarker } from '../write/remove-from.js';
+import { keyVersions } from '../commit/key-versions.js';
+import { removeFrom, replaceWithMarker } from '../commit/remove-from.js';
 import { rewriteVersion } from '../write/update-metadata.js';
 
 export interface VersionRecords {

@@ -6,9 +6,9 @@ import {
   type ObjectVersion,
   type XlVersionEntry,
 } from '../../../shared/format/index.js';
-import type { MetaResponse } from '../heal/object-state.js';
-import { checkShard, hasData, type CheckedShard } from '../heal/shard-check.js';
-import type { HealScan } from '../heal/types.js';
+import type { MetaResponse } from '../repair/object-state.js';
+import { checkShard, hasData, type CheckedShard } from '../repair/shard-check.js';
+import type { HealScan } from '../repair/types.js';
 import { decideVersion, heldVersions, type AgreedVersion, type DriveVersions } from '../quorum.js';
 import { describeShards, distinctShards, isOnExpectedDrive, type DriveShard } from '../read/drive-shard.js';
 import { isDecodable } from '../read/held-stripes.js';

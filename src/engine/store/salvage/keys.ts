@@ -2,7 +2,7 @@
 import { StorageError, isStorageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { encodeObjectPath, parseXlMeta } from '../../../shared/format/index.js';
-import type { MetaResponse } from '../heal/object-state.js';
+import type { MetaResponse } from '../repair/object-state.js';
 import { WalkCursor, smallestKey } from '../list/set-listing.js';
 import { outcomeOf } from '../outcomes.js';
 

@@ -1,7 +1,7 @@
 /** Assesses the keys of a set concurrently and yields them in order. */
 import { mapInOrder } from '../../../shared/base/index.js';
 import { encodeObjectPath } from '../../../shared/format/index.js';
-import type { HealScan } from '../heal/types.js';
+import type { HealScan } from '../repair/types.js';
 import { assessVersions } from './assess.js';
 import { queryDirectly, heldKeys, type HeldKey, type HeldKeysOptions } from './keys.js';
 import type { SalvageSet, SalvagedVersion } from './types.js';

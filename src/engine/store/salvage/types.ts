@@ -4,7 +4,7 @@
  */
 import type { Drive } from '../../drive/index.js';
 import type { Version, XlVersionEntry } from '../../../shared/format/index.js';
-import type { HealDriveState } from '../heal/types.js';
+import type { HealDriveState } from '../repair/types.js';
 import type { DriveShard } from '../read/drive-shard.js';
 
 /** One drive of the set, or a second copy of one. */

@@ -12,10 +12,10 @@ import {
 import type { StoredSchema } from '../../../shared/encoding/index.js';
 import { addParity, type ParityUsage } from '../../../shared/health/index.js';
 import type { SpaceCount, SpaceTally } from '../../../shared/space/index.js';
-import { storedAs } from '../heal/heal-items.js';
-import type { HealItem } from '../heal/types.js';
+import { storedAs } from '../repair/heal-items.js';
+import type { HealItem } from '../repair/types.js';
 import type { SetKey } from '../list/set-keys.js';
-import { addShares, spaceCountSchema, tallySchema } from '../space/count.js';
+import { addShares, spaceCountSchema, tallySchema } from './space-count.js';
 
 export interface BucketCount {
   readonly bucket: string;

@@ -17,11 +17,11 @@ import {
   type Expiry,
 } from '../../../shared/bucket/index.js';
 import { decodeVersion, isHidden, nsToMs, type Version, type XlVersionEntry } from '../../../shared/format/index.js';
-import type { BucketSettingsFile } from '../buckets/bucket-settings.js';
+import type { BucketSettingsFile } from '../settings/bucket-settings.js';
 import { searched, objectRef, type StoreContext } from '../context.js';
 import type { SetKey } from '../list/set-keys.js';
 import type { DeleteOptions, ObjectStore, VersionInfo } from '../types.js';
-import { keyVersions } from '../write/key-versions.js';
+import { keyVersions } from '../commit/key-versions.js';
 import type { BucketScan, ScanVisitor } from './hooks.js';
 import { noScanTotals, type ScanTotals } from './totals.js';
 

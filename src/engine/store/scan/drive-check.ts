@@ -6,8 +6,8 @@
 import { crc32 } from 'node:zlib';
 import type { ErasureSet } from '../../cluster/index.js';
 import { encodeObjectPath } from '../../../shared/format/index.js';
-import type { HealQueue } from '../heal/heal-queue.js';
-import type { HealItem, HealScan } from '../heal/types.js';
+import type { HealQueue } from '../repair/heal-queue.js';
+import type { HealItem, HealScan } from '../repair/types.js';
 import type { SetKey } from '../list/set-keys.js';
 import { isBehind } from '../read/missed-by.js';
 

@@ -5,7 +5,7 @@ import { sumParities, type StoredParity } from '../../../shared/health/index.js'
 import type { SpaceCount } from '../../../shared/space/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 import { readStored } from '../../jobs/index.js';
-import { spaceCountSchema } from '../space/count.js';
+import { spaceCountSchema } from './space-count.js';
 import type { SystemObjects } from '../system-objects.js';
 import { bucketCountsSchema, type BucketCount } from './bucket-count.js';
 import type { ParityHistory } from './parity-history.js';

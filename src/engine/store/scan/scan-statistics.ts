@@ -1,6 +1,6 @@
 /** What this node's scanner has done since it started, and in the last minute. */
 import type { Clock } from '../../../shared/base/index.js';
-import type { ScanOperation, ScanOperationCounts } from '../heal/types.js';
+import type { ScanOperation, ScanOperationCounts } from './types.js';
 
 const SLOT_MS = 5000;
 const SLOTS = 12;

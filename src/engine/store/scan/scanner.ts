@@ -16,7 +16,7 @@ import {
   type SetRecord,
   type Throttle,
 } from '../../jobs/index.js';
-import type { DataUsage, ScannerStatus } from '../heal/types.js';
+import type { DataUsage, ScannerStatus } from './types.js';
 import { outcomeOf } from '../outcomes.js';
 import { bucketCountsSchema, usageOf, type BucketCount } from './bucket-count.js';
 import { changeMark, isSingleNode } from './change-mark.js';

@@ -2,8 +2,8 @@
 import { errorMessage, isStorageError, type Clock } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { Task } from '../../jobs/index.js';
-import { systemPrefixes } from '../heal/system-prefixes.js';
-import type { HealItem } from '../heal/types.js';
+import { systemPrefixes } from '../repair/system-prefixes.js';
+import type { HealItem } from '../repair/types.js';
 import type { SetKey } from '../list/set-keys.js';
 import { remainingRanges, walkRange, type RemainingRange } from '../list/walk-set.js';
 import { countKey, emptyCount, type BucketCount } from './bucket-count.js';

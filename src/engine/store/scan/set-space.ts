@@ -4,7 +4,7 @@ import { addTally, type FileSystemUse, type SpaceCount, type SpaceTally } from '
 import { allSets, type Deployment } from '../../cluster/index.js';
 import type { Drive, WalkOptions } from '../../drive/index.js';
 import type { Task } from '../../jobs/index.js';
-import { divided, slotName, sweepInto } from '../space/count.js';
+import { divided, slotName, sweepInto } from './space-count.js';
 import type { BucketCount } from './bucket-count.js';
 
 /**

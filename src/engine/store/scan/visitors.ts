@@ -1,6 +1,6 @@
 /** Opens the visitors of all scan hooks for a bucket. */
 import { errorMessage, type Log } from '../../../shared/base/index.js';
-import type { BucketSettingsFile } from '../buckets/bucket-settings.js';
+import type { BucketSettingsFile } from '../settings/bucket-settings.js';
 import type { BucketScan, ScanHook, ScanVisitor } from './hooks.js';
 
 /** A hook that cannot be opened is recorded as a failed item; the bucket is still checked and counted. */

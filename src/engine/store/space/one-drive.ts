@@ -3,8 +3,8 @@ import { isStorageError, unlessStorageError } from '../../../shared/base/index.j
 import { parseXlMetaIndex } from '../../../shared/format/index.js';
 import { addTally, type SpaceCount, type SpaceTally } from '../../../shared/space/index.js';
 import type { Drive, Measured } from '../../drive/index.js';
-import { storedAs } from '../heal/heal-items.js';
-import { addShares, divided, nothingCounted, sweepInto, WHOLE_BUCKET } from './count.js';
+import { storedAs } from '../repair/heal-items.js';
+import { addShares, divided, nothingCounted, sweepInto, WHOLE_BUCKET } from '../scan/space-count.js';
 
 /** Writes nothing. A drive that fails is listed as uncounted. */
 export async function countDrive(drive: Drive, signal: AbortSignal): Promise<SpaceCount> {

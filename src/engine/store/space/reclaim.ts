@@ -21,8 +21,8 @@ import {
 import { allSets, type ErasureSet, type LockHandle } from '../../cluster/index.js';
 import type { Drive, Measured, Orphan } from '../../drive/index.js';
 import { inUse, withLock, type StoreContext } from '../context.js';
-import { quarantineAction } from '../heal/quarantine-orphans.js';
-import { slotName, sweepInto, WHOLE_BUCKET } from './count.js';
+import { quarantineAction } from '../repair/quarantine-orphans.js';
+import { slotName, sweepInto, WHOLE_BUCKET } from '../scan/space-count.js';
 
 const EXAMPLES_MAX = 100;
 /** Each becomes an entry of the quarantine, which is listed in one response. */

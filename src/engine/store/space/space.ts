@@ -4,7 +4,7 @@ import { allSets } from '../../cluster/index.js';
 import type { Activity } from '../activity.js';
 import { inUse, type StoreContext } from '../context.js';
 import type { Inventory } from '../scan/inventory.js';
-import { nothingCounted, slotName } from './count.js';
+import { nothingCounted, slotName } from '../scan/space-count.js';
 import type { Space } from './types.js';
 
 export function storeSpace(context: StoreContext, inventory: Inventory, activity: Activity): Space {

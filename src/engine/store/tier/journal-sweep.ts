@@ -3,7 +3,7 @@ import { isStorageError, mapInOrder } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { LockHandle } from '../../cluster/index.js';
 import { objectRef, withLock } from '../context.js';
-import { keyVersions } from '../write/key-versions.js';
+import { keyVersions } from '../commit/key-versions.js';
 import { dueActions, NO_TIER_RULES } from './due.js';
 import type { JournalEntry, RemoteObject } from './journal.js';
 import { KEY_CONCURRENCY } from './key-queue.js';

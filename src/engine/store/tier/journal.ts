@@ -6,7 +6,7 @@ import { SYSTEM_VOLUME, type TierLocation } from '../../../shared/format/index.j
 import { readStored } from '../../jobs/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
 import { searched, type StoreContext } from '../context.js';
-import { TIER_JOURNAL_PREFIX } from '../heal/system-prefixes.js';
+import { TIER_JOURNAL_PREFIX } from '../repair/system-prefixes.js';
 import { listObjects } from '../list/list.js';
 import { systemObjects } from '../system-objects.js';
 import { deleteObject } from '../write/delete.js';

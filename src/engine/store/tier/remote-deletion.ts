@@ -13,7 +13,7 @@ import { poolsToList, lockName, setsOf, withLock, type ObjectRef, type StoreCont
 import { keysOfSet } from '../list/set-keys.js';
 import { outcomeOf } from '../outcomes.js';
 import { versionsOfError } from '../quorum.js';
-import { removeFrom } from '../write/remove-from.js';
+import { removeFrom } from '../commit/remove-from.js';
 import { TierJournal, type RemoteObject } from './journal.js';
 
 /** Remote objects in one journal entry. */

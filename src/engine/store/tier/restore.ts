@@ -12,8 +12,8 @@ import {
 } from '../../../shared/format/index.js';
 import { lockName, requireLocated, withLock, type ObjectRef, type StoreContext } from '../context.js';
 import { objectInfo } from '../object-info.js';
-import { openObject } from '../read/get.js';
-import { importVersion } from '../transfer/import-version.js';
+import { openObject } from '../get.js';
+import { importVersion } from '../write/import-version.js';
 import type { ByteRange, ObjectInfo, RestoreResult } from '../types.js';
 import { updateMetadata } from '../write/update-metadata.js';
 import { keepRecordOnly } from './record-only.js';

@@ -1,6 +1,6 @@
 /** What tiering offers and what it needs. */
 import type { EventName } from '../../../shared/bucket/index.js';
-import type { BucketSettingsFile } from '../buckets/bucket-settings.js';
+import type { BucketSettingsFile } from '../settings/bucket-settings.js';
 import type { StoreContext } from '../context.js';
 import type { ObjectInfo } from '../types.js';
 import type { TierJournal } from './journal.js';

@@ -24,8 +24,8 @@ import { agreedVersions } from '../read/merge-versions.js';
 import { findVersion, type FoundVersion } from '../read/read-version.js';
 import { StripeReader } from '../read/stripe-reader.js';
 import type { ByteRange } from '../types.js';
-import { keyVersions } from '../write/key-versions.js';
-import { removeFrom } from '../write/remove-from.js';
+import { keyVersions } from '../commit/key-versions.js';
+import { removeFrom } from '../commit/remove-from.js';
 import { StagedCopy } from './staged-copy.js';
 import { isSameVersion, type VersionSource } from './version-source.js';
 

@@ -6,9 +6,9 @@ import { SYSTEM_VOLUME, type ErasureLayout, type ObjectPart } from '../../../sha
 import type { StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
 import { requireWriteQuorum, type Named, type Outcome } from '../quorum.js';
-import { BodyReader } from '../write/body-reader.js';
-import { ShardWriters } from '../write/shard-writers.js';
-import { writeStripes } from '../write/stripe-writer.js';
+import { BodyReader } from '../encode/body-reader.js';
+import { ShardWriters } from '../encode/shard-writers.js';
+import { writeStripes } from '../encode/stripe-writer.js';
 
 /** Bytes of a part file that one drive call verifies. */
 const VERIFY_BYTES = 16 * 1024 * 1024;

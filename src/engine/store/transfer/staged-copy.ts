@@ -23,10 +23,10 @@ import type { ObjectRef, StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
 import { requireWriteQuorum, type Outcome } from '../quorum.js';
 import { sameBytes } from '../same-version.js';
-import { BodyReader } from '../write/body-reader.js';
-import { encodeInline } from '../write/inline-shards.js';
-import { isInlineSize, shapeFor, type Shape } from '../write/shape.js';
-import { runTransaction } from '../write/transaction.js';
+import { BodyReader } from '../encode/body-reader.js';
+import { encodeInline } from '../encode/inline-shards.js';
+import { isInlineSize, shapeFor, type Shape } from '../commit/shape.js';
+import { runTransaction } from '../commit/transaction.js';
 import { discardStaged, stagePart, type SlotFailures } from './stage-part.js';
 import type { VersionSource } from './version-source.js';
 

@@ -21,14 +21,14 @@ import {
   type ObjectRef,
   type StoreContext,
 } from '../context.js';
-import { quarantineShards } from '../heal/quarantine-entry.js';
+import { quarantineShards } from '../repair/quarantine-entry.js';
 import { rejectIfLocked, rejectIfReplacingLocked } from '../locks.js';
 import { versionInfo } from '../object-info.js';
 import type { FoundVersion } from '../read/read-version.js';
-import type { ChangeRecorder } from '../replication/change-recorder.js';
-import { keyVersions } from './key-versions.js';
+import type { ChangeRecorder } from './change-recorder.js';
+import { keyVersions } from '../commit/key-versions.js';
 import { writeOnlyCopy } from './only-copy.js';
-import { changeOnAll, removeFrom, replaceWithMarker } from './remove-from.js';
+import { changeOnAll, removeFrom, replaceWithMarker } from '../commit/remove-from.js';
 import { reportingRemoval, type RemovalObserver } from './removed-bytes.js';
 import { currentVersioning, type KeyVersioning } from './versioning.js';
 import type { DeleteOptions, DeleteResult } from '../types.js';

@@ -10,7 +10,7 @@ import { isClosedPool, setsOf, type ObjectRef, type StoreContext } from '../cont
 import { outcomeOf } from '../outcomes.js';
 import { findVersion, type FoundVersion } from '../read/read-version.js';
 import { moveWritten } from '../transfer/move-key.js';
-import { removeFrom } from './remove-from.js';
+import { removeFrom } from '../commit/remove-from.js';
 
 export interface Copy {
   readonly ref: ObjectRef;

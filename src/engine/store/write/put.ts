@@ -9,7 +9,7 @@ import {
   type ObjectVersion,
 } from '../../../shared/format/index.js';
 import { createDigest } from '../../../shared/hash/index.js';
-import { BodyReader } from './body-reader.js';
+import { BodyReader } from '../encode/body-reader.js';
 import {
   checkPrecondition,
   lockName,
@@ -22,16 +22,16 @@ import {
   type ObjectRef,
   type StoreContext,
 } from '../context.js';
-import { encodeInline } from './inline-shards.js';
+import { encodeInline } from '../encode/inline-shards.js';
 import { rejectIfReplacingLocked } from '../locks.js';
-import type { ChangeRecorder } from '../replication/change-recorder.js';
+import type { ChangeRecorder } from './change-recorder.js';
 import { writeOnlyCopy } from './only-copy.js';
 import { hasSpareShard, isHealable, restoreRedundancy } from './redundancy.js';
 import { reportingRemoval, type RemovalObserver } from './removed-bytes.js';
-import { isInlineSize, shapeFor, storageClassMeta, type Shape } from './shape.js';
-import { ShardWriters } from './shard-writers.js';
-import { UNTHREADED_DIGEST_BYTES_MAX, writeStripes } from './stripe-writer.js';
-import { runTransaction, type DriveChange, type TransactionResult } from './transaction.js';
+import { isInlineSize, shapeFor, storageClassMeta, type Shape } from '../commit/shape.js';
+import { ShardWriters } from '../encode/shard-writers.js';
+import { UNTHREADED_DIGEST_BYTES_MAX, writeStripes } from '../encode/stripe-writer.js';
+import { runTransaction, type DriveChange, type TransactionResult } from '../commit/transaction.js';
 import { currentVersioning, type KeyVersioning } from './versioning.js';
 import type { Body, BodyMetadata, ObjectInfo, PutOptions } from '../types.js';
 

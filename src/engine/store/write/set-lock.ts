@@ -2,7 +2,7 @@
 import { afterLocalChange, changedLock, lockOf, withLock, type VersionLock } from '../../../shared/bucket/index.js';
 import { msToNs } from '../../../shared/format/index.js';
 import type { StoreContext } from '../context.js';
-import type { ChangeRecorder } from '../replication/change-recorder.js';
+import type { ChangeRecorder } from './change-recorder.js';
 import type { ObjectInfo, SetLockOptions } from '../types.js';
 import { updateMetadata } from './update-metadata.js';
 

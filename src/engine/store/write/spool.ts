@@ -8,12 +8,12 @@ import { writeQuorum } from '../../cluster/index.js';
 import { NULL_VERSION_ID, SYSTEM_VOLUME, type ObjectVersion } from '../../../shared/format/index.js';
 import { objectRef, setForWrite, type StoreContext } from '../context.js';
 import { StripeReader } from '../read/stripe-reader.js';
-import { storedPart } from '../transfer/copy-part.js';
+import { storedPart } from '../read/stored-part.js';
 import type { Body, SpooledBody } from '../types.js';
-import { BodyReader } from './body-reader.js';
-import { shapeFor } from './shape.js';
-import { ShardWriters } from './shard-writers.js';
-import { writeStripes } from './stripe-writer.js';
+import { BodyReader } from '../encode/body-reader.js';
+import { shapeFor } from '../commit/shape.js';
+import { ShardWriters } from '../encode/shard-writers.js';
+import { writeStripes } from '../encode/stripe-writer.js';
 
 /** The body may become encrypted objects, so it is stored under a key that exists only in memory. */
 const CIPHER = 'aes-256-ctr';

@@ -11,19 +11,19 @@ import {
   type ObjectVersion,
 } from '../../../shared/format/index.js';
 import { lockName, objectRef, requireLocated, withLock, type ObjectRef, type StoreContext } from '../context.js';
-import { classifyVersion } from '../heal/classify.js';
-import { healVersionOnDrives } from '../heal/heal-version.js';
-import { survey } from '../heal/survey.js';
+import { classifyVersion } from '../repair/classify.js';
+import { healVersionOnDrives } from '../repair/heal-version.js';
+import { survey } from '../repair/survey.js';
 import { objectInfo } from '../object-info.js';
 import { LONG_GRACE } from '../outcomes.js';
 import { describeShards, indexOfSlot } from '../read/drive-shard.js';
 import { areNumberedBySlot } from '../read/identify-shards.js';
 import { findVersion, type FoundVersion } from '../read/read-version.js';
-import type { ChangeRecorder } from '../replication/change-recorder.js';
+import type { ChangeRecorder } from './change-recorder.js';
 import type { ObjectInfo, ObjectStore } from '../types.js';
 import { writeOnlyCopy } from './only-copy.js';
-import { revisionSteps, type RevisionStep } from './revisions.js';
-import { runTransaction, type DriveChange } from './transaction.js';
+import { revisionSteps, type RevisionStep } from '../commit/revisions.js';
+import { runTransaction, type DriveChange } from '../commit/transaction.js';
 
 /** Throws as `stat` does, and write-quorum. */
 export async function updateMetadata(

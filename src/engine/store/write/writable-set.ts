@@ -3,7 +3,7 @@ import { BLOCK_SIZE_BYTES, StorageError, withLimit } from '../../../shared/base/
 import { writeQuorum, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import { setForWrite, type ObjectRef, type StoreContext } from '../context.js';
-import { shapeFor } from './shape.js';
+import { shapeFor } from '../commit/shape.js';
 
 const MEASUREMENT_AGE_MAX_MS = 1000;
 /** A drive that responds later is no reason for a refusal; the write itself decides. */

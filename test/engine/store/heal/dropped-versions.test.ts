@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest';
 
 import { DriveQuarantine } from '../../../../src/engine/store/heal/quarantine.js';
 import { deleteObject } from '../../../../src/engine/store/write/delete.js';
-import { keyVersions } from '../../../../src/engine/store/write/key-versions.js';
+import { keyVersions } from '../../../../src/engine/store/commit/key-versions.js';
 import { objectRef } from '../../../../src/engine/store/context.js';
 import { BUCKET, content, TestSet } from '../../../support/drives/test-set.js';
 

@@ -3,8 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 
-import { healObject } from '../../../../src/engine/store/heal/heal-object.js';
-import type { ObjectHealOptions } from '../../../../src/engine/store/heal/heal-options.js';
+import { healObject } from '../../../../src/engine/store/repair/heal-object.js';
+import type { ObjectHealOptions } from '../../../../src/engine/store/repair/heal-options.js';
 import { removeStale } from '../../../../src/engine/store/heal/remove-stale.js';
 import { BUCKET, content, leftovers, TestSet } from '../../../support/drives/test-set.js';
 import { ObjectFiles, type Damage } from '../../../support/drives/damage.js';

@@ -4,9 +4,9 @@ import { describe, expect, it, vi } from 'vitest';
 import { silentLog, StorageError } from '../../../../src/shared/base/index.js';
 import { LocalLocker, type Deployment } from '../../../../src/engine/cluster/index.js';
 import { DriveProblems } from '../../../../src/engine/store/heal/drive-problems.js';
-import { HealQueue } from '../../../../src/engine/store/heal/heal-queue.js';
+import { HealQueue } from '../../../../src/engine/store/repair/heal-queue.js';
 import { Journal, type JournalOptions } from '../../../../src/engine/store/heal/journal.js';
-import type { HealItem } from '../../../../src/engine/store/heal/types.js';
+import type { HealItem } from '../../../../src/engine/store/repair/types.js';
 import { isBehind } from '../../../../src/engine/store/read/missed-by.js';
 import { scriptedSet } from '../../../support/doubles/scripted-drive.js';
 

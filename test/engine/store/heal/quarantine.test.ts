@@ -4,9 +4,9 @@ import { describe, expect, it } from 'vitest';
 
 import type { Clock } from '../../../../src/shared/base/index.js';
 import { deleteObject } from '../../../../src/engine/store/write/delete.js';
-import { healObject } from '../../../../src/engine/store/heal/heal-object.js';
+import { healObject } from '../../../../src/engine/store/repair/heal-object.js';
 import { DriveQuarantine } from '../../../../src/engine/store/heal/quarantine.js';
-import type { HealItem } from '../../../../src/engine/store/heal/types.js';
+import type { HealItem } from '../../../../src/engine/store/repair/types.js';
 import { BUCKET, TestSet, content, leftovers } from '../../../support/drives/test-set.js';
 import { ObjectFiles } from '../../../support/drives/damage.js';
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { LocalLocker } from '../../../../src/engine/cluster/index.js';
 import { StorageError, silentLog } from '../../../../src/shared/base/index.js';
 import { DriveProblems } from '../../../../src/engine/store/heal/drive-problems.js';
-import { HealQueue } from '../../../../src/engine/store/heal/heal-queue.js';
+import { HealQueue } from '../../../../src/engine/store/repair/heal-queue.js';
 import { Journal } from '../../../../src/engine/store/heal/journal.js';
 import { Retries } from '../../../../src/engine/store/heal/retries.js';
 import { BUCKET, TestSet } from '../../../support/drives/test-set.js';

@@ -2,9 +2,9 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { healObject } from '../../../../src/engine/store/heal/heal-object.js';
+import { healObject } from '../../../../src/engine/store/repair/heal-object.js';
 import { listObjects, listObjectVersions } from '../../../../src/engine/store/list/list.js';
-import { openObject } from '../../../../src/engine/store/read/get.js';
+import { openObject } from '../../../../src/engine/store/get.js';
 import { deleteObject } from '../../../../src/engine/store/write/delete.js';
 import { updateMetadata } from '../../../../src/engine/store/write/update-metadata.js';
 import { parseXlMeta, removeVersion, serializeXlMeta } from '../../../../src/shared/format/index.js';

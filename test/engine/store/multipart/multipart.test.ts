@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { settingsOf } from '../../../../src/shared/bucket/index.js';
 import { deleteObject } from '../../../../src/engine/store/write/delete.js';
-import { statObject } from '../../../../src/engine/store/read/get.js';
+import { statObject } from '../../../../src/engine/store/get.js';
 import { partsAfter } from '../../../../src/engine/store/multipart/resume.js';
 import { selectParts, completeUpload } from '../../../../src/engine/store/multipart/complete.js';
 import { abortUpload } from '../../../../src/engine/store/multipart/abort.js';

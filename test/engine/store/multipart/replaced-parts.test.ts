@@ -5,13 +5,13 @@ import { describe, expect, it } from 'vitest';
 
 import { PART_SIZE_MIN } from '../../../../src/shared/base/index.js';
 import type { ObjectVersion } from '../../../../src/shared/format/index.js';
-import { healObject } from '../../../../src/engine/store/heal/heal-object.js';
-import type { HealScan } from '../../../../src/engine/store/heal/types.js';
+import { healObject } from '../../../../src/engine/store/repair/heal-object.js';
+import type { HealScan } from '../../../../src/engine/store/repair/types.js';
 import { completeUpload } from '../../../../src/engine/store/multipart/complete.js';
 import { createUpload } from '../../../../src/engine/store/multipart/create.js';
 import { listParts } from '../../../../src/engine/store/multipart/list-parts.js';
 import { putPart } from '../../../../src/engine/store/multipart/put-part.js';
-import { encodeInline } from '../../../../src/engine/store/write/inline-shards.js';
+import { encodeInline } from '../../../../src/engine/store/encode/inline-shards.js';
 import { ObjectFiles, filesBelow } from '../../../support/drives/damage.js';
 import { BUCKET, TestSet, body, content, md5 } from '../../../support/drives/test-set.js';
 import { until } from '../../../support/wait.js';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 
 import { acrossCommits } from '../../../../src/engine/store/read/during-commit.js';
-import { statObject } from '../../../../src/engine/store/read/get.js';
+import { statObject } from '../../../../src/engine/store/get.js';
 import { deleteObject } from '../../../../src/engine/store/write/delete.js';
 import { isErrno } from '../../../../src/shared/base/index.js';
 import { BUCKET, TestSet, content, md5 } from '../../../support/drives/test-set.js';

@@ -8,7 +8,7 @@ import { expect, it, vi } from 'vitest';
 import { BlockMemory } from '../../../../src/engine/store/read/block-memory.js';
 import { HungCallError } from '../../../../src/engine/drive/index.js';
 import { transferMemory } from '../../../../src/shared/erasure/index.js';
-import { openObject } from '../../../../src/engine/store/read/get.js';
+import { openObject } from '../../../../src/engine/store/get.js';
 import { watchSlabs } from '../../../support/doubles/slab-watch.js';
 import { sampled, scaled } from '../../../support/soak.js';
 import { fillArena, memoryUsage, NO_USAGE, pinAll, withBudget } from '../../../support/drives/slabs.js';

@@ -6,7 +6,7 @@ import { withLock as lockedMetadata } from '../../../../src/shared/bucket/index.
 import { decodeVersion, NULL_VERSION_ID, revisionOf, type DeleteMarker } from '../../../../src/shared/format/index.js';
 import { objectRef, withLock, type StoreContext } from '../../../../src/engine/store/context.js';
 import { deleteObject } from '../../../../src/engine/store/write/delete.js';
-import { keyVersions } from '../../../../src/engine/store/write/key-versions.js';
+import { keyVersions } from '../../../../src/engine/store/commit/key-versions.js';
 import { writeOnlyCopy, type Copy } from '../../../../src/engine/store/write/only-copy.js';
 import { putObject } from '../../../../src/engine/store/write/put.js';
 import { FaultyDrive } from '../../../support/doubles/faulty-drive.js';

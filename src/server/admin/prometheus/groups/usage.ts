@@ -1,7 +1,7 @@
 /** What the buckets hold, as of the last scan cycle, and their quotas. */
 import { mapParallel } from '../../../../shared/base/index.js';
 import { quotaBytes } from '../../../../shared/bucket/index.js';
-import type { BucketUsage } from '../../../../engine/store/index.js';
+import type { BucketUsage } from '../../../../shared/format/index.js';
 import { CLUSTER_LABEL, gauge, metricGroup, sum, type Labels, type MetricGroup, type Scrape } from '../group.js';
 
 const SIZE_RANGES = [

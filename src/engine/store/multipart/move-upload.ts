@@ -6,7 +6,7 @@ import { StorageError } from '../../../shared/base/index.js';
 import { withCurrentDrives, type ErasureSet, type LockHandle } from '../../cluster/index.js';
 import { SYSTEM_VOLUME, findName, type ObjectVersion } from '../../../shared/format/index.js';
 import { inUse, objectRef, setWithSpace, underLock, withLock, type ObjectRef, type StoreContext } from '../context.js';
-import { readParts, type AgreedPart } from '../multipart/part-metas.js';
+import { readParts, type AgreedPart } from './part-metas.js';
 import {
   findUploadIn,
   removeUpload,
@@ -15,9 +15,9 @@ import {
   uploadLock,
   writeUploadRecord,
   type Upload,
-} from '../multipart/upload.js';
+} from './upload.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
-import { shapeFor } from '../write/shape.js';
+import { shapeFor } from '../commit/shape.js';
 import { copyPart } from './copy-part.js';
 
 /** Keeps the directory of the copy in existence until it has a record. */

@@ -5,9 +5,9 @@ import { describe, expect, it } from 'vitest';
 
 import { encodeObjectPath, parseXlMeta, serializeXlMeta } from '../../../../src/shared/format/index.js';
 import { deleteObject } from '../../../../src/engine/store/write/delete.js';
-import { healObject } from '../../../../src/engine/store/heal/heal-object.js';
-import type { ObjectHealOptions } from '../../../../src/engine/store/heal/heal-options.js';
-import type { HealItem } from '../../../../src/engine/store/heal/types.js';
+import { healObject } from '../../../../src/engine/store/repair/heal-object.js';
+import type { ObjectHealOptions } from '../../../../src/engine/store/repair/heal-options.js';
+import type { HealItem } from '../../../../src/engine/store/repair/types.js';
 import { updateMetadata } from '../../../../src/engine/store/write/update-metadata.js';
 import { BUCKET, TestSet, content, leftovers } from '../../../support/drives/test-set.js';
 import { DAMAGES, META_DAMAGES, ObjectFiles, choices, type Damage } from '../../../support/drives/damage.js';

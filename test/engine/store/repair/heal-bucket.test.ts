@@ -2,7 +2,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
-import { healBucket } from '../../../../src/engine/store/heal/heal-bucket.js';
+import { healBucket } from '../../../../src/engine/store/repair/heal-bucket.js';
 import { BUCKET, TestSet } from '../../../support/drives/test-set.js';
 
 const REAL = { isDryRun: false, remove: false };

@@ -10,11 +10,7 @@ import {
   type BucketDocumentName,
   type BucketMetadata,
 } from '../../../shared/format/index.js';
-
-/** Reads a system object with its modification time; undefined if it does not exist. */
-export type ReadSystemObject = (
-  path: string,
-) => Promise<{ readonly bytes: Uint8Array; readonly modTimeNs: bigint } | undefined>;
+import type { SystemObjects } from '../system-objects.js';
 
 const FILES: readonly (readonly [file: string, document: BucketDocumentName])[] = [
   ['policy.json', 'PolicyConfigJSON'],
@@ -35,7 +31,7 @@ const LOCK_FILE = 'object-lock-enabled.json';
 export async function withOldFiles(
   bucket: string,
   metadata: BucketMetadata | undefined,
-  read: ReadSystemObject,
+  read: SystemObjects['readDated'],
 ): Promise<BucketMetadata | undefined> {
   if (metadata !== undefined && metadata.createdNs !== ZERO_TIME_NS) return metadata;
   const documents = new Map<BucketDocumentName, BucketDocument>(metadata?.documents);

@@ -7,7 +7,7 @@ import {
   SYSTEM_VOLUME,
   type XlVersionEntry,
 } from '../../../shared/format/index.js';
-import { REDUCED_REDUNDANCY } from '../write/shape.js';
+import { REDUCED_REDUNDANCY } from '../commit/shape.js';
 import { driveState, type MetaResponse } from './object-state.js';
 import type { HealSubject, Survey, SurveyedVersion } from './survey.js';
 import type { HealDrive, HealItem, HealOutcome } from './types.js';

@@ -7,9 +7,9 @@ import { keepingLock, rejectIfReplacingLocked } from '../locks.js';
 import { objectInfo } from '../object-info.js';
 import type { FoundVersion } from '../read/read-version.js';
 import type { ObjectInfo } from '../types.js';
-import { writeOnlyCopy } from '../write/only-copy.js';
-import { StagedCopy, type VersionMetadata } from './staged-copy.js';
-import { isSameVersion, overwrittenError, type VersionSource } from './version-source.js';
+import { writeOnlyCopy } from './only-copy.js';
+import { StagedCopy, type VersionMetadata } from '../transfer/staged-copy.js';
+import { isSameVersion, overwrittenError, type VersionSource } from '../transfer/version-source.js';
 
 export interface ImportOptions {
   readonly signal?: AbortSignal | undefined;

@@ -4,12 +4,12 @@ import { describe, expect, it } from 'vitest';
 
 import { silentLog, StorageError } from '../../../../src/shared/base/index.js';
 import type { Drive } from '../../../../src/engine/drive/index.js';
-import { DriveQueues } from '../../../../src/engine/store/write/drive-queues.js';
+import { DriveQueues } from '../../../../src/engine/store/encode/drive-queues.js';
 import {
   runTransaction,
   type TransactionRequest,
   type TransactionResult,
-} from '../../../../src/engine/store/write/transaction.js';
+} from '../../../../src/engine/store/commit/transaction.js';
 import { objectEntry, scriptedSet, uuid, type ScriptedDrive } from '../../../support/doubles/scripted-drive.js';
 
 const PUT = { kind: 'put', entry: objectEntry(5) } as const;

@@ -10,9 +10,9 @@ import {
   withRevision,
   type XlVersionEntry,
 } from '../../../../src/shared/format/index.js';
-import { completeInterrupted, decideOutcome, isStillNext } from '../../../../src/engine/store/write/interrupted.js';
-import { recover } from '../../../../src/engine/store/write/recovery.js';
-import { revisionSteps } from '../../../../src/engine/store/write/revisions.js';
+import { completeInterrupted, decideOutcome, isStillNext } from '../../../../src/engine/store/read/interrupted.js';
+import { recover } from '../../../../src/engine/store/commit/recovery.js';
+import { revisionSteps } from '../../../../src/engine/store/commit/revisions.js';
 import {
   freeEntry,
   objectEntry,

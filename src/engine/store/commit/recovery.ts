@@ -12,7 +12,7 @@ import { allSets, type ErasureSet, type LockHandle } from '../../cluster/index.j
 import type { Drive, ListStagedOptions } from '../../drive/index.js';
 import { withLock, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
-import { decideOutcome, isStillNext, type Leftover, type Leftovers } from './interrupted.js';
+import { decideOutcome, isStillNext, type Leftover, type Leftovers } from '../read/interrupted.js';
 
 export interface RecoveryReport {
   /** Transactions carried to their end. */

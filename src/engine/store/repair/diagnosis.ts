@@ -3,10 +3,10 @@ import { isStorageError } from '../../../shared/base/index.js';
 import { isHidden, SYSTEM_VOLUME, type XlVersionEntry } from '../../../shared/format/index.js';
 import { deleteQuorum, halfOf, majorityOf, setFor, writeQuorum, type ErasureSet } from '../../cluster/index.js';
 import { inUse, withLock } from '../context.js';
-import { unrecoverableReason } from '../heal/classify.js';
-import { storedAs } from '../heal/heal-items.js';
-import { entryOf, type MetaResponse } from '../heal/object-state.js';
-import { survey, type HealSubject, type Survey } from '../heal/survey.js';
+import { unrecoverableReason } from './classify.js';
+import { storedAs } from './heal-items.js';
+import { entryOf, type MetaResponse } from './object-state.js';
+import { survey, type HealSubject, type Survey } from './survey.js';
 import { onEachDrive } from '../outcomes.js';
 import { identityOf } from '../same-version.js';
 

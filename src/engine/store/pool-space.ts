@@ -1,8 +1,8 @@
 /** Measures the set that a pool has for a key, for the choice of a pool. */
-import { dependsOnLateDrives, halfOf, setFor, type Pool, type PoolSpace } from '../../cluster/index.js';
-import type { Drive, DriveInfo } from '../../drive/index.js';
-import { SHORT_GRACE, gather, offlineError, outcomeOf } from '../outcomes.js';
-import type { DriveQueues } from '../write/drive-queues.js';
+import { dependsOnLateDrives, halfOf, setFor, type Pool, type PoolSpace } from '../cluster/index.js';
+import type { Drive, DriveInfo } from '../drive/index.js';
+import { SHORT_GRACE, gather, offlineError, outcomeOf } from './outcomes.js';
+import type { DriveQueues } from './encode/drive-queues.js';
 
 interface SpaceQuery extends Pick<PoolSpace, 'needsEveryDrive'> {
   readonly path: string;

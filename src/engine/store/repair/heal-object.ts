@@ -6,7 +6,7 @@ import { orUndefined } from '../../../shared/base/index.js';
 import { withCurrentDrives, type LockHandle } from '../../cluster/index.js';
 import { isHidden, type XlVersionEntry } from '../../../shared/format/index.js';
 import { withLock } from '../context.js';
-import { hasUnreadable } from '../losses/diagnosis.js';
+import { hasUnreadable } from './diagnosis.js';
 import { healVersionOnDrives } from './heal-version.js';
 import { REMNANT, healRemnants, remnantsOf, rewriteDamaged } from './damaged-metadata.js';
 import { healItems, type VersionResult } from './heal-items.js';

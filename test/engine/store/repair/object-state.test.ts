@@ -2,15 +2,15 @@
 import { expect, it } from 'vitest';
 
 import { entryShardIndex, type XlVersionEntry } from '../../../../src/shared/format/index.js';
-import { classifyVersion } from '../../../../src/engine/store/heal/classify.js';
-import { changeFor, inlineStreams } from '../../../../src/engine/store/heal/heal-version.js';
+import { classifyVersion } from '../../../../src/engine/store/repair/classify.js';
+import { changeFor, inlineStreams } from '../../../../src/engine/store/repair/heal-version.js';
 import {
   partShapes,
   stateOfSizes,
   versionStates,
   type MetaResponse,
-} from '../../../../src/engine/store/heal/object-state.js';
-import type { AgreedState, SurveyedVersion } from '../../../../src/engine/store/heal/survey.js';
+} from '../../../../src/engine/store/repair/object-state.js';
+import type { AgreedState, SurveyedVersion } from '../../../../src/engine/store/repair/survey.js';
 import {
   erasureOf,
   freeEntry,

@@ -15,7 +15,7 @@ import {
 } from '../../../shared/format/index.js';
 import type { LockHandle } from '../../cluster/index.js';
 import { objectRef, withLock, type ObjectRef, type StoreContext } from '../context.js';
-import { findSuccessor, healParts, isOldUpload, successorDirectory } from '../multipart/resume.js';
+import { findSuccessor, healParts, isOldUpload, successorDirectory } from './resume.js';
 import {
   UPLOAD_TARGET_KEY,
   findUploadIn,
@@ -26,8 +26,8 @@ import {
   uploadLock,
   writeUploadRecord,
   type Upload,
-} from '../multipart/upload.js';
-import { shapeFor } from '../write/shape.js';
+} from './upload.js';
+import { shapeFor } from '../commit/shape.js';
 import { determinesSet } from './move-upload.js';
 
 type Location = Pick<Upload, 'set' | 'directory'>;

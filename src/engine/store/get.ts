@@ -1,20 +1,20 @@
 /** GetObject and HeadObject: the version that the drives agree on, and its bytes. */
-import { StorageError } from '../../../shared/base/index.js';
-import type { ErasureSet } from '../../cluster/index.js';
-import { LEGACY_DATA_DIR, tierOf, type ObjectVersion } from '../../../shared/format/index.js';
-import { locate, objectRef, requireLocated, type ObjectRef, type StoreContext } from '../context.js';
-import { objectInfo } from '../object-info.js';
-import { notFoundError } from '../quorum.js';
-import { identityOf } from '../same-version.js';
-import type { ByteRange, ObjectInfo, OpenedObject, OpenOptions } from '../types.js';
-import { checkRange } from './block-plan.js';
-import type { StoredVersion } from './drive-shard.js';
-import { storedVersionOf } from './identify-shards.js';
-import { decodeInline } from './inline-reader.js';
-import type { FoundVersion } from './read-version.js';
-import { StripeReader } from './stripe-reader.js';
-import { tierReader } from './tier-reader.js';
-import { lostCopyError, describeTier } from './tiers.js';
+import { StorageError } from '../../shared/base/index.js';
+import type { ErasureSet } from '../cluster/index.js';
+import { LEGACY_DATA_DIR, tierOf, type ObjectVersion } from '../../shared/format/index.js';
+import { locate, objectRef, requireLocated, type ObjectRef, type StoreContext } from './context.js';
+import { objectInfo } from './object-info.js';
+import { notFoundError } from './quorum.js';
+import { identityOf } from './same-version.js';
+import type { ByteRange, ObjectInfo, OpenedObject, OpenOptions } from './types.js';
+import { checkRange } from './read/block-plan.js';
+import type { StoredVersion } from './read/drive-shard.js';
+import { storedVersionOf } from './read/identify-shards.js';
+import { decodeInline } from './read/inline-reader.js';
+import type { FoundVersion } from './read/read-version.js';
+import { StripeReader } from './read/stripe-reader.js';
+import { tierReader } from './read/tier-reader.js';
+import { lostCopyError, describeTier } from './read/tiers.js';
 
 /** The most attempts to open a version that is being overwritten concurrently. */
 const OPEN_TRIES_MAX = 50;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 
 import type { ErasureSet } from '../../../../src/engine/cluster/index.js';
-import { HealQueue, type HealPriority } from '../../../../src/engine/store/heal/heal-queue.js';
+import { HealQueue, type HealPriority } from '../../../../src/engine/store/repair/heal-queue.js';
 
 const SET = {} as ErasureSet;
 

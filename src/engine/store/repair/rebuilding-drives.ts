@@ -2,7 +2,7 @@
 import { isStorageError, StorageError, withLimit } from '../../../shared/base/index.js';
 import { allSets, type ErasureSet } from '../../cluster/index.js';
 import { inUse, type StoreContext } from '../context.js';
-import { healBucket } from '../heal/heal-bucket.js';
+import { healBucket } from './heal-bucket.js';
 import { LONG_GRACE } from '../outcomes.js';
 
 export function hasRebuildingDrive(set: ErasureSet): boolean {

@@ -13,16 +13,15 @@ import {
   type ObjectVersion,
 } from '../../../shared/format/index.js';
 import { withLock, type StoreContext } from '../context.js';
-import { readParts, type AgreedPart } from '../multipart/part-metas.js';
-import { findUploadIn, uploadInfoOf, uploadLock, type Upload } from '../multipart/upload.js';
+import { readParts, type AgreedPart } from './part-metas.js';
+import { findUploadIn, uploadInfoOf, uploadLock, type Upload } from './upload.js';
 import { outcomeOf } from '../outcomes.js';
-import { storedPart } from '../transfer/copy-part.js';
-import { failureReason } from './heal-items.js';
-import { healObject } from './heal-object.js';
-import type { ObjectHealOptions } from './heal-options.js';
-import type { MissedObject } from './journal.js';
-import { rebuildParts } from './rebuild.js';
-import type { HealDrive, HealItem } from './types.js';
+import { storedPart } from '../read/stored-part.js';
+import { failureReason } from '../repair/heal-items.js';
+import { healObject } from '../repair/heal-object.js';
+import type { ObjectHealOptions } from '../repair/heal-options.js';
+import { rebuildParts } from '../repair/rebuild.js';
+import type { HealDrive, HealItem, MissedObject } from '../repair/types.js';
 
 type UploadHealOptions = Pick<ObjectHealOptions, 'isDryRun' | 'signal'>;
 

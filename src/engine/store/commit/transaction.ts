@@ -8,7 +8,7 @@ import type { Drive, StageResult, VersionChange } from '../../drive/index.js';
 import { parseXlMeta } from '../../../shared/format/index.js';
 import { SHORT_GRACE, gather, outcomeOf } from '../outcomes.js';
 import { requireWriteQuorum, type Named, type Outcome } from '../quorum.js';
-import type { DriveQueues } from './drive-queues.js';
+import type { DriveQueues } from '../encode/drive-queues.js';
 import { stageOver } from './stage-over.js';
 
 /** A drive's change, or the reason to skip the drive (for example, its shards could not be written). */

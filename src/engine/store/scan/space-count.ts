@@ -14,7 +14,7 @@ import {
 import { StorageError } from '../../../shared/base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
-import type { storedAs } from '../heal/heal-items.js';
+import type { storedAs } from '../repair/heal-items.js';
 
 export const tallySchema: StoredSchema<SpaceTally> = (v) =>
   v.recordOf(v.openFields({ bytes: v.number(), inodes: v.number() }));

@@ -1,0 +1,97 @@
+/** The options and results of healing one object or bucket. The admin API defines their wire format. */
+import type { StorageErrorCode } from '../../../shared/base/index.js';
+import type { ErasureSet } from '../../cluster/index.js';
+import type { ChangedName } from '../../drive/index.js';
+
+/**
+ * `normal` checks metadata, and the existence and size of part files. `deep` checks every bitrot hash. `parity` also
+ * compares every stripe with its parity, the only way to detect a shard with a valid hash from another write; `deep`
+ * does that for multipart objects.
+ */
+export type HealScan = 'normal' | 'deep' | 'parity';
+
+export interface HealOptions {
+  /** Heals everything in a bucket or directory; if nothing is named exactly as the prefix, every key with it. */
+  readonly recursive: boolean;
+  /** Reports what would be done, and changes nothing. */
+  readonly isDryRun: boolean;
+  readonly scan: HealScan;
+  /** Quarantines dangling versions immediately, without the second check of background heals. */
+  readonly remove: boolean;
+  /** Ends the iteration with an `aborted` StorageError, between two items. */
+  readonly signal?: AbortSignal;
+}
+
+/**
+ * `missing`: the drive lacks the version. `outdated`: its state of the version differs from the quorum's. `corrupt`:
+ * its copy is damaged. `offline`: it is unreachable. `unknown`: its response was inconclusive.
+ */
+export type HealDriveState = 'ok' | 'offline' | 'missing' | 'corrupt' | 'outdated' | 'unknown';
+
+export interface HealDrive {
+  readonly poolIndex: number;
+  readonly setIndex: number;
+  readonly slot: number;
+  readonly endpoint: string;
+  /** UUID; empty where the slot has no drive. */
+  readonly driveId: string;
+  readonly before: HealDriveState;
+  /** As `before` where nothing was done. */
+  readonly after: HealDriveState;
+  /** Why an attempt to heal the drive failed. */
+  readonly reason?: string;
+  /** The kind of that failure. */
+  readonly code?: StorageErrorCode;
+}
+
+/**
+ * `ok`: nothing to do. `healable`: it would have been healed, but this is a dry run. `healed`: every online drive has
+ * it now. `failed`: see `reason`. `skipped`: not checked (deleted). `dangling`: too
+ * few drives have it; it awaits the second check or offline drives. `quarantined`: it was moved to the quarantine.
+ */
+export type HealOutcome = 'ok' | 'healable' | 'healed' | 'failed' | 'skipped' | 'dangling' | 'quarantined';
+
+export interface HealItem {
+  /** `metadata`: an object of the server's own, below `.minio.sys`. */
+  readonly type: 'metadata' | 'bucket' | 'object';
+  readonly bucket: string;
+  /** Empty for a bucket. */
+  readonly object: string;
+  /** Empty for a bucket; `null` for a version written without versioning. */
+  readonly versionId: string;
+  readonly isDeleteMarker: boolean;
+  /** A free version only tells MinIO to delete data from a tier; it is not a version of the object. */
+  readonly isFreeVersion?: boolean;
+  /** The object's size; 0 for other items. */
+  readonly size: number;
+  /** 0 for a bucket, or if unknown. */
+  readonly dataShards: number;
+  readonly parityShards: number;
+  /** Its owner chose the storage class REDUCED_REDUNDANCY. */
+  readonly isReduced?: boolean;
+  /** No heal can bring it back, and it is or was on the list of lost versions. */
+  readonly isLost?: boolean;
+  /** It has left that list, because it was restored or its loss was acknowledged. */
+  readonly isAccepted?: boolean;
+  /** It is unreadable, and whether it is lost depends on offline drives or on an interrupted write. */
+  readonly isUndecided?: boolean;
+  /** By slot; for a bucket, the drives of all sets. */
+  readonly drives: readonly HealDrive[];
+  readonly outcome: HealOutcome;
+  /** A sentence; empty for `ok`, and for `healed` unless something was removed. */
+  readonly reason: string;
+}
+
+/** An object that a heal could not heal. */
+export interface HealFailure {
+  readonly bucket: string;
+  readonly object: string;
+  readonly versionId: string;
+  readonly reason: string;
+}
+
+export interface MissedObject extends ChangedName {
+  readonly set: ErasureSet;
+  /** Drives that missed a change and are back online. */
+  readonly slots: ReadonlySet<number>;
+}
