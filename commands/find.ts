@@ -3,6 +3,7 @@ import { resolve } from '../src/shared/platform/index.js';
 import { Flags } from '@oclif/core';
 import { parseSize, UsageError } from '../src/shared/base/index.js';
 import {
+  isFolderObject,
   kindOf,
   list,
   loadEvents,
@@ -152,12 +153,14 @@ export default class Find extends ObjectCommand<typeof Find> {
       location.kind === 'remote' && location.key !== '' && !isFile && !location.key.endsWith('/')
         ? { ...location, key: `${location.key}/` }
         : location;
+    const hasAge = this.flags['older-than'] !== undefined || this.flags['newer-than'] !== undefined;
+    const dated = hasAge && location.kind === 'local' ? (await loadFind()).makeDating() : undefined;
     let last = '';
-    for await (const entry of this.#entries(inside, filter)) {
+    for await (const entry of this.#entries(inside, filter, hasAge || (hasObjectFilter && exec !== undefined))) {
       // An object whose key ends with a slash keeps it; without it, the path would name another object.
       const full = isFile ? top : `${top}/${entry.type === 'folder' ? entry.name.replace(/\/$/, '') : entry.name}`;
       if (isFile && entry.name !== posix.basename(top)) break;
-      if (entry.isDeleteMarker === true || !fits(full, entry)) continue;
+      if (entry.isDeleteMarker === true || !fits(full, (await dated?.(entry)) ?? entry)) continue;
       const key = maxdepth === undefined ? full : cut(full, top, maxdepth);
       // A command on a prefix also affects the objects in it that do not match.
       if (key !== full && exec !== undefined && (hasObjectFilter || !fits(key, entry))) continue;
@@ -167,9 +170,9 @@ export default class Find extends ObjectCommand<typeof Find> {
     }
   }
 
-  async *#entries(location: Location, filter: Selection | undefined): AsyncGenerator<Listed> {
+  async *#entries(location: Location, filter: Selection | undefined, omitsFolders: boolean): AsyncGenerator<Listed> {
     const { signal, flags } = this;
-    yield* list(location, {
+    const listed = list(location, {
       isRecursive: true,
       withVersions: flags.versions,
       withFolders: true,
@@ -178,11 +181,12 @@ export default class Find extends ObjectCommand<typeof Find> {
       filter,
       signal,
     });
+    yield* omitsFolders ? (await loadFind()).withoutFilledFolders(listed, filter === undefined) : listed;
     if (!flags.watch) return;
     this.flushOutput();
     const { newEntries } = await loadEvents();
     for await (const entry of newEntries(location, signal, (message, reason) => this.itemFailed(message, reason))) {
-      if (filter?.selects(entry.name) !== false) yield entry;
+      if (filter?.selects(entry.name) !== false && !(omitsFolders && isFolderObject(entry))) yield entry;
       this.flushOutput();
     }
   }

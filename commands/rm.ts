@@ -19,6 +19,7 @@ import {
   targetArguments,
   TransferCommand,
   walkFlags,
+  withPrefixCommand,
 } from '../src/cli/framework/index.js';
 
 const IRREVERSIBLE =
@@ -145,7 +146,8 @@ export default class Rm extends TransferCommand<typeof Rm> {
     } catch (error) {
       this.signal.throwIfAborted();
       totals.failedCount += 1;
-      this.itemFailed(`Failed to remove \`${location.text}\`${isMany ? ' recursively' : ''}.`, error);
+      const cause = withPrefixCommand(error, this.words, { ...this.commandLine, args: [] });
+      this.itemFailed(`Failed to remove \`${location.text}\`${isMany ? ' recursively' : ''}.`, cause);
     }
   }
 

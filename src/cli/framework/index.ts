@@ -61,6 +61,7 @@ export * from './buckets/retention.js';
 export * from './buckets/versioning.js';
 export { dueObject, dueText, ruleFlags, ruleTables, ruleOptions } from './buckets/lifecycle.js';
 export { perfCells, PERF_COLUMNS, perfRowJson } from './objects/perf.js';
+export { withPrefixCommand } from './objects/prefix-hint.js';
 export { transferLine } from './objects/transfer.js';
 export { ageFlags, bulkFlags, copyFlags, TransferCommand, writeFlags } from './objects/transfer-command.js';
 export { taggableArgument, TagCommand, tagFlags } from './objects/tag-command.js';

@@ -6,7 +6,7 @@
 export { defaultConfigDir } from './session/alias-config.js';
 export { contentsOf, emptyBucket, isBucketEmpty, removeEmptiedBucket } from './buckets/empty-bucket.js';
 export { FirstLines } from './objects/first-lines.js';
-export { kindOf, list, type Listed, type ListingOptions } from './objects/list.js';
+export { isFolderObject, kindOf, list, type Listed, type ListingOptions } from './objects/list.js';
 export { chooseVersion } from './objects/choose-version.js';
 export type { LocationUse } from './session/location-guard.js';
 export { Session } from './session/session.js';
@@ -33,7 +33,7 @@ export const loadFilters = () => import('./filter/index.js');
 export { selectionBelow, type NamePatterns, type Selection } from './filter/name-filter.js';
 export type { SelectionUse } from './filter/selection.js';
 export type { NameList } from './filter/name-list.js';
-export { relativeName } from './transfer/location.js';
+export { PrefixOnlyError, relativeName } from './transfer/location.js';
 /** Modules that only one command needs. */
 export const loadDiskUsage = () => import('./objects/disk-usage.js');
 export const loadFolderSizes = () => import('./objects/folder-sizes.js');

@@ -38,7 +38,7 @@ export class Directory {
   names(): string[] {
     return fs
       .readdirSync(this.root, { recursive: true, withFileTypes: true })
-      .filter((entry) => !entry.isDirectory())
+      .filter((entry) => !entry.isDirectory() && !entry.parentPath.endsWith('/.mts-metadata/.mts-backup'))
       .map((entry) => relative(this.root, join(entry.parentPath, entry.name)));
   }
 

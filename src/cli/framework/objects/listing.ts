@@ -8,9 +8,13 @@ import { formatJsonTime, formatTime } from '../output/time.js';
 /** Prefixes have no modification time; like mc, show the current time. */
 const timeOf = (entry: Listed): Date => entry.modifiedAt ?? new Date();
 
+/** As in mc, an object whose key ends with a slash is shown as a folder, and that of the listed prefix as `/`. */
+const nameOf = (entry: Listed): string => entry.name || '/';
+const typeOf = (entry: Listed): Listed['type'] => (nameOf(entry).endsWith('/') ? 'folder' : entry.type);
+
 /** `[2026-11-22 18:55:35 UTC] 2.9KiB STANDARD b.bin`; with versions also the id and `v3 PUT`. */
 export function listingLine(entry: Listed, paint: Palette, clock = formatTime): string {
-  const name = entry.type === 'folder' ? paint.folder(printable(entry.name)) : printable(entry.name);
+  const name = typeOf(entry) === 'folder' ? paint.folder(printable(nameOf(entry))) : printable(entry.name);
   const time = paint.time(`[${clock(timeOf(entry))}]`);
   const size = paint.size(formatListingSize(entry.sizeBytes));
   const storageClass = entry.storageClass === '' ? '' : ` ${paint.storageClass(entry.storageClass)}`;
@@ -27,10 +31,10 @@ function versionColumns(entry: Listed, paint: Palette): string {
 export function listingObject(entry: Listed, url: string): object {
   return {
     status: 'success',
-    type: entry.type,
+    type: typeOf(entry),
     lastModified: formatJsonTime(timeOf(entry)),
     size: entry.sizeBytes,
-    key: entry.name,
+    key: nameOf(entry),
     etag: entry.etag,
     url,
     ...(entry.versionId === undefined ? {} : { versionId: entry.versionId }),

@@ -24,6 +24,7 @@ import { ProgressCommand, statsFlags } from '../progress/progress-command.js';
 import { encryptionFlags, encryptionFrom } from './encryption-flags.js';
 import { Failure } from '../command/failure.js';
 import { dryRunFlags, filterFlags, sizeFlags, treeFlags, walkFlags } from './object-flags.js';
+import { withPrefixCommand } from './prefix-hint.js';
 import { transferLine, transferTable, transferTotalsJson } from './transfer.js';
 
 /** The lines of this period are written together. */
@@ -262,7 +263,8 @@ export abstract class TransferCommand<T extends typeof Command> extends Progress
       await this.untilDone(copies.run(options, context, listener, totals));
     } catch (error) {
       if (error instanceof ServerUnreachable) throw error;
-      throw new Failure('Unable to prepare URL for copying.', error);
+      const line = { ...this.commandLine, args: [target.text] };
+      throw new Failure('Unable to prepare URL for copying.', withPrefixCommand(error, this.words, line));
     }
     if (!isDataOnStdout) this.printTotals(totals, startMs);
   }

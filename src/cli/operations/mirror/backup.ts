@@ -5,8 +5,8 @@
 import { lstat, unlink } from 'node:fs/promises';
 import { errorMessage, isErrno, UsageError } from '../../../shared/base/index.js';
 import { ConnectionError, isS3Error } from '../../../shared/client/index.js';
-import { rename } from '../../../shared/platform/index.js';
-import { markBackupDirectory } from '../transfer/backup-times.js';
+import { join, rename } from '../../../shared/platform/index.js';
+import { recordBackup } from '../objects/backup-times.js';
 import type { TransferContext } from '../transfer/context.js';
 import { copyItem } from '../transfer/copy-item.js';
 import type { CopyItem } from '../transfer/copy-plan.js';
@@ -44,7 +44,6 @@ export async function checkBackupDir(source: Location, target: Location, options
 
 export class Backup {
   readonly tree: TreeCopy;
-  #marking: Promise<void> | undefined;
 
   constructor(
     private readonly target: Location,
@@ -118,7 +117,7 @@ export class Backup {
     if (item.target.kind === 'remote') return void (await copy());
     const path = pathOf(item.target);
     await item.place?.tree.prepare(item.place.name);
-    await (this.#marking ??= markBackupDirectory(this.directory.text));
+    await recordBackup(this.directory.text, path.slice(join(pathOf(this.directory), '/').length), item.modifiedMs);
     const earlier = await lstat(path).catch(() => undefined);
     // A move onto a link to its own source is refused, and a rename between two hard links does nothing.
     if (earlier?.isSymbolicLink() === true || (earlier?.isFile() === true && earlier.nlink > 1)) await unlink(path);

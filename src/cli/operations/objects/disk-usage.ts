@@ -1,5 +1,5 @@
 /** Sums of sizes per folder, from one recursive listing in key order. */
-import type { Listed } from './list.js';
+import { isFolderObject, type Listed } from './list.js';
 
 export interface Usage {
   /** Folder relative to where the listing began, without a final slash; empty for the top. */
@@ -20,7 +20,8 @@ interface Open {
  */
 export async function* sumFolders(entries: AsyncIterable<Listed>, depthMax: number): AsyncGenerator<Usage> {
   const open: Open[] = [{ path: '', sizeBytes: 0, count: 0 }];
-  for await (const { name, sizeBytes } of entries) {
+  for await (const entry of entries) {
+    const { name, sizeBytes } = entry;
     const folders = name.split('/').slice(0, -1);
     const path = folders.slice(0, Number.isFinite(depthMax) ? depthMax - 1 : undefined).join('/');
     while (open.length > 1 && !isWithin(path, open.at(-1)?.path ?? '')) yield close(open);
@@ -28,7 +29,7 @@ export async function* sumFolders(entries: AsyncIterable<Listed>, depthMax: numb
       open.push({ path: path.split('/').slice(0, depth).join('/'), sizeBytes: 0, count: 0 });
     }
     const innermost = open.at(-1);
-    if (innermost !== undefined) {
+    if (innermost !== undefined && !isFolderObject(entry)) {
       innermost.sizeBytes += sizeBytes;
       innermost.count += 1;
     }

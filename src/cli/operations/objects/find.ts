@@ -1,9 +1,11 @@
 /** `find`: filters listing entries and formats the matches. */
 import { spawn } from 'node:child_process';
 import { UsageError } from '../../../shared/base/index.js';
+import { isS3Error } from '../../../shared/client/index.js';
 import { IS_WINDOWS } from '../../../shared/platform/index.js';
+import { BackupTimes } from './backup-times.js';
 import { compileRegex, makePathTest, type PathPatterns, type SearchRoot } from './find-patterns.js';
-import type { Listed } from './list.js';
+import { isFolderObject, type Listed } from './list.js';
 import type { RemoteLocation } from '../transfer/location.js';
 
 /** Concurrent metadata requests. */
@@ -34,8 +36,37 @@ export function makeFilter(filter: FindFilter, root: SearchRoot): (key: string, 
     if (!matchesPath(key)) return false;
     if (largerThan !== undefined && entry.sizeBytes <= largerThan) return false;
     if (smallerThan !== undefined && entry.sizeBytes >= smallerThan) return false;
-    return !(before !== undefined && changedAt >= before) && !(after !== undefined && changedAt <= after);
+    return (before === undefined || changedAt < before) && (after === undefined || changedAt > after);
   };
+}
+
+/** Returns the function that gives a local entry in a backup directory the time of its backup, as in `rm`. */
+export function makeDating(): (entry: Listed) => Promise<Listed> {
+  const times = new BackupTimes();
+  return async (entry) => {
+    const path = entry.type === 'folder' ? `${entry.key}/` : entry.key;
+    // No age selects an entry whose time cannot be read.
+    const timeMs = await times.of(path, entry.modifiedAt?.getTime() ?? 0).catch(() => NaN);
+    return { ...entry, modifiedAt: new Date(timeMs) };
+  };
+}
+
+/**
+ * Omits the folder objects that have contents, about which their own age or size says nothing.
+ * @param isComplete false if a filter may have removed the contents from `entries`
+ */
+export async function* withoutFilledFolders(
+  entries: AsyncIterable<Listed>,
+  isComplete: boolean,
+): AsyncGenerator<Listed> {
+  let folder: Listed | undefined;
+  for await (const entry of entries) {
+    if (folder !== undefined && !entry.name.startsWith(folder.name)) yield folder;
+    const isFolder = entry.bucket !== '' && isFolderObject(entry);
+    folder = isFolder && isComplete ? entry : undefined;
+    if (!isFolder) yield entry;
+  }
+  if (folder !== undefined) yield folder;
 }
 
 /** A key and a test of its value, which is undefined if the key is absent. */
@@ -71,7 +102,11 @@ export async function* withDetails(
     // HEAD omits the count on some services, and for callers who may not read tags. That must not pass as "no tags".
     const isUntagged =
       head.headers['x-amz-tagging-count'] === undefined && !wanted.tags.some(([, test]) => test(undefined));
-    const tags = isUntagged ? {} : await location.s3.tagsOf(bucket, key, versionId);
+    const unlessTested = (error: unknown): Record<string, string> => {
+      if (wanted.tags.length > 0 || !isS3Error(error, 'AccessDenied')) throw error;
+      return {};
+    };
+    const tags = isUntagged ? {} : await location.s3.tagsOf(bucket, key, versionId).catch(unlessTested);
     return { ...item, metadata: shownMetadata(head.headers), tags };
   };
   const select = async (batch: readonly Found[]): Promise<Found[]> =>

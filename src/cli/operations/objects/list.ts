@@ -8,7 +8,7 @@ import { basename, dirname, join, resolve } from '../../../shared/platform/index
 import { isErrno } from '../../../shared/base/index.js';
 import { isS3Error, type Marker, type Page, type S3, type VersionEntry } from '../../../shared/client/index.js';
 import type { Selection } from '../filter/name-filter.js';
-import type { Location, RemoteLocation } from '../transfer/location.js';
+import { METADATA_DIRECTORY, type Location, type RemoteLocation } from '../transfer/location.js';
 import { pagesAhead } from './pages-ahead.js';
 
 export interface Listed {
@@ -30,6 +30,10 @@ export interface Listed {
   /** Counts the versions of a key from 1, the oldest. */
   readonly versionOrdinal: number;
 }
+
+/** True for the empty object `NAME/`, which stands for a directory and holds its attributes. */
+export const isFolderObject = ({ key, sizeBytes }: Pick<Listed, 'key' | 'sizeBytes'>): boolean =>
+  key.endsWith('/') && sizeBytes === 0;
 
 export interface ListingOptions {
   /** All levels; without it folders are entries of their own. */
@@ -118,7 +122,7 @@ async function* listBucket(
   } else {
     for await (const page of pagesAhead((marker) => s3.listObjects(bucket, { ...common, marker }))) {
       for (const object of page.entries) {
-        const type = !isRecursive && object.key.endsWith('/') && object.sizeBytes === 0 ? 'folder' : 'file';
+        const type = !isRecursive && isFolderObject(object) ? 'folder' : 'file';
         yield { ...object, bucket, name: nameOf(object.key), type, versionOrdinal: 1 };
       }
       yield* folders(page);
@@ -203,7 +207,7 @@ async function* listFolder(
   });
   for (const name of names) {
     options.signal?.throwIfAborted();
-    if (!name.startsWith(startsWith)) continue;
+    if (!name.startsWith(startsWith) || name === `${METADATA_DIRECTORY}/`) continue;
     if (name.endsWith('/') && options.filter?.skipsDirectory(above + name) === true) continue;
     const full = join(path, name.replace(/\/$/, ''));
     const stats = await fs.promises.stat(full).catch((error: unknown) => {

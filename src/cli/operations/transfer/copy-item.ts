@@ -63,7 +63,12 @@ export async function copyItem(
   const held: { stream?: StreamSink } = {};
   const write = async (source: Opened): Promise<Evidence> => {
     const { target, place, origin } = item;
-    const own = { ...options, onBytes, requiresDigest: options.isMove && isUnprotected(source) };
+    const onUnreadableTags = (): void => {
+      const reason = 'reading them requires s3:GetObjectTagging, or s3:GetObjectVersionTagging for a version';
+      if (options.isMove) throw new UsageError(`A move would lose the tags, because ${reason}.`);
+      context.onLoss('tags', locationName(target), reason);
+    };
+    const own = { ...options, onBytes, onUnreadableTags, requiresDigest: options.isMove && isUnprotected(source) };
     if (target.kind === 'remote')
       return copyToObject(source, objectAt(target), { ...own, origin, isOnOneServer: isOnOneServer(item) }, context);
     if (isFolderName(target)) return transfer(source, new DirectorySink(target.text), context, own);

@@ -17,7 +17,7 @@ import {
   LINK_SUFFIX,
   locationName,
   namedKeys,
-  prefixOnlyError,
+  PrefixOnlyError,
   refuseOtherKey,
   relativeName,
   remoteAt,
@@ -309,7 +309,7 @@ async function* planPrefix(
     if (item.sizeBytes !== 0 || item.target.kind === 'local' || item.target.key !== '' || !key.endsWith('/'))
       yield item;
   }
-  if (count === 0 && other !== undefined) throw prefixOnlyError(source, other);
+  if (count === 0 && other !== undefined) throw new PrefixOnlyError(source, other);
   if (count === 0 && options.beforeMs === undefined && options.afterMs === undefined) {
     throw new UsageError(`Object does not exist: nothing is stored under \`${sourceName(source)}\``);
   }

@@ -30,6 +30,9 @@ export type Location = LocalLocation | RemoteLocation;
 /** As in rclone, a symbolic link is stored as an object with this suffix, whose content is the link's destination. */
 export const LINK_SUFFIX = '.rclonelink';
 
+/** The bookkeeping of a local directory, which listings and copies leave out. */
+export const METADATA_DIRECTORY = '.mts-metadata';
+
 export const hasLinkSuffix = (name: string): boolean =>
   name.endsWith(LINK_SUFFIX) && !/(?:^|\/)\.{1,3}rclonelink$/.test(name);
 export const withoutLinkSuffix = (name: string): string =>
@@ -134,12 +137,19 @@ export async function isObject({ s3, bucket, key }: RemoteLocation, signal: Abor
 }
 
 /** The error for a name that does not exist but is a prefix of other keys. */
-export const prefixOnlyError = (location: RemoteLocation, example: string): UsageError =>
-  new UsageError(
-    `\`${locationName(location)}\` does not exist; longer names with the same prefix, such as \`${example}\`, do not ` +
-      'match.',
-    `To select them, specify \`${locationName(location).replace(/[^/]*$/, '')}\` with --include '${baseName(location)}*'.`,
-  );
+export class PrefixOnlyError extends UsageError {
+  readonly parent: string;
+  readonly start: string;
+
+  constructor(location: RemoteLocation, example: string) {
+    const [parent, start] = [locationName(location).replace(/[^/]*$/, ''), baseName(location)];
+    super(
+      `\`${parent}${start}\` does not exist; longer names with the same prefix, such as \`${example}\`, do not match.`,
+      `To select them, specify \`${parent}\` with a filter for the names that start with \`${start}\`.`,
+    );
+    [this.parent, this.start] = [parent, start];
+  }
+}
 
 /** True when at least one key starts with `prefix`. A missing bucket has none. */
 export async function hasPrefix(location: RemoteLocation, prefix: string, signal: AbortSignal): Promise<boolean> {

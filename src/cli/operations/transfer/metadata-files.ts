@@ -1,14 +1,16 @@
 /** `--metadata-files`: the headers and tags of the object behind `DIR/NAME` are kept as JSON in `DIR/.mts-metadata/NAME`. */
-import { readFile, rm, rmdir } from 'node:fs/promises';
-import { decodeText, errorMessage, isErrno, UsageError } from '../../../shared/base/index.js';
+import { readdir, readFile, rm, rmdir } from 'node:fs/promises';
+import { decodeText, errorMessage, UsageError } from '../../../shared/base/index.js';
 import { encodeTags, isDescriptive, type VersionDescription } from '../../../shared/client/index.js';
 import { basename, dirname, join, syncPath } from '../../../shared/platform/index.js';
+import { applicableHeaders, contentOf } from '../objects/content-headers.js';
 import type { FileAttributes } from './file-attributes.js';
+import { METADATA_DIRECTORY } from './location.js';
 import { lstatIfPresent } from './quick-files.js';
 import { writeLocalFile } from './sink/local-file.js';
 import { TargetTree } from './sink/target-tree.js';
 
-export const METADATA_DIRECTORY = '.mts-metadata';
+export { METADATA_DIRECTORY };
 const FILE_BYTES_MAX = 64 * 1024;
 
 const directoryFor = (path: string): string => join(dirname(path), METADATA_DIRECTORY);
@@ -29,13 +31,14 @@ export async function readMetadataFile(path: string): Promise<VersionDescription
   try {
     if (!stats.isFile() || stats.size > FILE_BYTES_MAX) throw new Error('it is not a regular file of at most 64 KiB');
     const text = decodeText(await readFile(fileFor(path)), { fatal: true });
-    const { version, headers, tags } = (JSON.parse(text) ?? {}) as Record<string, unknown>;
+    const { version, headers, tags, content } = (JSON.parse(text) ?? {}) as Record<string, unknown>;
     if (version !== 1 || !isTextMap(headers) || !isTextMap(tags))
       throw new Error('it does not have version 1, headers and tags');
     // Other headers could grant access to the object or lock it.
     const other = Object.keys(headers).find((name) => !isDescriptive(name));
     if (other !== undefined) throw new Error(`${other} is not a content header or user metadata in lower case`);
-    return { headers, tags: encodeTags(tags) };
+    // The caller reports a file that cannot be read.
+    return { headers: await applicableHeaders(path, headers, content).catch(() => headers), tags: encodeTags(tags) };
   } catch (error) {
     throw new UsageError(
       `The metadata file \`${fileFor(path)}\` cannot be used: ${errorMessage(error)}.`,
@@ -54,8 +57,8 @@ export async function setMetadataFile(
     if (await hasDirectory(path)) await rm(fileFor(path), { force: true });
     return;
   }
-  const { headers, tags } = description;
-  const text = `${JSON.stringify({ version: 1, headers, tags: Object.fromEntries(new URLSearchParams(tags)) })}\n`;
+  const [{ headers }, tags] = [description, Object.fromEntries(new URLSearchParams(description.tags))];
+  const text = `${JSON.stringify({ version: 1, headers, tags, content: await contentOf(path, headers) })}\n`;
   await new TargetTree(dirname(path)).enter(`${METADATA_DIRECTORY}/`);
   await writeLocalFile(fileFor(path), (file) => file.writeFile(text), {
     attributes: { uid, gid, mode: mode && mode & 0o666 },
@@ -67,10 +70,10 @@ export async function syncMetadataFile(path: string): Promise<void> {
   if ((await hasDirectory(path)) && (await lstatIfPresent(fileFor(path)))) await syncPath(directoryFor(path));
 }
 
-/** Like `rmdir`, also for a directory whose last metadata file was removed. */
+/** Like `rmdir`, also for a directory in which only bookkeeping is left. */
 export async function removeDirectory(path: string): Promise<void> {
-  await rmdir(join(path, METADATA_DIRECTORY)).catch((error: unknown) => {
-    if (!isErrno(error, 'ENOENT')) throw error;
-  });
+  const [first, ...others] = await readdir(path, { withFileTypes: true }).catch(() => []);
+  if (first?.name === METADATA_DIRECTORY && first.isDirectory() && others.length === 0)
+    await rm(join(path, METADATA_DIRECTORY), { recursive: true });
   await rmdir(path);
 }

@@ -29,6 +29,8 @@ export interface PropertyOptions extends CopyChanges {
   readonly omitsLock?: boolean | undefined;
   /** Downloads keep their headers and tags in metadata files. */
   readonly writesMetadataFiles?: boolean | undefined;
+  /** If set, a source whose tags this user may not read is described without them, and this is called. */
+  readonly onUnreadableTags?: (() => void) | undefined;
   /** Replaces the description of the source. */
   readonly description?: VersionDescription | undefined;
 }
@@ -58,22 +60,24 @@ export async function describeSource(
     };
     return { headers, tags: stored?.tags ?? '' };
   }
-  const tags = options.tags ?? (await tagsOf(source, isPreserving || options.writesMetadataFiles === true));
+  const tags = options.tags ?? (await tagsOf(source, options));
   const all = describeHead(await source.head(), tags);
   return isPreserving
     ? { ...all, lock: options.omitsLock ? undefined : activeLock(all.lock) }
     : { headers: all.headers, tags };
 }
 
-/** @param isThorough also ask a service whose HEAD does not count tags, which costs a request for every object */
-async function tagsOf(source: ObjectSource, isThorough: boolean): Promise<string> {
+async function tagsOf(source: ObjectSource, options: PropertyOptions): Promise<string> {
   const { s3, bucket, versionId } = source.location;
   const head = await source.head();
   const isCounted = Number(head.headers['x-amz-tagging-count'] ?? 0) > 0;
-  if (!isCounted && !isThorough) return '';
+  // A service whose HEAD does not count tags would cost a request for every object.
+  if (!isCounted && options.isPreserving !== true && options.writesMetadataFiles !== true) return '';
   return tagsOfHead(s3, bucket, head, versionId).catch((error: unknown) => {
     // The service has no tags, or shows none to this user.
-    if (isCounted || !isS3Error(error) || ![400, 403, 405, 501].includes(error.status)) throw error;
+    if (!isS3Error(error) || ![400, 403, 405, 501].includes(error.status)) throw error;
+    if (isCounted && (error.status !== 403 || options.onUnreadableTags === undefined)) throw error;
+    if (isCounted) options.onUnreadableTags?.();
     return '';
   });
 }

@@ -6,8 +6,8 @@ import { access, constants, lstat, rm, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from '../../../shared/platform/index.js';
 import { LIST_KEYS_MAX, UsageError } from '../../../shared/base/index.js';
 import { isS3Error, knownTime, type VersionEntry } from '../../../shared/client/index.js';
-import { pages } from '../objects/list.js';
-import { BackupTimes } from './backup-times.js';
+import { BackupTimes } from '../objects/backup-times.js';
+import { isFolderObject, pages } from '../objects/list.js';
 import { passesAge } from './copy-plan.js';
 import type { Selection } from '../filter/name-filter.js';
 import {
@@ -15,7 +15,7 @@ import {
   hasPrefix,
   refuseOtherKey,
   namedKeys,
-  prefixOnlyError,
+  PrefixOnlyError,
   locationName,
   relativeName,
   remoteAt,
@@ -108,6 +108,12 @@ async function* removeRemote(location: RemoteLocation, options: RemoteRemoval): 
   else yield* removeOne(location, options);
 }
 
+const isPrefixError = (location: RemoteLocation): UsageError =>
+  new UsageError(
+    `\`${locationName(location)}\` is a prefix with objects under it, not an object.`,
+    'Use --recursive --force to remove all objects under the prefix.',
+  );
+
 async function* removeOne(location: RemoteLocation, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
   const { s3, bucket, key } = location;
   const { versionId, signal } = options;
@@ -121,12 +127,8 @@ async function* removeOne(location: RemoteLocation, options: RemoteRemoval): Asy
     if (isVerified(options, versionId)) seen = head;
     ({ sizeBytes } = head);
   } catch (error) {
-    if (isS3Error(error, 'NoSuchKey') && (await hasPrefix(location, `${key.replace(/\/$/, '')}/`, signal))) {
-      throw new UsageError(
-        `\`${locationName(location)}\` is a prefix with objects under it, not an object.`,
-        'Use --recursive --force to remove all objects under the prefix.',
-      );
-    }
+    if (isS3Error(error, 'NoSuchKey') && (await hasPrefix(location, `${key.replace(/\/$/, '')}/`, signal)))
+      throw isPrefixError(location);
     // HEAD returns 405 for a delete marker and 400 for an SSE-C object. Both exist and can be removed.
     const isThere = isS3Error(error) && (error.status === 405 || (error.status === 400 && versionId === undefined));
     if (!isThere) throw error;
@@ -136,6 +138,10 @@ async function* removeOne(location: RemoteLocation, options: RemoteRemoval): Asy
         'Omit --older-than and --newer-than, or use --recursive --force, which takes the age from a listing.',
       );
   }
+  // The age of a folder object says nothing about its contents.
+  if (hasAge(options) && key.endsWith('/'))
+    for await (const entry of walkObjects(s3, bucket, key, signal))
+      if (entry.key !== key) throw isPrefixError(location);
   if (options.selects(bucket, key, sizeBytes ?? NaN))
     yield* removeBatch(location, [{ key, versionId, sizeBytes, seen }], undefined, options);
 }
@@ -212,13 +218,13 @@ async function* removeMany(location: RemoteLocation, options: RemoteRemoval): As
     const versionId = 'versionId' in entry ? (entry.versionId as string) : undefined;
     const seen = isVerified(options, versionId) ? entry : undefined;
     const victim = { key: entry.key, versionId, sizeBytes: entry.sizeBytes, modifiedAt: entry.modifiedAt, isMarker };
-    if (isSelective(options) && !isMarker && entry.sizeBytes === 0 && entry.key.endsWith('/')) folders.push(victim);
+    if (isSelective(options) && !isMarker && isFolderObject(entry)) folders.push(victim);
     else batch.push({ ...victim, seen });
   }
   leaveFolders();
   yield* flush();
   if (!isThere && key.includes('*')) throw new UsageError('Object does not exist.');
-  if (options.isRecursive && !isThere && other !== undefined) throw prefixOnlyError(location, other);
+  if (options.isRecursive && !isThere && other !== undefined) throw new PrefixOnlyError(location, other);
 }
 
 async function* removeBatch(
@@ -277,7 +283,7 @@ async function* removeUploads(location: RemoteLocation, options: RemoteRemoval):
       };
     }
   }
-  if (options.isRecursive && !isThere && other !== '') throw prefixOnlyError(location, other);
+  if (options.isRecursive && !isThere && other !== '') throw new PrefixOnlyError(location, other);
 }
 
 async function* removeLocal(location: LocalLocation, options: RemovalOptions): AsyncGenerator<RemovalResult> {
@@ -319,5 +325,7 @@ async function* removeLocal(location: LocalLocation, options: RemovalOptions): A
     const result = await remove(file.path, join(locationName(location), file.name), file.sizeBytes, file.modifiedMs);
     if (result) yield result;
   }
-  if (!options.isDryRun && !isSelective(options)) await rm(path, { recursive: true, force: true });
+  if (options.isDryRun) return;
+  if (isSelective(options)) await times.tidy(options.beforeMs ?? 0, options.signal);
+  else await rm(path, { recursive: true, force: true });
 }

@@ -1,6 +1,7 @@
 /** Copies a source into a local file or link, with its attributes and its metadata file. */
 import { contentTypeOf } from '../../../shared/base/index.js';
 import { activeLock, describeHead, type VersionDescription } from '../../../shared/client/index.js';
+import { describesContent } from '../objects/content-headers.js';
 import type { TransferContext } from './context.js';
 import { attributesOf, storedAttributes, type FileAttributes } from './file-attributes.js';
 import { hasLinkSuffix } from './location.js';
@@ -59,7 +60,7 @@ export async function copyToFile(
   const publishing = { attributes, keepsExisting, onLoss: context.onLoss };
   const sink = isLink ? new LinkSink(path, publishing) : new FileSink(target, publishing, context);
   const evidence = await transfer(source, sink, context, options);
-  if (!isMetadataFirst) await setMetadataFile(path, metadata, attributes);
+  if (!isMetadataFirst || describesContent(metadata.headers)) await setMetadataFile(path, metadata, attributes);
   if (source instanceof ObjectSource && (isPreserving || metadata))
     await reportLosses(source, path, metadata !== undefined, context);
   if (isPreserving && !isLink && source.isRemote && hasLinkSuffix(path))

@@ -1,0 +1,84 @@
+/**
+ * A file in a local `--backup-dir` keeps its modification time, but like an object it has the age of its backup. A
+ * directory marks such a place, and a file in that directory records when each backup was made. A file without a record,
+ * as in the backups of 0.5.0, counts from its change time, which is never before its arrival.
+ */
+import { hash } from 'node:crypto';
+import { appendFile, constants, lstat, readFile, rm } from 'node:fs/promises';
+import { dirname, join } from '../../../shared/platform/index.js';
+import { METADATA_DIRECTORY } from '../transfer/location.js';
+import { lstatIfPresent } from '../transfer/quick-files.js';
+import { realDirectory } from '../transfer/real-path.js';
+import { TargetTree } from '../transfer/sink/target-tree.js';
+import { walkTree } from '../transfer/walk.js';
+
+const MARK = `${METADATA_DIRECTORY}/.mts-backup/`;
+const RECORDS = `${MARK}times`;
+
+/** A hash does not reveal the names in a private directory. Whole seconds survive `tar`. */
+const idOf = (name: string, modifiedMs: number): string =>
+  hash('sha256', `${Math.floor(modifiedMs / 1000)} ${name}`, 'base64url').slice(0, 22);
+
+const append = (root: string, line: string): Promise<void> =>
+  appendFile(join(root, RECORDS), `${line}\n`, {
+    flag: constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | constants.O_NOFOLLOW,
+  });
+
+/** Call it before a file with this modification time arrives as `name` in the backup directory `root`. */
+export async function recordBackup(root: string, name: string, modifiedMs = NaN): Promise<void> {
+  await new TargetTree(root).enter(MARK);
+  await append(root, `${idOf(name, modifiedMs)} ${new Date().toISOString()}`);
+}
+
+async function readRecords(root: string): Promise<Map<string, number>> {
+  const text = await readFile(join(root, RECORDS), 'latin1').catch(() => '');
+  const records = new Map<string, number>();
+  for (const [, id = '', time = ''] of text.matchAll(/^(\S+) (\S+Z)$/gm))
+    if (Date.parse(time) > 0) records.set(id, Date.parse(time));
+  return records;
+}
+
+export class BackupTimes {
+  #place: { readonly directory: string; readonly real: string; readonly root: string | undefined } | undefined;
+  #records: { readonly root: string; readonly times: ReadonlyMap<string, number> } | undefined;
+  readonly #roots = new Set<string>();
+
+  /** The time from which the age of a file counts, or that of a directory if `path` ends with a slash. */
+  async of(path: string, modifiedMs: number): Promise<number> {
+    const directory = path.slice(0, path.lastIndexOf('/') + 1);
+    if (this.#place?.directory !== directory) {
+      const real = await realDirectory(directory);
+      this.#place = { directory, real, root: await markedRoot(real) };
+    }
+    const { real, root } = this.#place;
+    if (root === undefined) return modifiedMs;
+    this.#roots.add(root);
+    if (this.#records?.root !== root) this.#records = { root, times: await readRecords(root) };
+    const { mtimeMs, ctimeMs } = await lstat(path);
+    return this.#records.times.get(idOf(real.slice(root.length) + path.slice(directory.length), mtimeMs)) ?? ctimeMs;
+  }
+
+  /**
+   * Removes the marks of the visited backup directories that have no files left and none on their way. The other marks
+   * get content, because the empty ones of 0.5.0 would be removed along with empty directories.
+   */
+  async tidy(beforeMs: number, signal: AbortSignal): Promise<void> {
+    for (const root of this.#roots) {
+      if (!(await hasFiles(root, signal)) && [...(await readRecords(root)).values()].every((ms) => ms < beforeMs))
+        await rm(join(root, MARK), { recursive: true, force: true });
+      // A user who may not write here cannot remove the empty mark either.
+      else if ((await lstatIfPresent(join(root, RECORDS))) === undefined) await append(root, '').catch(() => undefined);
+    }
+  }
+}
+
+async function markedRoot(directory: string): Promise<string | undefined> {
+  if ((await lstatIfPresent(join(directory, MARK))) !== undefined) return directory;
+  const parent = join(dirname(directory), '/');
+  return parent === directory ? undefined : markedRoot(parent);
+}
+
+async function hasFiles(root: string, signal: AbortSignal): Promise<boolean> {
+  for await (const { kind } of walkTree(root, signal)) if (kind !== 'folder') return true;
+  return false;
+}

@@ -1,0 +1,80 @@
+/** Headers that describe the bytes of an object, and are therefore wrong for a file that was edited after its download. */
+import { createHash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { createBrotliDecompress, createGunzip, createInflate } from 'node:zlib';
+
+type Headers = Readonly<Record<string, string>>;
+
+/** The checksum and time that rclone stores. */
+const OWN_HEADER = /^x-amz-meta-(?:md5chksum|mtime)$/;
+/** mc and s3cmd store them as fields of one header. */
+const ATTRIBUTES = /^x-amz-meta-(?:mc|s3cmd)-attrs$/;
+const OWN_FIELD = /^(?:md5|mtime):/;
+
+const DECODERS = { gzip: createGunzip, 'x-gzip': createGunzip, deflate: createInflate, br: createBrotliDecompress };
+const ZSTD_MAGIC = '28b52ffd';
+
+/** Identifies the content of a file. An equal change time saves reading it. */
+interface Content {
+  readonly ctime: string;
+  readonly sha256: string;
+}
+
+export const describesContent = (headers: Headers): boolean =>
+  Object.keys(headers).some((name) => name === 'content-encoding' || OWN_HEADER.test(name) || ATTRIBUTES.test(name));
+
+const changeTime = async (path: string): Promise<string> => String((await stat(path, { bigint: true })).ctimeNs);
+
+async function contentHash(path: string): Promise<string> {
+  const digest = createHash('sha256');
+  for await (const chunk of createReadStream(path) as AsyncIterable<Buffer>) digest.update(chunk);
+  return digest.digest('hex');
+}
+
+/** Undefined if no header depends on the content, or the file cannot be read. */
+export async function contentOf(path: string, headers: Headers): Promise<Content | undefined> {
+  if (!describesContent(headers)) return undefined;
+  try {
+    return { ctime: await changeTime(path), sha256: await contentHash(path) };
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * The headers that still apply to the file at `path`. An edited file keeps its encoding only if it has that encoding.
+ * @param content the stored result of `contentOf`; 0.5.0 stored none
+ */
+export async function applicableHeaders(path: string, headers: Headers, content: unknown): Promise<Headers> {
+  const { ctime, sha256 } = (content ?? {}) as Partial<Content>;
+  if (!describesContent(headers) || ctime === (await changeTime(path))) return headers;
+  if (sha256 !== undefined && sha256 === (await contentHash(path))) return headers;
+  const kept: Record<string, string> = {};
+  for (const [name, value] of Object.entries(headers)) {
+    if (name === 'content-encoding' && !(await mayHaveEncoding(path, value))) continue;
+    if (sha256 === undefined || !(OWN_HEADER.test(name) || ATTRIBUTES.test(name))) kept[name] = value;
+    else if (ATTRIBUTES.test(name))
+      kept[name] = value
+        .split('/')
+        .filter((field) => !OWN_FIELD.test(field))
+        .join('/');
+  }
+  return kept;
+}
+
+/** False if the content is not in the outermost of the listed encodings. */
+async function mayHaveEncoding(path: string, encodings: string): Promise<boolean> {
+  const names = encodings.toLowerCase().split(/\s*,\s*/);
+  const name = names.findLast((each) => each !== 'identity' && each !== 'aws-chunked');
+  if (name === 'zstd') return (await createReadStream(path, { end: 3, encoding: 'hex' }).toArray())[0] === ZSTD_MAGIC;
+  const decoder = Object.entries(DECODERS).find(([each]) => each === name)?.[1]();
+  if (decoder === undefined) return true;
+  const file = createReadStream(path);
+  return new Promise<boolean>((resolve, reject) => {
+    // Brotli has no signature, and its decoder stops without an error at text that begins like the end of a stream.
+    decoder.once('end', () => resolve(name !== 'br' || decoder.bytesWritten === file.bytesRead));
+    decoder.once('error', () => resolve(false));
+    file.once('error', reject).pipe(decoder).resume();
+  }).finally(() => file.destroy());
+}
