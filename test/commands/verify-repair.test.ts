@@ -12,6 +12,7 @@ import { updateVersion } from '../../src/shared/client/versions/update-version.j
 import { openServer, type OpenServer } from '../../src/server/main/server.js';
 import { clientOf } from '../support/clients/tiers.js';
 import { temporaryFolder } from '../support/folders.js';
+import { asOtherService } from '../support/doubles/fake-server.js';
 
 const KEYS = { accessKey: 'operator', secretKey: 'operator-secret' };
 const folder = temporaryFolder('verify-repair');
@@ -53,15 +54,20 @@ async function repair(from: string, to: string, target = s3, mode: true | 'dry-r
   return lines;
 }
 
-/** The server under another product's name. */
-async function proxied(hasAdminApi: boolean): Promise<{ readonly client: S3; readonly writes: string[] }> {
+/** The server behind a proxy that hides its admin API, and shows it as mts or as another service. */
+async function proxied(isMts: boolean): Promise<{ readonly client: S3; readonly writes: string[] }> {
   const writes: string[] = [];
   const proxy = createServer((incoming, response) => {
     const { method = '', url: path = '', headers } = incoming;
     if (method !== 'GET' && method !== 'HEAD') writes.push(method);
-    if (path.startsWith('/minio/') && !hasAdminApi) return void response.writeHead(404).end();
+    if (path.startsWith('/minio/')) return void response.writeHead(404).end();
     const forwarded = request({ host: '127.0.0.1', port: server.port, method, path, headers }, (upstream) =>
-      upstream.pipe(response.writeHead(upstream.statusCode!, { ...upstream.headers, server: 'other' })),
+      upstream.pipe(
+        response.writeHead(
+          upstream.statusCode!,
+          isMts ? { ...upstream.headers, server: 'nginx' } : asOtherService(upstream.headers),
+        ),
+      ),
     );
     incoming.pipe(forwarded);
   }).listen(0, '127.0.0.1');

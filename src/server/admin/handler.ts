@@ -312,6 +312,7 @@ class AdminApi {
   #headers(): Record<string, string> {
     return {
       Server: this.#options.serverName,
+      'x-mts-server': 'true',
       'X-Amz-Request-Id': Buffer.from(this.#options.context.random.bytes(8)).toString('hex').toUpperCase(),
       'X-Amz-Id-2': this.#hostId,
       Vary: 'Origin,Accept-Encoding',

@@ -10,8 +10,6 @@ interface RemoteState {
   /** Versioning is enabled. It is requested only for a job that keeps versions. */
   readonly isVersioned: boolean;
   readonly excludedPrefixes: readonly string[];
-  /** The `Server` header. */
-  readonly server: string;
 }
 
 export class RemoteBucket {
@@ -34,17 +32,16 @@ export class RemoteBucket {
     const signal = AbortSignal.timeout(CHECK_MS);
     try {
       const query = this.definition.keepsVersions ? { versioning: '' } : { location: '' };
-      const { body, headers } = await s3.request({ method: 'GET', bucket, query, signal });
+      const { body } = await s3.request({ method: 'GET', bucket, query, signal });
       const root = parseResponse(await readText(body));
       return {
         isVersioned: textOf(root, 'Status').trim() === 'Enabled',
         excludedPrefixes: childrenOf(root, 'ExcludedPrefixes').map((entry) => textOf(entry, 'Prefix')),
-        server: headers['server']?.toString() ?? '',
       };
     } catch (error) {
       // Credentials that may only read or write objects are denied the location.
       if (!this.definition.keepsVersions && isS3Error(error, 'AccessDenied'))
-        return { isVersioned: false, excludedPrefixes: [], server: error.fields.Server };
+        return { isVersioned: false, excludedPrefixes: [] };
       const reason = signal.aborted ? `no response within ${CHECK_MS / 1000} s` : errorMessage(error);
       throw new BatchError('invalid', `The remote bucket ${s3.alias.url}/${bucket} cannot be used: ${reason}`);
     }

@@ -45,11 +45,11 @@ const BY_STATUS: Readonly<Record<number, Found>> = { 404: 'absent', 405: 'marker
 /** Throws BatchError. */
 export async function remoteTarget(remote: RemoteBucket, signal: AbortSignal): Promise<Target> {
   const { s3, bucket } = remote;
-  const { isVersioned, excludedPrefixes, server } = await remote.check();
+  const { isVersioned, excludedPrefixes } = await remote.check();
   return {
     s3,
     bucket,
-    acceptsChecksums: /^(minio|mts|amazons3)/i.test(server),
+    acceptsChecksums: ['mts', 'minio', 'amazon'].includes(await s3.identify(signal)),
     // MinIO and mts write folder objects without versions.
     isVersioned: (key) =>
       Promise.resolve(

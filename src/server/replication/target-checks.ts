@@ -1,6 +1,6 @@
 /** Requests that find out whether a remote bucket can take replicas. None of them changes anything there. */
 import { randomUUID } from 'node:crypto';
-import { errorMessage } from '../../shared/base/index.js';
+import { errorMessage, UsageError } from '../../shared/base/index.js';
 import { childrenOf, isS3Error, parseResponse, readText, textOf, type S3 } from '../../shared/client/index.js';
 import { ReplicationError } from './errors.js';
 import { targetName, type RemoteTarget } from './targets.js';
@@ -72,7 +72,9 @@ function unusable(target: RemoteTarget, error: unknown): ReplicationError {
   // Some services repeat the request in their message; the code is enough.
   const problem = isS3Error(error)
     ? `rejected the request (${error.code})${error.status === 403 ? ': check its credentials and permissions' : ''}`
-    : `is unreachable: ${errorMessage(error)}`;
+    : error instanceof UsageError
+      ? 'cannot be identified: let its proxy pass on the Server header'
+      : `is unreachable: ${errorMessage(error)}`;
   return new ReplicationError(
     'XMinioAdminReplicationRemoteConnectionError',
     `The remote target ${targetName(target)} ${problem}.`,
@@ -84,14 +86,10 @@ export async function isPlainS3(s3: S3, target: RemoteTarget): Promise<boolean> 
   const signal = AbortSignal.timeout(CHECK_MS);
   const outcome = await permissionCheck(s3, target, 'DELETE', signal);
   if (outcome === 'ReplicationPermissionCheck') return false;
-  try {
-    const { headers } = await s3.request({ method: 'GET', plainPath: '/minio/health/live', signal });
-    // Releases before 2023-08 do not know the check; credentials without delete permissions do not reach it.
-    return outcome !== 'AccessDenied' && !/^(minio|mts)/i.test(headers['server']?.toString() ?? '');
-  } catch (error) {
-    if (isS3Error(error) && error.status < 500) return true;
+  // MinIO before 2023-08 takes replicas without knowing the check. A request that fails may not have reached the check.
+  return !(await s3.runs(outcome === '' ? ['minio'] : ['minio', 'mts'], signal).catch((error: unknown) => {
     throw unusable(target, error);
-  }
+  }));
 }
 
 /** Throws ReplicationError unless the credentials may write replicas below the prefix and, if `deletes`, delete them. */

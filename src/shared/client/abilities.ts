@@ -2,9 +2,7 @@
 import { isRecord, UsageError } from '../base/index.js';
 import type { ServerInfo } from './admin/types.js';
 import { readText } from './body.js';
-import { isS3Error } from './errors.js';
 import type { S3 } from './s3.js';
-import { isMinioResponse } from './versions/description.js';
 
 /** The oldest release with which site replication is tested. */
 const OLDEST_SITE_RELEASE = '2023-08-23';
@@ -48,17 +46,11 @@ export async function requireJoinable(
     );
 }
 
-/** Other services ignore the headers of a replica, and take its requests for ordinary writes and deletions. */
-export async function acceptsReplicas(s3: S3, bucket: string): Promise<boolean> {
-  if (isMinioResponse(await s3.request({ method: 'HEAD', bucket }))) return true;
-  try {
-    // A reverse proxy may have replaced the Server header.
-    return typeof (await adminJson(s3, 'info'))['deploymentID'] === 'string';
-  } catch (error) {
-    if (isS3Error(error) || error instanceof SyntaxError) return false;
-    throw error;
-  }
-}
+/**
+ * True if the server accepts the ID and time of a version from a client. Other services ignore those headers, and take
+ * the requests for ordinary writes and deletions. Throws UsageError if the server cannot be identified.
+ */
+export const acceptsReplicas = (s3: S3, signal?: AbortSignal): Promise<boolean> => s3.runs(['mts', 'minio'], signal);
 
 /** Each element has the first release of MinIO that knows it. */
 const LIFECYCLE_ELEMENTS: Readonly<Record<string, string>> = {

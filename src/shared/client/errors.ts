@@ -3,6 +3,7 @@
  * for network failures are defined here.
  */
 import { isTransientStatus, UsageError } from '../base/index.js';
+import { productOfHeaders } from './product.js';
 import { child, parseResponse, textOf } from './xml.js';
 
 /** The fields of an S3 `<Error>` document, named as mc's JSON names them. */
@@ -131,7 +132,7 @@ export function errorFromResponse(answer: ErrorResponse): S3Error {
 /** MinIO, and mts while it starts, always name a minute or more, although they are usually back within seconds. */
 function retryAfterMs(answer: ErrorResponse, code: string): number | undefined {
   const text = header(answer, 'retry-after').trim();
-  const isFixed = /^minio/i.test(header(answer, 'server')) || code === 'XMinioServerNotInitialized';
+  const isFixed = productOfHeaders(answer.headers) === 'minio' || code === 'XMinioServerNotInitialized';
   if (text === '' || isFixed || !isTransientStatus(answer.status)) return undefined;
   const nowMs = Date.parse(header(answer, 'date')) || Date.now();
   const delayMs = /^\d+$/.test(text) ? Number(text) * 1000 : Date.parse(text) - nowMs;

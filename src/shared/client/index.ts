@@ -2,7 +2,7 @@
  * client: an S3 and admin API client for mts, MinIO and other S3 services. Both the command line and the server use it.
  * It prints nothing and knows no command. The admin APIs are loaded on demand, so that small commands start quickly.
  */
-export { minioRelease, requireJoinable, unknownLifecycleElement } from './abilities.js';
+export { acceptsReplicas, minioRelease, requireJoinable, unknownLifecycleElement } from './abilities.js';
 export { literalPattern } from './admin/pattern.js';
 export * from './alias.js';
 export { silenceSdk } from './amazon.js';

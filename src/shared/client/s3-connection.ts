@@ -6,7 +6,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isInterruptedCode, isUnreachableCode, UsageError } from '../base/index.js';
+import { isInterruptedCode, isTransientStatus, isUnreachableCode, UsageError } from '../base/index.js';
 import type { Alias } from './alias.js';
 import type { Encryption } from './encryption.js';
 import { readDocument } from './body.js';
@@ -22,6 +22,7 @@ import {
 } from './errors.js';
 import type { ConnectionOptions, HttpResponse, HttpTarget } from './http-types.js';
 import { OutageClock, type OutageOptions } from './outage.js';
+import { PROBE_PATH, productOfHeaders, productOfProbe, type Product } from './product.js';
 import { contentMd5, isChecksumRequired } from './required-checksum.js';
 import { RETRY_DEFAULT, withRetry, type RetryPolicy } from './retry.js';
 import { Routes, type Route } from './routes.js';
@@ -53,12 +54,12 @@ const REQUEST_RETRY: RetryPolicy = {
 };
 /** Redirects and corrected regions followed for one request. */
 const REROUTES_MAX = 3;
-/** Health checks need no signature, and metrics use a bearer token. */
-const UNSIGNED_PATH = /^\/minio\/(health|v2\/metrics|metrics\/v3)(\/|$)/;
+/** Health checks and the probe need no signature, and metrics use a bearer token. */
+const UNSIGNED_PATH = /^\/minio\/(health|v2\/metrics|metrics\/v3|admin\/v3\/identify)(\/|$)/;
 /** A smaller body is sent before a refusal can close the connection. */
 const LARGE_BODY_BYTES = 256 * 1024;
-/** Values of the Server header. Some other servers discard the signatures of chunks. */
-const CHECKS_CHUNKS = /^(?:AmazonS3|MinIO|mts)\b/;
+/** Some other servers discard the signatures of chunks. */
+const CHECKS_CHUNKS: readonly Product[] = ['amazon', 'minio', 'mts'];
 const THROTTLING_STATUS = new Set([429, 503]);
 /** While a throttling server serves other requests, a refused one waits for its turn without using up its attempts. */
 const TURNS_MAX = 30;
@@ -103,7 +104,8 @@ export class S3Connection {
    * that, large uploads ask first.
    */
   #expectsContinue = false;
-  #server = '';
+  #product: Product = 'unknown';
+  #isProbed = false;
   #servedCount = 0;
 
   constructor(alias: Alias, options: S3Options = {}, transport?: Transport) {
@@ -117,9 +119,33 @@ export class S3Connection {
     this.transport = transport ?? new Transport(options);
   }
 
-  /** The Server header of the last response. */
-  get serverName(): string {
-    return this.#server;
+  /** The server's software, as far as its responses have shown it. Costs no request. */
+  get product(): Product {
+    return this.#product;
+  }
+
+  /** Like `product`, but asks a server whose responses have not shown it. Needs no permission. Throws ConnectionError. */
+  async identify(signal?: AbortSignal): Promise<Product> {
+    if (this.#product !== 'unknown' || this.#isProbed) return this.#product;
+    await this.request({ method: 'GET', plainPath: PROBE_PATH, signal }).catch((error: unknown) => {
+      if (!isS3Error(error)) throw error;
+      this.#isProbed = !isTransientStatus(error.status);
+    });
+    return this.#product;
+  }
+
+  /** For decisions that have no safe default: throws UsageError if the software stays unknown. */
+  async runs(products: readonly Product[], signal?: AbortSignal): Promise<boolean> {
+    const product = await this.identify(signal);
+    if (product !== 'unknown') return products.includes(product);
+    throw new UsageError(
+      `Cannot determine whether ${this.alias.url} runs mts, MinIO or another S3 service.`,
+      `Let its proxy pass on the Server header, or requests for ${PROBE_PATH}.`,
+    );
+  }
+
+  #learn(product: Product): void {
+    if (product !== 'unknown') this.#product = product;
   }
 
   /** The credentials in use. Those of a provider are empty until the first request or `refreshCredentials`. */
@@ -148,7 +174,7 @@ export class S3Connection {
 
   /** True if streamed bodies are signed in chunks, and the server is known to check each chunk's SHA-256. */
   get hasVerifiedChunks(): boolean {
-    return this.#signsChunks && CHECKS_CHUNKS.test(this.#server);
+    return this.#signsChunks && CHECKS_CHUNKS.includes(this.#product);
   }
 
   get #signsChunks(): boolean {
@@ -341,9 +367,13 @@ export class S3Connection {
         expectsContinue: this.#expectsContinue && isLarge(body),
         body: isStream ? signed || chunks : body,
       });
-      this.#server = String(answer.headers['server']);
-      if (answer.status < 200 || answer.status >= 300)
-        throw refusal(answer, (await this.#read(answer, request)).toString(), request);
+      this.#learn(productOfHeaders(answer.headers));
+      if (answer.status < 200 || answer.status >= 300) {
+        const text = (await this.#read(answer, request)).toString();
+        if (request.plainPath === PROBE_PATH && this.#product === 'unknown')
+          this.#learn(productOfProbe(answer.status, text));
+        throw refusal(answer, text, request);
+      }
       this.#servedCount += 1;
       return { status: answer.status, headers: answer.headers, body: answer.body };
     } catch (error) {

@@ -1,6 +1,6 @@
 /** What an mts deployment has applied. With this record, a restart restores nothing that was revoked since. */
 import { hash } from 'node:crypto';
-import { isS3Error, isUnknownAdminCall, namesMts } from '../client/index.js';
+import { isS3Error, isUnknownAdminCall } from '../client/index.js';
 import { unordered } from './documents.js';
 import { about, type Target } from './target.js';
 import { SECTION_NAMES, type Declared, type Json, type Section } from './types.js';
@@ -59,7 +59,7 @@ export class FileDigests {
 
   /** Adds the file to the record of an mts server. Does nothing for a caller without `admin:ImportIAM`. */
   async report({ s3 }: Target): Promise<void> {
-    if (!namesMts(s3.serverName)) return;
+    if ((await s3.identify()) !== 'mts') return;
     const [query, body] = [{ digest: this.whole }, Buffer.from(JSON.stringify(this.#entries))];
     const request = s3.request({ method: 'PUT', plainPath: '/minio/admin/v3/mts/applied-file', query, body });
     const unlessRefused = request.catch((error: unknown) => {

@@ -21,6 +21,7 @@ import { snapshotOf } from '../../support/fixtures/snapshot.js';
 import { IS_SOAK, sampled } from '../../support/soak.js';
 import { contentKeys } from '../../support/fixtures/content-keys.js';
 import { convertListener } from '../../support/doubles/convert-listener.js';
+import { asOtherService } from '../../support/doubles/fake-server.js';
 
 let root: string;
 let server: RunningServer;
@@ -35,7 +36,7 @@ beforeEach(async () => {
   proxy = createServer((asked, answered) => {
     const { method, headers, url } = asked;
     const passed = request(new URL(url!, server.url), { method, headers }, (answer) => {
-      answered.writeHead(answer.statusCode!, { ...answer.headers, server: 'AnotherS3' });
+      answered.writeHead(answer.statusCode!, asOtherService(answer.headers));
       answer.pipe(answered);
     });
     asked.pipe(passed);

@@ -10,6 +10,7 @@ import type { Address } from '../servers/replication-site.js';
 import { sampled } from '../soak.js';
 import { Random } from '../transfers/random.js';
 import { Programs, sdkOf } from './programs.js';
+import { asOtherService } from '../doubles/fake-server.js';
 
 const KEYS = ['a', 'a1', 'd/b', 'd1/ü +b'];
 
@@ -65,7 +66,7 @@ async function proxyTo(server: Address, kind: string, fails: () => boolean): Pro
         .writeHead(isDenied ? 403 : 409)
         .end(`<Error><Code>${isDenied ? 'AccessDenied' : 'Refused'}</Code></Error>`);
     const forwarded = request(server.url + url, { method, headers, agent: false }, (answer) => {
-      response.writeHead(answer.statusCode!, { ...answer.headers, ...(kind === 'assigns IDs' && { server: 'other' }) });
+      response.writeHead(answer.statusCode!, kind === 'assigns IDs' ? asOtherService(answer.headers) : answer.headers);
       answer.pipe(response);
     });
     incoming.pipe(forwarded.on('error', () => response.destroy()));

@@ -60,3 +60,9 @@ export const answer =
   (_asked, response) => {
     response.writeHead(status, headers).end(body);
   };
+
+/** Changes the headers of a response from mts or MinIO so that clients take it for another S3 service. */
+export function asOtherService(headers: IncomingMessage['headers']): IncomingMessage['headers'] {
+  const kept = Object.entries(headers).filter(([name]) => name !== 'x-mts-server');
+  return { ...Object.fromEntries(kept), server: 'other', 'x-amz-request-id': 'tx0000001' };
+}

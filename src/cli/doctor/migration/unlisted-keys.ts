@@ -16,8 +16,7 @@ const FORMAT_FILE = '.minio.sys/format.json';
 
 /** Empty for other servers. Throws if MinIO denies `admin:InspectData`. */
 export async function* unlistedKeys(s3: S3, bucket: string, options: VerifyOptions): AsyncGenerator<ListedKey, void> {
-  const { headers } = await s3.request({ method: 'HEAD', bucket, signal: options.signal });
-  if (!/^minio/i.test(headers['server']?.toString() ?? '')) return;
+  if (!(await s3.runs(['minio'], options.signal))) return;
   const admin = new (await loadAdmin()).Admin(s3);
   const { CONCURRENCY } = await loadVerify();
   const patterns = searchPatterns(s3, bucket, options);

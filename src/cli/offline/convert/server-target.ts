@@ -8,12 +8,12 @@ import type { BucketSettings } from '../../../shared/bucket/index.js';
 import { setMaxListeners } from 'node:events';
 import { digestOf, StorageError } from '../../../shared/base/index.js';
 import {
+  acceptsReplicas,
   activeLock,
   compareFieldsOf,
   compareFieldsOfHead,
   describeMetadata,
   differingFields,
-  isMinioResponse,
   isS3Error,
   knownTime,
   tagsOfHead,
@@ -48,7 +48,9 @@ export async function openServerTarget(
   const { s3 } = location;
   // All concurrent requests listen to this signal.
   setMaxListeners(0, signal);
-  const isExact = isMinioResponse(await s3.request({ method: 'GET', signal }));
+  // Wrong credentials fail here, before any drive is read.
+  await s3.request({ method: 'GET', signal });
+  const isExact = await acceptsReplicas(s3, signal);
   const toSuspend = new Set<string>();
   return {
     isExact,

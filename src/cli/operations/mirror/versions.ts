@@ -1,10 +1,9 @@
 /** `mirror --versions`: adds the versions and delete markers that the target lacks, oldest first. It removes nothing. */
 import { forEachParallel, matchesWildcard, UsageError } from '../../../shared/base/index.js';
 import {
+  acceptsReplicas,
   INSPECTION_HEADERS,
-  isMinioResponse,
   isS3Error,
-  readText,
   sendMarker,
   type VersionEntry,
   type VersionOrigin,
@@ -79,11 +78,9 @@ async function mirrorBucket(
   if ((await addressOf(source)) === (await addressOf(target)))
     throw new UsageError('The source and the target are the same.');
   await refuseNesting(source, target, options);
-  const response = await target.s3.request({ method: 'GET', bucket: target.bucket, query: { versioning: '' }, signal });
-  await readText(response.body);
-  const acceptsIds = isMinioResponse(response);
-  const isUnversioned =
-    acceptsIds && !(await hasVersioning(target.s3, target.bucket)) && !(await hasVersioning(source.s3, source.bucket));
+  const isVersioned = await hasVersioning(target.s3, target.bucket);
+  const acceptsIds = await acceptsReplicas(target.s3, signal);
+  const isUnversioned = acceptsIds && !isVersioned && !(await hasVersioning(source.s3, source.bucket));
   const excludedPrefixes = isUnversioned ? [] : (await requireVersioning(target, '--versions')).excludedPrefixes;
   const known = await KnownPairs.open(options.memoryDir, source, target);
   const copier = new HistoryCopier(source, target, options, context, listener, totals, known);

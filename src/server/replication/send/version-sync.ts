@@ -10,7 +10,7 @@ import {
 } from '../../../shared/bucket/index.js';
 import { isS3Error, knownTime, type Destination, type ObjectHead, type Outcome } from '../../../shared/client/index.js';
 import { isPurged, nsToMs, NULL_VERSION_ID, type ObjectVersion, type Version } from '../../../shared/format/index.js';
-import { inspectVersion, isOnMts, type Found } from '../transfer/inspect.js';
+import { inspectVersion, isMts, type Found } from '../transfer/inspect.js';
 import { compareNullVersion, deleteNullVersion, replaceNullVersion } from '../transfer/null-version.js';
 import type { OutgoingObject } from '../transfer/outgoing.js';
 import { deleteVersion, sendDeleteMarker } from '../transfer/send-deletion.js';
@@ -63,13 +63,15 @@ export async function syncReplica(task: VersionTask): Promise<SyncOutcome> {
   // The version was deleted there, and that deletion is on its way here.
   if (found === 'marker' && !isNull) return KEPT;
   const head = typeof found === 'object' ? found : undefined;
-  const isSealed = found === 'sealed' || found === 'sealed-on-mts';
-  const isThere = head === undefined ? isSealed && object.encryption === 'SSE-C' && !isNull : isSame(head, object);
+  const isThere =
+    head === undefined
+      ? found === 'sealed' && object.encryption === 'SSE-C' && !isNull
+      : isSame(destination, head, object);
   // A null version can be written again with the same content within a second.
   const mayDiffer = isNull && (!isThere || isPendingFor(version, task.arn) || key.endsWith('/'));
   const order = mayDiffer ? await compareNullVersion(task, found, timeMs) : undefined;
   if (order === 'later') {
-    if (head !== undefined && isTaggedAfterRewrite(object, head))
+    if (head !== undefined && !isMts(destination) && isTaggedAfterRewrite(object, head))
       await putProperties(destination, object, version.versionId, ['tags'], head);
     return KEPT;
   }
@@ -87,7 +89,8 @@ export async function syncReplica(task: VersionTask): Promise<SyncOutcome> {
 async function syncProperties(task: VersionTask, object: OutgoingObject, before: Found): Promise<void> {
   const { destination, version } = task;
   const found = before === 'absent' ? await inspectIfAllowed(task) : before;
-  if (isOnMts(found)) return copyOntoItself(destination, object);
+  if ((typeof found === 'object' || found === 'sealed') && isMts(destination))
+    return copyOntoItself(destination, object);
   const reload = async (): Promise<ObjectVersion> => {
     const current = await task.confirm();
     return current.kind === 'object' ? current : object.version;
@@ -109,7 +112,7 @@ async function syncDeletion(task: VersionTask): Promise<SyncOutcome> {
   if (deletedNs === undefined) await deleteVersion(destination, key, versionId);
   else if (!(await deleteNullVersion(task, found, deletedNs))) return KEPT;
   const wasThere = typeof found === 'object' || found === 'sealed';
-  return { ...KEPT, mayHaveSpread: isDeletedElsewhere && wasThere && !isOnMts(found) };
+  return { ...KEPT, mayHaveSpread: isDeletedElsewhere && wasThere && !isMts(destination) };
 }
 
 /** Credentials that may only write still work: the target refuses a version that it has. */
@@ -126,13 +129,13 @@ const seconds = (ms: number): number => Math.floor(ms / 1000);
 
 /** MinIO may never send a folder object that it has written again, so the later tags of this one apply to its own. */
 function isTaggedAfterRewrite({ key, size, version }: OutgoingObject, head: ObjectHead): boolean {
-  const isSameFolder = key.endsWith('/') && size === 0 && head.sizeBytes === 0 && !isOnMts(head);
+  const isSameFolder = key.endsWith('/') && size === 0 && head.sizeBytes === 0;
   const isLater = seconds(nsToMs(changeTimeNs(version, 'tags'))) > seconds(knownTime(head).getTime());
   return isSameFolder && isLater && unsentChanges(version).includes('tags');
 }
 
-function isSame(head: ObjectHead, { etag, size, version }: OutgoingObject): boolean {
+function isSame(destination: Destination, head: ObjectHead, { etag, size, version }: OutgoingObject): boolean {
   const isSameTime = seconds(knownTime(head).getTime()) === seconds(nsToMs(version.modTimeNs));
   // MinIO shows a random ETag for an encrypted folder object.
-  return (head.etag === etag || (size === 0 && !isOnMts(head))) && head.sizeBytes === size && isSameTime;
+  return (head.etag === etag || (size === 0 && !isMts(destination))) && head.sizeBytes === size && isSameTime;
 }

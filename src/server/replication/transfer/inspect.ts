@@ -2,7 +2,6 @@
 import { randomUUID } from 'node:crypto';
 import {
   isS3Error,
-  namesMts,
   type Destination,
   type Marker,
   type ObjectHead,
@@ -11,30 +10,26 @@ import {
 
 /**
  * `marker`: a delete marker, or a version whose deletion there awaits replication. `sealed`: an SSE-C object, which
- * shows nothing without its key; `sealed-on-mts` where the destination runs mts.
+ * shows nothing without its key.
  */
-export type Found = ObjectHead | 'absent' | 'marker' | 'sealed' | 'sealed-on-mts';
+export type Found = ObjectHead | 'absent' | 'marker' | 'sealed';
 
 /** Most keys have few versions, and other keys with the same prefix follow them. */
 const FIRST_PAGE_KEYS = 10;
 
-export const isOnMts = (found: Found): boolean =>
-  typeof found === 'object' ? namesMts(found.headers['server']) : found === 'sealed-on-mts';
+/** Valid after `inspectVersion`. A destination that stays unknown gets the workarounds for MinIO, which mts accepts too. */
+export const isMts = ({ s3 }: Destination): boolean => s3.product === 'mts';
 
 /** Throws S3Error, ConnectionError. */
 export async function inspectVersion(destination: Destination, key: string, versionId: string): Promise<Found> {
   const { found, error } = await head(destination, key, versionId);
-  if (error === undefined || destination.protocol === 'plain') return found;
+  if (destination.protocol === 'plain') return found;
+  await destination.s3.identify(destination.signal);
+  if (error === undefined) return found;
   // A proxy or an expired token causes the same statuses, but also for a version that does not exist.
   if ((await head(destination, key, randomUUID())).found !== 'absent') throw error;
   // 400 is also the response to a request that was signed before the client knew the region.
   return found === 'marker' ? found : (await head(destination, key, versionId)).found;
-}
-
-/** True if the version is a delete marker, or a deleted version, on a destination that does not run mts. */
-export async function isMarkerOnMinio(destination: Destination, key: string, versionId: string): Promise<boolean> {
-  const { found, error } = await head(destination, key, versionId);
-  return found === 'marker' && isS3Error(error) && !namesMts(error.fields.Server);
 }
 
 /** The versions of one key; none if the credentials may not list them. Throws S3Error, ConnectionError. */
@@ -69,8 +64,7 @@ async function head(
     if (!isS3Error(error)) throw error;
     if (error.status === 404) return { found: 'absent' };
     if (error.status === 405) return { found: 'marker', error };
-    if (error.status === 400 && protocol !== 'plain')
-      return { found: namesMts(error.fields.Server) ? 'sealed-on-mts' : 'sealed', error };
+    if (error.status === 400 && protocol !== 'plain') return { found: 'sealed', error };
     throw error;
   }
 }

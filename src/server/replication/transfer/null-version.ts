@@ -9,7 +9,7 @@ import {
   type Outcome,
 } from '../../../shared/client/index.js';
 import { nsToMs, NULL_VERSION_ID } from '../../../shared/format/index.js';
-import { inspectVersion, isMarkerOnMinio, isOnMts, listedVersions, type Found } from './inspect.js';
+import { inspectVersion, isMts, listedVersions, type Found } from './inspect.js';
 import type { OutgoingObject } from './outgoing.js';
 import { deleteVersion } from './send-deletion.js';
 import { sendObject } from './send-object.js';
@@ -53,7 +53,7 @@ export async function replaceNullVersion(
 ): Promise<Outcome> {
   const { key, etag, version } = object;
   // MinIO refuses a replica that names the ETag which it has, whatever its time and metadata.
-  const omitsEtag = !isOnMts(before) && (before.etag === etag || object.size === 0);
+  const omitsEtag = !isMts(destination) && (before.etag === etag || object.size === 0);
   const outcome = await sendObject(destination, omitsEtag ? { ...object, etag: '' } : object);
   if (outcome.wasSent && !omitsEtag) return outcome;
   const after = await inspectVersion(destination, key, NULL_VERSION_ID);
@@ -68,13 +68,17 @@ export async function deleteNullVersion(subject: NullVersion, found: Found, dele
   const { destination, key } = subject;
   if ((await compareNullVersion(subject, found, nsToMs(deletedNs))) === 'later') return false;
   // MinIO writes a null marker again instead of deleting it. It does delete an object that has replaced the marker.
-  if (found === 'marker' && (await isMarkerOnMinio(destination, key, NULL_VERSION_ID))) {
+  if (
+    found === 'marker' &&
+    !isMts(destination) &&
+    (await inspectVersion(destination, key, NULL_VERSION_ID)) === found
+  ) {
     const headers = { ...protocolHeaders(destination), 'x-minio-source-mtime': '1970-01-01T00:00:01Z' };
     const query = { versionId: NULL_VERSION_ID };
     await exchange(destination, key, { method: 'PUT', query, headers, body: new Uint8Array() });
   }
   await deleteVersion(destination, key, NULL_VERSION_ID, deletedNs);
-  if (found === 'absent' || isOnMts(found)) return true;
+  if (found === 'absent' || isMts(destination)) return true;
   const after = await inspectVersion(destination, key, NULL_VERSION_ID);
   if ((await compareNullVersion({ ...subject, isSite: true }, after, nsToMs(deletedNs) + 1)) === 'earlier')
     throw new TransferRefusal('the target accepted the deletion of the null version, but did not apply it');

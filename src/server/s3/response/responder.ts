@@ -44,6 +44,8 @@ export class Responder {
     const { message, response, requestId } = exchange;
     const headers: Record<string, string> = {
       Server: this.#options.serverName,
+      // Clients recognize mts by this header, because reverse proxies replace Server.
+      'x-mts-server': 'true',
       'x-amz-request-id': requestId,
       'x-amz-id-2': this.hostId,
       Vary: 'Origin',

@@ -11,7 +11,6 @@ import type { S3ClientResponse } from '../s3-request.js';
 import { encodeStrict } from '../sign.js';
 import type { LossPage } from './data-types.js';
 import { rejectWebPage, responseBytes } from './response.js';
-import { namesMts } from '../versions/description.js';
 import { jsonObjects } from './json-stream.js';
 import type {
   BackgroundHeal,
@@ -279,9 +278,8 @@ export class Admin {
 
   /** Exports the metadata of a bucket, or of all buckets if `bucket` is empty, as a zip archive. */
   async exportBuckets(bucket: string): Promise<Buffer> {
-    const response = await this.#call('GET', 'export-bucket-metadata', { query: { bucket } });
-    const archive = await responseBytes(response);
-    if (namesMts(response.headers['server'])) return archive;
+    const archive = await responseBytes(await this.#call('GET', 'export-bucket-metadata', { query: { bucket } }));
+    if (this.s3.product === 'mts') return archive;
     return (await import('./bucket-archive.js')).withPolicies(this.s3, archive);
   }
 

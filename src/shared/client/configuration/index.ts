@@ -1,7 +1,6 @@
 /** The admin API for server configuration. */
 import { IdentityCalls } from '../identities/calls.js';
 import type { S3 } from '../s3.js';
-import { namesMts } from '../versions/description.js';
 import { readShown } from './shown.js';
 
 export { readShown };
@@ -84,7 +83,7 @@ export class Configuration {
   /** Exports all settings, including secrets. */
   async export(signal?: AbortSignal): Promise<string> {
     let text = await this.#calls.sealedText('GET', 'config', { ...(signal && { signal }) });
-    if (await this.#isMts()) return text;
+    if (await this.#calls.s3.runs(['mts'], signal)) return text;
     const exported = readShown(text).map(({ subSystem }) => subSystem);
     for (const name of UNEXPORTED.filter((one) => !exported.includes(one))) {
       const lines = await this.get(name);
@@ -101,7 +100,7 @@ export class Configuration {
 
   /** Replaces all settings. Throws a UsageError before that if the server lacks one that is not at its default. */
   async import(text: string): Promise<Applied> {
-    if (await this.#isMts()) return this.#change('PUT', 'config', text);
+    if (await this.#calls.s3.runs(['mts'])) return this.#change('PUT', 'config', text);
     const { supportedLines } = await import('./supported.js');
     const targets = readShown((await this.#calls.sealedText('GET', 'config')).replace(/^# (?!MINIO_)/gm, ''));
     // MinIO's export and its help each omit some keys.
@@ -126,11 +125,6 @@ export class Configuration {
 
   async restore(restoreId: string): Promise<Applied> {
     return this.#applied(await this.#calls.send('PUT', 'restore-config-history-kv', { query: { restoreId } }));
-  }
-
-  async #isMts(): Promise<boolean> {
-    const { headers } = await this.#calls.send('GET', 'help-config-kv', { query: { subSys: '', key: '' } });
-    return namesMts(headers['server']);
   }
 
   async #change(method: 'PUT' | 'DELETE', path: string, text: string): Promise<Applied> {

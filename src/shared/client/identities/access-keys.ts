@@ -3,7 +3,6 @@ import { randomInt } from 'node:crypto';
 import { responseBytes } from '../admin/response.js';
 import { isS3Error, S3Error } from '../errors.js';
 import type { Query } from '../sign.js';
-import { namesMts } from '../versions/description.js';
 import type { IdentityCalls } from './calls.js';
 import type { Directory } from './policies.js';
 
@@ -163,14 +162,13 @@ export class AccessKeys {
   /** MinIO removes a policy that an update omits, which gives the key all permissions of its owner. mts keeps it. */
   async #policyToRepeat(accessKey: string): Promise<object | undefined> {
     try {
-      const response = await this.calls.send('GET', 'info-service-account', { query: { accessKey } });
-      const bytes = await responseBytes(response);
-      if (namesMts(response.headers['server'])) return undefined;
+      const bytes = await responseBytes(await this.calls.send('GET', 'info-service-account', { query: { accessKey } }));
+      if (this.calls.s3.product === 'mts') return undefined;
       const { impliedPolicy, policy } = JSON.parse(await this.calls.unseal(bytes)) as AccessKeyDetails;
       return impliedPolicy ? undefined : (JSON.parse(policy) as object);
     } catch (cause) {
       if (!isS3Error(cause, 'AccessDenied')) throw cause;
-      if (namesMts(cause.fields.Server)) return undefined;
+      if (await this.calls.s3.runs(['mts'])) return undefined;
       const Message = `${cause.message} On MinIO, an edit also needs admin:ListServiceAccounts, to keep the key's policy.`;
       throw new S3Error(cause.status, { ...cause.fields, Message });
     }

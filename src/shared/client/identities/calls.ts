@@ -23,7 +23,7 @@ function requestOf(method: Method, path: string, { query, body, attempts, signal
 
 export class IdentityCalls {
   constructor(
-    private readonly s3: S3,
+    readonly s3: S3,
     private readonly sealKind?: SealKind,
   ) {}
 

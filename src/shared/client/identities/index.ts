@@ -4,7 +4,6 @@ import { writeZip, type SealKind } from '../../encoding/index.js';
 import { responseBytes } from '../admin/response.js';
 import { isS3Error } from '../errors.js';
 import type { S3 } from '../s3.js';
-import { namesMts } from '../versions/description.js';
 import { AccessKeys } from './access-keys.js';
 import { archiveReader, withKeyDetails, type ArchiveReader } from './archive.js';
 import { IdentityCalls } from './calls.js';
@@ -54,9 +53,8 @@ export class Identities {
 
   /** Exports all identities as a zip archive, with unencrypted secrets. */
   async export(): Promise<Buffer> {
-    const response = await this.#calls.send('GET', 'export-iam');
-    const archive = await responseBytes(response);
-    return namesMts(response.headers['server']) ? archive : withKeyDetails(archive, this.accessKeys);
+    const archive = await responseBytes(await this.#calls.send('GET', 'export-iam'));
+    return this.#calls.s3.product === 'mts' ? archive : withKeyDetails(archive, this.accessKeys);
   }
 
   /** Like `export`, parsed. */

@@ -1,7 +1,6 @@
 /** The server's own users. */
 import { isRejectionStatus } from '../../base/index.js';
 import { isS3Error } from '../errors.js';
-import { namesMts } from '../versions/description.js';
 import type { IdentityCalls } from './calls.js';
 
 export type AccountStatus = 'enabled' | 'disabled';
@@ -39,9 +38,9 @@ export class Users {
   async add(accessKey: string, secretKey: string): Promise<AccountStatus | undefined> {
     const status = await this.info(accessKey).then(
       (user): AccountStatus => (user.status === 'disabled' ? 'disabled' : 'enabled'),
-      (error: unknown) => {
+      async (error: unknown) => {
         if (!isS3Error(error) || !isRejectionStatus(error.status)) throw error;
-        return error.code === 'AccessDenied' && namesMts(error.fields.Server) ? undefined : ('enabled' as const);
+        return error.code === 'AccessDenied' && (await this.calls.s3.runs(['mts'])) ? undefined : ('enabled' as const);
       },
     );
     await this.put(accessKey, secretKey, status);

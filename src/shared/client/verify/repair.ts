@@ -54,14 +54,11 @@ function remedyFor(error: unknown): string {
 
 export function s3Repairs(route: Route): RepairPlanner {
   const { to, isJoined } = route;
-  let isReplicaTarget: Promise<boolean> | undefined;
   return async ({ reason, fields = [] }, { key, own }) => {
     const isOutdated = reason === CAUSES.outdated.reason;
     if (own === undefined || (!isOutdated && reason !== CAUSES.missing.reason)) return undefined;
-    if (!isJoined && !(await (isReplicaTarget ??= acceptsReplicas(to.s3, to.bucket))))
-      throw new RepairRefusal(
-        'copy it with "mts mirror", because the target does not identify itself as MinIO or mts (behind a proxy, that needs admin:ServerInfo)',
-      );
+    if (!isJoined && !(await acceptsReplicas(to.s3, route.signal)))
+      throw new RepairRefusal('copy it with "mts mirror", because the target does not identify itself as MinIO or mts');
     if (isOutdated && !fields.includes('time')) return planProperties(route, key, own.versionId, fields);
     if (isOutdated && (!isJoined || own.isDeleteMarker)) return undefined;
     if (!(await canHold(to, key, own)))

@@ -34,7 +34,7 @@ async function tagHistory(
   { isJoined, signal }: Route,
 ): Promise<TagHistory> {
   const admin = new Admin(s3);
-  const isMts = (await admin.info(signal)).servers?.some(({ mts }) => mts !== undefined) === true;
+  const isMts = await s3.runs(['mts'], signal);
   const path = `${encodeObjectPath(key)}/xl.meta`;
   const copies = (await admin.inspect(bucket, isMts ? path : literalPattern(path), signal))
     .flatMap(({ drive, bytes }) => (bytes && !drive.endsWith('/format.json') ? parseXlMetaIndex(bytes).versions : []))

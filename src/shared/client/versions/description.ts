@@ -124,13 +124,6 @@ export function encodeTags(tags: Readonly<Record<string, string>>): string {
     .join('&');
 }
 
-/** True if the response is from MinIO or mts, which accept the ID and time of a version from a client. */
-export const isMinioResponse = ({ headers }: Pick<ObjectHead, 'headers'>): boolean =>
-  /^(?:minio|mts\b)/i.test(String(headers['server']));
-
-/** True for the Server header of mts. */
-export const namesMts = (server: unknown): boolean => typeof server === 'string' && server.startsWith('mts');
-
 /** The headers of a HEAD that inspects a copy. Without the first, a server may answer for its replication target. */
 export const INSPECTION_HEADERS = { 'x-minio-source-proxy-request': 'false', 'x-amz-tagging-directive': 'ACCESS' };
 
@@ -138,6 +131,6 @@ export const INSPECTION_HEADERS = { 'x-minio-source-proxy-request': 'false', 'x-
 export async function tagsOfHead(s3: S3, bucket: string, head: ObjectHead, versionId?: string): Promise<string> {
   const { 'x-amz-tagging': shown, 'x-amz-tagging-count': count } = head.headers;
   if (shown !== undefined) return shown.toString();
-  if (count === undefined && isMinioResponse(head)) return '';
+  if (count === undefined && (s3.product === 'mts' || s3.product === 'minio')) return '';
   return encodeTags(await s3.tagsOf(bucket, head.key, versionId));
 }

@@ -113,7 +113,7 @@ export class Support {
   }
 
   async #isMinio(): Promise<boolean> {
-    return (await this.#info())?.servers?.every(({ mts }) => !mts) === true;
+    return (await this.target.s3.identify()) === 'minio';
   }
 
   #info(): Promise<ServerInfo | undefined> {

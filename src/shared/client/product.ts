@@ -1,0 +1,30 @@
+/** Recognizes the software of a server by its responses, also behind a reverse proxy that replaces the Server header. */
+import type { IncomingHttpHeaders } from 'node:http';
+
+/** `other` is a service that has shown itself to be none of the first three. `unknown` can be any of them. */
+export type Product = 'mts' | 'minio' | 'amazon' | 'other' | 'unknown';
+
+/** No server has this admin call. MinIO and mts say so without a signature, each in its own words. */
+export const PROBE_PATH = '/minio/admin/v3/identify';
+
+const DAY_MS = 24 * 3600 * 1000;
+
+export function productOfHeaders(headers: IncomingHttpHeaders): Product {
+  const text = (name: string): string => headers[name]?.toString() ?? '';
+  const [server, requestId] = [text('server'), text('x-amz-request-id')];
+  if ('x-mts-server' in headers || /^mts\b/.test(server)) return 'mts';
+  if (/^minio/i.test(server)) return 'minio';
+  if (/^AmazonS3\b/.test(server)) return 'amazon';
+  if (!/^[0-9A-F]{16}$/.test(requestId)) return requestId === '' ? 'unknown' : 'other';
+  if (!/^[0-9a-f]{64}$/.test(text('x-amz-id-2'))) return 'unknown';
+  // MinIO and mts up to 0.5 have IDs of these forms. MinIO's request ID is its time in nanoseconds, and that of mts is random.
+  if (Math.abs(Number.parseInt(requestId, 16) / 1e6 - Date.now()) < DAY_MS) return 'minio';
+  // MinIO always sends this header, even if its clock is wrong. mts never does, but a proxy may add it.
+  return 'x-xss-protection' in headers ? 'unknown' : 'mts';
+}
+
+/** An error page of a proxy says nothing about the server behind it. */
+export function productOfProbe(status: number, body: string): Product {
+  if (body.includes('"XMinioAdminVersionMismatch"')) return body.includes('admin call') ? 'mts' : 'minio';
+  return status < 500 && status !== 429 && /<Error[ >].*<Code>/s.test(body) ? 'other' : 'unknown';
+}
