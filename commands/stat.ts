@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import { Flags } from '@oclif/core';
 import {
   chooseVersion,
+  isFolderObject,
   kindOf,
   list,
   loadBucketDetails,
@@ -149,7 +150,8 @@ export default class Stat extends ObjectCommand<typeof Stat> {
         ? `${(location.key.replace(/\/$/, '') || location.bucket).split('/').at(-1) ?? ''}/`
         : '';
     const describe = async (entry: Listed): Promise<ObjectStat> => {
-      const name = location.key === '' || isFolder || location.key.endsWith('/') ? top + entry.name : entry.name;
+      const isBelow = location.key === '' || isFolder || location.key.endsWith('/');
+      const name = (isBelow ? top + entry.name : entry.name) || '/';
       const { type, modifiedAt = new Date(), sizeBytes, etag, versionId } = entry;
       if (entry.isDeleteMarker === true || type === 'folder')
         return {
@@ -162,10 +164,11 @@ export default class Stat extends ObjectCommand<typeof Stat> {
           isDeleteMarker: entry.isDeleteMarker === true,
           metadata: {},
         };
-      return statObject({ ...location, bucket: entry.bucket, key: entry.key }, name, {
+      const stat = await statObject({ ...location, bucket: entry.bucket, key: entry.key }, name, {
         versionId,
         signal: this.signal,
       });
+      return isFolderObject(entry) ? { ...stat, type: 'folder' } : stat;
     };
     let batch: Listed[] = [];
     let isFound = false;

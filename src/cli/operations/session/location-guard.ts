@@ -49,11 +49,20 @@ export function refuseForeignSyntax(text: string, use: LocationUse, isAlias: (na
 
 const EMPTY_VARIABLE = 'Check for an unset shell variable.';
 
+/** A rotation script appends each entry of a listing to its prefix, and `/` is the entry of the prefix's folder object. */
+const folderObjectHint = (text: string): string =>
+  ' If the last slash is the entry `/` of a listing, skip that entry. To remove only the folder object that it stands ' +
+  `for, run \`mts rm '${text.slice(0, -1).replaceAll("'", "'\\''")}'\`.`;
+
 function refuseRemote({ text, alias, bucket, key }: RemoteLocation, use: LocationUse, isDangerous: boolean): void {
   // Servers other than MinIO allow empty path elements in a key. Such a key is looked up before it is used.
   const isEmptyPartMeant = (use === 'source' || use === 'remove') && !`/${key}`.endsWith('//');
+  const isListedFolder = (use === 'remove' || use === 'clear') && /^(?:[^/]+\/)+\/$/.test(key);
   if (text.startsWith(`${alias}//`) || (`/${key}`.includes('//') && !isEmptyPartMeant)) {
-    throw new UsageError(`\`${text}\` has an empty path element between two slashes.`, EMPTY_VARIABLE);
+    throw new UsageError(
+      `\`${text}\` has an empty path element between two slashes.`,
+      EMPTY_VARIABLE + (isListedFolder ? folderObjectHint(text) : ''),
+    );
   }
   if (bucket === '' && (use === 'remove' || use === 'clear') && !isDangerous) {
     throw new UsageError(
