@@ -90,10 +90,12 @@ export function risksOf(before: Settings, after: Settings): string[] {
   const [oldLock = {}, lock = {}] = [before.objectLock, after.objectLock];
   const isLocking = unordered(oldLock) !== unordered(lock) && ('Rule' in lock || !('ObjectLockEnabled' in oldLock));
   const isExpiring = !next.every((deletion) => old.some((one) => covers(one, deletion))) || uncoversVersions(old, next);
+  // The server also applies a stored rule that would be invalid in a file.
+  const mayDelete = next.length > 0 || lifecycleRules(after.lifecycle).length < rulesOf(after.lifecycle).length;
   return [
     isExpiring && 'the lifecycle rules can expire existing objects',
     reducesVersioning(before, after) &&
-      next.length > 0 &&
+      mayDelete &&
       'without versioning, the lifecycle rules can delete objects permanently',
     isLocking && 'object lock on a bucket with objects cannot be undone',
   ].filter((reason) => reason !== false);
