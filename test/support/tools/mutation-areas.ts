@@ -46,7 +46,7 @@ export const AREAS: Readonly<Record<string, Area>> = {
   },
   heal: {
     sources:
-      /^src\/engine\/store\/(?:heal|repair)\/(?:classify|heal-object|heal-version|object-state|remove-stale|journal|drive-heal)\./,
+      /^src\/engine\/store\/(?:repair\/(?:classify|heal-object|heal-version|object-state)|heal\/(?:remove-stale|journal|drive-heal))\./,
     quick:
       'engine/store/repair/object-state engine/store/heal/journal-rounds engine/store/heal/drive-rebuild engine/store/heal/heal-outcomes engine/store/lost-lock',
     slow: 'engine/store/repair/ engine/store/heal/journal engine/store/heal/drive-heal engine/store/heal/',
@@ -79,5 +79,29 @@ export const AREAS: Readonly<Record<string, Area>> = {
     quick: 'shared/bucket/replication server/replication/backlog engine/store/lost-lock',
     slow: 'server/replication/replication server/s3/handlers/replica',
     processes: 'commands/replicate server/replication/convergence',
+  },
+  provisioning: {
+    sources: /^src\/(?:shared\/provision|server\/main\/provisioning)\//,
+    quick: 'shared/provision/identities shared/provision/file shared/provision/buckets docs/apply-schema',
+    slow: 'server/main/provisioning commands/apply shared/provision/order',
+  },
+  losses: {
+    sources: /^src\/engine\/store\/(?:losses\/|repair\/diagnosis)/,
+    quick: 'engine/store/losses/diagnosis engine/store/losses/standing engine/store/losses/bookkeeping',
+    slow: 'engine/store/losses/loss-list commands/resize',
+    processes: 'commands/losses',
+  },
+  space: {
+    sources:
+      /^src\/(?:shared\/space\/|engine\/drive\/thread\/space\/|engine\/store\/(?:space\/|scan\/set-space|scan\/space-count))/,
+    quick: 'shared/space/ engine/store/space/',
+    processes:
+      'engine/drive/space commands/space engine/store/scan/resume engine/store/lost-lock engine/drive/local/local-drive',
+  },
+  resize: {
+    sources:
+      /^src\/(?:engine\/store\/pools\/resize|engine\/cluster\/(?:identity\/resize-mark|layout\/resize-arguments)|server\/admin\/resize\/)/,
+    quick: 'engine/cluster/resize server/admin/resize engine/store/pools/resize',
+    slow: 'commands/resize',
   },
 };

@@ -6,9 +6,11 @@ import type { Deployment } from '../../../../src/engine/cluster/index.js';
 import type { Drive } from '../../../../src/engine/drive/index.js';
 import type { JobStatus } from '../../../../src/engine/jobs/index.js';
 import { exportVersion, type ObjectInfo, type PoolMoves, type Store } from '../../../../src/engine/store/index.js';
+import { updatePoolList } from '../../../../src/engine/store/pools/pool-list.js';
+import { encodeDecommission, NO_DECOMMISSION, type DecommissionRecord } from '../../../../src/shared/format/index.js';
 import { FaultyDrive } from '../../../support/doubles/faulty-drive.js';
 import { FreshDeployment, poolOf, storeOver } from '../../../support/drives/deployment.js';
-import { body, finalizeWithMd5, md5 } from '../../../support/drives/test-set.js';
+import { body, contextOver, finalizeWithMd5, md5 } from '../../../support/drives/test-set.js';
 
 export const BUCKET = 'bucket';
 export const ALL = { prefix: '', delimiter: '', after: '', limit: 1000 };
@@ -73,6 +75,18 @@ export class TwoPools implements AsyncDisposable {
     await expect.poll(async () => (await this.store.jobs.list())[0]?.endedMs, WAIT).toBeDefined();
     await this.store.idle();
     return (await this.store.jobs.list())[0]!;
+  }
+
+  /** Sets the decommission records of the pools, without a job. A pool without a record is open. */
+  async record(...records: readonly (Partial<DecommissionRecord> | undefined)[]): Promise<void> {
+    await updatePoolList(contextOver(this.deployment), 'every', (states) =>
+      states.map(({ index, id, commandLine, lastUpdateNs }) => {
+        const record = records[index];
+        const state = { index, id, commandLine, lastUpdateNs };
+        return { ...state, ...(record && { decommission: encodeDecommission({ ...NO_DECOMMISSION, ...record }) }) };
+      }),
+    );
+    await this.store.pools.refresh();
   }
 
   async decommission(pool: number): Promise<JobStatus> {

@@ -1,0 +1,126 @@
+/** Which later writes and repairs take a lost version off the list. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+
+import { ObjectFiles } from '../../../support/drives/damage.js';
+import { content } from '../../../support/drives/test-set.js';
+import { lossScene, type LossScene } from './scene.js';
+
+const SIZE = 100_000;
+const [LOST, OTHER] = [content(SIZE, 1), content(SIZE, 2)];
+const MULTIPART_ETAG = `${'a'.repeat(32)}-2`;
+
+it.each<[string, boolean, (scene: LossScene) => Promise<unknown>, string?]>([
+  ['the same content', false, (scene) => scene.put('key', LOST)],
+  ['other content of equal size', true, (scene) => scene.put('key', OTHER)],
+  ['a multipart upload of equal size', false, (scene) => scene.put('key', LOST, MULTIPART_ETAG)],
+  ['a multipart upload of another size', true, (scene) => scene.put('key', content(SIZE + 1), MULTIPART_ETAG)],
+  ['content of equal size for a lost multipart upload', false, (scene) => scene.put('key', LOST), MULTIPART_ETAG],
+  ['a delete marker', true, ({ store }) => store.delete('data', 'key', {})],
+  [
+    'the same content, and then other content',
+    false,
+    (scene) => scene.put('key', LOST).then(() => scene.put('key', OTHER)),
+  ],
+  ['the same content, which is destroyed too', true, async (scene) => scene.destroy(await scene.put('key', LOST))],
+])('after %s, a lost version stays listed: %s', async (_, stays, write, etag) => {
+  await using scene = await lossScene();
+  scene.destroy(await scene.put('key', LOST, etag));
+  await scene.heal();
+  const [lost] = await scene.listed();
+  expect(lost).toMatchObject({ bucket: 'data', key: 'key', size: SIZE, isDeleteMarker: false, isCurrent: true });
+  await write(scene);
+  const listed = async (): Promise<unknown> => (await scene.listed()).filter(({ id }) => id === lost!.id);
+  expect(await listed()).toEqual(stays ? [{ ...lost, isCurrent: false }] : []);
+  await scene.heal();
+  expect(await listed()).toHaveLength(stays ? 1 : 0);
+});
+
+it('a version with the same content that existed before the loss was found is no restore', async () => {
+  await using scene = await lossScene();
+  const first = await scene.put('key', LOST);
+  await scene.put('key', LOST);
+  scene.clock.pass(1);
+  scene.destroy(first);
+  await scene.heal();
+  expect(await scene.listed()).toMatchObject([{ isCurrent: false }]);
+});
+
+it('an intact earlier version neither repairs nor follows the lost one', async () => {
+  await using scene = await lossScene();
+  await scene.put('key', LOST);
+  scene.destroy(await scene.put('key', LOST));
+  await scene.heal();
+  expect(await scene.listed()).toMatchObject([{ isCurrent: true }]);
+});
+
+it.each([
+  ['marker', 'marker', 0],
+  ['marker', 'empty object', 1],
+  ['empty object', 'marker', 1],
+])('after the loss of a %s and a new %s, %i versions are listed', async (lost, next, count) => {
+  await using scene = await lossScene();
+  const write = (kind: string): Promise<unknown> =>
+    kind === 'marker' ? scene.store.delete('data', 'key', {}) : scene.put('key', content(0));
+  await scene.put('key', content(1));
+  await scene.store.idle();
+  const before = new ObjectFiles(scene.testSet, 'data', 'key');
+  await write(lost);
+  await scene.store.idle();
+  const meta = join(before.folders[0]!, 'xl.meta');
+  const newest = readFileSync(meta);
+  before.restore();
+  writeFileSync(meta, newest);
+  await scene.heal();
+  expect(await scene.listed()).toMatchObject([{ size: 0, isDeleteMarker: lost === 'marker' }]);
+  await write(next);
+  expect(await scene.listed()).toHaveLength(count);
+});
+
+it.each(['data', 'metadata'])(
+  'without versioning, any new content replaces an object whose %s is lost',
+  async (part) => {
+    await using scene = await lossScene('unversioned');
+    const path = await scene.put('key', LOST);
+    if (part === 'data') scene.destroy(path);
+    else for (const drive of scene.testSet.paths) writeFileSync(join(drive, 'data/key/xl.meta'), 'damaged');
+    await scene.heal();
+    expect(await scene.listed()).toMatchObject([{ size: part === 'data' ? SIZE : 0, isDeleteMarker: false }]);
+    await scene.put('key', content(7));
+    expect(await scene.listed()).toEqual([]);
+    await scene.store.idle();
+    expect([scene.records('open'), scene.records('closed')]).toEqual([[], []]);
+  },
+);
+
+it('does not say whether a lost version is current while half of the drives are offline', async () => {
+  await using scene = await lossScene();
+  scene.destroy(await scene.put('key', LOST));
+  await scene.heal();
+  await scene.store.idle();
+  scene.testSet.faulty[3]!.pretend('offline');
+  expect(await scene.listed()).toMatchObject([{ isCurrent: true }]);
+  scene.testSet.faulty[2]!.pretend('offline');
+  expect((await scene.listed()).map((version) => 'isCurrent' in version)).toEqual([false]);
+});
+
+it.each([
+  ['no part', 17 * 2 ** 20, 0],
+  ['flipped part', 16 * 2 ** 20, 0],
+  ['flipped part', 16 * 2 ** 20 + 1, 1],
+] as const)(
+  'after "%s" in %i bytes and the return of the files, %i versions are listed',
+  async (damage, size, count) => {
+    await using scene = await lossScene();
+    await scene.put('key', content(size));
+    const files = new ObjectFiles(scene.testSet, 'data', 'key');
+    for (const slot of [1, 2, 3]) files.damage(slot, damage);
+    await scene.heal({ scan: 'deep' });
+    expect(await scene.listed()).toHaveLength(1);
+    files.restore();
+    expect(await scene.listed()).toHaveLength(count);
+    await scene.store.idle();
+    expect([scene.records('open').length, scene.records('closed').length]).toEqual([count, 0]);
+  },
+);
