@@ -3,7 +3,7 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { StorageError } from '../../../../src/shared/base/index.js';
-import { OBJECT_LOCK_DOCUMENT } from '../../../../src/shared/bucket/index.js';
+import { OBJECT_LOCK_DOCUMENT, siteStateDocuments } from '../../../../src/shared/bucket/index.js';
 import { allSets } from '../../../../src/engine/cluster/index.js';
 import type { BucketDocumentName } from '../../../../src/shared/format/index.js';
 import { createStore, type ObjectInfo, type PutOptions, type Store } from '../../../../src/engine/store/index.js';
@@ -165,6 +165,25 @@ it('a version that becomes one of the newer noncurrent versions during the scan 
   const [, { versionId }] = [await bucket.put(), await bucket.put(), await bucket.put()];
   await bucket.scan(() => bucket.store.delete(BUCKET, 'key', { versionId }));
   expect(await bucket.history()).toBe('oo');
+});
+
+it('a noncurrent version that becomes the current one during the scan does not expire', async () => {
+  const bucket = await Bucket.open({ VersioningConfigXML: VERSIONING, LifecycleConfigXML: lifecycle(noncurrent()) });
+  const [, { versionId }] = [await bucket.put(), await bucket.put()];
+  await bucket.scan(() => bucket.store.delete(BUCKET, 'key', { versionId }));
+  expect(await bucket.history()).toBe('o');
+});
+
+it.each([
+  [Number.MAX_SAFE_INTEGER, 'o'],
+  [1, ''],
+])('with a join of sites that lasts until %i, the versions "%s" remain', async (joinsUntilMs, history) => {
+  const bucket = await Bucket.open({ LifecycleConfigXML: lifecycle(CURRENT) });
+  await bucket.put();
+  const state = { originMs: 1, replacedMs: 0, liveMs: 1, awaited: [], isPartlyLinked: false, joinsUntilMs };
+  await bucket.store.updateBucket(BUCKET, siteStateDocuments(state));
+  await bucket.scan();
+  expect(await bucket.history()).toBe(history);
 });
 
 it('a marker stays when an older version arrives below it during the scan', async () => {

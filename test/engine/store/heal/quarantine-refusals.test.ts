@@ -1,0 +1,45 @@
+/** A move to or from the quarantine that cannot be completed leaves every shard where it can be found. */
+import { readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+
+import { storeOver } from '../../../support/drives/deployment.js';
+import { BUCKET, content, TestSet } from '../../../support/drives/test-set.js';
+import { lossScene } from '../losses/scene.js';
+
+it.each([false, true])(
+  'a version stays if its data cannot be moved (and the entry is then unreadable: %s)',
+  async (isUnreadable) => {
+    await using scene = await lossScene();
+    const { testSet } = scene;
+    const data = await scene.put('key', content(300_000));
+    scene.destroy('key');
+    const heal = async (): Promise<unknown> => (await scene.heal({ remove: true })).at(-1);
+    const failed = { outcome: 'failed' };
+    testSet.faulty[0]!.misbehave('moveData', { fail: 'drive-timeout' }, 1);
+    expect(await heal()).toMatchObject(failed);
+    const entries = join(testSet.paths[0]!, '.minio.sys/mts/quarantine');
+    if (isUnreadable) {
+      writeFileSync(join(entries, readdirSync(entries)[0]!, 'about.json'), '{"version": 99}');
+      expect(await heal()).toMatchObject(failed);
+    }
+    expect(readdirSync(join(testSet.paths[0]!, 'data/key')).sort()).toEqual([data.slice('key/'.length), 'xl.meta']);
+    if (!isUnreadable) expect(await heal()).toMatchObject({ outcome: 'quarantined' });
+  },
+);
+
+it('a dropped version keeps its entry until enough drives can restore it', async () => {
+  await using testSet = await TestSet.begin(4);
+  const store = storeOver(testSet.context);
+  const { quarantine } = store.healing;
+  await testSet.put('key', content(300_000));
+  await testSet.idle();
+  await store.delete(BUCKET, 'key', { versionId: 'null', quarantineReason: 'a test' });
+  await store.idle();
+  const [{ id }] = (await quarantine.list()) as [Awaited<ReturnType<typeof quarantine.list>>[0]];
+  for (const drive of testSet.faulty.slice(1)) drive.misbehave('listDir', { fail: 'drive-timeout' });
+  await expect(quarantine.restore(id)).rejects.toMatchObject({ code: 'read-quorum' });
+  for (const drive of testSet.faulty) drive.behave();
+  await quarantine.restore(id);
+  expect([await testSet.get('key'), await quarantine.list()]).toEqual([content(300_000), []]);
+});
