@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { AdminCommand, argument, Failure, failWith, loadProvisioningView } from '../src/cli/framework/index.js';
-import { plural, UsageError } from '../src/shared/base/index.js';
+import { AdminCommand, argument, failWith, loadProvisioningView } from '../src/cli/framework/index.js';
+import { plural, UsageError, type Confirmed } from '../src/shared/base/index.js';
 import type { Plan } from '../src/shared/provision/index.js';
 
 const EXIT_DIFFERS = 2;
@@ -34,23 +34,22 @@ export default class Apply extends AdminCommand<typeof Apply> {
 
   async run(): Promise<void> {
     const [alias = '', path = ''] = await this.givenNonEmpty();
-    const { 'dry-run': dryRun, 'exit-code': detectsDrift, prune, yes } = this.flags;
+    const { 'dry-run': dryRun, 'exit-code': detectsDrift, prune } = this.flags;
     if (detectsDrift && !dryRun) throw new UsageError('--exit-code requires --dry-run.');
     const { applyPlan, connect, FileDigests, makePlan, readProvisioningFile } =
       await import('../src/shared/provision/index.js');
     const file = await readProvisioningFile(path, process.env);
     const target = await connect(this.wholeServer(alias));
     const compare = (): Promise<Plan> => makePlan(target, file, { prunes: prune });
-    let plan = await compare();
+    const plan = await compare();
     const { changes } = plan;
     const { changeText } = await loadProvisioningView();
     for (const change of changes)
       this.say({ status: 'success', type: 'change', ...change }, changeText(change, this.paint));
     for (const message of plan.warnings) this.note({ type: 'warning', message }, `mts: ${message}`);
     if (!dryRun) {
-      if (!yes) plan = await this.#confirmed(plan, compare);
-      this.flushOutput();
-      await applyPlan(target, file, plan, () => this.signal.throwIfAborted()).catch(
+      const confirmed = await this.#confirmed(plan, compare);
+      await applyPlan(target, file, confirmed, () => this.signal.throwIfAborted()).catch(
         failWith(`Unable to apply all of ${file.name}; remove the cause and run the command again.`),
       );
       if (changes.length > 0) await new FileDigests(file.declared).report(target);
@@ -64,18 +63,16 @@ export default class Apply extends AdminCommand<typeof Apply> {
     if (detectsDrift && changes.length > 0) this.exit(EXIT_DIFFERS);
   }
 
-  /** The server may change while the question is open, so it is compared again afterwards. */
-  async #confirmed(plan: Plan, compare: () => Promise<Plan>): Promise<Plan> {
+  #confirmed(plan: Plan, read: () => Promise<Plan>): Promise<Confirmed<Plan>> {
     const [first, ...others] = plan.changes.filter(({ confirmation }) => confirmation !== undefined);
-    if (first === undefined) return plan;
-    if (!this.canPrompt)
-      throw new UsageError(
-        `Nothing was changed, because a confirmation is needed for ${first.kind} ${first.name}${others.length > 0 ? ` and ${others.length} more` : ''}.`,
+    return this.confirm(plan, {
+      question: first && 'Make these changes?',
+      declined: 'Nothing was changed.',
+      unasked: new UsageError(
+        `Nothing was changed, because a confirmation is needed for ${first?.kind} ${first?.name}${others.length > 0 ? ` and ${others.length} more` : ''}.`,
         'Review the changes, then confirm them with --yes.',
-      );
-    if (!(await this.confirm('Make these changes?'))) throw new Failure('Nothing was changed.');
-    const fresh = await compare();
-    if (JSON.stringify(fresh.changes) === JSON.stringify(plan.changes)) return fresh;
-    throw new UsageError('Nothing was changed, because the server has changed meanwhile.', 'Run the command again.');
+      ),
+      recheck: { read, shown: ({ changes }) => changes },
+    });
   }
 }

@@ -20,6 +20,7 @@ import {
   TransferCommand,
   walkFlags,
   withPrefixCommand,
+  confirmByFlag,
 } from '../src/cli/framework/index.js';
 
 const IRREVERSIBLE =
@@ -62,9 +63,8 @@ export default class Rm extends TransferCommand<typeof Rm> {
     const { flags } = this;
     const texts = await this.given(flags.stdin ? 0 : 1);
     this.#refuseContradictions();
-    if (!flags.force && (flags.recursive || flags.versions || flags.stdin)) {
-      throw new Failure(`Removal requires --force flag. ${IRREVERSIBLE}`);
-    }
+    if (flags.recursive || flags.versions || flags.stdin)
+      confirmByFlag(flags.force, `Removal requires --force flag. ${IRREVERSIBLE}`);
     const options: RemovalOptions = {
       isRecursive: flags.recursive,
       isVersions: flags.versions,

@@ -10,6 +10,7 @@ import {
   ObjectCommand,
   printable,
   walkFlags,
+  confirmByFlag,
 } from '../src/cli/framework/index.js';
 
 export default class Undo extends ObjectCommand<typeof Undo> {
@@ -42,8 +43,7 @@ export default class Undo extends ObjectCommand<typeof Undo> {
     const { last: count, recursive, force, 'dry-run': isDryRun } = this.flags;
     const action = this.#action();
     const location = asBucket(this.location(target, recursive ? 'clear' : 'remove'));
-    if (recursive && !force)
-      throw new UsageError('A recursive undo can change many objects.', 'Add --force to confirm.');
+    if (recursive) confirmByFlag(force, 'A recursive undo can change many objects.', 'Add --force to confirm.');
     if (!recursive && (location.key === '' || location.key.endsWith('/')))
       throw new UsageError(
         `\`${target}\` is not an object.`,

@@ -1,8 +1,17 @@
 import { Flags } from '@oclif/core';
 import { plural, shell, UsageError } from '../../src/shared/base/index.js';
 import { isUnknownAdminCall, type Admin } from '../../src/shared/client/index.js';
-import { LOSS_PAGE_SIZE, type LostVersion } from '../../src/shared/health/index.js';
-import { argument, AdminCommand, EXIT, Failure, formatSize, printable } from '../../src/cli/framework/index.js';
+import type { LostVersion } from '../../src/shared/health/index.js';
+import {
+  argument,
+  AdminCommand,
+  EXIT,
+  Failure,
+  formatSize,
+  printable,
+  failWith,
+  needsYes,
+} from '../../src/cli/framework/index.js';
 
 const NO_LIST =
   'MinIO, and mts before 0.5, keep no list of lost versions. MinIO also deletes their remains when it heals, so what it ' +
@@ -88,22 +97,14 @@ export default class ClusterLosses extends AdminCommand<typeof ClusterLosses> {
     }
   }
 
-  /** Sends the IDs that were shown, so that a loss found meanwhile stays on the list. */
   async #acknowledge(admin: Admin, lost: readonly LostVersion[]): Promise<void> {
     if (lost.some(isDocument) && !this.flags.json) this.print(DOCUMENTS_WARNING);
-    if (!this.flags.yes) {
-      if (!this.canPrompt) throw new UsageError('Nothing was acknowledged.', 'Use --yes to confirm without a prompt.');
-      const message = `Accept the loss of ${plural(lost.length, 'version')}? Remains without a quorum go to the quarantine.`;
-      if (!(await this.confirm(message))) throw new Failure('Nothing was acknowledged.');
-    }
-    let acknowledged = 0;
-    for (let start = 0; start < lost.length; start += LOSS_PAGE_SIZE) {
-      const ids = lost.slice(start, start + LOSS_PAGE_SIZE).map(({ id }) => id);
-      const result = await admin.acknowledgeLosses(ids).catch((error: unknown) => {
-        throw new Failure('Unable to acknowledge all losses.', error);
-      });
-      acknowledged += result.acknowledged;
-    }
+    const confirmed = await this.confirm(lost, {
+      question: `Accept the loss of ${plural(lost.length, 'version')}? Remains without a quorum go to the quarantine.`,
+      declined: 'Nothing was acknowledged.',
+      unasked: needsYes('Nothing was acknowledged.'),
+    });
+    const acknowledged = await admin.acknowledgeLosses(confirmed).catch(failWith('Unable to acknowledge all losses.'));
     this.say({ status: 'success', acknowledged }, `Acknowledged the loss of ${plural(acknowledged, 'version')}.`);
   }
 }

@@ -1,13 +1,14 @@
 import { Flags } from '@oclif/core';
-import { monotonicMs, parseDurationMs, shell, UsageError } from '../../src/shared/base/index.js';
+import { parseDurationMs, shell, UsageError } from '../../src/shared/base/index.js';
 import { isUnknownAdminCall } from '../../src/shared/client/index.js';
-import type { ReclaimOptions, ReclaimResult, SpaceReport } from '../../src/shared/space/index.js';
+import type { ReclaimResult, SpaceReport } from '../../src/shared/space/index.js';
 import {
   argument,
   AdminCommand,
   EXIT_HELP,
   Failure,
   loadSpaceView,
+  needsYes,
   type AdminTarget,
 } from '../../src/cli/framework/index.js';
 
@@ -67,37 +68,28 @@ export default class ClusterSpace extends AdminCommand<typeof ClusterSpace> {
     const olderThanMs = parseDurationMs(age) ?? -1;
     if (olderThanMs < 0)
       throw new UsageError(`--older-than ${age} is not a duration.`, 'Use a value such as 30m or 7d.');
-    const beganMs = monotonicMs();
-    const preview = await this.#pass(target, { isDryRun: true, olderThanMs, withOrphans: true });
+    const failed = failing(target, 'Unable to reclaim space.');
+    const preview = await target.admin.previewReclaim(olderThanMs, this.signal).catch(failed);
+    await this.#report(preview.result, true);
+    const { leftovers, caches, orphans } = preview.result;
     if (this.flags['dry-run']) return this.#note('Nothing was changed: this was a dry run.');
-    if (preview.leftovers.inodes + preview.caches.inodes + preview.orphans.count === 0)
-      return this.#note('Nothing can be reclaimed.');
-    if (!this.flags.yes) await this.#confirm();
-    const { orphaned } = await this.#pass(target, {
-      isDryRun: false,
-      // Files that have reached the age since the preview were not part of it.
-      olderThanMs: olderThanMs + monotonicMs() - beganMs,
-      withOrphans: preview.orphans.count > 0,
+    if (leftovers.inodes + caches.inodes + orphans.count === 0) return this.#note('Nothing can be reclaimed.');
+    const confirmed = await this.confirm(preview, {
+      question: 'Reclaim this space?',
+      declined: 'Nothing was changed.',
+      unasked: needsYes('Nothing was changed.'),
     });
-    if (orphaned.inodes > 0)
+    const result = await target.admin.reclaimSpace(confirmed, this.signal).catch(failed);
+    await this.#report(result, false);
+    if (result.orphaned.inodes > 0)
       this.#note(shell`Quarantined data keeps its space until you run: mts admin quarantine empty ${target.alias}`);
   }
 
-  async #pass(target: AdminTarget, options: ReclaimOptions): Promise<ReclaimResult> {
+  async #report(result: ReclaimResult, dryRun: boolean): Promise<void> {
     const { reclaimText } = await loadSpaceView();
-    const result = await target.admin
-      .reclaimSpace(options, this.signal)
-      .catch(failing(target, 'Unable to reclaim space.'));
     const status = result.failures.count === 0 ? 'success' : 'error';
-    this.say({ status, dryRun: options.isDryRun, ...result }, reclaimText(result, options.isDryRun));
+    this.say({ status, dryRun, ...result, shown: undefined }, reclaimText(result, dryRun));
     for (const reason of result.failures.examples) this.itemFailed('Unable to reclaim everything.', new Error(reason));
-    this.flushOutput();
-    return result;
-  }
-
-  async #confirm(): Promise<void> {
-    if (!this.canPrompt) throw new UsageError('Nothing was changed.', 'Use --yes to confirm without a prompt.');
-    if (!(await this.confirm('Reclaim this space?'))) throw new Failure('Nothing was changed.');
   }
 
   #note(text: string): void {

@@ -8,6 +8,7 @@ import {
   failWith,
   MtsCommand,
   targetRuleFlags,
+  confirmByFlag,
 } from '../../src/cli/framework/index.js';
 
 export default class EventRemove extends MtsCommand<typeof EventRemove> {
@@ -39,8 +40,7 @@ export default class EventRemove extends MtsCommand<typeof EventRemove> {
     if (arn === '') throw new UsageError('The ARN argument is empty.', 'Check for an unset shell variable.');
     if (arn === undefined && (['event', 'prefix', 'suffix'] as const).some((name) => this.hasFlag(name)))
       throw new UsageError('--event, --prefix and --suffix require an ARN.', 'Without one, all rules are removed.');
-    if (arn === undefined && !force)
-      throw new UsageError('--force flag needs to be passed to remove all bucket notifications.');
+    if (arn === undefined) confirmByFlag(force, '--force flag needs to be passed to remove all bucket notifications.');
     const { s3, bucket } = asWholeBucket(this.location(target, 'target'));
     const { removeEventRule, removeEventRules, ruleEvents } = await loadEvents();
     const removed =

@@ -8,7 +8,14 @@ import {
   type RebuildPlan,
   type SlotCandidate,
 } from '../../src/cli/offline/index.js';
-import { argument, FormatCommand, formatFlags, rebuildObject, rebuildText } from '../../src/cli/framework/index.js';
+import {
+  argument,
+  FormatCommand,
+  formatFlags,
+  rebuildObject,
+  rebuildText,
+  ask,
+} from '../../src/cli/framework/index.js';
 
 export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
   static override summary = "Rebuild a drive's missing format.json from its peers.";
@@ -95,19 +102,15 @@ export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
       );
       return;
     }
-    if (!this.flags.yes && !(await this.mayWriteIdentities(unwritten.length)))
-      return this.say({}, 'Nothing was written.');
-    const backups = await applyRebuild(plan, Date.now());
+    const confirmed = await this.confirm(plan, this.identityConfirmation(unwritten.length));
+    const backups = await applyRebuild(confirmed, Date.now());
     this.say(rebuildObject(plan, backups, true), nextSteps(plan, backups));
   }
 
-  async #choose(path: string, candidates: readonly SlotCandidate[]): Promise<DriveSlot> {
+  #choose(path: string, candidates: readonly SlotCandidate[]): Promise<DriveSlot> {
     this.flushOutput();
-    const { select } = await import('@inquirer/prompts');
-    return select({
-      message: `Select the position of ${path}:`,
-      choices: candidates.map((candidate) => ({ name: candidateText(candidate), value: candidate })),
-    });
+    const choices = candidates.map((candidate) => ({ name: candidateText(candidate), value: candidate }));
+    return ask(({ select }, context) => select({ message: `Select the position of ${path}:`, choices }, context));
   }
 }
 

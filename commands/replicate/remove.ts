@@ -1,7 +1,13 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/shared/base/index.js';
 import { loadReplicationRules } from '../../src/cli/operations/index.js';
-import { bucketArgument, EXIT_HELP, failWith, ReplicationCommand } from '../../src/cli/framework/index.js';
+import {
+  bucketArgument,
+  EXIT_HELP,
+  failWith,
+  ReplicationCommand,
+  confirmByFlag,
+} from '../../src/cli/framework/index.js';
 
 export default class ReplicateRemove extends ReplicationCommand<typeof ReplicateRemove> {
   static override summary = 'Remove bucket replication rules.';
@@ -22,7 +28,7 @@ export default class ReplicateRemove extends ReplicationCommand<typeof Replicate
     const [url = ''] = await this.given();
     const { admin, bucket } = await this.replicatedBucket(url, false, 'target');
     const { id = '', all, force } = this.flags;
-    if (all !== force) throw new UsageError('--all and --force must be used together.');
+    confirmByFlag(all === force, '--all and --force must be used together.');
     if (all === (id !== '')) throw new UsageError('Specify one rule with --id, or all rules with --all --force.');
     const { putRules, removeRule } = await loadReplicationRules();
     await (all ? putRules(admin.s3, bucket, []) : removeRule(admin, bucket, id)).catch(

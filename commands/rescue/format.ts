@@ -41,9 +41,8 @@ export default class RescueFormat extends RescueCommand<typeof RescueFormat> {
         unwritten.length === 0 ? 'Nothing to do.' : 'Nothing was written (--dry-run).',
       );
     }
-    if (!this.flags.yes && !(await this.mayWriteIdentities(unwritten.length)))
-      return this.say({}, 'Nothing was written.');
-    const backups = await applyFormats(plan, Date.now());
+    const confirmed = await this.confirm(plan, this.identityConfirmation(unwritten.length));
+    const backups = await applyFormats(confirmed, Date.now());
     this.say(planObject(plan, backups, true), nextSteps(plan, backups));
   }
 

@@ -1,5 +1,4 @@
 // @module-tag system
-import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,39 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { emptyDrive, unpackFixture } from '../support/fixtures/fixture.js';
 import { formatFile } from '../support/drives/rebuild-harness.js';
 import { runMts } from '../support/clients/mts.js';
-
-const MTS = join(import.meta.dirname, '../../bin/run.js');
-
-/** Runs mts on a terminal. Each answer is typed when its question has appeared after the last one. */
-async function onTerminal(
-  words: readonly string[],
-  answers: readonly (readonly [question: RegExp, keys: string])[],
-): Promise<{ readonly code: number | null; readonly screen: string }> {
-  const command = [process.execPath, MTS, ...words].map((word) => `'${word}'`).join(' ');
-  const child = spawn('script', ['--quiet', '--return', '--flush', '--command', command, '/dev/null'], {
-    env: {
-      PATH: process.env['PATH'],
-      HOME: tmpdir(),
-      TERM: 'xterm',
-      NO_COLOR: '1',
-      MTS_CONFIG_DIR: join(tmpdir(), 'mts-test-no-config'),
-    },
-    stdio: ['pipe', 'pipe', 'inherit'],
-  });
-  let screen = '';
-  let seen = 0;
-  const left = [...answers];
-  child.stdout.on('data', (chunk: Buffer) => {
-    screen += chunk.toString();
-    const [next] = left;
-    if (next === undefined || !next[0].test(screen.slice(seen))) return;
-    left.shift();
-    seen = screen.length;
-    child.stdin.write(next[1]);
-  });
-  const code = await new Promise<number | null>((resolve) => child.once('close', resolve));
-  return { code, screen };
-}
+import { onTerminal } from '../support/clients/pseudo-terminal.js';
 
 describe('format rebuild with two free slots', () => {
   let root: string;
@@ -62,6 +29,12 @@ describe('format rebuild with two free slots', () => {
       1,
       expect.stringMatching(/any of 2 drives.*1\/1\/2 \(.*1\/1\/3 \(.*--slot POOL\/SET\/DRIVE/s),
     ]);
+    expect(existsSync(formatFile(drives[2]!))).toBe(false);
+  });
+
+  it('takes Ctrl-D at the choice of a slot as a refusal', async () => {
+    const { code, screen } = await onTerminal(words, [[/Select the position/, '\u0004']]);
+    expect([code, screen]).toEqual([1, expect.stringContaining('The prompt was closed without an answer')]);
     expect(existsSync(formatFile(drives[2]!))).toBe(false);
   });
 

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { parseDurationMs, plural, UsageError } from '../../../src/shared/base/index.js';
-import { argument, AdminCommand, EXIT_HELP, Failure } from '../../../src/cli/framework/index.js';
+import { argument, AdminCommand, EXIT_HELP, failWith, needsYes } from '../../../src/cli/framework/index.js';
 
 export default class AdminQuarantineEmpty extends AdminCommand<typeof AdminQuarantineEmpty> {
   static override summary = 'Permanently delete the object versions in the quarantine.';
@@ -34,24 +34,15 @@ export default class AdminQuarantineEmpty extends AdminCommand<typeof AdminQuara
         `\`${this.flags['older-than']}\` is not a valid duration.`,
         'Use a value such as 7d or 12h.',
       );
-    if (!this.flags.yes)
-      await this.#ask(
-        (await admin.listQuarantine()).filter(({ quarantined }) => Date.now() - Date.parse(quarantined) >= olderThanMs)
-          .length,
-      );
-    const { removed } = await admin.emptyQuarantine(olderThanMs).catch((error: unknown) => {
-      throw new Failure('Unable to empty the quarantine.', error);
+    const failed = failWith('Unable to empty the quarantine.');
+    const items = await admin.listQuarantine(olderThanMs).catch(failed);
+    const versions = plural(items.length, 'version');
+    const confirmed = await this.confirm(items, {
+      question: `Permanently delete ${versions}?`,
+      declined: 'Nothing was deleted.',
+      unasked: needsYes(`${versions} would be permanently deleted.`),
     });
+    const removed = await admin.deleteQuarantined(confirmed).catch(failed);
     this.say({ status: 'success', removed }, `Deleted ${plural(removed, 'version')}.`);
-  }
-
-  async #ask(count: number): Promise<void> {
-    if (!process.stdin.isTTY)
-      throw new UsageError(
-        `${plural(count, 'version')} would be permanently deleted.`,
-        'Use --yes to confirm without a prompt.',
-      );
-    if (!(await this.confirm(`Permanently delete ${plural(count, 'version')}?`)))
-      throw new Failure('Nothing was deleted.');
   }
 }

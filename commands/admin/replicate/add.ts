@@ -51,18 +51,12 @@ export default class AdminReplicateAdd extends ReplicationCommand<typeof AdminRe
   }
 
   async #add(clients: readonly S3[]): Promise<void> {
-    const {
-      force,
-      yes,
-      json,
-      returning = [],
-      'dry-run': isDryRun,
-      'replicate-ilm-expiry': replicateILMExpiry,
-    } = this.flags;
+    const { force, json, returning = [], 'dry-run': isDryRun, 'replicate-ilm-expiry': replicateILMExpiry } = this.flags;
     const [{ Join, siteAccess }, { joinPlanText }] = await Promise.all([loadJoin(), loadReplicationView()]);
     const join = await Join.of(clients, { returning, replicatesExpiry: replicateILMExpiry });
     const { adder, sides } = join;
-    const { changes, removals } = await join.plan({ isComplete: true });
+    const planned = await join.plan({ isComplete: true });
+    const { changes, removals } = planned;
     const plan = {
       members: sides.members.map(({ name }) => name),
       returning: sides.joiners.flatMap(({ name, isReturning }) => (isReturning ? [name] : [])),
@@ -72,19 +66,19 @@ export default class AdminReplicateAdd extends ReplicationCommand<typeof AdminRe
     if (isDryRun || !json) this.say({ status: 'success', plan }, joinPlanText(sides, changes));
     if (isDryRun) return;
     if (!force) join.requireForce();
-    if (plan.needsConfirmation && !yes) await this.#confirm(removals.flatMap(({ examples }) => examples));
+    const examples = removals.flatMap((removal) => removal.examples).join(', ');
+    const confirmed = await this.confirm(planned, {
+      question: plan.needsConfirmation ? 'Make these changes, and join the sites?' : undefined,
+      declined: 'Nothing was changed',
+      unasked: new Error(
+        `Nothing was changed, because the join would remove, replace or lock something (${examples}). Review the plan, then confirm it with --yes`,
+      ),
+      recheck: { read: () => join.plan({ isComplete: true }), shown: (one) => one.removals },
+    });
     // MinIO does not align the sites that it adds.
-    if (adder.history === undefined) await join.align();
-    const options = { replicateILMExpiry, force, returning, allowRemovals: yes || plan.needsConfirmation };
+    if (adder.history === undefined) await join.align(confirmed.limits);
+    const options = { replicateILMExpiry, force, returning, allowRemovals: plan.needsConfirmation, plan: confirmed };
     const result = { ...(await (await this.site(adder.name)).addSites(clients.map(siteAccess), options)), plan };
     this.sayResult(result, result.success === true && !result.initialSyncErrorMessage);
-  }
-
-  async #confirm(examples: readonly string[]): Promise<void> {
-    if (!this.canPrompt)
-      throw new Error(
-        `Nothing was changed, because the join would remove, replace or lock something (${examples.join(', ')}). Review the plan, then confirm it with --yes`,
-      );
-    if (!(await this.confirm('Make these changes, and join the sites?'))) throw new Error('Nothing was changed');
   }
 }

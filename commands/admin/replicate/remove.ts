@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../src/shared/base/index.js';
-import { argument, EXIT_HELP, failWith, ReplicationCommand } from '../../../src/cli/framework/index.js';
+import { argument, EXIT_HELP, failWith, ReplicationCommand, confirmByFlag } from '../../../src/cli/framework/index.js';
 
 export default class AdminReplicateRemove extends ReplicationCommand<typeof AdminReplicateRemove> {
   static override summary = 'Remove sites from a site replication.';
@@ -22,7 +22,7 @@ export default class AdminReplicateRemove extends ReplicationCommand<typeof Admi
     const [alias = '', ...names] = await this.given();
     const { all, force } = this.flags;
     if (all === names.length > 0) throw new UsageError('Specify the names of the sites to remove, or --all.');
-    if (!force) throw new UsageError('Removing sites requires --force.');
+    confirmByFlag(force, 'Removing sites requires --force.');
     const admin = await this.site(alias);
     const result = await admin.removeSites(names, all).catch(failWith('Unable to remove sites from replication.'));
     this.sayResult(result, result.status.endsWith('successfully.'));

@@ -1,10 +1,10 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../../src/shared/base/index.js';
 import {
   DeadLetterCommand,
   deadLetterArguments,
   deadLetterFlags,
   EXIT_HELP,
+  confirmByFlag,
 } from '../../../src/cli/framework/index.js';
 
 export default class EventDeadLetterRemove extends DeadLetterCommand<typeof EventDeadLetterRemove> {
@@ -21,8 +21,9 @@ export default class EventDeadLetterRemove extends DeadLetterCommand<typeof Even
   ];
 
   async run(): Promise<void> {
-    if (this.flags.all && !this.flags.force)
-      throw new UsageError('--all permanently deletes events that were not delivered.', 'Add --force to confirm.');
+    const { all, force } = this.flags;
+    if (all)
+      confirmByFlag(force, '--all permanently deletes events that were not delivered.', 'Add --force to confirm.');
     await this.change('remove', this.flags);
   }
 }

@@ -8,6 +8,7 @@ import {
   EXIT_HELP,
   failWith,
   MtsCommand,
+  confirmByFlag,
 } from '../../../src/cli/framework/index.js';
 
 export default class IlmRuleRemove extends MtsCommand<typeof IlmRuleRemove> {
@@ -32,7 +33,7 @@ export default class IlmRuleRemove extends MtsCommand<typeof IlmRuleRemove> {
     const [target = ''] = await this.given();
     const { id = '', all, force } = this.flags;
     const { s3, bucket } = (all ? asWholeBucket : asBucket)(this.location(target, 'target'));
-    if (all !== force) throw new UsageError('--all and --force must be used together.');
+    confirmByFlag(all === force, '--all and --force must be used together.');
     if (all === (id !== '')) throw new UsageError('Specify one rule with --id, or all rules with --all --force.');
     const { getLifecycle, putLifecycle } = await loadLifecycle();
     const { rules } = await getLifecycle(s3, bucket).catch(failWith(`Unable to fetch lifecycle rules for ${target}.`));

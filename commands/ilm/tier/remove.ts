@@ -1,6 +1,5 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../../src/shared/base/index.js';
-import { EXIT_HELP, failWith, tierArguments, TierCommand } from '../../../src/cli/framework/index.js';
+import { EXIT_HELP, failWith, tierArguments, TierCommand, confirmByFlag } from '../../../src/cli/framework/index.js';
 
 export default class IlmTierRemove extends TierCommand<typeof IlmTierRemove> {
   static override summary = 'Remove an empty remote tier.';
@@ -18,8 +17,8 @@ export default class IlmTierRemove extends TierCommand<typeof IlmTierRemove> {
   async run(): Promise<void> {
     const [target = '', name = ''] = await this.given();
     const { force, dangerous } = this.flags;
-    if (force && !dangerous)
-      throw new UsageError('--force makes the objects on the tier unreadable.', 'To confirm, add --dangerous.');
+    if (force)
+      confirmByFlag(dangerous, '--force makes the objects on the tier unreadable.', 'To confirm, add --dangerous.');
     const tiers = await this.tiers(target);
     await tiers.remove(this.tierName(name), force).catch(failWith('Unable to remove the remote tier.'));
     this.done(name, `Removed remote tier ${name}`);

@@ -34,6 +34,8 @@ export { refuseEmptyFlags } from './command/empty-flags.js';
 export * from './buckets/event-flags.js';
 export { encryptionFlags, encryptionFrom, readKeyFlags } from './objects/encryption-flags.js';
 export { argument, targetArguments } from './command/positionals.js';
+export { ask } from './command/ask.js';
+export { confirmByFlag, needsYes } from './command/confirmation.js';
 export { MtsCommand } from './command/command.js';
 export { CLUSTER_EXIT, CLUSTER_EXIT_HELP, EXIT, EXIT_HELP } from './command/exit-codes.js';
 export { convertSummary } from './drives/convert.js';

@@ -30,7 +30,7 @@ import {
 import { listDeadLetters, removeDeadLetters, replayDeadLetters } from './calls/dead-letters.js';
 import { driveSpeedTest, networkSpeedTest, profile, topLocks } from './calls/diagnostics.js';
 import { adoptFormerRoot } from './calls/former-root.js';
-import { backgroundHealStatus, emptyQuarantine, heal, listQuarantine, restoreQuarantined } from './calls/heal.js';
+import { backgroundHealStatus, heal } from './calls/heal.js';
 import * as jobs from './calls/jobs.js';
 import { createKey, keyStatus, kmsStatus, listKeys } from './calls/kms.js';
 import { dataUsageInfo, serverInfo, storageInfo } from './calls/info.js';
@@ -73,6 +73,7 @@ import { BUCKET_CALLS } from './calls/bucket-calls.js';
 import { replicationDiff, replicationFailures, replicationStatusCall, verifyReplication } from './calls/replication.js';
 import { restartNode, service } from './calls/service.js';
 import { SITE_CALLS, withSiteResync } from './calls/sites.js';
+import { QUARANTINE_CALLS } from './calls/quarantine.js';
 import { SPACE_CALLS } from './calls/space.js';
 import { consoleLog, realtimeMetrics, trace } from './calls/streams.js';
 import {
@@ -401,15 +402,7 @@ export const ADMIN_CALLS: readonly Row[] = [
   { method: 'GET', path: 'mts/jobs/status', name: 'JobStatus', needs: jobs.VIEW_ACTIONS, call: jobs.describeJob },
   { method: 'POST', path: 'mts/jobs/cancel', name: 'CancelJob', needs: jobs.CANCEL_ACTIONS, call: jobs.cancelJob },
   { method: 'POST', path: 'mts/jobs/resume', name: 'ResumeJob', needs: jobs.RESUME_ACTIONS, call: jobs.resumeJob },
-  { method: 'GET', path: 'mts/quarantine', name: 'ListQuarantine', needs: ['Heal'], call: listQuarantine },
-  {
-    method: 'POST',
-    path: 'mts/quarantine/restore',
-    name: 'RestoreQuarantined',
-    needs: ['Heal'],
-    call: restoreQuarantined,
-  },
-  { method: 'POST', path: 'mts/quarantine/empty', name: 'EmptyQuarantine', needs: ['Heal'], call: emptyQuarantine },
+  ...QUARANTINE_CALLS,
   { method: 'GET', path: 'mts/dead-letters', name: 'ListDeadLetters', needs: ['ConfigUpdate'], call: listDeadLetters },
   {
     method: 'POST',

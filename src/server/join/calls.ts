@@ -14,6 +14,8 @@ export interface AddOptions extends JoinOptions {
   /** Lets sites join that already have buckets. */
   readonly isForced: boolean;
   readonly allowsRemovals: boolean;
+  /** Those of the plan that was confirmed. */
+  readonly limits: string | undefined;
 }
 
 /** Checks all sites before any is changed, then aligns the joining ones. Throws SiteError. */
@@ -31,13 +33,13 @@ export function prepareJoin(context: SiteContext, body: string, options: AddOpti
     });
     await Promise.all(candidates.map((site) => requireSameProviders(context, site)));
     if (!options.isForced) join.requireForce();
-    const [removal] = (await join.plan({ isComplete: false })).removals;
+    const [removal] = (await join.plan({ isComplete: false, limits: options.limits })).removals;
     if (removal !== undefined && !options.allowsRemovals)
       throw new SiteError(
         `The join would remove, replace or lock something (${removal.examples.join(', ')}). Review it with ` +
           '"mts admin replicate add --dry-run", then confirm it with --yes',
       );
-    await join.align();
+    await join.align(options.limits);
     return { candidates, replicatesExpiry: join.replicatesExpiry };
   });
 }
@@ -55,7 +57,9 @@ async function requireSameProviders(context: SiteContext, site: PreparedJoin['ca
   });
 }
 
-type AlignOptions = Pick<Alignment, 'replicatesExpiry' | 'isDryRun' | 'signal'> & { readonly isReturning: boolean };
+type AlignOptions = Pick<Alignment, 'replicatesExpiry' | 'isDryRun' | 'signal'> &
+  Pick<AddOptions, 'limits'> &
+  Readonly<Record<'isReturning' | 'isDoubtful', boolean>>;
 
 /** Never throws, because its response has begun. @param body this site, then the members */
 export async function* alignSite(
@@ -73,7 +77,7 @@ export async function* alignSite(
     )
       throw new SiteError('The site cannot reach itself and the members at the URLs of their aliases');
     if (self.group.length > 0) throw new SiteError('It already replicates with other sites');
-    const plan = new JoinPlan();
+    const plan = new JoinPlan(options.isDoubtful ? [self.name] : [], options.limits);
     const joiner = { ...self, isReturning: options.isReturning };
     const alignment: Alignment = { ...options, context, joiner, members: [member, ...others], plan };
     await alignBuckets(alignment);

@@ -5,6 +5,7 @@
 export { ByteFeed, type FeedProgress } from './byte-feed.js';
 export * from './clock.js';
 export * from './closest.js';
+export type * from './confirmed.js';
 export * from './content-type.js';
 export * from './copy-bytes.js';
 export * from './decode-text.js';

@@ -135,6 +135,8 @@ export interface ReclaimOptions {
   readonly olderThanMs: number;
   /** False omits the search for orphaned data, which reads the metadata of every object. */
   readonly withOrphans: boolean;
+  /** From the result of a dry run. Limits the run to what that has found. */
+  readonly shown?: string | undefined;
 }
 
 /** What was removed or quarantined, or would be in a dry run. */
@@ -144,6 +146,8 @@ export interface ReclaimResult extends Record<'leftovers' | 'caches' | 'orphaned
   /** Data that looks orphaned, but is not proven to be unused. */
   readonly kept: ReclaimList<{ readonly path: string; readonly reason: string }>;
   readonly failures: ReclaimList<string>;
+  /** Names all that a dry run has found, for the server only. Release 0.5 omits it. */
+  readonly shown?: string | undefined;
 }
 
 export interface ReclaimList<Example> {

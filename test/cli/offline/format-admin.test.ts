@@ -6,6 +6,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } 
 import { decodeFormatJson } from '../../../src/shared/format/index.js';
 import { sealChunks, writeZip } from '../../../src/shared/encoding/index.js';
 import { applyRebuild, inspectFormats } from '../../../src/cli/offline/index.js';
+import { confirmed } from '../../support/confirmed.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../../support/servers/server-process.js';
 import { withServer, type Reply } from '../../support/doubles/fake-server.js';
 import { emptyDrive, unpackFixture } from '../../support/fixtures/fixture.js';
@@ -86,7 +87,7 @@ describe('format rebuild from the admin API of a running server', () => {
     ['a URL, with the layout', () => ({ layout: machine.layout })],
     ['a URL, with --host', () => ({ host: '127.0.0.2' })],
   ])('%s restores the identity of an emptied drive, byte for byte', async (_, changes) => {
-    await applyRebuild(await prepare(options(changes())), NOW_MS);
+    await applyRebuild(confirmed(await prepare(options(changes()))), NOW_MS);
     expect(readFileSync(formatFile(lost)).toString()).toBe(identity);
   });
 
@@ -94,7 +95,7 @@ describe('format rebuild from the admin API of a running server', () => {
   for (const name of FIXTURES.filter((one) => !['2025-xl4', '2025-pools'].includes(one)))
     it(`${name}: identifies the lost drive`, tagsOf(name), async () => {
       await using other = await loseMachine(name);
-      await applyRebuild(await prepare(options({ drives: [other.lost], from: [other.server.url] })), NOW_MS);
+      await applyRebuild(confirmed(await prepare(options({ drives: [other.lost], from: [other.server.url] }))), NOW_MS);
       expect(decodeFormatJson(readFileSync(formatFile(other.lost))).driveId).toBe(
         decodeFormatJson(Buffer.from(other.formats.at(-1)!)).driveId,
       );

@@ -23,6 +23,7 @@ import {
 import { applyRebuild, inspectFormats } from '../../../src/cli/offline/index.js';
 import { planRebuild } from '../../../src/cli/offline/rebuild/plan.js';
 import type { FormatObservation } from '../../../src/cli/offline/format/observation.js';
+import { confirmed } from '../../support/confirmed.js';
 import { emptyDrive, ofFixture, unpackFixture, type Fixture } from '../../support/fixtures/fixture.js';
 import { FIXTURES, formatFile, prepare, treeOf } from '../../support/drives/rebuild-harness.js';
 
@@ -49,7 +50,7 @@ describe('format rebuild from the directories of real drives', () => {
           const before = readFileSync(formatFile(drive));
           rmSync(formatFile(drive));
           const plan = await prepare({ drives: [drive], from: drives });
-          await applyRebuild(plan, NOW_MS);
+          await applyRebuild(confirmed(plan), NOW_MS);
           expect(readFileSync(formatFile(drive)).toString()).toBe(before.toString());
           const { generation, deploymentId } = decodeFormatJson(before);
           const tracker = join(drive, '.minio.sys/buckets/.healing.bin');
@@ -74,7 +75,7 @@ describe('format rebuild from the directories of real drives', () => {
       // Fixtures of two pools have four drives in each.
       const layout =
         name === '2025-pools' ? [drives[0]!.replace(/1$/, '{1...4}'), drives[0]!.replace(/1$/, '{5...8}')] : drives;
-      await applyRebuild(await prepare({ drives: lost, from: drives, layout }), NOW_MS);
+      await applyRebuild(confirmed(await prepare({ drives: lost, from: drives, layout })), NOW_MS);
       expect(lost.map((drive) => readFileSync(formatFile(drive)).toString())).toEqual(before);
     });
 
@@ -85,7 +86,7 @@ describe('format rebuild from the directories of real drives', () => {
     emptyDrive(lost);
     const plan = await prepare({ drives: [lost], from: drives.slice(4), layout });
     expect(plan.drives[0]).toMatchObject({ pool: 1, set: 0, slot: 3 });
-    await applyRebuild(plan, NOW_MS);
+    await applyRebuild(confirmed(plan), NOW_MS);
     expect(decodeHealingTracker(readFileSync(join(lost, '.minio.sys/buckets/.healing.bin')))).toMatchObject({
       poolIndex: 1,
       setIndex: 0,
@@ -99,7 +100,8 @@ describe('format rebuild from the directories of real drives', () => {
       const { drives } = unpack('2017-spoilt-by-2025');
       const spoilt = drives.map((drive) => readFileSync(formatFile(drive)));
       const [ids] = decodeFormatJson(spoilt[0]!).sets;
-      for (const drive of drives) await applyRebuild(await prepare({ drives: [drive], from: drives }), NOW_MS);
+      for (const drive of drives)
+        await applyRebuild(confirmed(await prepare({ drives: [drive], from: drives })), NOW_MS);
       const formats = drives.map((drive) => decodeFormatJson(readFileSync(formatFile(drive))));
       expect(formats.map(({ driveId }) => driveId)).toEqual(ids);
       expect(formats.every(({ generation }) => generation === 'xl 1')).toBe(true);
@@ -133,13 +135,13 @@ describe('format rebuild from the directories of real drives', () => {
     const [drive] = drives;
     const before = readFileSync(formatFile(drive!)).toString();
     writeFileSync(formatFile(drive!), before.slice(0, 40));
-    const backups = await applyRebuild(await prepare({ drives: [drive!], from: drives }), NOW_MS);
+    const backups = await applyRebuild(confirmed(await prepare({ drives: [drive!], from: drives })), NOW_MS);
     expect(readFileSync(formatFile(drive!)).toString()).toBe(before);
     expect(readFileSync(backups[0]!.backup!).toString()).toBe(before.slice(0, 40));
     const tree = treeOf(drive!);
     const again = await prepare({ drives: [drive!], from: drives });
     expect(again.drives[0]!.isDone).toBe(true);
-    expect(await applyRebuild(again, NOW_MS)).toEqual([]);
+    expect(await applyRebuild(confirmed(again), NOW_MS)).toEqual([]);
     expect(treeOf(drive!)).toBe(tree);
   });
 });
@@ -285,7 +287,7 @@ describe('format rebuild refuses, and writes nothing', () => {
     mkdirSync(join(drives[0]!, '.minio.sys'));
     writeFileSync(formatFile(drives[0]!), saved);
     const before = treeOf(drives[0]!);
-    await expect(applyRebuild(plan, NOW_MS)).rejects.toThrow(/has changed since/);
+    await expect(applyRebuild(confirmed(plan), NOW_MS)).rejects.toThrow(/has changed since/);
     expect(treeOf(drives[0]!)).toBe(before);
   });
 });

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { SshOptions } from '../../../src/cli/operations/index.js';
 import { applyRebuild } from '../../../src/cli/offline/index.js';
+import { confirmed } from '../../support/confirmed.js';
 import { reservePort } from '../../support/ports.js';
 import { emptyDrive, unpackFixture, type Fixture } from '../../support/fixtures/fixture.js';
 import { FIXTURES, formatFile, prepare, tagsOf, treeOf } from '../../support/drives/rebuild-harness.js';
@@ -53,11 +54,13 @@ describe('format rebuild over SSH, from a real sshd', () => {
       const before = readFileSync(formatFile(emptied)).toString();
       emptyDrive(emptied);
       await applyRebuild(
-        await prepare({
-          drives: [emptied],
-          from: drives.slice(0, -1).map((drive) => `${server.url}${drive}`),
-          ssh: access(),
-        }),
+        confirmed(
+          await prepare({
+            drives: [emptied],
+            from: drives.slice(0, -1).map((drive) => `${server.url}${drive}`),
+            ssh: access(),
+          }),
+        ),
         NOW_MS,
       );
       expect(readFileSync(formatFile(emptied)).toString()).toBe(before);
@@ -65,7 +68,7 @@ describe('format rebuild over SSH, from a real sshd', () => {
 
   it('finds the drives of a host by the layout', async () => {
     await applyRebuild(
-      await prepare({ drives: [lost], from: [server.url], layout: fixture.drives, ssh: access() }),
+      confirmed(await prepare({ drives: [lost], from: [server.url], layout: fixture.drives, ssh: access() })),
       NOW_MS,
     );
     expect(readFileSync(formatFile(lost)).toString()).toBe(identity);

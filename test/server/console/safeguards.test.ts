@@ -113,6 +113,25 @@ describe('deleting an object', () => {
     expect(await get('s3/changing/a')).toBe('only copy');
   });
 
+  it('deletes no object that arrives in a folder after the count, until it was counted again', async () => {
+    await put('s3/growing');
+    await put('s3/growing/dir/a', 'data');
+    await open('files/growing');
+    await page.getByLabel(/^Select dir/).click();
+    await click('Delete');
+    await dialog()
+      .getByText(/This deletes 1 object \([^)]*\)\.$/)
+      .waitFor();
+    await put('s3/growing/dir/b', 'data');
+    await confirm(page);
+    await dialogSays('The objects have changed since they were counted');
+    await dialogSays('This deletes 2 objects');
+    expect(await get('s3/growing/dir/b')).toBe('data');
+    await confirm(page);
+    await dialogCloses();
+    expect(await get('s3/growing?versions')).not.toContain('<Version>');
+  });
+
   it('stops when it is canceled, and shows what was already deleted', async () => {
     await put('s3/halted');
     for (const key of ['one/a', 'two/a']) await put(`s3/halted/${key}`, 'data');

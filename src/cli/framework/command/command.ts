@@ -4,11 +4,12 @@
  */
 import { setMaxListeners } from 'node:events';
 import { Command, Config, Flags, Help, type Interfaces } from '@oclif/core';
-import { lastValues, lenient, spellValues, UsageError, withLimit } from '../../../shared/base/index.js';
+import { lastValues, lenient, spellValues, UsageError, withLimit, type Confirmed } from '../../../shared/base/index.js';
 import type { Encryption, S3Options } from '../../../shared/client/index.js';
 import { defaultConfigDir, Session, type Location, type LocationUse } from '../../operations/index.js';
 import { standardOutput } from '../../../shared/platform/index.js';
 import type { CommandLine } from './command-line.js';
+import { confirmShown, type Confirmation } from './confirmation.js';
 import { countsOf } from './positionals.js';
 import { EXIT } from './exit-codes.js';
 import { Failure, failureObject, failureSentence, parserMessage } from './failure.js';
@@ -218,20 +219,25 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     return this.terminal.isTty && process.stdin.isTTY === true && !this.flags.json;
   }
 
-  /** Asks for confirmation to write drive identities. Throws a UsageError if it cannot prompt. */
-  protected async mayWriteIdentities(count: number): Promise<boolean> {
-    if (!this.canPrompt)
-      throw new UsageError(
-        'nothing was written: confirmation requires a terminal',
-        'review the plan with --dry-run, then confirm with --yes',
-      );
-    return this.confirm(`Write ${count === 1 ? 'this identity' : `these ${count} identities`}?`);
+  /** Has the user confirm what the command has shown, at a prompt or with --yes. Throws if they do not. */
+  protected confirm<Subject>(shown: Subject, confirmation: Confirmation<Subject>): Promise<Confirmed<Subject>> {
+    this.flushOutput();
+    return confirmShown(shown, confirmation, { isGiven: this.flags['yes'] === true, canPrompt: this.canPrompt });
   }
 
-  /** Asks a question whose default answer is no. */
-  protected async confirm(message: string): Promise<boolean> {
-    this.flushOutput();
-    return (await import('@inquirer/prompts')).confirm({ message, default: false });
+  /** The confirmation of writing drive identities. */
+  protected identityConfirmation<Plan>(count: number): Confirmation<Plan> {
+    return {
+      question: `Write ${count === 1 ? 'this identity' : `these ${count} identities`}?`,
+      declined: () => {
+        this.print('Nothing was written.');
+        return this.exit(EXIT.ok);
+      },
+      unasked: new UsageError(
+        'nothing was written: confirmation requires a terminal',
+        'review the plan with --dry-run, then confirm with --yes',
+      ),
+    };
   }
 
   /** Flushes buffered output. Call it before writing to standard output directly. */

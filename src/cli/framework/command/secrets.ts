@@ -2,6 +2,7 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../shared/base/index.js';
 import { readSettings } from '../../operations/index.js';
+import { ask } from './ask.js';
 import type { FlagValues } from './command.js';
 
 /** `password` input is not echoed. */
@@ -13,17 +14,21 @@ export interface PromptSpec {
 export const ACCESS_KEY_PROMPT: PromptSpec = { type: 'input', message: 'Enter Access Key:' };
 export const SECRET_KEY_PROMPT: PromptSpec = { type: 'password', message: 'Enter Secret Key:' };
 
-/** Prompts on a terminal; otherwise reads lines from standard input. */
+/** Prompts on a terminal; otherwise reads lines from standard input. Throws if the input ends first. */
 export async function prompt(questions: readonly PromptSpec[]): Promise<string[]> {
   const answers: string[] = [];
   if (questions.length === 0) return answers;
   if (process.stdin.isTTY) {
-    const prompts = await import('@inquirer/prompts');
-    for (const { type, message } of questions) answers.push(await prompts[type]({ message }));
+    for (const { type, message } of questions)
+      answers.push(await ask((prompts, context) => prompts[type]({ message }, context)));
     return answers;
   }
   const { createInterface } = await import('node:readline');
   for await (const line of createInterface({ input: process.stdin })) answers.push(line.trim());
+  const missing = questions[answers.length]?.message
+    .replace(/^Enter |:$/g, '')
+    .replace(/\b[A-Z](?=[a-z])/g, (first) => first.toLowerCase());
+  if (missing !== undefined) throw new UsageError(`No ${missing} was found in standard input.`);
   return answers;
 }
 

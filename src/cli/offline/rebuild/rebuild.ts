@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { readdir, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
-import { orUndefined, UsageError } from '../../../shared/base/index.js';
+import { orUndefined, UsageError, type Confirmed } from '../../../shared/base/index.js';
 import {
   drivesByPool,
   slotEvidence,
@@ -121,7 +121,7 @@ async function planWith(choose: RebuildOptions['choose'], request: RebuildReques
 }
 
 /** Writes each drive's healing tracker and then its identity, each atomically. Returns the backup paths. */
-export function applyRebuild(plan: RebuildPlan, nowMs: number): Promise<WrittenIdentity[]> {
+export function applyRebuild(plan: Confirmed<RebuildPlan>, nowMs: number): Promise<WrittenIdentity[]> {
   const drives = plan.drives.map((drive) => ({
     ...drive,
     tracker: drive.hasTracker ? trackerOf(drive, nowMs) : undefined,

@@ -1,4 +1,5 @@
 /** Restores a missing or wrong format.json. This is the only part of rescue that writes to a drive. */
+import type { Confirmed } from '../../../shared/base/index.js';
 import { realpath } from 'node:fs/promises';
 import { refuseRunningServer, writeIdentities, type WrittenIdentity } from '../rebuild/write-identity.js';
 import { planFormats, type FormatPlan } from './format-plan.js';
@@ -18,5 +19,5 @@ export async function prepareFormats(locations: readonly string[], knownId: stri
 }
 
 /** Applies the plan and returns the backup paths of the replaced files. */
-export const applyFormats = (plan: FormatPlan, nowMs: number): Promise<WrittenIdentity[]> =>
+export const applyFormats = (plan: Confirmed<FormatPlan>, nowMs: number): Promise<WrittenIdentity[]> =>
   writeIdentities(plan.drives, nowMs);

@@ -196,17 +196,19 @@ export class DriveQuarantine implements Quarantine {
     );
   }
 
-  async empty({ olderThanMs }: { readonly olderThanMs: number }): Promise<number> {
+  async empty(selection: Parameters<Quarantine['empty']>[0]): Promise<number> {
     let count = 0;
     for (const set of allSets(this.context.deployment)) {
       for (const [id, drives] of await entriesOf(set)) {
+        if ('ids' in selection && !selection.ids.has(id)) continue;
         const info = await readEntryInfo(drives, id);
         if (info instanceof Error) {
           // It may be recent.
           this.context.log.warn('a quarantine entry was not deleted', { id, reason: info.message });
           continue;
         }
-        if (info !== undefined && this.context.clock.now() - info.quarantinedMs < olderThanMs) continue;
+        const ageMs = info === undefined ? Infinity : this.context.clock.now() - info.quarantinedMs;
+        if ('olderThanMs' in selection && ageMs < selection.olderThanMs) continue;
         await Promise.all(drives.map((drive) => drive.remove(SYSTEM_VOLUME, `${DIRECTORY}/${id}`)));
         this.onChange?.();
         count++;

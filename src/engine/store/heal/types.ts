@@ -120,8 +120,8 @@ export interface Quarantine {
   list(): Promise<QuarantinedObject[]>;
   /** Restores an entry to its drives. Throws object-not-found, or precondition-failed if the version was rewritten. */
   restore(id: string, hooks?: RestoreHooks): Promise<void>;
-  /** Permanently deletes the entries quarantined longer ago than this, and returns their number. */
-  empty(options: { readonly olderThanMs: number }): Promise<number>;
+  /** Permanently deletes the entries with these IDs, or those quarantined longer ago than this, and returns their number. */
+  empty(selection: { readonly ids: ReadonlySet<string> } | { readonly olderThanMs: number }): Promise<number>;
 }
 
 export interface Healing {

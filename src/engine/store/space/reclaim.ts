@@ -13,6 +13,7 @@ import {
 import {
   addSpace,
   useOf,
+  addTally,
   type ReclaimList,
   type ReclaimOptions,
   type ReclaimResult,
@@ -21,6 +22,7 @@ import {
 import { allSets, type ErasureSet, type LockHandle } from '../../cluster/index.js';
 import type { Drive, Measured, Orphan } from '../../drive/index.js';
 import { inUse, withLock, type StoreContext } from '../context.js';
+import { hashOf } from '../repair/quarantine-entry.js';
 import { quarantineAction } from '../repair/quarantine-orphans.js';
 import { slotName, sweepInto, WHOLE_BUCKET } from '../scan/space-count.js';
 
@@ -29,6 +31,7 @@ const EXAMPLES_MAX = 100;
 const ORPHANS_MAX = 10_000;
 /** Every drive reports its copy of an orphan. One that has been forgotten is only checked again. */
 const SEEN_MAX = 100_000;
+const NOT_SHOWN = 'it has changed since the preview; run the command again';
 const USAGE_CACHES = ['.usage-cache.bin', '.usage-cache.bin.bkp'];
 
 export class Reclaim {
@@ -37,6 +40,8 @@ export class Reclaim {
   readonly #kept: ReclaimResult['kept'] = { count: 0, examples: [] };
   readonly #failures: ReclaimResult['failures'] = { count: 0, examples: [] };
   readonly #seen = new Set<string>();
+  /** The inodes that a dry run has found, by the hash of their place. A real run touches no place that has more now. */
+  readonly #shown: Map<string, number>;
   readonly #beganMs: number;
 
   constructor(
@@ -45,6 +50,7 @@ export class Reclaim {
     private readonly signal: AbortSignal,
   ) {
     this.#beganMs = context.clock.monotonicMs();
+    this.#shown = new Map([...new URLSearchParams(options.shown)].map(([id, inodes]) => [id, Number(inodes)]));
   }
 
   async run(): Promise<ReclaimResult> {
@@ -75,7 +81,14 @@ export class Reclaim {
         quarantinedBytes: orphaned.bytes,
       });
     const lists = { orphans: this.#orphans, kept: this.#kept, failures: this.#failures };
-    return { leftovers, caches, orphaned, recent: useOf(tally, 'recent'), ...lists };
+    const shown = options.isDryRun ? [...this.#shown].map((pair) => pair.join('=')).join('&') : undefined;
+    return { leftovers, caches, orphaned, recent: useOf(tally, 'recent'), ...lists, shown };
+  }
+
+  /** Notes a place during a dry run. Otherwise returns false if it holds more than the confirmed dry run has found. */
+  #isShown(place: string, inodes: number): boolean {
+    if (this.options.isDryRun && inodes > 0) this.#shown.set(hashOf(place), inodes);
+    return this.options.shown === undefined || inodes <= (this.#shown.get(hashOf(place)) ?? 0);
   }
 
   /** The age is that at the start of the run, however long the run takes. */
@@ -101,7 +114,6 @@ export class Reclaim {
 
   async #removeUnused(set: ErasureSet): Promise<void> {
     const { context, signal } = this;
-    const kind = this.options.isDryRun ? 'preview' : 'remove';
     // A node of release 0.4 cannot sweep, and would keep its shards of the caches.
     const probe = { kind: 'preview', path: 'format.json', olderThanMs: 0 } as const;
     await Promise.all(onlineDrives(set).map((drive) => sweepInto({}, drive, probe, () => undefined)));
@@ -112,11 +124,22 @@ export class Reclaim {
     const caches = buckets.flatMap((bucket) => [...USAGE_CACHES, '.metacache'].map((name) => bucket + name));
     const paths = [...USAGE_CACHES, ...caches].map((path) => `buckets/${path}`);
     for (const path of ['tmp-old', 'tmp/.trash', MULTIPART_FOLDER, ...paths]) {
-      const options = { kind, path, olderThanMs: this.#ageMinMs } as const;
-      const sweep = (drive: Drive): Promise<void> =>
-        this.#attempt(() => sweepInto(this.#tally, drive, options, () => signal.throwIfAborted()));
+      const olderThanMs = this.#ageMinMs;
+      const sweep = async (kind: 'preview' | 'remove'): Promise<SpaceTally> => {
+        const tally: SpaceTally = {};
+        const sweepDrive = (drive: Drive): Promise<void> =>
+          this.#attempt(() => sweepInto(tally, drive, { kind, path, olderThanMs }, () => signal.throwIfAborted()));
+        await Promise.all(onlineDrives(set).map(sweepDrive));
+        return tally;
+      };
+      const work = async (): Promise<void> => {
+        const found = await sweep('preview');
+        if (this.#isShown(`${set.id}/${path}`, useOf(found, 'leftovers').inodes + useOf(found, 'caches').inodes))
+          addTally(this.#tally, this.options.isDryRun ? found : await sweep('remove'));
+        else note(this.#kept, { path: `${SYSTEM_VOLUME}/${path}`, reason: NOT_SHOWN });
+      };
       // A usage cache is an object, which a heal must not find half removed.
-      await withLock(context, `${SYSTEM_VOLUME}/${path}`, () => Promise.all(onlineDrives(set).map(sweep)), signal);
+      await withLock(context, `${SYSTEM_VOLUME}/${path}`, work, signal);
     }
   }
 
@@ -163,6 +186,8 @@ export class Reclaim {
     }
     const versions = new Set(await Promise.all(drives.map((drive) => versionsOn(drive, bucket, path))));
     if (versions.size > 1) return 'the drives disagree on the versions of its key; run "mts admin heal" first';
+    if (!this.#isShown(`${set.id}/${bucket}/${path}/${dataDir}`, sum(holders.map(({ inodes }) => inodes))))
+      return NOT_SHOWN;
     const size = sum(holders.map(({ bytes }) => bytes));
     const action = quarantineAction(set, {
       bucket,

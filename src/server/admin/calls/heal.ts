@@ -1,7 +1,6 @@
-/** `heal/...`: start, poll, stop; `background-heal/status`; and the quarantine, which only mts has. */
-import { isStorageError, orUndefined } from '../../../shared/base/index.js';
+/** `heal/...`: start, poll, stop; and `background-heal/status`. */
 import { defineSchema, type SchemaOutput } from '../../../shared/encoding/index.js';
-import type { HealDriveState, HealTarget, RestoreHooks } from '../../../engine/store/index.js';
+import type { HealDriveState, HealTarget } from '../../../engine/store/index.js';
 import { clientOf } from '../../../shared/net/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError, invalidArgument } from '../errors.js';
@@ -209,36 +208,4 @@ function wireSet(poolIndex: number, setIndex: number, reports: readonly NodeRepo
         wireDrive(drive, { withMetrics: false, heal: heals.find(({ driveId }) => driveId === drive.id) }),
       ),
   };
-}
-
-export async function listQuarantine(context: AdminContext): Promise<AdminResponse> {
-  const items = await context.healing.quarantine.list();
-  return {
-    json: items.map(({ quarantinedMs, ...item }) => ({ ...item, quarantined: wireTime(quarantinedMs) })),
-  };
-}
-
-export async function restoreQuarantined(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const id = request.query.get('id') ?? '';
-  const { store, healing, replication } = context;
-  const hooks: RestoreHooks = {
-    // Its bucket may have been deleted with it.
-    async before(bucket) {
-      if ((await orUndefined(store.bucketSettings(bucket), 'bucket-not-found')) === undefined)
-        await orUndefined(store.makeBucket(bucket, { versioning: 'enabled', objectLock: false }), 'bucket-exists');
-    },
-    after: (...version) => replication.sendAsNew(...version),
-  };
-  await healing.quarantine.restore(id, hooks).catch((error: unknown) => {
-    throw isStorageError(error, 'object-not-found') ? new AdminError('XMinioAdminNoSuchQuarantineItem') : error;
-  });
-  return { json: { id } };
-}
-
-export async function emptyQuarantine(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const age = request.query.get('olderThanMs') ?? '';
-  const olderThanMs = Number(age);
-  if (!/^\d+(?:\.\d+)?$/.test(age) || !Number.isFinite(olderThanMs))
-    throw invalidArgument('olderThanMs must be a number of milliseconds.');
-  return { json: { removed: await context.healing.quarantine.empty({ olderThanMs }) } };
 }

@@ -38,6 +38,7 @@ const add: SiteCall = async (sites, request) => {
     replicatesExpiry: isSet(request, 'replicateILMExpiry'),
     isForced: isSet(request, 'force'),
     allowsRemovals: isSet(request, 'allowRemovals'),
+    limits: request.query.get('limits'),
     returning: request.query.get('returning')?.split('\n') ?? [],
   };
   const [body, { prepareJoin }] = await Promise.all([readSealedText(request), loadJoinCalls()]);
@@ -55,6 +56,8 @@ const align: AdminCall = async ({ sites, store }, request) => {
   const options = {
     isDryRun: request.query.get('dryRun') !== 'false',
     isReturning: isSet(request, 'returning'),
+    isDoubtful: isSet(request, 'doubtful'),
+    limits: request.query.get('limits'),
     replicatesExpiry: isSet(request, 'replicateILMExpiry'),
   };
   return jsonLines((signal) => alignSite(context, body, { ...options, signal }));

@@ -3,13 +3,15 @@
  */
 import { addAbortSignal } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { monotonicMs, type Confirmed } from '../../base/index.js';
 import { signJwt } from '../../encoding/index.js';
-import { isS3Error } from '../errors.js';
+import { isS3Error, isUnknownAdminCall } from '../errors.js';
 import type { S3 } from '../s3.js';
 import { metricsPath, type MetricsEndpoint } from '../metrics-path.js';
 import type { S3ClientResponse } from '../s3-request.js';
 import { encodeStrict } from '../sign.js';
-import type { LossPage } from './data-types.js';
+import { LOSS_PAGE_SIZE, type LossPage, type LostVersion } from './data-types.js';
 import { rejectWebPage, responseBytes } from './response.js';
 import { jsonObjects } from './json-stream.js';
 import type {
@@ -32,7 +34,7 @@ import type {
   TraceLine,
   WireScannerMetrics,
 } from './types.js';
-import type { ReclaimOptions, ReclaimResult, SpaceReport } from '../../space/index.js';
+import type { ReclaimResult, SpaceReport } from '../../space/index.js';
 
 export type TraceType =
   | 's3'
@@ -98,6 +100,17 @@ const SCANNER_METRICS = 1;
 const OS_METRICS = 4;
 /** Polls repeat anyway, so a failed one is not retried. */
 const ONE_ATTEMPT = 1;
+/** As many IDs fit in the body of one request. */
+const QUARANTINE_IDS_MAX = 2000;
+/** Release 0.5 empties the quarantine by age, and compares with its clock while it works: so much later is still safe. */
+const QUARANTINE_MARGIN_MS = 5000;
+const CHANGED = 'The server has changed meanwhile, so nothing more was removed. Run the command again';
+
+interface ReclaimPreview {
+  readonly result: ReclaimResult;
+  /** The preview's age limit as of now, so that files which have reached it since then stay. */
+  readonly olderThanMs: () => number;
+}
 
 export class Admin {
   constructor(readonly s3: S3) {}
@@ -312,8 +325,19 @@ export class Admin {
     return this.#json('GET', 'mts/losses', { query: { after } });
   }
 
-  acknowledgeLosses(ids: readonly string[]): Promise<{ readonly acknowledged: number }> {
-    return this.#json('POST', 'mts/losses/acknowledge', { query: { ids: ids.join() } });
+  /** Names the versions, so that a loss found meanwhile stays on the list. Returns how many were acknowledged. */
+  async acknowledgeLosses(lost: Confirmed<readonly LostVersion[]>): Promise<number> {
+    let count = 0;
+    for (let start = 0; start < lost.length; start += LOSS_PAGE_SIZE) {
+      const query = {
+        ids: lost
+          .slice(start, start + LOSS_PAGE_SIZE)
+          .map(({ id }) => id)
+          .join(),
+      };
+      count += (await this.#json<{ acknowledged: number }>('POST', 'mts/losses/acknowledge', { query })).acknowledged;
+    }
+    return count;
   }
 
   /** Only mts. */
@@ -321,30 +345,95 @@ export class Admin {
     return this.#json('GET', 'mts/space', { signal });
   }
 
-  /** Only mts. The server keeps the connection alive while it works, and stops when it is closed. */
-  async reclaimSpace(
-    { isDryRun, withOrphans, olderThanMs }: ReclaimOptions,
-    signal?: AbortSignal,
+  async previewReclaim(olderThanMs: number, signal: AbortSignal): Promise<ReclaimPreview> {
+    const beganMs = monotonicMs();
+    const result = await this.#reclaim('reclaim', { 'dry-run': true, orphans: true }, olderThanMs, signal);
+    return { result, olderThanMs: () => olderThanMs + monotonicMs() - beganMs };
+  }
+
+  /** Reclaims only what the preview has found. Release 0.5 cannot be told that, so it must find no more in a second preview. */
+  async reclaimSpace({ result, olderThanMs }: Confirmed<ReclaimPreview>, signal: AbortSignal): Promise<ReclaimResult> {
+    const run = (call: string, isDryRun: boolean, body?: string): Promise<ReclaimResult> =>
+      this.#reclaim(call, { 'dry-run': isDryRun, orphans: result.orphans.count > 0 }, olderThanMs(), signal, body);
+    try {
+      if (result.shown !== undefined) return await run('reclaim-shown', false, result.shown);
+    } catch (error) {
+      if (!isUnknownAdminCall(error)) throw error;
+    }
+    const now = await run('reclaim', true);
+    const paths = new Set(result.orphans.examples.map(({ path }) => path));
+    const hasGrown = (['leftovers', 'caches', 'orphaned'] as const).some(
+      (kind) => now[kind].inodes > result[kind].inodes,
+    );
+    if (hasGrown || (paths.size === result.orphans.count && now.orphans.examples.some(({ path }) => !paths.has(path))))
+      throw new Error(CHANGED);
+    return run('reclaim', false);
+  }
+
+  /** The server keeps the connection alive while it works, and stops when it is closed. */
+  async #reclaim(
+    call: string,
+    flags: Readonly<Record<'dry-run' | 'orphans', boolean>>,
+    olderThanMs: number,
+    signal: AbortSignal,
+    body = '',
   ): Promise<ReclaimResult> {
-    const query = { 'dry-run': String(isDryRun), orphans: String(withOrphans), olderThanMs: olderThanMs.toFixed(0) };
-    const plainPath = '/minio/admin/v3/mts/space/reclaim';
-    const response = await this.s3.stream({ method: 'POST', plainPath, query, signal, attempts: ONE_ATTEMPT });
+    const query = {
+      'dry-run': String(flags['dry-run']),
+      orphans: String(flags.orphans),
+      olderThanMs: olderThanMs.toFixed(0),
+    };
+    const request = { plainPath: `/minio/admin/v3/mts/space/${call}`, query, body: Buffer.from(body), signal };
+    const response = await this.s3.stream({ method: 'POST', ...request, attempts: ONE_ATTEMPT });
     for await (const result of jsonObjects(rejectWebPage(response, this.s3.alias.url).body))
       return result as ReclaimResult;
     throw new Error('the server closed the connection before it had finished; run the command again');
   }
 
   /** Only mts has a quarantine. */
-  listQuarantine(): Promise<QuarantinedItem[]> {
-    return this.#json('GET', 'mts/quarantine');
+  async listQuarantine(olderThanMs = 0): Promise<QuarantinedItem[]> {
+    const { items, nowMs } = await this.#quarantine();
+    return items.filter(({ quarantined }) => olderThanMs === 0 || nowMs - Date.parse(quarantined) >= olderThanMs);
+  }
+
+  /** `nowMs` is by the server's clock, and rounded down. */
+  async #quarantine(): Promise<{ readonly items: QuarantinedItem[]; readonly nowMs: number }> {
+    const response = await this.#call('GET', 'mts/quarantine', {});
+    const items = JSON.parse(await this.#text(response)) as QuarantinedItem[];
+    return { items, nowMs: Date.parse(response.headers.date ?? '') };
   }
 
   restoreQuarantined(id: string): Promise<{ readonly id: string }> {
     return this.#json('POST', 'mts/quarantine/restore', { query: { id } });
   }
 
-  emptyQuarantine(olderThanMs: number): Promise<{ readonly removed: number }> {
-    return this.#json('POST', 'mts/quarantine/empty', { query: { olderThanMs: String(olderThanMs) } });
+  /** Permanently deletes these entries and no others. Returns how many were deleted. */
+  async deleteQuarantined(items: Confirmed<readonly QuarantinedItem[]>): Promise<number> {
+    let count = 0;
+    try {
+      for (let start = 0; start < items.length; start += QUARANTINE_IDS_MAX) {
+        const body = { ids: items.slice(start, start + QUARANTINE_IDS_MAX).map(({ id }) => id) };
+        count += (await this.#json<{ removed: number }>('POST', 'mts/quarantine/delete', { body })).removed;
+      }
+      return count;
+    } catch (error) {
+      if (!isUnknownAdminCall(error)) throw error;
+      return count + (await this.#deleteByAge(items));
+    }
+  }
+
+  /** For release 0.5: sends the age of the newest entry, and refuses if an entry that was not shown is about as old. */
+  async #deleteByAge(shown: readonly QuarantinedItem[]): Promise<number> {
+    const ids = new Set(shown.map(({ id }) => id));
+    const newestMs = shown.reduce((ms, { quarantined }) => Math.max(ms, Date.parse(quarantined)), 0);
+    const safeMs = newestMs + QUARANTINE_MARGIN_MS;
+    let { items, nowMs } = await this.#quarantine();
+    if (nowMs < safeMs) ({ items, nowMs } = await sleep(QUARANTINE_MARGIN_MS + 1000).then(() => this.#quarantine()));
+    if (!(nowMs >= safeMs) || items.some(({ id, quarantined }) => !ids.has(id) && Date.parse(quarantined) < safeMs))
+      throw new Error(CHANGED);
+    const query = { olderThanMs: String(nowMs - newestMs) };
+    return (await this.#json<{ removed: number }>('POST', 'mts/quarantine/empty', { query, attempts: ONE_ATTEMPT }))
+      .removed;
   }
 
   /** @param target an ARN or `NAME:TYPE`; empty for all targets */

@@ -71,10 +71,20 @@ export class Join {
     );
   }
 
+  get #doubtful(): string[] {
+    return this.sides.joiners.filter((one) => !wasRemoved(this.sides, one)).map(({ name }) => name);
+  }
+
   /** Changes nothing. @param isComplete also counts the gains that decide nothing */
-  async plan({ isComplete }: { readonly isComplete: boolean }): Promise<JoinPlan> {
+  async plan({
+    isComplete,
+    limits,
+  }: {
+    readonly isComplete: boolean;
+    readonly limits?: string | undefined;
+  }): Promise<JoinPlan> {
     const [member] = this.sides.members;
-    const plan = new JoinPlan(this.sides.joiners.filter((one) => !wasRemoved(this.sides, one)).map(({ name }) => name));
+    const plan = new JoinPlan(this.#doubtful, limits);
     for (const joiner of this.sides.joiners) {
       if (isComplete || !isBlank(joiner)) await naming(joiner.s3, planIdentities(member, joiner, plan));
       if (joiner.history === undefined) requireAligned(member, joiner, plan);
@@ -97,18 +107,20 @@ export class Join {
       );
   }
 
-  /** Can be repeated after a failure. */
-  async align(): Promise<void> {
+  /** Can be repeated after a failure. @param limits those of the confirmed plan; clients of release 0.5 send none */
+  async align(limits: string | undefined): Promise<void> {
     for (const joiner of this.sides.joiners)
-      if (joiner.history !== undefined && !isBlank(joiner)) await this.#align(joiner, false);
+      if (joiner.history !== undefined && !isBlank(joiner)) await this.#align(joiner, false, limits);
   }
 
-  #align(joiner: Joiner, isDryRun: boolean): Promise<readonly JoinChange[]> {
+  #align(joiner: Joiner, isDryRun: boolean, limits?: string): Promise<readonly JoinChange[]> {
     const calls = new IdentityCalls(joiner.s3);
     const query = {
       dryRun: String(isDryRun),
       returning: String(joiner.isReturning),
       replicateILMExpiry: String(this.replicatesExpiry),
+      doubtful: String(this.#doubtful.includes(joiner.name)),
+      limits,
     };
     const ask = async (): Promise<readonly JoinChange[]> => {
       const body = await calls.seal([joiner, ...this.sides.members].map(({ s3 }) => siteAccess(s3)));

@@ -38,11 +38,19 @@ export const MEMBERS = '';
 const GAINS: readonly JoinEffect[] = ['bucketsAdded', 'versionsAdded', 'identitiesAdded', 'expiryKept'];
 const ALWAYS_CONFIRMED: readonly JoinEffect[] = ['versionsQuarantined', 'accessRevoked', 'locksAdded', 'expiryMerged'];
 
+const idOf = ({ effect, site }: JoinChange): string => `${effect}/${site}`;
+
 export class JoinPlan {
   readonly #changes = new Map<string, JoinChange>();
 
-  /** @param doubtful the joining sites that would be the members if the operator had mixed up the aliases */
-  constructor(private readonly doubtful: readonly string[] = []) {}
+  /**
+   * @param doubtful the joining sites that would be the members if the operator had mixed up the aliases
+   * @param confirmed the `limits` of the plan that the operator has seen; noting more throws JoinRefusal
+   */
+  constructor(
+    private readonly doubtful: readonly string[] = [],
+    private readonly confirmed?: string,
+  ) {}
 
   get changes(): JoinChange[] {
     return [...this.#changes.values()].sort((a, b) => JOIN_EFFECTS.indexOf(a.effect) - JOIN_EFFECTS.indexOf(b.effect));
@@ -50,9 +58,16 @@ export class JoinPlan {
 
   /** The changes that need a confirmation. */
   get removals(): JoinChange[] {
-    return this.changes.filter(({ site, effect }) =>
-      this.doubtful.includes(site) ? !GAINS.includes(effect) : ALWAYS_CONFIRMED.includes(effect),
-    );
+    return this.changes.filter((change) => this.#isRemoval(change));
+  }
+
+  /** The counts of the removals, as the value of a query parameter. */
+  get limits(): string {
+    return `?${new URLSearchParams(this.removals.map((one): [string, string] => [idOf(one), String(one.count)])).toString()}`;
+  }
+
+  #isRemoval({ site, effect }: JoinChange): boolean {
+    return this.doubtful.includes(site) ? !GAINS.includes(effect) : ALWAYS_CONFIRMED.includes(effect);
   }
 
   note(site: string, effect: JoinEffect, example: string): void {
@@ -64,10 +79,19 @@ export class JoinPlan {
   }
 
   add(change: JoinChange): void {
-    const id = `${change.effect}/${change.site}`;
+    const id = idOf(change);
     const before = this.#changes.get(id);
     const examples = [...new Set([...(before?.examples ?? []), ...change.examples])].slice(0, EXAMPLES_MAX);
-    this.#changes.set(id, { ...before, ...change, count: (before?.count ?? 0) + change.count, examples });
+    const count = (before?.count ?? 0) + change.count;
+    if (
+      this.confirmed !== undefined &&
+      this.#isRemoval(change) &&
+      !(count <= Number(new URLSearchParams(this.confirmed).get(id)))
+    )
+      throw new JoinRefusal(
+        `The join would now remove, replace or lock more than was confirmed (${change.examples.join(', ')}). Run the command again`,
+      );
+    this.#changes.set(id, { ...before, ...change, count, examples });
   }
 }
 

@@ -1,4 +1,5 @@
 /** The calls of bucket replication and site replication. */
+import type { Confirmed } from '../../base/index.js';
 import { responseBytes } from '../admin/response.js';
 import { IdentityCalls } from '../identities/calls.js';
 import type { S3 } from '../s3.js';
@@ -97,6 +98,8 @@ export class ReplicationAdmin {
       readonly returning?: readonly string[];
       /** Confirms that the join quarantines versions or revokes access. */
       readonly allowRemovals?: boolean;
+      /** The join stops before it removes more than this plan. Release 0.5 ignores it. */
+      readonly plan?: Confirmed<{ readonly limits: string }>;
     },
   ): Promise<SitesResult> {
     const query = {
@@ -104,6 +107,7 @@ export class ReplicationAdmin {
       force: String(options.force),
       returning: options.returning?.join('\n') || undefined,
       allowRemovals: options.allowRemovals ? 'true' : undefined,
+      limits: options.plan?.limits,
     };
     return this.#site('PUT', 'add', query, await this.#calls.seal(sites));
   }

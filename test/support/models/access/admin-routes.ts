@@ -6,11 +6,11 @@ const TABLE = `
   ServerInfo: GET info, GET metrics, GET mts/narrowed-policies, GET mts/traffic, GET mts/undecryptable
   StorageInfo: GET storageinfo
   DataUsageInfo: GET datausageinfo, GET mts/space
-  Heal: POST mts/space/reclaim
+  Heal: POST mts/space/reclaim, POST mts/space/reclaim-shown
   ServiceRestart: POST service?action=restart&dry-run=true, POST mts/restart-node
   ServiceStop: POST service?action=stop&dry-run=true
   ServiceFreeze: POST service?action=unfreeze&dry-run=true
-  Heal: POST heal/, POST mts/upgrade-parity, POST background-heal/status, GET mts/losses, POST mts/losses/acknowledge, GET mts/quarantine, POST mts/quarantine/restore, POST mts/quarantine/empty
+  Heal: POST heal/, POST mts/upgrade-parity, POST background-heal/status, GET mts/losses, POST mts/losses/acknowledge, GET mts/quarantine, POST mts/quarantine/restore, POST mts/quarantine/delete, POST mts/quarantine/empty
   ServerTrace: GET trace
   ConsoleLog: GET log
   TopLocksInfo: GET top/locks

@@ -5,6 +5,7 @@ import { Admin } from '../../../../src/shared/client/admin/index.js';
 import { isS3Error } from '../../../../src/shared/client/index.js';
 import { Join, type JoinEffect } from '../../../../src/shared/client/join/index.js';
 import { keyOf, setPolicy } from '../../sites/site.js';
+import { confirmed } from '../../confirmed.js';
 import { publicPolicy, retentionOf } from './documents.js';
 import type { Member } from './member.js';
 
@@ -90,7 +91,8 @@ export async function planReturn(
   replicatesExpiry: boolean,
 ): Promise<() => Promise<void>> {
   const member = members[0]!;
-  await new Admin(site.s3).emptyQuarantine(0);
+  const admin = new Admin(site.s3);
+  await admin.deleteQuarantined(confirmed(await admin.listQuarantine()));
   const [theirs, own] = await Promise.all([contentsOf(member), contentsOf(site)]);
   const join = await Join.of(
     [...members, site].map(({ s3 }) => s3),

@@ -6,7 +6,6 @@ import { sum } from '../../../../shared/base/values.js';
 import type { DriveView } from '../../../../shared/health/status/cluster-views.js';
 import type { HealResultItem, HealStart, HealStatus, QuarantinedItem } from '../../../../shared/client/admin/types.js';
 import { adminGet, listBuckets, adminRequest } from '../base/admin.js';
-import { expectUnchanged } from '../base/documents.js';
 import { duration, rate, size, time } from '../base/format.js';
 import { useAction, useLoad, type Loaded } from '../base/load.js';
 import { t } from '../base/text.js';
@@ -181,7 +180,8 @@ function HealRun({ run: { path, token } }: { readonly run: Run }): JSX.Element {
 const listQuarantine = (signal?: AbortSignal): Promise<readonly QuarantinedItem[]> =>
   adminGet('mts/quarantine', {}, signal);
 
-const idsOf = (items: readonly QuarantinedItem[]): readonly string[] => items.map(({ id }) => id).sort();
+/** As many IDs fit in the body of one request. */
+const IDS_MAX = 2000;
 
 function Quarantine(): JSX.Element {
   const { value, error, reload } = useLoad(listQuarantine, 'quarantine');
@@ -198,8 +198,8 @@ function Quarantine(): JSX.Element {
       action: t('Delete'),
       consequences: [t('This permanently deletes {count|entry|entries} and cannot be undone.', { count: seen.length })],
       run: async () => {
-        expectUnchanged(idsOf(seen), idsOf(await listQuarantine()));
-        await adminRequest('POST', 'mts/quarantine/empty', { olderThanMs: '0' });
+        const ids = seen.map(({ id }) => id);
+        while (ids.length > 0) await adminRequest('POST', 'mts/quarantine/delete', {}, { ids: ids.splice(0, IDS_MAX) });
         await reload();
       },
     });

@@ -28,6 +28,8 @@ const NAMED_MAX = 8;
 interface Contents {
   readonly count: number;
   readonly bytes: number;
+  /** The checksum of each page that was counted. Unlike the keys, these fit in memory for a folder of any size. */
+  readonly pages: readonly number[];
   readonly isCounted: boolean;
   readonly error?: Error;
 }
@@ -35,7 +37,8 @@ interface Contents {
 export function Remove({ bucket, entries, isVersioned, onChange, onDone, onClose }: RemoveProps): JSX.Element {
   const [withVersions, setWithVersions] = useState(false);
   const may = usePermissions({ removeVersions: isVersioned ? needsOf('s3:DeleteObjectVersion', bucket, entries) : [] });
-  const contents = useContents(bucket, entries, withVersions);
+  const [attempt, setAttempt] = useState(0);
+  const contents = useContents(bucket, entries, withVersions, attempt);
   const totals = { count: contents.count, size: size(contents.bytes) };
   const deleted = (count: number): string =>
     withVersions ? t('{count|version|versions} deleted', { count }) : t('{count|object|objects} deleted', { count });
@@ -50,10 +53,19 @@ export function Remove({ bucket, entries, isVersioned, onChange, onDone, onClose
         await consequence.reload();
         throw new Error(t('The versioning configuration has changed. Nothing was deleted. Review and confirm again.'));
       }
-      let count = 0;
+      let [count, page] = [0, 0];
       try {
         for await (const items of itemsOf(bucket, entries, withVersions)) {
           if (closed.aborted) break;
+          // A user who confirms during the count agrees to whatever the rest of the folder holds.
+          const counted = contents.pages[page++];
+          if (counted === undefined ? contents.isCounted : counted !== checksumOf(items)) {
+            throw new Error(
+              t('The objects have changed since they were counted ({deleted}). Review and confirm again.', {
+                deleted: deleted(count),
+              }),
+            );
+          }
           const failures = await removeObjects(bucket, items);
           count += items.length - failures.length;
           setRemoved(count);
@@ -62,6 +74,9 @@ export function Remove({ bucket, entries, isVersioned, onChange, onDone, onClose
         }
         showToast(deleted(count));
         if (!closed.aborted) onDone();
+      } catch (reason) {
+        setAttempt(attempt + 1);
+        throw reason;
       } finally {
         onChange();
       }
@@ -113,27 +128,37 @@ export function Remove({ bucket, entries, isVersioned, onChange, onDone, onClose
   );
 }
 
-function useContents(bucket: string, entries: readonly Entry[], withVersions: boolean): Contents {
-  const [contents, setContents] = useState<Contents>({ count: 0, bytes: 0, isCounted: false });
+function useContents(bucket: string, entries: readonly Entry[], withVersions: boolean, attempt: number): Contents {
+  const [contents, setContents] = useState<Contents>({ count: 0, bytes: 0, pages: [], isCounted: false });
   useEffect(() => {
     const closed = new AbortController();
     const measure = async (): Promise<void> => {
       let [count, bytes] = [0, 0];
-      setContents({ count, bytes, isCounted: false });
+      let pages: readonly number[] = [];
+      setContents({ count, bytes, pages, isCounted: false });
       for await (const page of itemsOf(bucket, entries, withVersions, closed.signal)) {
         if (closed.signal.aborted) return;
         count += page.length;
         bytes += page.reduce((sum, item) => sum + item.size, 0);
-        setContents({ count, bytes, isCounted: false });
+        pages = [...pages, checksumOf(page)];
+        setContents({ count, bytes, pages, isCounted: false });
       }
-      setContents({ count, bytes, isCounted: true });
+      setContents({ count, bytes, pages, isCounted: true });
     };
     measure().catch((error: unknown) => {
       if (error instanceof Error && !closed.signal.aborted) setContents((before) => ({ ...before, error }));
     });
     return () => closed.abort();
-  }, [withVersions]);
+  }, [withVersions, attempt]);
   return contents;
+}
+
+/** FNV-1a, because browsers offer no digest to a page without TLS. */
+function checksumOf(items: readonly Removal[]): number {
+  let sum = 0x811c9dc5;
+  for (const byte of new TextEncoder().encode(JSON.stringify(items, ['key', 'id', 'size', 'modifiedMs'])))
+    sum = Math.imul(sum ^ byte, 0x01000193);
+  return sum;
 }
 
 /** What is to be deleted, in pages that fit one request. */

@@ -292,6 +292,8 @@ export const MESSAGES = {
     '该用户及其服务账号和会话将被永久删除，其对象会保留。',
   'The value of {name} cannot contain a double quote followed by a space.': '{name} 的值不能包含后跟空格的双引号。',
   'The version can then be deleted, unless it has a legal hold.': '此后，除非该版本处于依法保留状态，否则可以被删除。',
+  'The objects have changed since they were counted ({deleted}). Review and confirm again.':
+    '对象在统计之后已发生变化（{deleted}）。请检查后再次确认。',
   'The versioning configuration has changed. Nothing was deleted. Review and confirm again.':
     '版本控制配置已更改，未删除任何内容。请核对后再次确认。',
   'The website configuration and its routing rules are deleted. Public objects stay public.':

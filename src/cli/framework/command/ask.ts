@@ -1,0 +1,26 @@
+/** The only way to a prompt on the terminal. */
+import type * as Prompts from '@inquirer/prompts';
+import { Failure } from './failure.js';
+
+/** Ctrl-D and the end of input throw a Failure, and Ctrl-C interrupts the command. Inquirer would hang or throw its own error. */
+export async function ask<Answer>(
+  question: (prompts: typeof Prompts, context: { readonly signal: AbortSignal }) => Promise<Answer>,
+): Promise<Answer> {
+  const prompts = await import('@inquirer/prompts');
+  const { stdin } = process;
+  const closed = new AbortController();
+  const close = (): void => closed.abort();
+  const onKey = (text: string | undefined): void =>
+    void ((text === '\u0003' || text === '\u0004') && closed.abort(text));
+  if (!stdin.readable) close();
+  stdin.on('keypress', onKey).on('end', close);
+  try {
+    return await question(prompts, { signal: closed.signal });
+  } catch (error) {
+    if (!closed.signal.aborted) throw error;
+    if (closed.signal.reason === '\u0003') process.emit('SIGINT', 'SIGINT');
+    throw new Failure('The prompt was closed without an answer.');
+  } finally {
+    stdin.off('keypress', onKey).off('end', close);
+  }
+}

@@ -1,0 +1,224 @@
+// @module-tag system
+/** The contract of confirmations: what is executed is what was shown, and anything but "yes" is a refusal. */
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+
+import { runMts } from '../support/clients/mts.js';
+import { onTerminal } from '../support/clients/pseudo-terminal.js';
+import * as scenes from '../support/contracts/confirmation-scenes.js';
+import { openAdmin } from '../support/servers/admin-server.js';
+import { sourcesMatching } from '../support/source-search.js';
+
+const [CTRL_C, CTRL_D] = ['\u0003', '\u0004'];
+const QUESTION = /\(y\/N\)/;
+const CLOSED = 'mts: <ERROR> The prompt was closed without an answer.';
+const LIBRARY_ERROR = /force closed|PromptError|unsettled|\n\s+at /;
+const DAY_MS = 86_400_000;
+
+interface Prompting {
+  readonly command: string;
+  readonly variant?: string;
+  readonly open: () => Promise<scenes.Scene> | scenes.Scene;
+  /** The request that destroys. */
+  readonly request?: RegExp;
+  /** The calls that release 0.5 does not have. */
+  readonly unknown?: RegExp;
+  readonly codeOfNo?: number;
+}
+
+const QUARANTINE = { command: 'admin quarantine empty', open: scenes.quarantineScene };
+const RECLAIM = { command: 'cluster space', request: /reclaim-shown|dry-run=false/ };
+
+const PROMPTING: readonly Prompting[] = [
+  { ...QUARANTINE, request: /quarantine\/(delete|empty)/ },
+  { ...QUARANTINE, variant: 'of 0.5', request: /quarantine\/empty/, unknown: /quarantine\/delete/ },
+  { command: 'cluster losses', open: scenes.lossScene, request: /acknowledge/ },
+  { ...RECLAIM, variant: 'with orphans', open: scenes.orphanScene },
+  { ...RECLAIM, variant: 'with leftovers', open: scenes.leftoverScene },
+  { ...RECLAIM, variant: 'of 0.5', open: scenes.orphanScene, request: /dry-run=false/, unknown: /reclaim-shown/ },
+  { command: 'apply', open: scenes.pruneScene, request: /remove-user/ },
+  { command: 'admin replicate add', open: scenes.joinScene, request: /align\?.*dryRun=false/ },
+  {
+    command: 'format rebuild',
+    open: () =>
+      scenes.formatScene(([lost, ...peers]) => [
+        'format',
+        'rebuild',
+        lost!,
+        ...peers.flatMap((one) => ['--from', one]),
+      ]),
+    codeOfNo: 0,
+  },
+  {
+    command: 'rescue format',
+    open: () => scenes.formatScene((drives) => ['rescue', 'format', ...drives]),
+    codeOfNo: 0,
+  },
+];
+
+/** These show nothing, because their arguments name what they remove. */
+const BY_FLAG: readonly (readonly [command: string, rest: string, refusal: string])[] = [
+  ['admin replicate remove', 'a --all', 'Removing sites requires --force.'],
+  ['event dead-letter remove', 'a --all', 'were not delivered. Add --force to confirm.'],
+  ['event remove', 'a/data', '--force flag needs to be passed'],
+  ['ilm rule remove', 'a/data --all', '--all and --force must be used together.'],
+  ['ilm tier remove', 'a COLD --force', 'To confirm, add --dangerous.'],
+  ['replicate remove', 'a/data --all', '--all and --force must be used together.'],
+  ['rm', '-r a/data', 'Removal requires --force flag.'],
+  ['undo', '-r a/data', 'many objects. Add --force to confirm.'],
+];
+
+/** Their --force or --dangerous selects what the command does, or which paths it accepts. */
+const OTHER_MEANING = ['admin heal', 'heal', 'ilm tier add', 'mirror', 'mv', 'rb'];
+
+const fileOf = (command: string): string => `${command.replaceAll(' ', '/')}.ts`;
+const filesOf = (commands: readonly string[]): string[] => [...new Set(commands.map(fileOf))].sort();
+
+describe('the tables', () => {
+  const [prompting, byFlag] = [PROMPTING.map(({ command }) => command), BY_FLAG.map(([command]) => command)];
+
+  it('have a row for each command with --yes, --force or --dangerous', () => {
+    const { commands } = JSON.parse(readFileSync('oclif.manifest.json', 'utf8')) as {
+      commands: Record<string, { flags: object; aliases: string[]; hiddenAliases: string[] }>;
+    };
+    const flagged = Object.entries(commands)
+      .filter(([id, { aliases, hiddenAliases }]) => ![...aliases, ...hiddenAliases].includes(id))
+      .filter(([, { flags }]) => ['yes', 'force', 'dangerous'].some((name) => name in flags))
+      .map(([id]) => id.replaceAll(':', ' '));
+    expect(flagged.filter((one) => ![...prompting, ...byFlag, ...OTHER_MEANING].includes(one))).toEqual([]);
+  });
+
+  it('have a row for each command that confirms', () => {
+    expect(sourcesMatching('commands', /this\.confirm\(/)).toEqual(filesOf(prompting));
+    expect(sourcesMatching('commands', /confirmByFlag\(/)).toEqual(filesOf(byFlag));
+  });
+
+  it('cover all prompts, because no other file asks or makes up a confirmation', () => {
+    const inBoth = (pattern: RegExp): string[] => ['commands', 'src'].flatMap((top) => sourcesMatching(top, pattern));
+    expect(inBoth(/@inquirer|readline\/promises|\.question\(/)).toEqual(['cli/framework/command/ask.ts']);
+    expect(inBoth(/as Confirmed\b/)).toEqual(['cli/framework/command/confirmation.ts']);
+    expect(inBoth(/prompts\.confirm\(/)).toEqual(['cli/framework/command/confirmation.ts']);
+    // `rm --stdin` reads names.
+    expect(inBoth(/input: process\.stdin/)).toEqual(['rm.ts', 'cli/framework/command/secrets.ts']);
+  });
+});
+
+describe.each(PROMPTING.map((row) => [`${row.command} ${row.variant ?? ''}`.trim(), row] as const))('%s', (_, row) => {
+  const open = async (): Promise<scenes.Scene> => {
+    const scene = await row.open();
+    if (row.unknown) scene.proxy!.unknown = row.unknown;
+    await scene.add('first');
+    return scene;
+  };
+
+  if (row.variant === undefined || row.variant === 'with orphans')
+    it('is refused without a terminal, and by No, Ctrl-D and Ctrl-C', async () => {
+      const scene = await open();
+      const { words, environment } = scene;
+      expect(await runMts(words, environment)).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining('--yes') as string,
+      });
+      for (const [keys, code, text] of [
+        ['\r', row.codeOfNo ?? 1, 'Nothing was'],
+        [CTRL_D, 1, 'The prompt was closed without an answer'],
+        [CTRL_C, 130, ''],
+      ] as const) {
+        const ended = await onTerminal(words, [[QUESTION, keys]], environment);
+        expect(ended).toEqual({ code, screen: expect.stringContaining(text) as string });
+        expect(ended.screen).not.toMatch(LIBRARY_ERROR);
+      }
+      expect(await scene.remaining()).toEqual(['first']);
+    });
+
+  it('keeps what appears after it was shown, and destroys all that was shown', async () => {
+    const scene = await open();
+    const { words, environment, proxy } = scene;
+    const addAndAgree = async (): Promise<string> => {
+      await scene.add('second');
+      return 'y\r';
+    };
+    const { screen } = await onTerminal(words, [[QUESTION, addAndAgree]], environment);
+    expect(await scene.remaining(), screen).toContain('second');
+    // A server of 0.5 cannot be told which orphans to keep, so only the command's own comparison protects them.
+    if (row.request !== undefined && !(row.unknown && row.command === 'cluster space')) {
+      proxy!.before = { pattern: row.request, run: () => scene.add('third') };
+      const { stdout, stderr } = await runMts([...words, '--yes'], environment);
+      expect(await scene.remaining(), stdout + stderr).toContain('third');
+    }
+    expect(await onTerminal(words, [[QUESTION, 'y\r']], environment)).toMatchObject({ code: 0 });
+    expect(await scene.remaining()).toEqual([]);
+  });
+});
+
+describe('admin quarantine empty', () => {
+  it.each([undefined, /quarantine\/delete/])(
+    'deletes thousands of old versions, and no newer one (%s)',
+    async (old) => {
+      const scene = await scenes.quarantineScene();
+      if (old) scene.proxy!.unknown = old;
+      for (let index = 0; index < 2100; index++)
+        scenes.plantQuarantined(scene.drives.slice(0, 1), `old-${index}`, Date.now() - 8 * DAY_MS);
+      scenes.plantQuarantined(scene.drives, 'first', Date.now() - 6 * DAY_MS);
+      const { stdout } = await runMts([...scene.words, '--older-than', '7d', '--yes'], scene.environment);
+      expect([stdout, await scene.remaining()]).toEqual(['Deleted 2100 versions.\n', ['first']]);
+    },
+  );
+
+  it.each([undefined, /quarantine\/delete/])('keeps an old version of a drive that returns (%s)', async (old) => {
+    const scene = await scenes.quarantineScene();
+    if (old) scene.proxy!.unknown = old;
+    scenes.plantQuarantined(scene.drives, 'first', Date.now() - DAY_MS);
+    const run = (): void => scenes.plantQuarantined(scene.drives, 'second', Date.now() - 2 * DAY_MS);
+    scene.proxy!.before = { pattern: /quarantine\/(delete|empty)/, run };
+    await runMts([...scene.words, '--yes'], scene.environment);
+    expect(await scene.remaining()).toContain('second');
+  });
+});
+
+it.each(BY_FLAG)('%s is refused without its flag', async (command, rest, refusal) => {
+  const admin = await openAdmin(1);
+  const { url, accessKey, secretKey } = admin.server;
+  const environment = { MC_HOST_a: url.replace('//', `//${accessKey}:${secretKey}@`) };
+  await runMts(['mb', 'a/data'], environment);
+  const ended = await runMts(`${command} ${rest}`.split(' '), environment).finally(() => admin.close());
+  expect(ended).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining(refusal) as string });
+});
+
+describe('a prompt for credentials', () => {
+  const words = ['alias', 'set', 'new', 'http://127.0.0.1:1'];
+
+  it.each([
+    ['Ctrl-D for the access key', [[/Access Key/, CTRL_D]], 1, CLOSED],
+    ['Ctrl-D after a part of it', [[/Access Key/, `ann${CTRL_D}`]], 1, CLOSED],
+    [
+      'Ctrl-D for the secret key',
+      [
+        [/Access Key/, 'anna\r'],
+        [/Secret Key/, CTRL_D],
+      ],
+      1,
+      CLOSED,
+    ],
+    [
+      'Ctrl-C for the secret key',
+      [
+        [/Access Key/, 'anna\r'],
+        [/Secret Key/, CTRL_C],
+      ],
+      130,
+      '',
+    ],
+  ] as const)('is refused by %s', async (_, answers, code, text) => {
+    const ended = await onTerminal(words, answers);
+    expect(ended).toEqual({ code, screen: expect.stringContaining(text) as string });
+    expect(ended.screen).not.toMatch(LIBRARY_ERROR);
+  });
+
+  it('is refused by the end of standard input', async () => {
+    expect(await runMts(words, {})).toMatchObject({
+      code: 1,
+      stderr: 'mts: <ERROR> No access key was found in standard input.\n',
+    });
+  });
+});
