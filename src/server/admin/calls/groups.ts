@@ -31,7 +31,8 @@ export async function updateMembers({ changes }: AdminContext, request: AdminReq
   const group = textIn(update, 'group');
   if (group === undefined) throw invalidArgument('The group name is missing.');
   const members = textsIn(update, 'members');
-  const isRemoval = update['isRemove'] === true;
+  const isRemoval = update['isRemove'] ?? false;
+  if (typeof isRemoval !== 'boolean') throw invalidArgument('"isRemove" must be true or false.');
   request.demand([isRemoval ? 'RemoveUserFromGroup' : 'AddUserToGroup']);
   await changes.make((draft) => {
     refuseExisting(request, draft.directory.groups.has(group), `The group ${group}`);
