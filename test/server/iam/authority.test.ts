@@ -1,8 +1,14 @@
 import { createHmac } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 
-import { silentLog } from '../../../src/shared/base/index.js';
-import { Authority, Identities, type IamDocuments, type RootSettings } from '../../../src/server/iam/index.js';
+import { silentLog, SystemClock } from '../../../src/shared/base/index.js';
+import {
+  Authority,
+  Identities,
+  openSources,
+  type IamDocuments,
+  type RootSettings,
+} from '../../../src/server/iam/index.js';
 import { NO_SOURCES } from '../../support/doubles/no-sources.js';
 
 const ROOT = { accessKey: 'root', secretKey: 'root-secret' };
@@ -24,6 +30,7 @@ const allow = (...actions: string[]): object => ({
   Statement: [{ Effect: 'Allow', Action: actions, Resource: ['arn:aws:s3:::docs/*'] }],
 });
 const sealed = (policy: unknown): string => Buffer.from(JSON.stringify(policy)).toString('base64');
+const LDAP_USER = 'uid=ada,dc=example';
 const ADAS_TOKEN = token({ accessKey: 'temp', parent: 'ada' }, ROOT.secretKey);
 
 /** With a condition that nobody knows. */
@@ -57,6 +64,28 @@ const DOCUMENTS: Readonly<Record<string, object | string>> = {
       { parent: 'ada', 'sa-policy': 'embedded-policy', sessionPolicy: sealed({ Version: '', Statement: null }) },
       'of-console-secret',
     ),
+  }),
+  ...Object.fromEntries(
+    Object.entries({ 'not-text': 7, 'not-json': 'bm8=', 'not-policy': sealed({ Statement: 7 }) }).map(
+      ([name, sessionPolicy]) => [
+        `service-accounts/${name}/identity.json`,
+        account('key-secret', {
+          parentUser: 'ada',
+          sessionToken: token({ parent: 'ada', 'sa-policy': 'embedded-policy', sessionPolicy }, 'key-secret'),
+        }),
+      ],
+    ),
+  ),
+  'service-accounts/of-max/identity.json': account('key-secret', {
+    parentUser: 'max',
+    sessionToken: token(
+      { parent: 'max', 'sa-policy': 'embedded-policy', sessionPolicy: sealed(allow('s3:*')) },
+      'key-secret',
+    ),
+  }),
+  'service-accounts/of-ldap/identity.json': account('key-secret', {
+    parentUser: LDAP_USER,
+    sessionToken: token({ parent: LDAP_USER, ldapUser: LDAP_USER, 'sa-policy': 'inherited-policy' }, 'key-secret'),
   }),
   'sts/temp/identity.json': account('temp-secret', {
     parentUser: 'ada',
@@ -118,10 +147,10 @@ const documents: IamDocuments = {
   remove: () => Promise.resolve(),
 };
 
-async function authority(root: RootSettings = ROOT): Promise<Authority> {
+async function authority(root: RootSettings = ROOT, sources = NO_SOURCES): Promise<Authority> {
   const identities = new Identities(documents, silentLog);
   await identities.load();
-  return new Authority(root, identities, clock, () => NO_SOURCES);
+  return new Authority(root, identities, clock, () => sources);
 }
 
 /** Which of reading, writing and listing somebody may do. */
@@ -195,5 +224,29 @@ describe('the identities of a deployment', () => {
     await expect(rightsOf('temp', `${ADAS_TOKEN}x`)).rejects.toThrow('does not belong');
     await expect(rightsOf('ada', ADAS_TOKEN)).rejects.toThrow('not a temporary credential');
     await expect(rightsOf('foreign', ADAS_TOKEN)).rejects.toThrow('signed with a different key');
+  });
+});
+
+describe('an access key', () => {
+  it.each(['not-text', 'not-json', 'not-policy'])(
+    'has no permissions if its stored policy is unreadable: %s',
+    async (name) => {
+      expect([await rightsOf('app'), await rightsOf(name)]).toEqual(['rw', '']);
+    },
+  );
+
+  it('is denied what its policy allows and a policy of its user denies', async () => {
+    expect(await rightsOf('of-max')).toBe('');
+  });
+
+  it('of an LDAP user is refused while the LDAP settings are invalid', async () => {
+    const ldap = (name: string): string => ({ enable: 'on', srv_record_name: 'wrong' })[name] ?? '';
+    const sources = openSources(
+      { openId: new Map(), ldap, certificates: () => '' },
+      { region: '', authorities: [], clock: new SystemClock(), log: silentLog },
+    );
+    expect((await authority()).requester('of-ldap', '').user).toBe(LDAP_USER);
+    const known = await authority(ROOT, sources);
+    expect(() => known.requester('of-ldap', '')).toThrow('The LDAP settings do not cover');
   });
 });

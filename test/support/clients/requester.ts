@@ -24,6 +24,7 @@ export interface RequestSpec {
   readonly secretKey?: string;
   readonly timeMs?: number;
   readonly region?: string;
+  readonly service?: string;
   /** Headers that are sent but not signed. */
   readonly unsigned?: Readonly<Record<string, string>>;
   /** A header that is left out of SignedHeaders. */
@@ -49,7 +50,7 @@ function amzDate(ms: number): string {
 export function sign(spec: RequestSpec): Signed {
   const date = amzDate(spec.timeMs ?? NOW_MS);
   const region = spec.region ?? 'us-east-1';
-  const scope = `${date.slice(0, 8)}/${region}/s3/aws4_request`;
+  const scope = `${date.slice(0, 8)}/${region}/${spec.service ?? 's3'}/aws4_request`;
   const payloadHash = spec.payloadHash ?? sha256(spec.body ?? '');
   const headers: Record<string, string> = {
     host: '127.0.0.1',
