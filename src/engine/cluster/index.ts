@@ -22,6 +22,7 @@ export {
 export { UnresolvedHostError, type NodeAddress } from './layout/node-addresses.js';
 export { resizeArguments, type ResizeArguments } from './layout/resize-arguments.js';
 export { markDrives, RESIZE_MARK, unmarkDrives } from './identity/resize-mark.js';
+export { unshared, type Guard, type Held } from './locks/held.js';
 export type * from './locks/locker.js';
 export { ListedLocker, type HeldLock } from './locks/listed-locker.js';
 export { LocalLocker } from './locks/local-locker.js';

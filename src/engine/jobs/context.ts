@@ -1,22 +1,19 @@
 /** The services that jobs run on. */
-import {
-  isStorageError,
-  orUndefined,
-  type Clock,
-  type Log,
-  type Schedule,
-  type OuterLock,
-} from '../../shared/base/index.js';
-import type { Deployment, LockHandle, Locker } from '../cluster/index.js';
+import { isStorageError, orUndefined, type Clock, type Log, type Schedule } from '../../shared/base/index.js';
+import type { Deployment, Held, Locker, Guard } from '../cluster/index.js';
 import { SYSTEM_VOLUME } from '../../shared/format/index.js';
 import type { StoredDocument } from '../../shared/encoding/index.js';
 
-/** Small objects below `.minio.sys`. */
+/** The part of the store's `Documents` that jobs use. The store depends on this module, so its type is out of reach. */
 interface JobDocuments {
-  /** Throws object-not-found. */
-  read(path: string): Promise<Uint8Array>;
-  write(path: string, bytes: Uint8Array, outerLock?: OuterLock): Promise<void>;
-  remove(path: string): Promise<void>;
+  load<T>(path: string, codec: StoredDocument<T>): Promise<T | undefined>;
+  update<T>(
+    path: string,
+    codec: StoredDocument<T>,
+    edit: (current: T | undefined, lock: Held) => Promise<T | undefined>,
+  ): Promise<unknown>;
+  write(path: string, bytes: Uint8Array, guard: Guard): Promise<void>;
+  remove(path: string, guard: Guard): Promise<void>;
 }
 
 export interface JobContext {
@@ -34,20 +31,10 @@ export interface JobContext {
 
 export const JOBS_PREFIX = 'mts/jobs/';
 
-/** Undefined if the document does not exist. Throws state-unreadable, read-quorum. */
-export async function readStored<T>(
-  objects: Pick<JobDocuments, 'read'>,
-  path: string,
-  document: StoredDocument<T>,
-): Promise<T | undefined> {
-  const bytes = await orUndefined(objects.read(path), 'object-not-found');
-  return bytes && document.decode(bytes, path);
-}
-
 const LEASE_WAIT_MS = 1000;
 
 /** A cluster-wide lock that ends with its holder's process. Undefined if another has it, or without a lock quorum. */
-export async function tryLease(locker: Locker, name: string, signal?: AbortSignal): Promise<LockHandle | undefined> {
+export async function tryLease(locker: Locker, name: string, signal?: AbortSignal): Promise<Held | undefined> {
   const acquiring = locker.acquire([`${SYSTEM_VOLUME}/${name}`], 'write', { timeoutMs: LEASE_WAIT_MS, signal });
   return orUndefined(acquiring, 'timed-out', 'write-quorum');
 }

@@ -1,14 +1,11 @@
 /** The list of a deployment's jobs: one document, changed under a cluster-wide lock. */
-import { whileHeld } from '../../shared/base/index.js';
-import type { Deployment } from '../cluster/index.js';
-import { SYSTEM_VOLUME } from '../../shared/format/index.js';
-import { JOBS_PREFIX, readStored, type JobContext } from './context.js';
+import { unshared, type Deployment, type Held } from '../cluster/index.js';
+import { JOBS_PREFIX, type JobContext } from './context.js';
 import { indexDocument, type JobEntry } from './documents.js';
 import { taskPath, type GroupSet } from './task-group.js';
 import type { JobHeader } from './types.js';
 
 const INDEX_PATH = `${JOBS_PREFIX}index.json`;
-const LOCK_WAIT_MS = 60_000;
 /** Ended jobs that are kept. */
 const HISTORY_MAX = 100;
 
@@ -18,33 +15,33 @@ export const isActive = ({ state }: JobHeader): boolean => state === 'running' |
 
 /** Newest first. Throws state-unreadable, read-quorum. */
 export async function readIndex(context: JobContext): Promise<readonly JobEntry[]> {
-  return (await readStored(context.objects, INDEX_PATH, indexDocument))?.jobs ?? [];
+  return (await context.objects.load(INDEX_PATH, indexDocument))?.jobs ?? [];
 }
 
 /** Stores the entry that `change` returns in place of the one with its ID, and drops the oldest ended jobs. */
 export async function changeIndex(
   context: JobContext,
-  change: (entries: readonly JobEntry[]) => JobEntry | Promise<JobEntry>,
+  change: (entries: readonly JobEntry[], lock: Held) => JobEntry | Promise<JobEntry>,
 ): Promise<JobEntry> {
-  const name = `${SYSTEM_VOLUME}/${INDEX_PATH}.lock`;
-  return whileHeld(context.locker.acquire([name], 'write', { timeoutMs: LOCK_WAIT_MS }), async (lock) => {
-    const before = await readIndex(context);
-    const entry = await change(before);
-    if (before.includes(entry)) return entry;
+  let entry!: JobEntry;
+  let dropped: readonly JobEntry[] = [];
+  await context.objects.update(INDEX_PATH, indexDocument, async (index, lock) => {
+    const before = index?.jobs ?? [];
+    entry = await change(before, lock);
+    if (before.includes(entry)) return undefined;
     const all = [entry, ...before.filter(({ id }) => id !== entry.id)];
     const expired = all.filter((one) => !isActive(one)).slice(HISTORY_MAX);
     const jobs = all.filter((one) => !expired.includes(one));
-    await lock.check();
-    await context.objects.write(INDEX_PATH, indexDocument.encode({ jobs }), lock);
-    for (const dropped of before.filter(({ run }) => !jobs.some((kept) => kept.run === run)))
-      await removeDocuments(context, dropped);
-    return entry;
+    dropped = before.filter(({ run }) => !jobs.some((kept) => kept.run === run));
+    return { jobs };
   });
+  for (const one of dropped) await removeDocuments(context, one);
+  return entry;
 }
 
 async function removeDocuments({ objects }: JobContext, { run, sets }: JobEntry): Promise<void> {
   const paths = [paramsPath(run), ...sets.map(([poolIndex, setIndex]) => taskPath(run, { poolIndex, setIndex }))];
-  await Promise.allSettled(paths.map((path) => objects.remove(path)));
+  await Promise.allSettled(paths.map((path) => objects.remove(path, unshared('the index no longer names this run'))));
 }
 
 /** Finds a job's sets. Removing a pool changes the indexes of the later ones, so pools are found by their arguments. */

@@ -1,7 +1,7 @@
 /** Starts, cancels and resumes jobs, and runs this node's share of them. */
 import { errorMessage, isStorageError, pause, type Random } from '../../shared/base/index.js';
 import { allSets } from '../cluster/index.js';
-import { isTransient, readStored, tryLease, JOBS_PREFIX, type JobContext } from './context.js';
+import { isTransient, tryLease, JOBS_PREFIX, type JobContext } from './context.js';
 import { paramsDocument, type JobEntry } from './documents.js';
 import { changeIndex, isActive, paramsPath, readIndex, setsOf } from './job-index.js';
 import { hasFailed, jobStatus, type SetRecord } from './status.js';
@@ -84,10 +84,10 @@ export class JobManager implements Jobs {
       pools: deployment.pools.map(({ commandLine }) => commandLine),
       sets: sets.map(({ poolIndex, setIndex }) => [poolIndex, setIndex]),
     };
-    await this.#change(async (entries) => {
+    await this.#change(async (entries, lock) => {
       refuseConflicts(entries, entry);
       await implementation.begin?.({ id: entry.id, params });
-      await context.objects.write(paramsPath(run), paramsDocument().encode({ params }));
+      await context.objects.write(paramsPath(run), paramsDocument().encode({ params }), lock);
       return entry;
     });
     context.log.info(`job ${entry.id} started`, { description: entry.description });
@@ -173,7 +173,7 @@ export class JobManager implements Jobs {
 
   async #readParams({ kind, run }: JobEntry): Promise<{ readonly params?: unknown } | undefined> {
     const implementation = await this.#kinds.get(kind)?.();
-    return readStored(this.context.objects, paramsPath(run), paramsDocument(implementation?.paramsSchema));
+    return this.context.objects.load(paramsPath(run), paramsDocument(implementation?.paramsSchema));
   }
 
   /** An active job whose definition cannot be read waits, with the reason as its error. */
@@ -279,10 +279,12 @@ export class JobManager implements Jobs {
         if (isTransient(error)) throw error;
         ended = { ...ended, state: 'failed', error: errorMessage(error) };
       }
-      await lease.check();
       const { done, failed, error } = jobStatus(ended, records, endedMs);
       // On full drives the checkpoint with the reason may not have been saved.
-      await this.#change(() => (ended.state === 'failed' ? { ...ended, error } : ended));
+      await this.#change(async () => {
+        await lease.check();
+        return ended.state === 'failed' ? { ...ended, error } : ended;
+      });
       const fields = { done: done.objects, failed: failed.objects, ...(error !== '' && { reason: error }) };
       if (ended.state === 'failed') context.log.warn(`job ${entry.id} failed; see mts admin jobs status`, fields);
       else context.log.info(`job ${entry.id} ${ended.state}`, fields);

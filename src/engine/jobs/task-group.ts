@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { errorMessage, errorStack, isStorageError } from '../../shared/base/index.js';
 import type { ErasureSet } from '../cluster/index.js';
 import type { StoredDocument, StoredSchema } from '../../shared/encoding/index.js';
-import { JOBS_PREFIX, isTransient, readStored, tryLease, type JobContext } from './context.js';
+import { JOBS_PREFIX, isTransient, tryLease, type JobContext } from './context.js';
 import { checkpointDocument } from './documents.js';
 import type { SetRecord } from './status.js';
 import { TaskRun, newRecord, type TaskRecord } from './task.js';
@@ -132,7 +132,7 @@ export class TaskGroup<State = unknown> {
     const { name, run, attempt } = this.options;
     const ended = this.#ended.get(one);
     if (ended !== undefined) return ended;
-    const stored = await readStored(this.context.objects, taskPath(name, one), await this.#checkpoints());
+    const stored = await this.context.objects.load(taskPath(name, one), await this.#checkpoints());
     const [latest = newRecord<State>(run, attempt)] = [this.#last.get(one), stored]
       .filter((record): record is TaskRecord<State> => record?.run === run)
       .sort((a, b) => b.updatedMs - a.updatedMs);
@@ -158,7 +158,7 @@ export class TaskGroup<State = unknown> {
       const write = async (record: () => TaskRecord<State>): Promise<void> => {
         if ((await beforeSave?.()) === false) return;
         const document = await this.#checkpoints();
-        await context.objects.write(taskPath(name, one), document.encode(record()));
+        await context.objects.write(taskPath(name, one), document.encode(record()), lease);
       };
       const task = new TaskRun({ ...context, set, lease, signal, throttle, from, write });
       this.#live.set(one, task);

@@ -1,7 +1,7 @@
 /** A running task: its checkpoint, progress, failed items and throttle. */
 import { setMaxListeners } from 'node:events';
 import { StorageError } from '../../shared/base/index.js';
-import type { ErasureSet, LockHandle } from '../cluster/index.js';
+import type { ErasureSet, Held } from '../cluster/index.js';
 import type { JobContext } from './context.js';
 import type { Throttle } from './throttle.js';
 import { PeriodicTask } from './timers.js';
@@ -49,7 +49,7 @@ export function plus(a: Amount, { objects = 0, bytes = 0 }: Partial<Amount>): Am
 
 interface TaskRunOptions<State> extends Pick<JobContext, 'clock' | 'schedule' | 'node'> {
   readonly set: ErasureSet;
-  readonly lease: LockHandle;
+  readonly lease: Held;
   readonly signal: AbortSignal;
   readonly throttle: Throttle;
   /** The checkpoint to continue from. */
@@ -149,12 +149,7 @@ export class TaskRun<State = unknown> implements Task<State> {
   }
 
   save(): Promise<void> {
-    const { lease, write } = this.options;
-    const saved = this.#saving.then(async () => {
-      // A node that lost the lease must not overwrite its successor's checkpoint.
-      await lease.check();
-      await write(() => this.record());
-    });
+    const saved = this.#saving.then(() => this.options.write(() => this.record()));
     this.#saving = saved.catch(() => undefined);
     return saved;
   }

@@ -7,7 +7,7 @@ import {
   type Clock,
   type Log,
   type Random,
-  type OuterLock,
+  whileHeld,
 } from '../../shared/base/index.js';
 import {
   choosePool,
@@ -16,10 +16,11 @@ import {
   withCurrentDrives,
   type Deployment,
   type ErasureSet,
-  type LockHandle,
+  type Held,
   type LockMode,
   type Locker,
   type Pool,
+  type Guard,
 } from '../cluster/index.js';
 import type { Drive, DriveInfo } from '../drive/index.js';
 import type { LockTime } from './lock-time.js';
@@ -156,40 +157,27 @@ export function objectRef(bucket: string, key: string, versionId?: string): Obje
 const VERSION_ID = /^(null|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})$/i;
 
 /** The wait for other requests on the same key: as long as the slowest of them may take. */
-const LOCK_TIMEOUT_MS = 60_000;
+export const LOCK_TIMEOUT_MS = 60_000;
 
 /** Runs `work` under the named lock. Throws timed-out, aborted, and write-quorum if too few nodes respond. */
-export async function withLock<T>(
+export function withLock<T>(
   context: Pick<StoreContext, 'locker'>,
   name: string,
-  work: (lock: LockHandle) => Promise<T>,
+  work: (lock: Held) => Promise<T>,
   signal?: AbortSignal,
   mode: LockMode = 'write',
 ): Promise<T> {
-  const lock = await context.locker.acquire([name], mode, { timeoutMs: LOCK_TIMEOUT_MS, signal });
-  try {
-    return await work(lock);
-  } finally {
-    lock.release();
-  }
+  return whileHeld(context.locker.acquire([name], mode, { timeoutMs: LOCK_TIMEOUT_MS, signal }), work);
 }
 
 /** The context for work that depends on `outer`: the check of each lock that it takes also checks that one. */
-export function underLock(context: StoreContext, outer: OuterLock | undefined): StoreContext {
-  if (outer === undefined) return context;
-  const acquire: Locker['acquire'] = async (...request) => {
-    const inner = await context.locker.acquire(...request);
-    return {
-      signal: inner.signal,
-      check: async () => {
-        await outer.check();
-        await inner.check();
-      },
-      release: () => inner.release(),
-    };
-  };
+export function underLock(context: StoreContext, outer: Guard): StoreContext {
+  const acquire: Locker['acquire'] = async (...request) => (await context.locker.acquire(...request)).under(outer);
   return { ...context, locker: { acquire } };
 }
+
+/** The name of the lock on a bucket's directories and settings. */
+export const bucketLock = (bucket: string): string => `${SYSTEM_VOLUME}/buckets/${bucket}`;
 
 /** The name of an object's lock. */
 export function lockName(ref: ObjectRef): string {

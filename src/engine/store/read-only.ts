@@ -3,20 +3,18 @@ import { StorageError } from '../../shared/base/index.js';
 import { readOnlyJobs, type Jobs } from '../jobs/index.js';
 import type { PoolMoves } from './pools/types.js';
 import type { Store } from './store.js';
+import type { GuardedChanges } from './types.js';
 
 /** The members that can modify the store. */
 type Changes = Pick<
   Store,
-  | 'makeBucket'
-  | 'updateBucket'
-  | 'deleteBucket'
-  | 'put'
+  | 'under'
+  | keyof GuardedChanges
   | 'admitPut'
   | 'spool'
   | 'updateMetadata'
   | 'setLock'
   | 'updateReplica'
-  | 'delete'
   | 'requestRestore'
   | 'tiering'
   | 'createUpload'
@@ -61,7 +59,10 @@ export function readOnlyStore(store: Store, reason: string): Store {
 /** Rejects every change with `store-read-only`; background tasks become no-ops. */
 export function rejectedChanges(reason: string, jobs?: Jobs): Changes {
   const refuse = readOnlyError(reason);
+  const guarded = { makeBucket: refuse, updateBucket: refuse, deleteBucket: refuse, put: refuse, delete: refuse };
   return {
+    ...guarded,
+    under: () => guarded,
     // An FS drive has no versions.
     records: {
       ofKey: () => Promise.resolve([]),
@@ -69,16 +70,11 @@ export function rejectedChanges(reason: string, jobs?: Jobs): Changes {
       update: refuse,
     },
     quotas: { open: refuse, find: () => undefined, bucketDeleted: () => undefined },
-    makeBucket: refuse,
-    updateBucket: refuse,
-    deleteBucket: refuse,
-    put: refuse,
     admitPut: refuse,
     spool: refuse,
     updateMetadata: refuse,
     setLock: refuse,
     updateReplica: refuse,
-    delete: refuse,
     requestRestore: refuse,
     tiering: {
       start: () => undefined,

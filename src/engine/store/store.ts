@@ -1,16 +1,16 @@
 /** The object store: every operation, each in a file of its own, over one context. */
 import { scheduleByTimers, type Schedule } from '../../shared/base/index.js';
 import type { BucketSettings } from '../../shared/bucket/index.js';
-import { SYSTEM_VOLUME, type XlVersionEntry } from '../../shared/format/index.js';
+import type { XlVersionEntry } from '../../shared/format/index.js';
 import { JobManager, Throttle, type Jobs } from '../jobs/index.js';
 import { Activity } from './activity.js';
 import { Admission } from './buckets/admission.js';
-import { BucketSettingsFile, type BucketSettingsOptions } from './settings/bucket-settings.js';
+import { BucketSettingsFile } from './settings/bucket-settings.js';
 import { Buckets } from './buckets/buckets.js';
 import { bucketCapacity } from './buckets/capacity.js';
 import { Quotas, type QuotaLedgers } from './buckets/quota.js';
 import { RecentlyChecked } from './buckets/recently-checked.js';
-import { inUse, objectRef, poolsToList, underLock, withLock, type HealNotices, type StoreContext } from './context.js';
+import { inUse, objectRef, poolsToList, underLock, type HealNotices, type StoreContext } from './context.js';
 import { DamageNotices } from './heal/damage-notices.js';
 import { StoreHealing, type HealingOptions } from './heal/healing.js';
 import { reportingUnreadable } from './losses/failed-reads.js';
@@ -32,17 +32,18 @@ import { expiryIn } from './scan/bucket-expiry.js';
 import type { ScanHook } from './scan/hooks.js';
 import { openVisitors } from './scan/visitors.js';
 import { DEFAULT_SPEEDS } from './speeds.js';
-import { systemObjects } from './system-objects.js';
 import { StoreTiering, type TieringOptions } from './tier/tiering.js';
 import type { Tiering } from './tier/types.js';
 import { importVersion, type ImportOptions } from './write/import-version.js';
 import type { VersionSource } from './transfer/version-source.js';
-import type { DeleteResult, ObjectStore, Tiers } from './types.js';
+import type { DeleteResult, ObjectStore, Tiers, GuardedChanges } from './types.js';
 import { DriveQueues } from './encode/drive-queues.js';
 import { RunningUploads } from './encode/running-uploads.js';
 import { spoolBody } from './write/spool.js';
 import { keyVersions } from './commit/key-versions.js';
 import { recover, type RecoveryReport } from './commit/recovery.js';
+import type { Guard, Locker } from '../cluster/index.js';
+import { documentsOf } from './documents.js';
 
 export interface StoreOptions
   extends
@@ -83,6 +84,9 @@ export interface Expired {
 
 /** The object store, plus the server's operations outside of requests. */
 export interface Store extends ObjectStore {
+  readonly locker: Locker;
+  /** For changes that were decided under a lock: they commit only while it is held. */
+  under(guard: Guard): GuardedChanges;
   /**
    * Completes or drops interrupted writes on this server's drives, before the first request. With `abandonedMs`, also
    * covers writes begun since startup that have been idle for that long. Idempotent.
@@ -122,10 +126,8 @@ export function createStore(options: StoreOptions): Store {
   const notices = new DamageNotices();
   const poolStates = new PoolStates((): StoreContext => context);
   const context = contextOf(options, notices, poolStates);
-  const objects = systemObjects(context);
-  const exclusively: BucketSettingsOptions['exclusively'] = (bucket, work, outerLock) =>
-    withLock(underLock(context, outerLock), `${SYSTEM_VOLUME}/buckets/${bucket}`, work);
-  const settings = new BucketSettingsFile({ objects, clock, exclusively, announce: options.announceBucket });
+  const objects = documentsOf(context);
+  const settings = new BucketSettingsFile({ objects, clock, announce: options.announceBucket });
   const quotas = new Quotas({ objects, clock, settings, node: options.quotas });
   const admission = new Admission(context, settings, quotas, options.onRecorded);
   const tiering = new StoreTiering({ ...options, context, settings, schedule, rescan: () => activity.change() });
@@ -137,7 +139,7 @@ export function createStore(options: StoreOptions): Store {
   const reading = <Args extends readonly unknown[], Result>(read: (...args: Args) => Promise<Result>) =>
     activity.reading(reportingUnreadable(context, read));
   const listings = listingsOf(context, settings, poolStates);
-  const buckets = new Buckets({ context, settings, exclusively });
+  const buckets = new Buckets({ context, settings });
   const listBuckets: Store['listBuckets'] = () => buckets.list();
   const checked = new RecentlyChecked((bucket) => buckets.check(bucket), clock);
   const { cluster, isBusy = () => activity.isBusy, speeds = () => DEFAULT_SPEEDS } = options;
@@ -165,8 +167,18 @@ export function createStore(options: StoreOptions): Store {
     speeds,
     visitorsOf: (scan) => openVisitors(hooks, scan, settings, context.log),
   });
+  const followers = { activity, quotas, tiering, checked };
   return {
-    makeBucket: activity.changing((bucket, make) => buckets.create(bucket, make)),
+    ...changesOf(buckets, admission, followers),
+    locker: context.locker,
+    under(guard) {
+      const guarded = underLock(context, guard);
+      return changesOf(
+        new Buckets({ context: guarded, settings }),
+        new Admission(guarded, settings, quotas, options.onRecorded),
+        followers,
+      );
+    },
     listBuckets,
     capacity: async (bucket) =>
       bucketCapacity({ deployment: inUse(context), objects }, bucket, await settings.read(bucket)),
@@ -174,21 +186,7 @@ export function createStore(options: StoreOptions): Store {
       await checked.check(bucket);
       return settings.read(bucket);
     },
-    async updateBucket(bucket, documents, updatedMs, outerLock) {
-      await buckets.check(bucket);
-      await settings.update(bucket, documents, updatedMs, outerLock);
-      await quotas.bucketChanged(bucket);
-      if (documents.has('LifecycleConfigXML')) activity.change();
-    },
-    deleteBucket: activity.changing(async (bucket, remove) => {
-      checked.invalidate(bucket);
-      await buckets.remove(bucket, remove);
-      quotas.bucketDeleted(bucket);
-      tiering.notify(bucket, '');
-      checked.invalidate(bucket);
-    }),
 
-    put: activity.changing(tiering.following('write', admission.put)),
     admitPut: admission.admitPut,
     spool: activity.reading((bucket, key, body, signal) => spoolBody(context, bucket, key, body, signal)),
     stat: reading((bucket, key, stat) => statObject(context, bucket, key, stat)),
@@ -196,7 +194,6 @@ export function createStore(options: StoreOptions): Store {
     updateMetadata: activity.changing(admission.updateMetadata),
     setLock: activity.changing(admission.setLock),
     updateReplica: activity.changing(admission.updateReplica),
-    delete: activity.changing(tiering.following('deletion', admission.delete)),
     requestRestore: activity.changing(tiering.requestRestore),
     configuredTiers: async () => (await options.tiers?.configured()) ?? new Map(),
     tiering,
@@ -238,6 +235,35 @@ export function createStore(options: StoreOptions): Store {
     expireUploads: (olderThanMs) => expireUploads(context, olderThanMs, (bucket) => settings.read(bucket)),
     skippedDrives: () => context.uploads.skippedDrives(),
     idle: () => drivesIdle(context),
+  };
+}
+
+function changesOf(
+  buckets: Buckets,
+  admission: Admission,
+  {
+    activity,
+    quotas,
+    tiering,
+    checked,
+  }: { activity: Activity; quotas: Quotas; tiering: StoreTiering; checked: RecentlyChecked },
+): GuardedChanges {
+  return {
+    makeBucket: activity.changing((bucket, make) => buckets.create(bucket, make)),
+    async updateBucket(bucket, documents, updatedMs) {
+      await buckets.update(bucket, documents, updatedMs);
+      await quotas.bucketChanged(bucket);
+      if (documents.has('LifecycleConfigXML')) activity.change();
+    },
+    deleteBucket: activity.changing(async (bucket, remove) => {
+      checked.invalidate(bucket);
+      await buckets.remove(bucket, remove);
+      quotas.bucketDeleted(bucket);
+      tiering.notify(bucket, '');
+      checked.invalidate(bucket);
+    }),
+    put: activity.changing(tiering.following('write', admission.put)),
+    delete: activity.changing(tiering.following('deletion', admission.delete)),
   };
 }
 

@@ -1,7 +1,7 @@
 /**
  * The interface of the store. Object codes of StorageError are all that it throws.
  */
-import type { FeedProgress, OuterLock } from '../../shared/base/index.js';
+import type { FeedProgress } from '../../shared/base/index.js';
 import type { BucketSettings, ReplicaUpdate, VersionLock, Versioning } from '../../shared/bucket/index.js';
 import type { DigestName } from '../../shared/hash/index.js';
 import type { BriefObject, DeleteMarker, ObjectVersion, PartMeta, TierLocation } from '../../shared/format/index.js';
@@ -78,7 +78,6 @@ export interface Origin {
 
 /** The store looks up the bucket's versioning itself, for puts and for deletes. */
 export interface PutOptions {
-  readonly outerLock?: OuterLock | undefined;
   readonly origin?: Origin;
   /** The bytes count towards the bucket's quota, but may exceed it. */
   readonly ignoresQuota?: boolean;
@@ -106,7 +105,7 @@ export interface OpenOptions {
 }
 
 /** Held for writing while the tier configuration changes, and for reading while a transition commits. */
-export const TIER_CONFIG_LOCK = '.minio.sys/mts/tier-config';
+export const TIER_CONFIG_LOCK = 'mts/tier-config';
 
 /** The remote servers that hold the data of transitioned objects. */
 export interface Tiers {
@@ -170,7 +169,6 @@ export interface OpenedObject {
 }
 
 export interface DeleteOptions {
-  readonly outerLock?: OuterLock | undefined;
   readonly versionId?: string;
   /** True if the caller may bypass governance retention. */
   readonly mayBypass?: boolean;
@@ -306,12 +304,7 @@ export interface ObjectStore {
    * Replaces documents of `.metadata.bin` (an empty one unsets it). Throws bucket-locked if object lock forbids it.
    * @param updatedMs the time of a change that another site made
    */
-  updateBucket(
-    bucket: string,
-    documents: BucketSettings['documents'],
-    updatedMs?: number,
-    outerLock?: OuterLock,
-  ): Promise<void>;
+  updateBucket(bucket: string, documents: BucketSettings['documents'], updatedMs?: number): Promise<void>;
   /** Throws bucket-not-empty, and bucket-locked for a forced delete of a bucket with object lock. */
   deleteBucket(bucket: string, options: { readonly force: boolean }): Promise<void>;
 
@@ -392,3 +385,6 @@ export interface ObjectStore {
   completedUpload(bucket: string, key: string, uploadId: string): Promise<ObjectInfo>;
   abortUpload(bucket: string, key: string, uploadId: string): Promise<void>;
 }
+
+/** The changes that can depend on a lock of their caller. */
+export type GuardedChanges = Pick<ObjectStore, 'makeBucket' | 'updateBucket' | 'deleteBucket' | 'put' | 'delete'>;

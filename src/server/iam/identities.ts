@@ -10,12 +10,12 @@ import {
   StorageError,
   withLimit,
   type Log,
-  type OuterLock,
 } from '../../shared/base/index.js';
 import type { PolicyListener } from '../../shared/policy/index.js';
 import { Directory } from './accounts/directory.js';
 import { parseDocumentOrTombstone, pathOf, type Document } from './accounts/documents.js';
 import { sessionPolicyOf } from './accounts/session-token.js';
+import { unshared, type Guard } from '../../engine/cluster/index.js';
 
 /** Documents below `.minio.sys/config/iam/`. */
 export interface IamDocuments {
@@ -23,9 +23,9 @@ export interface IamDocuments {
   list(folder: string): AsyncIterable<{ readonly path: string; readonly tag: string }>;
   /** Decrypts if necessary. Returns undefined if the document or its key is missing. Throws store errors. */
   read(path: string): Promise<Uint8Array | undefined>;
-  write(path: string, bytes: Uint8Array, lock?: OuterLock): Promise<void>;
+  write(path: string, bytes: Uint8Array, guard: Guard): Promise<void>;
   /** Does nothing if the document does not exist. */
-  remove(path: string, lock?: OuterLock): Promise<void>;
+  remove(path: string, guard: Guard): Promise<void>;
   /** Called after a change, with no lock held, before the change is acknowledged. Never rejects. */
   settled?(): Promise<void>;
 }
@@ -147,7 +147,11 @@ export class Identities {
 
   /** Resolves when the document is durable and loaded in this process. */
   async keep(path: string, document: Document): Promise<void> {
-    await this.documents.write(path, Buffer.from(JSON.stringify(document)));
+    await this.documents.write(
+      path,
+      Buffer.from(JSON.stringify(document)),
+      unshared('the access key is new and random'),
+    );
     await this.#learn(path);
     await this.documents.settled?.();
   }

@@ -84,7 +84,8 @@ async function alignSharedBucket(alignment: Alignment, bucket: string, originMs:
     documents.set(document, rest ?? new Uint8Array());
   }
   await alignVersions(alignment, bucket, member);
-  if (!alignment.isDryRun) await context.store.updateBucket(bucket, documents, Math.max(originMs, 1));
+  if (!alignment.isDryRun)
+    await context.store.under(alignment.lock).updateBucket(bucket, documents, Math.max(originMs, 1));
 }
 
 /** Undefined where it is not set. The join enables versioning everywhere. */
@@ -115,7 +116,7 @@ async function alignOwnBucket(alignment: Alignment, bucket: string): Promise<voi
   const keepsVersions = await alignVersions(alignment, bucket, undefined);
   if (joiner.isReturning && !keepsVersions) {
     plan.note(joiner.name, 'bucketsRemoved', bucket);
-    if (!isDryRun) await store.deleteBucket(bucket, { force: false });
+    if (!isDryRun) await store.under(alignment.lock).deleteBucket(bucket, { force: false });
     return;
   }
   plan.noteForMembers('bucketsAdded', bucket);
@@ -127,5 +128,5 @@ async function alignOwnBucket(alignment: Alignment, bucket: string): Promise<voi
   if (denials.length === statements.length) return;
   plan.note(joiner.name, 'settingsReplaced', `Allow statements in the policy of ${bucket}`);
   const rest = Buffer.from(denials.length === 0 ? '' : JSON.stringify({ ...policy, Statement: denials }));
-  if (!isDryRun) await store.updateBucket(bucket, new Map([['PolicyConfigJSON', rest]]));
+  if (!isDryRun) await store.under(alignment.lock).updateBucket(bucket, new Map([['PolicyConfigJSON', rest]]));
 }

@@ -7,6 +7,7 @@ import { loadJoinParts, SiteError, type PreparedJoin, type SiteContext } from '.
 import type { Alignment } from './alignment.js';
 import { alignBuckets } from './buckets.js';
 import { alignIdentities, removeIdentities, siteHistory } from './identities.js';
+import { unshared, type Held, type Guard } from '../../engine/cluster/index.js';
 
 export { siteHistory };
 
@@ -67,7 +68,7 @@ export async function* alignSite(
   body: string,
   options: AlignOptions,
 ): AsyncGenerator<AlignmentResult, void> {
-  const align = async (clients: readonly S3[]): Promise<AlignmentResult> => {
+  const align = async (clients: readonly S3[], lock: Guard): Promise<AlignmentResult> => {
     const { inspectSite, JoinPlan } = await loadJoin();
     const [self, member, ...others] = await Promise.all(clients.map(inspectSite));
     if (
@@ -79,15 +80,17 @@ export async function* alignSite(
     if (self.group.length > 0) throw new SiteError('It already replicates with other sites');
     const plan = new JoinPlan(options.isDoubtful ? [self.name] : [], options.limits);
     const joiner = { ...self, isReturning: options.isReturning };
-    const alignment: Alignment = { ...options, context, joiner, members: [member, ...others], plan };
+    const alignment: Alignment = { ...options, context, joiner, members: [member, ...others], plan, lock };
     await alignBuckets(alignment);
     // They come last, so that a revocation on the members during a long comparison is not missed.
     await alignIdentities(alignment);
-    if (!options.isDryRun) await forgetDeletions(context);
+    if (!options.isDryRun) await forgetDeletions(context, lock);
     return { changes: plan.changes };
   };
-  const run = (): Promise<AlignmentResult> => withClients(context, body, align);
-  yield await (options.isDryRun ? run() : context.outbox.exclusively('alignment', run)).catch((error: unknown) => ({
+  const run = (lock: Guard): Promise<AlignmentResult> => withClients(context, body, (clients) => align(clients, lock));
+  yield await (
+    options.isDryRun ? run(unshared('a dry run changes nothing')) : context.outbox.exclusively('alignment', run)
+  ).catch((error: unknown) => ({
     error: errorMessage(error),
   }));
 }
@@ -97,6 +100,7 @@ export async function admitUnaligned(
   context: SiteContext,
   who: Requester,
   sites: readonly { readonly deploymentID: string }[],
+  lock: Held,
 ): Promise<void> {
   const { peers } = await siteHistory(context);
   if (['*', ...sites.map(({ deploymentID }) => deploymentID)].some((id) => Object.hasOwn(peers, id))) {
@@ -108,13 +112,13 @@ export async function admitUnaligned(
       throw new SiteError("This site is returning, so its users are replaced; add it with the root user's credentials");
     await removeIdentities(context, new Set());
   }
-  await forgetDeletions(context);
+  await forgetDeletions(context, lock);
 }
 
 /** Without these records, nothing that was deleted here can be deleted on the members. */
-async function forgetDeletions({ outbox, deletions }: SiteContext): Promise<void> {
+async function forgetDeletions({ outbox, deletions }: SiteContext, lock: Guard): Promise<void> {
   await deletions.clear();
-  for (const category of ['identities', 'buckets'] as const) await outbox.clearTombstones(category);
+  for (const category of ['identities', 'buckets'] as const) await outbox.clearTombstones(category, lock);
 }
 
 async function withClients<T>(

@@ -58,7 +58,13 @@ export async function siteHistory({ changes, epochs, outbox }: SiteContext): Pro
   return { peers: Object.fromEntries(peers), changedMs, removedMs };
 }
 
-export async function alignIdentities({ context, joiner, members: [member], isDryRun }: Alignment): Promise<void> {
+export async function alignIdentities({
+  context,
+  joiner,
+  members: [member],
+  isDryRun,
+  lock,
+}: Alignment): Promise<void> {
   const { inspectSite, JoinPlan, planIdentities } = await loadJoin();
   const { changeIn, identityItemSchema, readMessage } = await loadJoinParts();
   const compare = async (): Promise<IdentityPlan> =>
@@ -74,7 +80,7 @@ export async function alignIdentities({ context, joiner, members: [member], isDr
   for (const revoke of before.revocations) await revoke();
   const { kept, common, copied } = before.revocations.length === 0 ? before : await compare();
   // After an interruption, an identity that is missing here must not pass for one that was revoked.
-  await context.outbox.clearTombstones('identities');
+  await context.outbox.clearTombstones('identities', lock);
   await removeIdentities(context, kept);
   await backdate(context, common);
   for (const { kind, name, item } of copied)

@@ -157,7 +157,9 @@ async function alignKey(alignment: Alignment, compared: ComparedKey): Promise<bo
         throw new SiteError(`${name} was written during the join; stop the clients of this site, then retry`);
     };
     if (!isDryRun)
-      await store.delete(bucket, key, { versionId: version.versionId, isLocal: true, precondition, quarantineReason });
+      await store
+        .under(alignment.lock)
+        .delete(bucket, key, { versionId: version.versionId, isLocal: true, precondition, quarantineReason });
   };
   const [latest] = own;
   const isUncovered = theirs.length > 0 && latest?.kind === 'delete-marker' && !isCommon(latest);

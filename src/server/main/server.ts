@@ -7,7 +7,7 @@ import type { DriveStatus } from '../../engine/cluster/index.js';
 import { EventTargets, type EventDispatcher } from '../events/index.js';
 import type { Certificate, ListenAddress } from '../../shared/net/index.js';
 import type { Replication } from '../replication/index.js';
-import type { Expired, RecordedChange, Store, TierEvent } from '../../engine/store/index.js';
+import { Documents, type Expired, type RecordedChange, type Store, type TierEvent } from '../../engine/store/index.js';
 import { Closing } from './closing.js';
 import { openAdmin, type OpenAdmin } from './endpoints/admin.js';
 import { openEventDispatcher, publishExpiration, publishTierEvent } from './endpoints/events.js';
@@ -27,7 +27,6 @@ import { keysOf } from './node/identities.js';
 import { openCaches } from './node/node-caches.js';
 import { openNodeSettings } from './node/node-settings.js';
 import { openNodeIdentities, type NodeIdentities } from './node/node-identities.js';
-import { SystemDocuments } from './node/system-documents.js';
 import { fsNotice } from './node/fs-drive.js';
 import { startJobs } from './node/jobs.js';
 import { pacing } from './node/pacing.js';
@@ -83,7 +82,7 @@ interface Services extends Pick<OpenServer, 'asked'> {
   readonly pools: NodePools;
   /** MTS_LIFECYCLE_DAY. */
   readonly dayMs: number | undefined;
-  readonly documents: SystemDocuments;
+  readonly documents: Documents;
   readonly caches: CacheSync;
   readonly replication: Replication;
   readonly identities: NodeIdentities;
@@ -196,8 +195,8 @@ async function openServices(
   });
   await store.recover();
   if (isFirst(layout)) await store.rememberPools();
-  const documents = new SystemDocuments(store, keysOf(s3, kms));
-  const caches = await openCaches({ documents, locker, peers, workers, clock, random, log }, services);
+  const documents = new Documents(store, keysOf(s3, kms));
+  const caches = await openCaches({ documents, peers, workers, clock, random, log }, services);
   const settings = await openNodeSettings({
     served,
     caches,
@@ -206,7 +205,6 @@ async function openServices(
     isReadOnly,
     peers,
     workers,
-    locker,
     log,
   });
   const replication = openReplication({
@@ -234,7 +232,6 @@ async function openServices(
     isReadOnly,
     peers,
     workers,
-    locker,
     kms,
     clock,
     log,

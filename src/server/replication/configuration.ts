@@ -1,5 +1,5 @@
 /** Changes of a bucket's remote targets and rules. Each is checked against the target before it is stored. */
-import { shortened, whileHeld, type Random } from '../../shared/base/index.js';
+import { shortened, type Random } from '../../shared/base/index.js';
 import {
   checkReplication,
   replicationDocument,
@@ -7,20 +7,18 @@ import {
   type BucketSettings,
   type ReplicationRule,
 } from '../../shared/bucket/index.js';
-import type { Locker, LockHandle } from '../../engine/cluster/index.js';
+import { unshared, type Held, type Guard } from '../../engine/cluster/index.js';
 import type { Kms } from '../../engine/content/index.js';
-import { SYSTEM_VOLUME } from '../../shared/format/index.js';
-import type { ObjectStore } from '../../engine/store/index.js';
+import type { Documents, Store } from '../../engine/store/index.js';
 import { ReplicationError } from './errors.js';
 import type { TargetClients } from './target-clients.js';
 import { readTargets, targetDocuments, targetName, type RemoteTarget } from './targets.js';
 
 const TARGETS_MAX = 64;
-const LOCK_TIMEOUT_MS = 60_000;
 
 export interface ConfigurationOptions {
-  readonly store: Pick<ObjectStore, 'bucketSettings' | 'updateBucket'>;
-  readonly locker: Locker;
+  readonly store: Pick<Store, 'bucketSettings' | 'under'>;
+  readonly documents: Documents;
   readonly kms: Kms | undefined;
   readonly clients: TargetClients;
   readonly deploymentId: string;
@@ -133,16 +131,26 @@ export class ReplicationConfiguration {
 
   /** Replaces rules, targets or both in one step, without contacting any target. The caller chooses the ARNs. */
   edit(bucket: string, change: (current: BucketReplication) => Partial<BucketReplication>): Promise<void> {
-    return this.#exclusively(bucket, async (lock) => this.#store(bucket, change(await this.read(bucket)), lock));
+    return this.editUnder(unshared('the change depends only on the configuration that it reads'), bucket, change);
   }
 
-  async #exclusively(bucket: string, work: (lock: LockHandle) => Promise<void>): Promise<void> {
-    const name = `${SYSTEM_VOLUME}/replication-configuration/${bucket}`;
-    await whileHeld(this.options.locker.acquire([name], 'write', { timeoutMs: LOCK_TIMEOUT_MS }), work);
+  /** As `edit`, for a change that was decided under another lock. */
+  editUnder(
+    outer: Guard,
+    bucket: string,
+    change: (current: BucketReplication) => Partial<BucketReplication>,
+  ): Promise<void> {
+    return this.#exclusively(bucket, async (lock) =>
+      this.#store(bucket, change(await this.read(bucket)), lock.under(outer)),
+    );
+  }
+
+  async #exclusively(bucket: string, work: (lock: Held) => Promise<void>): Promise<void> {
+    await this.options.documents.locked(`replication-configuration/${bucket}`, work);
     await this.options.onChange(bucket);
   }
 
-  async #store(bucket: string, { rules, targets }: Partial<BucketReplication>, lock: LockHandle): Promise<void> {
+  async #store(bucket: string, { rules, targets }: Partial<BucketReplication>, lock: Held): Promise<void> {
     if (targets !== undefined && targets.length > TARGETS_MAX)
       throw new ReplicationError('InvalidRequest', `A bucket can have at most ${TARGETS_MAX} remote targets.`);
     const documents = new Map(targets && (await targetDocuments(bucket, targets, this.options.kms)));
@@ -150,7 +158,7 @@ export class ReplicationConfiguration {
       if (rules.length > 0) checkReplication(rules);
       documents.set('ReplicationConfigXML', Buffer.from(rules.length === 0 ? '' : replicationDocument(rules)));
     }
-    if (documents.size > 0) await this.options.store.updateBucket(bucket, documents, undefined, lock);
+    if (documents.size > 0) await this.options.store.under(lock).updateBucket(bucket, documents);
   }
 
   async #of(bucket: string, settings: BucketSettings): Promise<BucketReplication> {

@@ -9,23 +9,20 @@ import {
   pause,
   StorageError,
   unlessStorageError,
-  whileHeld,
   type Clock,
   type Random,
 } from '../../shared/base/index.js';
 import { replicationRules } from '../../shared/bucket/index.js';
-import type { Locker } from '../../engine/cluster/index.js';
 import {
   decodeResyncBin,
   encodeResyncBin,
   msToNs,
   nsToMs,
   resyncPath,
-  SYSTEM_VOLUME,
   type ResyncRecord,
 } from '../../shared/format/index.js';
 import { JobError, type JobKind, type JobStatus, type Task } from '../../engine/jobs/index.js';
-import { walkSet, type Store } from '../../engine/store/index.js';
+import { walkSet, type Store, type Documents } from '../../engine/store/index.js';
 import { findTarget, noConfiguration, type ReplicationConfiguration } from './configuration.js';
 import { ReplicationError } from './errors.js';
 import type { KeyResult } from './send/key-sync.js';
@@ -35,17 +32,10 @@ const KIND = 'replication-resync';
 const CONCURRENCY = 16;
 const OFFLINE_PAUSE_MS = 1000;
 
-/** Unencrypted documents below `.minio.sys`. */
-export interface PlainDocuments {
-  /** Undefined where there is none. */
-  read(path: string): Promise<Uint8Array | undefined>;
-  write(path: string, bytes: Uint8Array): Promise<void>;
-}
-
 export interface ResyncOptions {
   readonly store: Pick<Store, 'jobs' | 'bucketSettings' | 'listBuckets'>;
-  readonly documents: PlainDocuments;
-  readonly locker: Locker;
+  /** Without keys, because MinIO reads the status as it is. */
+  readonly documents: Documents;
   readonly clock: Clock;
   readonly random: Random;
   readonly configuration: ReplicationConfiguration;
@@ -232,23 +222,25 @@ export class Resync {
     }
   }
 
+  readonly #codec = {
+    encode: (records: Map<string, ResyncRecord>) => encodeResyncBin(records, msToNs(this.options.clock.now())),
+    decode: (bytes: Uint8Array) => unlessStorageError(() => decodeResyncBin(bytes), 'metadata-corrupt'),
+  };
+
   async #records(bucket: string): Promise<Map<string, ResyncRecord>> {
-    const bytes = await this.options.documents.read(resyncPath(bucket));
-    return (bytes && unlessStorageError(() => decodeResyncBin(bytes), 'metadata-corrupt')) ?? new Map();
+    return (await this.options.documents.load(resyncPath(bucket), this.#codec)) ?? new Map();
   }
 
   async #record(
     { bucket, arn }: Params,
     change: (record: ResyncRecord | undefined) => Promise<ResyncRecord> | ResyncRecord | undefined,
   ): Promise<void> {
-    const { locker, documents, clock } = this.options;
-    const name = `${SYSTEM_VOLUME}/replication-resync/${bucket}`;
-    await whileHeld(locker.acquire([name], 'write', { timeoutMs: 30_000 }), async () => {
-      const records = await this.#records(bucket);
-      const record = await change(records.get(arn));
-      if (record === undefined) return;
-      await documents.write(resyncPath(bucket), encodeResyncBin(records.set(arn, record), msToNs(clock.now())));
-    });
+    const edit = async (records?: Map<string, ResyncRecord>): Promise<typeof records> => {
+      const record = await change(records?.get(arn));
+      return record && new Map(records).set(arn, record);
+    };
+    const lock = { lockName: `replication-resync/${bucket}`, timeoutMs: 30_000 };
+    await this.options.documents.update(resyncPath(bucket), this.#codec, edit, lock);
   }
 }
 

@@ -3,7 +3,7 @@ import type { Clock, Log } from '../../shared/base/index.js';
 import type { Kms } from '../../engine/content/index.js';
 import type { Changes, IamDocuments, Sources, SourceSettings } from '../iam/index.js';
 import type { Replication } from '../replication/index.js';
-import type { Store } from '../../engine/store/index.js';
+import type { Store, Documents, GuardedChanges } from '../../engine/store/index.js';
 import type { DeletionLog } from './deletion-log.js';
 import type { Epochs } from './epochs.js';
 import type { KnownIdentities } from './identities/known.js';
@@ -11,7 +11,6 @@ import type { Outbox } from './outbox.js';
 import type { PeerClients } from './peer.js';
 import type { Problems } from './problems.js';
 import type { SiteRecorder } from './recorder.js';
-import type { SiteDocuments } from './state.js';
 
 export interface SiteOptions {
   readonly deploymentId: string;
@@ -19,9 +18,10 @@ export interface SiteOptions {
   readonly rootSecret: string;
   readonly region: () => string;
   readonly recorder: SiteRecorder;
-  readonly documents: SiteDocuments;
+  /** Without keys, because MinIO reads `state.json` as it is. */
+  readonly documents: Documents;
   /** Changes through `store`, `changes` and `identityDocuments` are not recorded for the peers. */
-  readonly store: Store;
+  readonly store: Omit<Store, keyof GuardedChanges>;
   readonly changes: Changes;
   readonly identityDocuments: Pick<IamDocuments, 'read'>;
   readonly replication: Replication;

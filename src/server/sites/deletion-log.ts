@@ -5,7 +5,9 @@
 import { randomUUID } from 'node:crypto';
 import { errorMessage, pause, type Clock, type Log } from '../../shared/base/index.js';
 import { storedDocument } from '../../shared/encoding/index.js';
-import { DELETIONS_KEPT_MS, OWN_PREFIX, type SiteDocuments } from './state.js';
+import { DELETIONS_KEPT_MS, OWN_PREFIX } from './state.js';
+import { unshared } from '../../engine/cluster/index.js';
+import type { Documents } from '../../engine/store/index.js';
 
 const PREFIX = `${OWN_PREFIX}deleted/`;
 const SEGMENT_ENTRIES_MAX = 500;
@@ -13,6 +15,8 @@ const SEGMENT_MS = 3_600_000;
 const WRITE_GAP_MS = 1000;
 /** While the drives refuse writes. */
 const UNSAVED_MAX = 100_000;
+
+const OWN_SEGMENT = unshared('only one process appends to a segment, and other nodes only remove it');
 
 export interface DeletedVersion {
   readonly bucket: string;
@@ -29,7 +33,7 @@ const stored = storedDocument<DeletedVersion[]>({
 });
 
 interface DeletionLogOptions {
-  readonly documents: SiteDocuments;
+  readonly documents: Documents;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -73,7 +77,7 @@ export class DeletionLog {
     const { documents, clock } = this.options;
     await this.flush();
     for await (const { path, changedMs } of documents.list(PREFIX))
-      if (clock.now() - changedMs > keptMs) await documents.remove(path);
+      if (clock.now() - changedMs > keptMs) await documents.remove(path, OWN_SEGMENT);
   }
 
   clear(): Promise<void> {
@@ -81,8 +85,7 @@ export class DeletionLog {
   }
 
   async #read(path: string): Promise<DeletedVersion[]> {
-    const bytes = await this.options.documents.read(path);
-    return bytes === undefined ? [] : stored.decode(bytes, path);
+    return (await this.options.documents.load(path, stored)) ?? [];
   }
 
   async #write(): Promise<void> {
@@ -94,7 +97,7 @@ export class DeletionLog {
       // Read each time, because another node may have cleared the log.
       const saved = await this.#read(this.#segment.path);
       const added = this.#unsaved.slice(0, SEGMENT_ENTRIES_MAX - saved.length);
-      await documents.writePlain(this.#segment.path, stored.encode([...saved, ...added]));
+      await documents.write(this.#segment.path, stored.encode([...saved, ...added]), OWN_SEGMENT);
       left -= this.#unsaved.splice(0, added.length).length;
       if (saved.length + added.length >= SEGMENT_ENTRIES_MAX) this.#segment.startedMs = -Infinity;
     }

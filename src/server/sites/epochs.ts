@@ -3,8 +3,8 @@
  * with each join, and when a peer has lost a checkpoint that it once confirmed: its drives were restored from a backup.
  */
 import { storedDocument } from '../../shared/encoding/index.js';
-import type { Outbox } from './outbox.js';
-import { OWN_PREFIX, type Site, type SiteDocuments } from './state.js';
+import { OWN_PREFIX, siteLock, type Site } from './state.js';
+import type { Documents } from '../../engine/store/index.js';
 
 export interface Epoch {
   /** 0 for a site that was never a peer, or that joined under an earlier release. */
@@ -56,14 +56,10 @@ export function isBehind(held: number, ofPeer: Pick<Epoch, 'confirmed' | 'steps'
 }
 
 export class Epochs {
-  constructor(
-    private readonly documents: SiteDocuments,
-    private readonly outbox: Outbox,
-  ) {}
+  constructor(private readonly documents: Documents) {}
 
   async of(peer: PeerId): Promise<Epoch> {
-    const bytes = await this.documents.read(pathOf(peer));
-    return bytes === undefined ? NO_EPOCH : stored.decode(bytes, pathOf(peer));
+    return (await this.documents.load(pathOf(peer), stored)) ?? NO_EPOCH;
   }
 
   /** Of all current and former peers, by deployment ID. */
@@ -75,12 +71,8 @@ export class Epochs {
   }
 
   update(peer: PeerId, change: (epoch: Epoch) => Partial<Epoch>): Promise<Epoch> {
-    return this.outbox.exclusively(`epoch/${peer.deploymentID}`, async () => {
-      const before = await this.of(peer);
-      const after = { ...before, ...change(before) };
-      await this.documents.writePlain(pathOf(peer), stored.encode(after));
-      return after;
-    });
+    const edit = (before = NO_EPOCH): Epoch => ({ ...before, ...change(before) });
+    return this.documents.update(pathOf(peer), stored, edit, siteLock(`epoch/${peer.deploymentID}`));
   }
 
   /** The unfinished steps of the previous epoch start again. */

@@ -1,4 +1,4 @@
-/** Adding, changing and removing sites. The caller holds the membership lock. */
+/** Adding, changing and removing sites. */
 import { errorMessage, orUndefined } from '../../shared/base/index.js';
 import { isS3Error, requireJoinable } from '../../shared/client/index.js';
 import { SITE_REPLICATION_PATH } from '../../shared/format/index.js';
@@ -15,6 +15,10 @@ import type { Peer } from './peer.js';
 import type { SenderChecks } from './senders.js';
 import { encodeState, sortedSites, stateOf, timeMs, wireSites, wireTime } from './state.js';
 import type { Site, SiteState } from './state.js';
+import type { Held } from '../../engine/cluster/index.js';
+
+/** The context of work under the membership lock. */
+export type Membership = SiteContext & { readonly lock: Held };
 
 export interface PreparedJoin {
   /** All sites, with the credentials of their administrators. */
@@ -30,7 +34,7 @@ const hasId =
     deploymentID === id;
 
 /** Undoes the join if a site refuses. Gives the new peers. */
-export async function addSites(context: SiteContext, who: Requester, prepared: PreparedJoin): Promise<Site[]> {
+export async function addSites(context: Membership, who: Requester, prepared: PreparedJoin): Promise<Site[]> {
   const { recorder, clients, deploymentId, clock } = context;
   const { candidates } = prepared;
   const before = await recorder.state();
@@ -105,10 +109,10 @@ async function disableSiteKey({ changes }: SiteContext): Promise<void> {
 }
 
 export async function joinSites(
-  context: SiteContext,
+  context: Membership,
   who: Requester,
   join: SchemaOutput<typeof joinSchema>,
-  admit: (sites: readonly Site[]) => Promise<void>,
+  admit: (sites: readonly Site[], lock: Held) => Promise<void>,
 ): Promise<void> {
   const { recorder, deploymentId } = context;
   const before = await recorder.state();
@@ -121,10 +125,10 @@ export async function joinSites(
   } else if (join.svcAcctSecretKey !== (await recorder.secretKey())) {
     throw new SiteError('This site already replicates with other sites; send the request to one of them');
   }
-  await recordBeforeJoin(context, join.peers, join.svcAcctSecretKey);
+  await recordBeforeJoin(context, join.peers, join.svcAcctSecretKey, context.lock);
   const wasMember = before === undefined && (await hasSiteKey(context));
   if (before === undefined) {
-    if (!join.mtsAligned) await admit(join.peers);
+    if (!join.mtsAligned) await admit(join.peers, context.lock);
     await createSiteKey(context, who, join.svcAcctSecretKey);
   }
   await saveSites(context, before, withOwnSettings(join.peers, before), timeMs(join.updatedAt), { wasMember });
@@ -132,10 +136,12 @@ export async function joinSites(
 
 /** A restored site takes over the sites that were added and removed since its backup. */
 export function adoptSites(context: SiteContext, { state: { peers, updatedAt } }: Peer): Promise<void> {
-  return context.outbox.exclusively('membership', async () => {
+  return context.outbox.exclusively('membership', async (lock) => {
     const before = await context.recorder.state();
     if (before !== undefined && timeMs(updatedAt) > before.updatedMs)
-      await saveSites(context, before, withOwnSettings(peers, before), timeMs(updatedAt), { isAdopted: true });
+      await saveSites({ ...context, lock }, before, withOwnSettings(peers, before), timeMs(updatedAt), {
+        isAdopted: true,
+      });
   });
 }
 
@@ -149,33 +155,33 @@ function withOwnSettings(sites: readonly Site[], before: SiteState | undefined):
 
 /** Stores the membership. With fewer than two sites, or without this one, site replication ends here. */
 export async function saveSites(
-  context: SiteContext,
+  context: Membership,
   before: SiteState | undefined,
   sites: readonly Site[],
   updatedMs: number,
   { wasMember = false, isAdopted = false } = {},
 ): Promise<void> {
-  const { documents, outbox, known, epochs, deploymentId } = context;
+  const { documents, outbox, known, epochs, deploymentId, lock } = context;
   const after = stateOf(sortedSites(sites), deploymentId, Math.max(updatedMs, (before?.updatedMs ?? 0) + 1));
   const lacking = (some: SiteState | undefined, others: SiteState | undefined): readonly Site[] =>
     some?.peers.filter(({ deploymentID }) => others?.peers.some(hasId(deploymentID)) !== true) ?? [];
   const [added, removed] = [lacking(after, before), lacking(before, after)];
   for (const site of added) {
-    await outbox.clear(site);
-    await known.clear(site);
+    await outbox.clear(site, lock);
+    await known.clear(site, lock);
     await beginEpoch(context, site, { wasMember, joinedMs: updatedMs, isAdmitted: before !== undefined && !isAdopted });
   }
   // A removed site may have sent a version to only some of the others.
   if (removed.length > 0) for (const site of after?.peers ?? []) await epochs.begin(site, ['versions']);
   if (added.length > 0) await eachBucket(context, (bucket) => forgetPredecessor(context, before, bucket));
   if (after === undefined) {
-    await documents.remove(SITE_REPLICATION_PATH);
+    await documents.remove(SITE_REPLICATION_PATH, lock);
     await disableSiteKey(context);
-  } else await documents.writePlain(SITE_REPLICATION_PATH, encodeState(after, SITE_ACCESS_KEY));
+  } else await documents.write(SITE_REPLICATION_PATH, encodeState(after, SITE_ACCESS_KEY), lock);
   // A new peer gets its rules with each bucket, once it has that bucket.
   if (added.length === 0) await eachBucket(context, (bucket) => linkBucket(context, bucket));
   for (const site of removed) {
-    await outbox.clear(site);
+    await outbox.clear(site, lock);
     const parting = sites.some(hasId(deploymentId))
       ? 'stayed'
       : sites.some(hasId(site.deploymentID))
@@ -217,7 +223,7 @@ export async function eachBucket({ store }: SiteContext, work: (bucket: string) 
 
 /** Changes the endpoint, mode or bandwidth of one site, or the replication of expiration rules. Gives the changes. */
 export async function editSite(
-  context: SiteContext,
+  context: Membership,
   state: SiteState,
   edit: SchemaOutput<typeof editSchema>,
   expiry: boolean | undefined,
@@ -283,7 +289,7 @@ export function removedSites(
 
 /** Removes the sites here whether or not the others respond. Gives the sites that were not notified, with the reasons. */
 export async function removeSites(
-  context: SiteContext,
+  context: Membership,
   state: SiteState,
   removal: SchemaOutput<typeof removeSchema>,
   senders: SenderChecks,

@@ -4,13 +4,13 @@
  * removed after the peer accepted it.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import { whileHeld, type Clock } from '../../shared/base/index.js';
-import type { Locker } from '../../engine/cluster/index.js';
-import { SYSTEM_VOLUME } from '../../shared/format/index.js';
+import type { Clock } from '../../shared/base/index.js';
+import type { Held, Guard } from '../../engine/cluster/index.js';
 import type { IdentityKind } from '../iam/index.js';
 import { storedDocument } from '../../shared/encoding/index.js';
 import { SETTINGS, type SettingType } from './buckets/settings.js';
-import { DELETIONS_KEPT_MS, OWN_PREFIX, type Site, type SiteDocuments } from './state.js';
+import { DELETIONS_KEPT_MS, OWN_PREFIX, siteLock, type Site } from './state.js';
+import type { Documents } from '../../engine/store/index.js';
 
 export type SubjectKind = IdentityKind | SettingType | 'site' | 'bucket' | 'bucket-removal';
 
@@ -71,7 +71,6 @@ const IDENTITY_ORDER: readonly SubjectKind[] = [
 ];
 const BUCKET_ORDER: readonly SubjectKind[] = ['bucket-removal', 'bucket'];
 
-const LOCK_TIMEOUT_MS = 30_000;
 /** MinIO heals from listings that are up to a minute old, so it may send back what was just removed or disabled. */
 const RECENT_MS = 2 * 60_000;
 /** Temporary credentials are many, and their tombstones have to outlast only what is on its way. */
@@ -127,40 +126,40 @@ const prefixOf = (peer: Site): string => `${OWN_PREFIX}outbox/${peer.deploymentI
 
 export class Outbox {
   constructor(
-    private readonly documents: SiteDocuments,
-    private readonly locker: Locker,
+    private readonly documents: Documents,
     private readonly clock: Pick<Clock, 'now'>,
   ) {}
 
   /** Runs work while no other process of the deployment holds the named lock. */
-  async exclusively<T>(name: string, work: () => Promise<T>, timeoutMs = LOCK_TIMEOUT_MS): Promise<T> {
-    const path = `${SYSTEM_VOLUME}/${OWN_PREFIX}locks/${name}`;
-    return whileHeld(this.locker.acquire([path], 'write', { timeoutMs }), work);
+  exclusively<T>(name: string, work: (lock: Held) => Promise<T>, timeoutMs?: number): Promise<T> {
+    const lock = siteLock(name, timeoutMs);
+    return this.documents.locked(lock.lockName, work, lock.timeoutMs);
   }
 
-  locked<T>(subject: Subject, work: () => Promise<T>): Promise<T> {
+  locked<T>(subject: Subject, work: (lock: Held) => Promise<T>): Promise<T> {
     return this.exclusively(fileOf(subject), work);
   }
 
   /** Records a change for these peers and then makes it. */
-  record<T>(peers: readonly Site[], change: Change, apply: () => Promise<T>): Promise<T> {
-    return this.locked(change, async () => {
-      await this.add(peers, change);
-      return apply();
+  record<T>(peers: readonly Site[], change: Change, outer: Guard, apply: (lock: Held) => Promise<T>): Promise<T> {
+    return this.locked(change, async (own) => {
+      const lock = own.under(outer);
+      await this.add(peers, change, lock);
+      return apply(lock);
     });
   }
 
   /** Queues the current state of a subject. */
   queue(peers: readonly Site[], change: Change): Promise<void> {
-    return this.locked(change, () => this.add(peers, change));
+    return this.locked(change, (lock) => this.add(peers, change, lock));
   }
 
-  /** The caller holds the subject's lock. */
-  async add(peers: readonly Site[], change: Change): Promise<void> {
+  /** @param lock of the subject, as in `noteTombstone` and `discard` */
+  async add(peers: readonly Site[], change: Change, lock: Held): Promise<void> {
     await Promise.all(
       peers.map(async (peer) => {
         const all = combined(await this.pending(peer, change), change);
-        await this.#write(peer, { ...all, id: randomUUID(), writtenMs: this.clock.now() });
+        await this.#write(peer, { ...all, id: randomUUID(), writtenMs: this.clock.now() }, lock);
       }),
     );
   }
@@ -171,26 +170,31 @@ export class Outbox {
 
   /** Removes an entry. Where the subject changed again meanwhile, the newer entry stays. */
   settle(peer: Site, sent: Entry, wasRevocation: boolean): Promise<void> {
-    return this.locked(sent, async () => {
+    return this.locked(sent, async (lock) => {
       const entry = await this.pending(peer, sent);
       if (entry !== undefined && entry.id !== sent.id) {
         // The peer may have stamped what it received with its own time, and would then drop the newer change as older.
         if (entry.kind !== 'bucket-removal' && entry.detail !== FORWARDED)
-          await this.#write(peer, { ...entry, atMs: Math.max(entry.atMs, this.clock.now() + 1) });
+          await this.#write(peer, { ...entry, atMs: Math.max(entry.atMs, this.clock.now() + 1) }, lock);
         return;
       }
-      if (wasRevocation) await this.noteTombstone({ kind: sent.kind, name: sent.name, atMs: sent.atMs });
-      await this.documents.remove(prefixOf(peer) + fileOf(sent));
+      if (wasRevocation) await this.noteTombstone({ kind: sent.kind, name: sent.name, atMs: sent.atMs }, lock);
+      await this.documents.remove(prefixOf(peer) + fileOf(sent), lock);
     });
   }
 
   /** Records a removal, a revocation, or any change that is dated ahead of this site's clock. */
-  async noteTombstone({ kind, name, atMs, removedMs, removals }: Change, { replaces = false } = {}): Promise<void> {
+  async noteTombstone(
+    { kind, name, atMs, removedMs, removals }: Change,
+    lock: Held,
+    { replaces = false } = {},
+  ): Promise<void> {
     const before = await this.tombstone({ kind, name });
     const change = combined(replaces ? undefined : before, { kind, name, atMs, removedMs, removals });
-    await this.documents.writePlain(
+    await this.documents.write(
       TOMBSTONES + fileOf(change),
       stored.encode({ ...change, id: '', writtenMs: this.clock.now() }),
+      lock,
     );
   }
 
@@ -206,15 +210,16 @@ export class Outbox {
     }
   }
 
-  async clearTombstones(category: Category): Promise<void> {
-    for await (const { path } of this.documents.list(`${TOMBSTONES}${category}/`)) await this.documents.remove(path);
+  async clearTombstones(category: Category, lock: Guard): Promise<void> {
+    for await (const { path } of this.documents.list(`${TOMBSTONES}${category}/`))
+      await this.documents.remove(path, lock);
   }
 
-  /** Drops the changes of a subject that a peer's change has made obsolete. The caller holds the subject's lock. */
-  async discard(peers: readonly Site[], subject: Subject): Promise<void> {
+  /** Drops the changes of a subject that a peer's change has made obsolete. */
+  async discard(peers: readonly Site[], subject: Subject, lock: Held): Promise<void> {
     for (const peer of peers)
       if ((await this.pending(peer, subject)) !== undefined)
-        await this.documents.remove(prefixOf(peer) + fileOf(subject));
+        await this.documents.remove(prefixOf(peer) + fileOf(subject), lock);
   }
 
   /**
@@ -233,7 +238,7 @@ export class Outbox {
   }
 
   /** In the order of delivery. */
-  list(peer: Site, category?: Category): ReturnType<SiteDocuments['list']> {
+  list(peer: Site, category?: Category): ReturnType<Documents['list']> {
     return this.documents.list(prefixOf(peer) + (category === undefined ? '' : `${category}/`));
   }
 
@@ -253,23 +258,25 @@ export class Outbox {
     return { pendingChanges, oldestAgeSeconds: Math.floor((nowMs - oldestMs) / 1000) };
   }
 
-  async read(path: string): Promise<Entry | undefined> {
-    const bytes = await this.documents.read(path);
-    return bytes && stored.decode(bytes, path);
+  read(path: string): Promise<Entry | undefined> {
+    return this.documents.load(path, stored);
   }
 
-  async clear(peer: Site): Promise<void> {
-    for await (const { path } of this.list(peer)) await this.documents.remove(path);
+  async clear(peer: Site, lock: Held): Promise<void> {
+    for await (const { path } of this.list(peer)) await this.documents.remove(path, lock);
   }
 
   async pruneTombstones(): Promise<void> {
     const temporary = `${TOMBSTONES}identities/${IDENTITY_ORDER.indexOf('temporary')}-`;
-    for await (const { path, changedMs } of this.documents.list(TOMBSTONES))
+    for await (const { path, tag, changedMs } of this.documents.list(TOMBSTONES))
       if (this.clock.now() - changedMs > (path.startsWith(temporary) ? TEMPORARY_TOMBSTONE_MS : DELETIONS_KEPT_MS))
-        await this.documents.remove(path);
+        await this.exclusively(path.slice(TOMBSTONES.length), async (lock) => {
+          // A new removal may have renewed the tombstone since the listing.
+          if (String((await this.documents.find(path))?.modTimeNs) === tag) await this.documents.remove(path, lock);
+        });
   }
 
-  #write(peer: Site, entry: Entry): Promise<void> {
-    return this.documents.writePlain(prefixOf(peer) + fileOf(entry), stored.encode(entry));
+  #write(peer: Site, entry: Entry, lock: Held): Promise<void> {
+    return this.documents.write(prefixOf(peer) + fileOf(entry), stored.encode(entry), lock);
   }
 }

@@ -1,20 +1,19 @@
 /** Records this site's own changes of identities and buckets in the outbox. It runs in every process that serves requests. */
-import { StorageError, type Clock, type OuterLock } from '../../shared/base/index.js';
+import { StorageError, type Clock } from '../../shared/base/index.js';
 import { bucketSiteState, isCatchingUp, siteStateDocuments, type BucketSettings } from '../../shared/bucket/index.js';
-import type { Locker } from '../../engine/cluster/index.js';
+import { unshared, type Guard } from '../../engine/cluster/index.js';
 import { SITE_REPLICATION_PATH } from '../../shared/format/index.js';
 import { accountOf, groupOf, identityAt, parseDocument, sessionPolicyOf, SITE_ACCESS_KEY } from '../iam/index.js';
 import type { Document, IamDocuments, Identities } from '../iam/index.js';
-import type { ObjectStore } from '../../engine/store/index.js';
+import type { ObjectStore, Documents, Store } from '../../engine/store/index.js';
 import { settingDigest } from './buckets/precedence.js';
 import { SETTINGS, sharedDocument } from './buckets/settings.js';
 import { creationTimeMs, documentTimeMs, isCredential, withCreationTime } from './identities/precedence.js';
 import { Outbox } from './outbox.js';
-import { decodeState, replicatesExpiry, type SiteDocuments, type SiteState } from './state.js';
+import { decodeState, replicatesExpiry, type SiteState } from './state.js';
 
 interface RecorderOptions {
-  readonly documents: SiteDocuments;
-  readonly locker: Locker;
+  readonly documents: Documents;
   readonly clock: Clock;
   readonly deploymentId: string;
   /** The root user's access key. Its service accounts and temporary credentials stay on this site. */
@@ -30,7 +29,7 @@ export class SiteRecorder {
   readonly outbox: Outbox;
 
   constructor(private readonly options: RecorderOptions) {
-    this.outbox = new Outbox(options.documents, options.locker, options.clock);
+    this.outbox = new Outbox(options.documents, options.clock);
   }
 
   /** Undefined unless this site has peers. A deployment that never joined reads nothing from its drives for this. */
@@ -55,8 +54,8 @@ export class SiteRecorder {
 
   identityDocuments(documents: IamDocuments): IamDocuments {
     let hasRecorded = false;
-    const change = async (path: string, bytes: Uint8Array | undefined, lock?: OuterLock): Promise<void> => {
-      const apply = (): Promise<void> =>
+    const change = async (path: string, bytes: Uint8Array | undefined, outer: Guard): Promise<void> => {
+      const apply = (lock = outer): Promise<void> =>
         bytes === undefined ? documents.remove(path, lock) : documents.write(path, bytes, lock);
       const [state, subject] = [await this.state(), identityAt(path)];
       if (subject === undefined) return apply();
@@ -88,9 +87,9 @@ export class SiteRecorder {
       const dated =
         after && isCredential(subject.kind) && withCreationTime(after, before ? creationTimeMs(before) : atMs);
       hasRecorded ||= state !== undefined;
-      return this.outbox.record(state?.peers ?? [], recorded, async () => {
-        await (dated ? documents.write(path, Buffer.from(JSON.stringify(dated)), lock) : apply());
-        if (isRemoval || atMs > nowMs) await this.outbox.noteTombstone(recorded);
+      return this.outbox.record(state?.peers ?? [], recorded, outer, async (lock) => {
+        await (dated ? documents.write(path, Buffer.from(JSON.stringify(dated)), lock) : apply(lock));
+        if (isRemoval || atMs > nowMs) await this.outbox.noteTombstone(recorded, lock);
       });
     };
     return {
@@ -114,20 +113,16 @@ export class SiteRecorder {
   }
 
   /** The store for requests of clients. Changes from peers go to the store itself, so that they are not sent on. */
-  store<Store extends ObjectStore>(store: Store): Store {
+  store(store: Store): Store {
     const changes: BucketChanges = {
       makeBucket: (bucket, options) => this.#makeBucket(store, bucket, options),
-      updateBucket: (bucket, documents, _updatedMs, lock) => this.#updateBucket(store, bucket, documents, lock),
+      updateBucket: (bucket, documents) => this.#updateBucket(store, bucket, documents),
       deleteBucket: (bucket, options) => this.#deleteBucket(store, bucket, options),
     };
     return { ...store, ...changes };
   }
 
-  async #makeBucket(
-    store: ObjectStore,
-    name: string,
-    options: Parameters<ObjectStore['makeBucket']>[1],
-  ): Promise<void> {
+  async #makeBucket(store: Store, name: string, options: Parameters<ObjectStore['makeBucket']>[1]): Promise<void> {
     const state = await this.state();
     const removal = { kind: 'bucket-removal', name } as const;
     if (state === undefined) {
@@ -136,7 +131,7 @@ export class SiteRecorder {
       return store.makeBucket(name, atMs < this.options.clock.now() ? options : { ...options, createdMs: atMs + 1 });
     }
     // Recorded afterwards: a refused creation must not make an existing bucket look new, and healing finds a missed one.
-    await this.outbox.locked(removal, async () => {
+    await this.outbox.locked(removal, async (lock) => {
       const replacedMs = (await this.outbox.tombstone(removal))?.atMs ?? 0;
       const atMs = Math.max(this.options.clock.now(), replacedMs + 1);
       const identity = { originMs: atMs, replacedMs, liveMs: atMs, awaited: [], isPartlyLinked: true };
@@ -144,53 +139,49 @@ export class SiteRecorder {
         ...(options.documents ?? []),
         ...(replacedMs > 0 ? siteStateDocuments(identity) : []),
       ]);
-      await store.makeBucket(name, { ...options, documents, versioning: 'enabled', createdMs: atMs });
+      await store.under(lock).makeBucket(name, { ...options, documents, versioning: 'enabled', createdMs: atMs });
       await this.outbox.queue(state.peers, { kind: 'bucket', name, atMs });
     });
     await this.options.deliver(name);
   }
 
-  async #updateBucket(
-    store: ObjectStore,
-    name: string,
-    documents: BucketSettings['documents'],
-    lock: OuterLock | undefined,
-  ): Promise<void> {
+  async #updateBucket(store: Store, name: string, documents: BucketSettings['documents']): Promise<void> {
     const state = await this.state();
     const changed = SETTINGS.filter(
       ({ document, type }) =>
         documents.has(document) && (type !== 'lc-config' || state === undefined || replicatesExpiry(state)),
     );
-    if (!this.#hasEverJoined || changed.length === 0) return store.updateBucket(name, documents, undefined, lock);
+    if (!this.#hasEverJoined || changed.length === 0) return store.updateBucket(name, documents);
     const settings = await store.bucketSettings(name);
     // The previous value, or the bucket itself, may come from a site whose clock is ahead.
     const before = changed.map(({ document }) => settings.updatedMs.get(document) ?? 0);
     const atMs = Math.max(this.options.clock.now(), Math.max(bucketSiteState(name, settings).originMs, ...before) + 1);
-    let apply = (): Promise<void> => store.updateBucket(name, documents, atMs, lock);
+    let apply = (lock: Guard): Promise<void> => store.under(lock).updateBucket(name, documents, atMs);
     for (const setting of changed) {
       const replaced = [settingDigest(setting, sharedDocument(setting, settings))];
       const inner = apply;
-      apply = () => this.outbox.record(state?.peers ?? [], { kind: setting.type, name, atMs, replaced }, inner);
+      apply = (outer) =>
+        this.outbox.record(state?.peers ?? [], { kind: setting.type, name, atMs, replaced }, outer, inner);
     }
-    await apply();
+    await apply(unshared('each setting adds its own lock'));
     if (state !== undefined) await this.options.deliver();
   }
 
-  async #deleteBucket(store: ObjectStore, name: string, options: { readonly force: boolean }): Promise<void> {
+  async #deleteBucket(store: Store, name: string, options: { readonly force: boolean }): Promise<void> {
     const { clock, deploymentId } = this.options;
     const state = await this.state();
     if (state === undefined) return store.deleteBucket(name, options);
     const subject = { kind: 'bucket-removal', name } as const;
     // Recorded afterwards: after a crash in between, the peers restore the bucket, which loses nothing.
-    await this.outbox.locked(subject, async () => {
+    await this.outbox.locked(subject, async (lock) => {
       const settings = await store.bucketSettings(name);
       const { liveMs, awaited } = bucketSiteState(name, settings);
       if (!options.force && isCatchingUp(settings)) throw stillCatchingUp(name, state, awaited);
       const atMs = Math.max(clock.now(), liveMs);
-      await store.deleteBucket(name, options);
+      await store.under(lock).deleteBucket(name, options);
       const change = { ...subject, atMs, removals: [{ atMs, isForced: options.force, by: deploymentId }] };
-      await this.outbox.add(state.peers, change);
-      await this.outbox.noteTombstone(change);
+      await this.outbox.add(state.peers, change, lock);
+      await this.outbox.noteTombstone(change, lock);
     });
     await this.options.deliver();
   }

@@ -8,6 +8,7 @@ import type { SiteContext } from './context.js';
 import { OutdatedSite, SiteError } from './errors.js';
 import { PROBE_TIMEOUT_MS } from './peer.js';
 import { OWN_PREFIX, timeMs, type Site, type SiteState } from './state.js';
+import { unshared } from '../../engine/cluster/index.js';
 
 /** How soon a node notices that another node has removed a site. */
 const VERDICT_MS = 2000;
@@ -122,7 +123,12 @@ export class SenderChecks {
     try {
       if (isOwn) mustRespond = Buffer.from((await documents.read(REACHED_PATH)) ?? []).toString() === site.endpoint;
       const info = await (await clients.of(site)).info(site, { 'mts-sender': sender }, PROBE_TIMEOUT_MS);
-      if (!mustRespond) await documents.writePlain(REACHED_PATH, Buffer.from(site.endpoint));
+      if (!mustRespond)
+        await documents.write(
+          REACHED_PATH,
+          Buffer.from(site.endpoint),
+          unshared('a stale endpoint is replaced by the next probe'),
+        );
       if (info.mtsHasSender === undefined) throw new Error('not all of its nodes respond');
       if (!info.mtsHasSender) {
         this.#confirmedMs.delete(sender);

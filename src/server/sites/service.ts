@@ -30,6 +30,7 @@ import {
   removeSites,
   saveSites,
   withExpiry,
+  type Membership,
   type PreparedJoin,
 } from './membership.js';
 import { bucketItemSchema, editSchema, identityItemSchema, joinSchema, readMessage } from './messages.js';
@@ -50,6 +51,7 @@ import { SenderChecks } from './senders.js';
 import { replicatesExpiry, siteSchema, SKEW_MS, timeMs, type Site, type SiteState } from './state.js';
 import { siteStatus } from './status.js';
 import { waitWarnings } from './waits.js';
+import type { Held } from '../../engine/cluster/index.js';
 
 const HEAL_MS = 30_000;
 /** Between two checks of the buckets that are catching up. */
@@ -82,14 +84,14 @@ export class SiteService {
     const { signal } = this.#closing;
     const { outbox } = recorder;
     setMaxListeners(0, signal);
-    const epochs = new Epochs(documents, outbox);
+    const epochs = new Epochs(documents);
     this.context = {
       ...options,
       outbox,
       epochs,
       signal,
       clients: new PeerClients(deploymentId, recorder, epochs, options, signal, clock),
-      known: new KnownIdentities(documents, outbox, signal, log),
+      known: new KnownIdentities(documents, signal, log),
       deletions: new DeletionLog(options),
       problems: new Problems(clock),
     };
@@ -163,7 +165,7 @@ export class SiteService {
   /** @param prepare checks the sites and aligns them, under the membership lock */
   async add(who: Requester, prepare: () => Promise<PreparedJoin>): Promise<object> {
     await this.senders.refuseCopy();
-    const added = await this.#changing(async () => addSites(this.context, who, await prepare()));
+    const added = await this.#changing(async (context) => addSites(context, who, await prepare()));
     let problems = ['It takes longer than this request waits, and continues in the background'];
     const synced = this.#synchronize(added).then(
       (errors) => (problems = errors),
@@ -181,7 +183,7 @@ export class SiteService {
   async edit(body: Body, expiry: boolean | undefined): Promise<object> {
     const edit = readMessage(editSchema, body);
     await this.senders.refuseCopy();
-    const changes = await this.#changing(async () => editSite(this.context, await this.#state(), edit, expiry));
+    const changes = await this.#changing(async (context) => editSite(context, await this.#state(), edit, expiry));
     await this.deliver();
     this.#healing.wake();
     return { success: true, status: ['The site replication configuration was updated:', ...changes].join('\n- ') };
@@ -189,8 +191,8 @@ export class SiteService {
 
   async remove(body: Body): Promise<object> {
     const removal = readMessage(removeSchema, body);
-    const failures = await this.#changing(async () =>
-      removeSites(this.context, await this.#state(), removal, this.senders),
+    const failures = await this.#changing(async (context) =>
+      removeSites(context, await this.#state(), removal, this.senders),
     );
     await this.deliver();
     const details = failures.map(({ site, reason }) => `Site ${site.name} was not notified: ${reason}`);
@@ -216,9 +218,9 @@ export class SiteService {
   }
 
   /** @param admit runs before this site joins at the request of a server that has not aligned it */
-  async join(who: Requester, body: Body, admit: (sites: readonly Site[]) => Promise<void>): Promise<void> {
+  async join(who: Requester, body: Body, admit: (sites: readonly Site[], lock: Held) => Promise<void>): Promise<void> {
     const join = readMessage(joinSchema, body);
-    await this.#changing(() => joinSites(this.context, who, join, admit));
+    await this.#changing((context) => joinSites(context, who, join, admit));
   }
 
   async receiveIdentity(who: Requester, body: Body): Promise<void> {
@@ -326,18 +328,20 @@ export class SiteService {
   }
 
   #changeSites(who: Requester, change: (state: SiteState) => readonly Site[]): Promise<void> {
-    return this.#changing(async () => {
+    return this.#changing(async (context) => {
       const state = await this.#stateFor(who);
-      await saveSites(this.context, state, change(state), this.context.clock.now());
+      await saveSites(context, state, change(state), this.context.clock.now());
     });
   }
 
-  #changing<T>(work: () => Promise<T>): Promise<T> {
-    return this.context.outbox.exclusively('membership', work).finally(() => {
-      this.#exchange.reset();
-      this.senders.reset();
-      this.#retrying.wake();
-    });
+  #changing<T>(work: (context: Membership) => Promise<T>): Promise<T> {
+    return this.context.outbox
+      .exclusively('membership', (lock) => work({ ...this.context, lock }))
+      .finally(() => {
+        this.#exchange.reset();
+        this.senders.reset();
+        this.#retrying.wake();
+      });
   }
 
   async #state(): Promise<SiteState> {

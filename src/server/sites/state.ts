@@ -18,15 +18,11 @@ export const SKEW_MS = 15 * 60_000;
 export const DELETIONS_KEPT_MS = 180 * 24 * 3_600_000;
 const ZERO_TIME = '0001-01-01T00:00:00Z';
 
-/** Small documents in the system volume. */
-export interface SiteDocuments {
-  /** In the order of their paths. The tag changes with each write. */
-  list(prefix: string): AsyncIterable<{ readonly path: string; readonly tag: string; readonly changedMs: number }>;
-  read(path: string): Promise<Uint8Array | undefined>;
-  /** Unencrypted even with a KMS, because MinIO reads `state.json` as it is. */
-  writePlain(path: string, bytes: Uint8Array): Promise<void>;
-  remove(path: string): Promise<void>;
-}
+/** The options for one of site replication's own locks. */
+export const siteLock = (name: string, timeoutMs = 30_000): { lockName: string; timeoutMs: number } => ({
+  lockName: `${OWN_PREFIX}locks/${name}`,
+  timeoutMs,
+});
 
 /** Milliseconds since 1970; 0 stands for Go's zero time. */
 export const wireTime = (ms: number | undefined): string =>

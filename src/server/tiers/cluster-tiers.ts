@@ -1,5 +1,4 @@
 /** What the admin API needs of the tiers. */
-import type { Locker } from '../../engine/cluster/index.js';
 import type { Peer, PeerService } from '../../shared/net/index.js';
 import type { Store, TransitionCount } from '../../engine/store/index.js';
 import type { RemoteTiers } from './remote-tiers.js';
@@ -17,15 +16,14 @@ export interface ClusterTiers {
 interface Options {
   readonly tiers: RemoteTiers;
   readonly store: Pick<Store, 'tiering'>;
-  readonly locker: Locker;
   readonly cluster?: { readonly peers: readonly Peer[]; readonly service: PeerService } | undefined;
 }
 
 /** Also serves the requests of the other nodes. */
-export function clusterTiers({ tiers, store, locker, cluster }: Options): ClusterTiers {
+export function clusterTiers({ tiers, store, cluster }: Options): ClusterTiers {
   cluster?.service.handle(METHOD, () => store.tiering.recentTransitions());
   return {
-    admin: new TierAdmin(tiers, locker),
+    admin: new TierAdmin(tiers),
     async recentTransitions() {
       const answers = await Promise.all(
         (cluster?.peers ?? []).map((peer) => peer.call(METHOD, undefined, { deadlineMs: DEADLINE_MS }).catch(() => [])),

@@ -1,15 +1,14 @@
 /** The tiers of a deployment, as the store uses them. Nothing is loaded before the first use. */
 import { isStorageError, StorageError, type Clock } from '../../shared/base/index.js';
 import type { Kms } from '../../engine/content/index.js';
-import type { TierLocation, Tier } from '../../shared/format/index.js';
-import type { ByteRange, Tiers, TierTarget } from '../../engine/store/index.js';
-import { readTierConfig, type ConfigStore } from './config-file.js';
+import { encodeTierConfig, parseTierConfig, type TierLocation, type Tier } from '../../shared/format/index.js';
+import { Documents, type ByteRange, type Tiers, type TierTarget, type Store } from '../../engine/store/index.js';
 import { TierReadCounter } from './read-counts.js';
 import type { TierBucket } from './tier-bucket.js';
 
 export interface TierOptions {
   /** The store that holds the configuration. It is opened after the tiers. */
-  readonly storeOf: () => ConfigStore;
+  readonly storeOf: () => Store;
   readonly kms: Kms | undefined;
   /** Additional CA certificates, PEM. */
   readonly authorities: readonly string[];
@@ -18,6 +17,8 @@ export interface TierOptions {
   readonly clock: Clock;
 }
 
+export const TIERS_PATH = 'config/tier-config.bin';
+export const TIERS = { encode: encodeTierConfig, decode: parseTierConfig };
 /** Other processes change the configuration. It is also read again when a tier is unknown or rejects its keys. */
 const CACHE_MS = 60_000;
 /** How services reject a deletion because of object lock or a policy. */
@@ -37,9 +38,13 @@ export class RemoteTiers implements Tiers {
 
   constructor(readonly options: TierOptions) {}
 
+  get documents(): Documents {
+    return new Documents(this.options.storeOf(), { kms: this.options.kms }, 'object');
+  }
+
   /** The configuration as it is on the drives now. */
   current(): Promise<ReadonlyMap<string, Tier>> {
-    const tiers = readTierConfig(this.options.storeOf(), this.options.kms);
+    const tiers = this.documents.load(TIERS_PATH, TIERS).then((stored) => stored ?? new Map<string, Tier>());
     this.#known = { atMs: this.options.clock.monotonicMs(), tiers };
     tiers.catch(() => (this.#known = undefined));
     return tiers;

@@ -1,13 +1,11 @@
 /** Adds, changes, checks and removes tiers. Methods throw TierError, and what the store throws. */
-import { httpOrigin, shortened, whileHeld } from '../../shared/base/index.js';
-import type { Locker, LockHandle } from '../../engine/cluster/index.js';
+import { httpOrigin, shortened } from '../../shared/base/index.js';
 import { isBucketName } from '../../shared/bucket/index.js';
 import type { Tier, TierRemote } from '../../shared/format/index.js';
 import { TIER_CONFIG_LOCK } from '../../engine/store/index.js';
-import { writeTierConfig } from './config-file.js';
 import { TierError } from './errors.js';
 import { locationOf, prefixesInBucket } from './location.js';
-import { unsupportedReason, type RemoteTiers } from './remote-tiers.js';
+import { TIERS, TIERS_PATH, unsupportedReason, type RemoteTiers } from './remote-tiers.js';
 import type { TierBucket } from './tier-bucket.js';
 
 const TIERS_MAX = 1000;
@@ -18,15 +16,11 @@ const RESERVED_NAMES = ['STANDARD', 'REDUCED_REDUNDANCY'];
 const ARCHIVE_CLASSES = ['GLACIER', 'DEEP_ARCHIVE'];
 const PREFIX_BYTES_MAX = 512;
 const REQUEST_MS = 20_000;
-const LOCK_MS = 60_000;
 /** Checks of one location share the name of their probe object. */
 const PROBE_LOCK = `${TIER_CONFIG_LOCK}.probe`;
 
 export class TierAdmin {
-  constructor(
-    private readonly tiers: RemoteTiers,
-    private readonly locker: Locker,
-  ) {}
+  constructor(private readonly tiers: RemoteTiers) {}
 
   list(): Promise<ReadonlyMap<string, Tier>> {
     return this.tiers.current();
@@ -114,24 +108,20 @@ export class TierAdmin {
     return this.#request(name, tier, (bucket, signal) => bucket.isEmpty(signal, prefixesInBucket(tiers, tier)));
   }
 
-  #change(edit: (tiers: Map<string, Tier>) => void | Promise<void>): Promise<void> {
-    return this.#locked(TIER_CONFIG_LOCK, async (lock) => {
-      const { storeOf, kms } = this.tiers.options;
-      const tiers = new Map(await this.list());
+  async #change(edit: (tiers: Map<string, Tier>) => void | Promise<void>): Promise<void> {
+    const edited = async (stored: ReadonlyMap<string, Tier> | undefined): Promise<ReadonlyMap<string, Tier>> => {
+      const tiers = new Map(stored);
       await edit(tiers);
-      await writeTierConfig(storeOf(), kms, tiers, lock);
-      await this.tiers.current();
-    });
+      return tiers;
+    };
+    await this.tiers.documents.update(TIERS_PATH, TIERS, edited, { lockName: TIER_CONFIG_LOCK });
+    await this.tiers.current();
   }
 
   #probe(name: string, tier: Tier): Promise<void> {
-    return this.#locked(`${PROBE_LOCK}.${encodeURIComponent(locationOf(tier))}`, () =>
+    return this.tiers.documents.locked(`${PROBE_LOCK}.${encodeURIComponent(locationOf(tier))}`, () =>
       this.#request(name, tier, (bucket, signal) => bucket.probe(signal)),
     );
-  }
-
-  async #locked(name: string, work: (lock: LockHandle) => Promise<void>): Promise<void> {
-    await whileHeld(this.locker.acquire([name], 'write', { timeoutMs: LOCK_MS }), work);
   }
 
   async #request<T>(

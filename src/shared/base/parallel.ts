@@ -86,12 +86,6 @@ export async function* mapInOrder<T, R>(
   }
 }
 
-/** A lock that the caller of a write holds. The write checks it together with its own, between stage and commit. */
-export interface OuterLock {
-  /** Fails if the lock is lost. */
-  check(): void | Promise<void>;
-}
-
 /** Runs `work` once the lock is acquired, and releases the lock afterwards. */
 export async function whileHeld<Lock extends { release(): void }, T>(
   acquiring: Promise<Lock>,

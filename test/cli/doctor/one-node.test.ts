@@ -15,7 +15,6 @@ import type { Finding } from '../../../src/cli/doctor/index.js';
 import { SITE_REPLICATION_PATH } from '../../../src/shared/format/index.js';
 import { openTarget } from '../../../src/cli/offline/convert/open-drives.js';
 import { startServer } from '../../../src/server/main/index.js';
-import { SystemDocuments } from '../../../src/server/main/node/system-documents.js';
 import { API_KEY, KesServer } from '../../support/doubles/kes-server.js';
 import { LoopDrive } from '../../support/drives/loop-drive.js';
 import { temporaryFolder } from '../../support/folders.js';
@@ -24,6 +23,8 @@ import { one } from '../../support/fixtures/test-certificates.js';
 import { clientOf, hostOf } from '../../support/clients/tiers.js';
 import { reservePort } from '../../support/ports.js';
 import { doctor, findingsOf, lineOf, mtsOn, WAIT } from '../../support/clients/run-doctor.js';
+import { Documents } from '../../../src/engine/store/index.js';
+import { SETUP } from '../../support/doubles/held-lock.js';
 
 const folder = temporaryFolder('doctor');
 const root = folder.toString();
@@ -295,7 +296,7 @@ it('reports a replication target that rejects changes, and an offline tier', asy
 it('reports site replication that is configured but not running', async () => {
   const drives = [join(root, 'site')];
   const opened = await openTarget(drives, silentLog);
-  await new SystemDocuments(opened.store, {}).write(SITE_REPLICATION_PATH, Buffer.from('{'));
+  await new Documents(opened.store, {}).write(SITE_REPLICATION_PATH, Buffer.from('{'), SETUP);
   await opened.close();
   await using site = await startServer({ drives, accessKey: 'operator', secretKey: 'operator-secret' });
   expect((await doctor(site, ANY_DISK)).summary).toEqual(['warning site-replication']);

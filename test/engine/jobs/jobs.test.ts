@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 
 import { StorageError, silentLog } from '../../../src/shared/base/index.js';
-import type { LockHandle, Locker } from '../../../src/engine/cluster/index.js';
+import type { Held, Locker } from '../../../src/engine/cluster/index.js';
 import type { JobKind, JobStatus } from '../../../src/engine/jobs/index.js';
 import type { StoreContext } from '../../../src/engine/store/context.js';
 import { createStore, walkSet, type Store } from '../../../src/engine/store/index.js';
@@ -10,6 +10,7 @@ import { poolOf } from '../../support/drives/deployment.js';
 import { fastPause } from '../../support/drives/healing-setup.js';
 import { BUCKET, TestSet, content } from '../../support/drives/test-set.js';
 import { until } from '../../support/wait.js';
+import { heldLock } from '../../support/doubles/held-lock.js';
 
 const KEYS = Array.from({ length: 12 }, (_, i) => `key-${String(i).padStart(2, '0')}`);
 const REQUEST = { kind: 'test', params: { bucket: BUCKET }, description: 'all keys' };
@@ -108,7 +109,7 @@ it('continues at the checkpoint after a cancellation and after a restart', async
 /** The locks of a node that can die: it then loses them, and gets no others. */
 function mortal(locker: Locker): Locker & { readonly die: () => void } {
   const dead = new AbortController();
-  const held: LockHandle[] = [];
+  const held: Held[] = [];
   const check = (): void => {
     if (dead.signal.aborted) throw new StorageError('write-quorum', 'the node is down');
   };
@@ -117,7 +118,7 @@ function mortal(locker: Locker): Locker & { readonly die: () => void } {
       check();
       const lock = await locker.acquire(...request);
       held.push(lock);
-      return { signal: dead.signal, check, release: () => lock.release() };
+      return heldLock({ signal: dead.signal, check, release: () => lock.release() });
     },
     die() {
       dead.abort();

@@ -5,6 +5,7 @@ import type { ErasureSet } from '../../../src/engine/cluster/index.js';
 import { scheduleByTimers } from '../../../src/shared/base/index.js';
 import { TaskRun, Throttle, newRecord, type Speed } from '../../../src/engine/jobs/index.js';
 import { DEFAULT_SPEEDS } from '../../../src/engine/store/index.js';
+import { heldLock } from '../../support/doubles/held-lock.js';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -77,7 +78,7 @@ it("counts the work after an item's last call of pace, such as the verification 
   const timing = { clock, schedule: scheduleByTimers };
   const throttle = new Throttle({ ...timing, isBusy: () => true, speed: () => DEFAULT_SPEEDS.jobs });
   const { signal } = new AbortController();
-  const lease = { signal, check: () => undefined, release: () => undefined };
+  const lease = heldLock({ signal });
   const stored = { from: newRecord('run'), write: () => Promise.resolve() };
   const task = new TaskRun({ ...timing, ...stored, node: '', set: {} as ErasureSet, lease, signal, throttle });
   const endMs = Date.now() + TOTAL_MS;

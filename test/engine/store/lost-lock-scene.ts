@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import { StorageError } from '../../../src/shared/base/index.js';
 import { SYSTEM_VOLUME, uploadsFolder } from '../../../src/shared/format/index.js';
-import type { ErasureSet, LockHandle } from '../../../src/engine/cluster/index.js';
+import type { ErasureSet, Held } from '../../../src/engine/cluster/index.js';
 import { objectRef, type StoreContext } from '../../../src/engine/store/context.js';
 import { DriveProblems } from '../../../src/engine/store/heal/drive-problems.js';
 import { healObject } from '../../../src/engine/store/repair/heal-object.js';
@@ -23,6 +23,7 @@ import { transition } from '../../../src/engine/store/tier/transition.js';
 import type { TierContext } from '../../../src/engine/store/tier/types.js';
 import { FreshDeployment, poolOf } from '../../support/drives/deployment.js';
 import { body, BUCKET, content, contextOver, finalizeWithMd5, md5 } from '../../support/drives/test-set.js';
+import { heldLock } from '../../support/doubles/held-lock.js';
 
 export const KEY = 'key';
 export const REF = { ...objectRef(BUCKET, KEY), versionId: 'null' };
@@ -228,12 +229,12 @@ export class Scene implements AsyncDisposable {
   }
 
   /** Its signal is never aborted, as in a process that was paused for longer than its lease. */
-  #lock(name: string): LockHandle {
+  #lock(name: string): Held {
     const check = async (): Promise<void> => {
       await Promise.resolve();
       if (!this.isLost(name)) return;
       throw new StorageError('write-quorum', 'the lock was lost');
     };
-    return { signal, check, release: () => {} };
+    return heldLock({ check });
   }
 }

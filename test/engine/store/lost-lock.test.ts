@@ -8,11 +8,11 @@ import { describe, expect, it, vi } from 'vitest';
 import { orUndefined } from '../../../src/shared/base/index.js';
 import { NEW_VERSIONING_DOCUMENTS } from '../../../src/shared/bucket/index.js';
 import { healBucket } from '../../../src/engine/store/repair/heal-bucket.js';
-import { healUpload } from '../../../src/engine/store/multipart/heal-upload.js';
+import { healMissedUpload, healUpload } from '../../../src/engine/store/multipart/heal-upload.js';
 import { removeStale } from '../../../src/engine/store/heal/remove-stale.js';
 import { createStore, type Store } from '../../../src/engine/store/index.js';
 import { resumedUpload } from '../../../src/engine/store/multipart/resume.js';
-import { updatePoolList, updateRebalance } from '../../../src/engine/store/pools/pool-list.js';
+import { rememberPools, updatePoolList, updateRebalance } from '../../../src/engine/store/pools/pool-list.js';
 import { Reclaim } from '../../../src/engine/store/space/reclaim.js';
 import { RemoteReferences, removeFreeVersion } from '../../../src/engine/store/tier/remote-deletion.js';
 import { dropRestore, requestRestore } from '../../../src/engine/store/tier/restore.js';
@@ -25,6 +25,7 @@ import { recover } from '../../../src/engine/store/commit/recovery.js';
 import { BUCKET, content, leftovers, md5 } from '../../support/drives/test-set.js';
 import { sourcesMatching } from '../../support/source-search.js';
 import { INLINE, KEY, REF, Scene, SHARDED, signal } from './lost-lock-scene.js';
+import { SYSTEM_VOLUME } from '../../../src/shared/format/index.js';
 
 type Step = (scene: Scene) => Promise<unknown>;
 
@@ -76,6 +77,15 @@ const complete: Step = ({ store, uploadId }) =>
     finalize: () => ({ etag: 'e-1' }),
   });
 const abort: Step = ({ store, uploadId }) => store.abortUpload(BUCKET, KEY, uploadId);
+/** Only the last drive still has the upload. */
+const missAbort: Step = async (scene) => {
+  const { directory } = await scene.upload();
+  for (const drive of scene.drives.drives.slice(0, 3)) await drive.remove(SYSTEM_VOLUME, directory);
+};
+const missedUpload = (scene: Scene): Parameters<typeof healMissedUpload>[1] => {
+  const [path = ''] = /multipart.*(?=.xl\.meta)/.exec(scene.files(/multipart.*xl\.meta/)[0] ?? '') ?? [];
+  return { set: scene.sets[0]!, volume: SYSTEM_VOLUME, path, slots: new Set([3]) };
+};
 const oldUpload: Step = (scene) => scene.createOldUpload();
 const resume: Step = async (scene) =>
   resumedUpload(scene.context, await scene.upload(), () => Promise.resolve('unversioned'));
@@ -173,7 +183,7 @@ const WRITERS: Record<string, Record<string, Writer>> = {
       files: /xl\.meta/,
     },
   },
-  'store.ts': {
+  'buckets/buckets.ts': {
     'a bucket creation that replaces earlier settings': {
       given: [withoutDirectories(4)],
       write: create,
@@ -282,6 +292,11 @@ const WRITERS: Record<string, Record<string, Writer>> = {
     },
   },
   'multipart/heal-upload.ts': {
+    'the removal of an upload that a drive missed': {
+      given: [upload, missAbort],
+      write: (scene) => healMissedUpload(scene.context, missedUpload(scene), () => Promise.resolve()),
+      isLost: always,
+    },
     'a heal of a part': {
       given: [upload, losePart],
       async write(scene) {
@@ -358,6 +373,11 @@ const WRITERS: Record<string, Record<string, Writer>> = {
     },
   },
   'pools/pool-list.ts': {
+    'the record of the pools at startup': {
+      hasTwoPools: true,
+      write: ({ context }) => rememberPools(context),
+      isLost: onceStaged('.lock'),
+    },
     'a pool list update': {
       write: ({ context }) => updatePoolList(context, 'every', (pools) => pools),
       isLost: onceStaged('.lock'),

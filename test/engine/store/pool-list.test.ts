@@ -1,12 +1,13 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { documentsOf } from '../../../src/engine/store/documents.js';
 import { encodePoolBin } from '../../../src/shared/format/index.js';
 import { MsgpackWriter } from '../../../src/shared/format/msgpack/writer.js';
-import { systemObjects } from '../../../src/engine/store/system-objects.js';
 import { FreshDeployment, poolOf, storeOver } from '../../support/drives/deployment.js';
 import { body, contextOver, finalizeWithMd5 } from '../../support/drives/test-set.js';
 import { TwoPools } from './pools/two-pools.js';
+import { SETUP } from '../../support/doubles/held-lock.js';
 
 /** What MinIO keeps of a pool that it is emptying, with one more member that is true. */
 function decommission(member: string | undefined): Uint8Array {
@@ -44,7 +45,7 @@ it.each([
     },
     { index: 1, commandLine: '/pool1', lastUpdateNs: 1n },
   ]);
-  for (const pool of pools) await systemObjects(contextOver({ id, pools: [pool] })).write('pool.bin', list);
+  for (const pool of pools) await documentsOf(contextOver({ id, pools: [pool] })).write('pool.bin', list, SETUP);
 
   const store = storeOver({ deployment: { id, pools } });
   await store.rememberPools();
@@ -75,7 +76,7 @@ it('an upload in a pool that MinIO has decommissioned is not found, because its 
     { index: 0, commandLine: '/pool0', lastUpdateNs: 1n, decommission: { ...state, encoded: decommission('cmp') } },
     { index: 1, commandLine: '/pool1', lastUpdateNs: 1n },
   ]);
-  for (const pool of pools) await systemObjects(contextOver({ id, pools: [pool] })).write('pool.bin', list);
+  for (const pool of pools) await documentsOf(contextOver({ id, pools: [pool] })).write('pool.bin', list, SETUP);
 
   const store = storeOver({ deployment: { id, pools } });
   await store.makeBucket('bucket', {}).catch(() => undefined);

@@ -4,12 +4,13 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
 import type { JobKind } from '../../../src/engine/jobs/index.js';
+import { documentsOf } from '../../../src/engine/store/documents.js';
 import { createStore, type Store } from '../../../src/engine/store/index.js';
-import { systemObjects } from '../../../src/engine/store/system-objects.js';
 import { TierJournal } from '../../../src/engine/store/tier/journal.js';
 import { fastPause } from '../../support/drives/healing-setup.js';
 import { TestSet, content } from '../../support/drives/test-set.js';
 import { until, WAIT_MS } from '../../support/wait.js';
+import { SETUP } from '../../support/doubles/held-lock.js';
 
 type Damage = (document: string) => string;
 
@@ -23,7 +24,7 @@ const WAIT = { timeout: WAIT_MS, interval: 20 };
 
 async function setUp() {
   const testSet = await TestSet.begin(2);
-  const objects = systemObjects(testSet.context);
+  const objects = documentsOf(testSet.context);
   const stores: Store[] = [];
   const logged: string[] = [];
   const job = { runs: 0, isBlocked: false };
@@ -54,16 +55,16 @@ async function setUp() {
     stores.push(store);
     return store;
   };
-  const read = async (path: string): Promise<string> => Buffer.from(await objects.read(path)).toString();
+  const read = async (path: string): Promise<string> => Buffer.from((await objects.read(path))!).toString();
   /** Damages a document. The result checks that it is still as damaged, and repairs it. */
   const damage = async (path: string, change: Damage): Promise<() => Promise<void>> => {
     const original = await read(path);
     expect(JSON.parse(original)).toMatchObject({ version: 1 });
-    await objects.write(path, Buffer.from(change(original)));
+    await objects.write(path, Buffer.from(change(original)), SETUP);
     await testSet.idle();
     return async () => {
       expect(await read(path)).toBe(change(original));
-      await objects.write(path, Buffer.from(original));
+      await objects.write(path, Buffer.from(original), SETUP);
     };
   };
   /** A job that has saved a checkpoint, on a node that was then stopped. */

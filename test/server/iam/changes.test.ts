@@ -29,6 +29,8 @@ import {
   type IamDocuments,
 } from '../../../src/server/iam/index.js';
 import { NO_SOURCES } from '../../support/doubles/no-sources.js';
+import type { Held } from '../../../src/engine/cluster/index.js';
+import { heldLock } from '../../support/doubles/held-lock.js';
 
 const NOW = Date.parse('2026-06-01T00:00:00Z');
 const ROOT = { accessKey: 'root', secretKey: 'root-secret' };
@@ -72,8 +74,8 @@ function openServers(count: number): { readonly drives: Map<string, Uint8Array>;
       root: ROOT.accessKey,
       clock,
       refresh: async () => void (await identities.refresh()),
-      exclusively: <T>(work: () => Promise<T>) => {
-        const done = busy.then(() => work());
+      exclusively: <T>(work: (lock: Held) => Promise<T>) => {
+        const done = busy.then(() => work(heldLock()));
         busy = done.catch(() => undefined);
         return done;
       },

@@ -16,6 +16,7 @@ import {
   type IamDocuments,
 } from '../../../src/server/iam/index.js';
 import { NO_SOURCES } from '../../support/doubles/no-sources.js';
+import { heldLock } from '../../support/doubles/held-lock.js';
 
 // One nanosecond apart, as Silo orders the changes of one document.
 const BEFORE = '2026-09-20T10:00:00.000000001Z';
@@ -115,7 +116,7 @@ function open(drives: Map<string, Uint8Array>, { writesMax = Infinity, log = sil
     root: ROOT.accessKey,
     clock,
     refresh: () => Promise.resolve(),
-    exclusively: (work) => work(),
+    exclusively: (work) => work(heldLock()),
     announce: () => Promise.resolve(),
   });
   return { identities, changes, authority: new Authority(ROOT, identities, clock, () => NO_SOURCES) };

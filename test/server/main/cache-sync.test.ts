@@ -5,6 +5,7 @@ import { silentLog, StorageError, SystemClock, systemRandom } from '../../../src
 import { LocalLocker } from '../../../src/engine/cluster/index.js';
 import { CacheSync } from '../../../src/server/main/node/cache-sync.js';
 import { scaled } from '../../support/soak.js';
+import { memoryDocuments } from '../../support/doubles/memory-documents.js';
 
 const LOG = 'mts/config-changes.json';
 const offline = (): StorageError => new StorageError('read-quorum', 'too few drives');
@@ -24,11 +25,12 @@ async function startProcess(drives: Drives) {
     state.isCutOff ? Promise.reject(offline()) : Promise.resolve(access());
   const sync = await CacheSync.open({
     role: 'peer',
-    documents: {
-      readStored: (path) => reach(() => drives.files.get(path)),
-      writePlain: (path, bytes) => reach(() => void drives.files.set(path, bytes)),
-    },
-    locker: drives.locker,
+    documents: memoryDocuments(drives.files, {
+      locker: drives.locker,
+      onAccess() {
+        if (state.isCutOff) throw offline();
+      },
+    }),
     clock: new SystemClock(),
     random: systemRandom,
     log: silentLog,

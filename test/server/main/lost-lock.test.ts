@@ -1,4 +1,5 @@
 /** Contract: a change of the server's configuration commits only while it holds the lock under which it read the old one. */
+import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
@@ -9,6 +10,8 @@ import { LocalLocker } from '../../../src/engine/cluster/index.js';
 import { runMts } from '../../support/clients/mts.js';
 import { request } from '../../support/clients/requester.js';
 import { AccessServer, ROOT } from '../../support/servers/access-fixture.js';
+import { until } from '../../support/wait.js';
+import { heldLock } from '../../support/doubles/held-lock.js';
 
 interface Writer {
   /** Commands; `t` is the tested server, and `r` another one. */
@@ -31,7 +34,7 @@ function loseLock({ lock, document }: Pick<Writer, 'lock' | 'document'>): void {
     const check = (): void => {
       if (isLost && names.includes(`.minio.sys/${lock}`)) throw new StorageError('write-quorum', 'the lock was lost');
     };
-    return { signal: held.signal, check, release: () => held.release() };
+    return heldLock({ check, release: () => held.release() });
   });
 }
 
@@ -47,7 +50,40 @@ const USER = {
 const SITE_USER = { ...USER, given: ['admin replicate add t r', ...USER.given] };
 const disableUser = admin('PUT', 'set-user-status?accessKey=alice&status=disabled');
 
+/** The lock that site replication holds while it records a change of this subject and makes it. */
+const subjectLock = (file: string, subject: string): string =>
+  `config/site-replication/mts/locks/${file}-${createHash('sha256').update(subject).digest('hex').slice(0, 32)}`;
+const REPLICATED = ['mb --with-versioning t/docs r/docs', 'replicate add t/docs --remote-bucket r/docs'];
+
 const WRITERS: Record<string, Writer> = {
+  'a change of a user that is recorded for other sites': {
+    ...SITE_USER,
+    write: disableUser,
+    lock: subjectLock('identities/2', 'user/alice'),
+  },
+  'a change of a bucket that is recorded for other sites': {
+    given: ['admin replicate add t r', 'mb t/docs'],
+    write: admin('PUT', 'set-bucket-quota?bucket=docs', '{"size":1000000,"quotatype":"hard"}'),
+    lock: subjectLock('buckets/2', 'quota-config/docs'),
+    document: 'buckets/docs/.metadata.bin',
+  },
+  'a removal of sites': {
+    given: ['admin replicate add t r'],
+    write: admin('PUT', 'site-replication/peer/remove', '{"all":true}'),
+    lock: 'config/site-replication/mts/locks/membership',
+    document: 'config/site-replication/state.json',
+  },
+  'the start of a resync': {
+    given: REPLICATED,
+    async write(server) {
+      let status = 400;
+      // The job of the first attempt refuses a second one until it ends.
+      await until(async () => (status = await server.status(ROOT, 'PUT', '/docs?replication-reset=')) !== 400);
+      return status;
+    },
+    lock: 'replication-resync/docs',
+    document: 'buckets/docs/.replication/resync.bin',
+  },
   'a change of a user': { ...USER, write: disableUser },
   'a change of a user of replicated sites': { ...SITE_USER, write: disableUser },
   'a removal of a user': { ...USER, write: admin('DELETE', 'remove-user?accessKey=alice') },
@@ -58,7 +94,7 @@ const WRITERS: Record<string, Writer> = {
     document: 'config/config.json',
   },
   'a change of replication rules': {
-    given: ['mb --with-versioning t/docs r/docs', 'replicate add t/docs --remote-bucket r/docs'],
+    given: REPLICATED,
     write: (server) => server.status(ROOT, 'DELETE', '/docs?replication='),
     lock: 'replication-configuration/docs',
     document: 'buckets/docs/.metadata.bin',

@@ -1,14 +1,16 @@
 import { expect, it, vi } from 'vitest';
 
-import { LocalLocker } from '../../../src/engine/cluster/index.js';
 import { SETTINGS_PATH, SettingsDocument } from '../../../src/server/main/node/settings-document.js';
+import { memoryDocuments } from '../../support/doubles/memory-documents.js';
 
 it('applies stored settings even if their history entry cannot be written', async () => {
-  const write = (path: string): Promise<void> =>
-    path === SETTINGS_PATH ? Promise.resolve() : Promise.reject(new Error('no quorum'));
-  const documents = { async *list() {}, read: () => Promise.resolve(undefined), write, remove: write };
+  const documents = memoryDocuments(new Map(), {
+    onAccess(path) {
+      if (path !== SETTINGS_PATH) throw new Error('no quorum');
+    },
+  });
   const announce = vi.fn(() => Promise.resolve());
-  const settings = new SettingsDocument(documents, new LocalLocker(), announce);
+  const settings = new SettingsDocument(documents, announce);
   await expect(settings.change((stored) => stored, 'compression enable=off')).rejects.toThrow('no quorum');
   expect(announce).toHaveBeenCalledOnce();
 });

@@ -6,6 +6,7 @@ import { LocalLocker } from '../../../src/engine/cluster/index.js';
 import { S3Calls } from '../../../src/server/sftp/files/s3-calls.js';
 import { ROOT, type AccessServer } from '../../support/servers/access-fixture.js';
 import { Session, startSftp } from '../../support/servers/sftp-fixture.js';
+import { heldLock } from '../../support/doubles/held-lock.js';
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -23,7 +24,7 @@ function loseLock(): void {
       if (names.some((name) => name.includes('sftp-rename')))
         throw new StorageError('write-quorum', 'the lock was lost');
     };
-    return Promise.resolve({ signal: new AbortController().signal, check, release: () => {} });
+    return Promise.resolve(heldLock({ check }));
   });
 }
 

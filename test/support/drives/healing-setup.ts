@@ -1,5 +1,4 @@
 /** Healing over a test set's drives, with timers that run faster. */
-import { StorageError } from '../../../src/shared/base/index.js';
 import { Activity } from '../../../src/engine/store/activity.js';
 import { DamageNotices } from '../../../src/engine/store/heal/damage-notices.js';
 import { StoreHealing } from '../../../src/engine/store/heal/healing.js';
@@ -7,6 +6,7 @@ import type { Schedule } from '../../../src/shared/base/index.js';
 import { isBucketName } from '../../../src/shared/bucket/bucket-name.js';
 import type { HealItem } from '../../../src/engine/store/repair/types.js';
 import type { TestSet } from './test-set.js';
+import { memoryDocuments } from '../doubles/memory-documents.js';
 
 const FASTER = 50;
 
@@ -22,12 +22,9 @@ export function healingOf(testSet: TestSet): StoreHealing {
     const volumes = await testSet.drives.find((_, slot) => testSet.faulty[slot]!.state === 'online')!.listVolumes();
     return volumes.filter(({ name }) => isBucketName(name));
   };
-  const objects = {
-    read: () => Promise.reject(new StorageError('object-not-found', 'nothing is kept')),
-    readDated: () => Promise.resolve(undefined),
-    write: () => Promise.resolve(),
-    remove: () => Promise.resolve(),
-  };
+  // No document is kept.
+  const files = new Map<string, Uint8Array>();
+  const objects = memoryDocuments(files, { onAccess: () => files.clear() });
   const notices = new DamageNotices();
   testSet.context = { ...testSet.context, notices };
   return new StoreHealing({

@@ -4,8 +4,7 @@
  * compares the files on the disks with those of a disk that was not disturbed.
  */
 import { parseXlMeta } from '../../../src/shared/format/index.js';
-import { SystemDocuments } from '../../../src/server/main/node/system-documents.js';
-import type { Store } from '../../../src/engine/store/index.js';
+import { Documents, type Store } from '../../../src/engine/store/index.js';
 import { body, Clients } from './clients.js';
 import { Cluster, type ClusterShape } from './cluster.js';
 import type { Disk } from './disk.js';
@@ -13,6 +12,7 @@ import { installGlobals } from './globals.js';
 import { History } from './history.js';
 import { required } from './scenarios.js';
 import { World } from './world.js';
+import { SETUP } from '../doubles/held-lock.js';
 
 const LAYOUTS: readonly (ClusterShape & { readonly writeQuorum: number })[] = [
   { nodes: 3, drivesPerNode: 2, writeQuorum: 4 },
@@ -117,7 +117,7 @@ class Drill {
     for (const key of ['a', 'a', 'b']) await this.#put(store, 'versioned', key);
     await store.delete('versioned', 'b', {});
     for (const path of ['config/drill', 'mts/drill/state', 'drill.bin'])
-      await new SystemDocuments(store, {}).write(path, Buffer.from(path));
+      await new Documents(store, {}).write(path, Buffer.from(path), SETUP);
     const { uploadId } = await store.createUpload('plain', 'open', { metaUser: new Map() });
     for (const number of [1, 2, 5])
       await store.putPart('plain', 'open', uploadId, number, body(new Uint8Array(3000)), {
@@ -144,7 +144,7 @@ class Drill {
           metaUser: new Map(metaUser).set('tag', text),
           metaSys,
         })),
-      (store, text) => new SystemDocuments(store, {}).write('config/drill', Buffer.from(text)),
+      (store, text) => new Documents(store, {}).write('config/drill', Buffer.from(text), SETUP),
       (store, text) => store.makeBucket(`made-${text}`, {}),
     ];
     for (let left = chance.integer(1, 4); left > 0; left--)

@@ -1,14 +1,13 @@
 /** The users and policies of a simulated node, cached and synchronized by the server's own code. */
 import type { Clock, Log, Random } from '../../../src/shared/base/index.js';
-import type { Locker } from '../../../src/engine/cluster/index.js';
+import type { Locker, Held } from '../../../src/engine/cluster/index.js';
 import { Identities, type Changes, type IamDocuments } from '../../../src/server/iam/index.js';
 import type { PeerService } from '../../../src/shared/net/index.js';
 import { CacheSync } from '../../../src/server/main/node/cache-sync.js';
-import { IDENTITIES } from '../../../src/server/main/node/identities.js';
+import { IDENTITIES, IDENTITIES_LOCK } from '../../../src/server/main/node/identities.js';
 import type { Peers } from '../../../src/server/main/node/peers.js';
 import { shareIdentities } from '../../../src/server/main/node/shared-identities.js';
-import { SystemDocuments } from '../../../src/server/main/node/system-documents.js';
-import type { Store } from '../../../src/engine/store/index.js';
+import { Documents, type Store } from '../../../src/engine/store/index.js';
 
 interface Tools {
   readonly store: Store;
@@ -29,15 +28,15 @@ export interface NodeIdentities {
 }
 
 export async function openIdentities({ store, service, isAlone, announce, ...tools }: Tools): Promise<NodeIdentities> {
-  const all = new SystemDocuments(store, {});
+  const all = new Documents(store, {});
   const documents: IamDocuments = {
     async *list(prefix) {
       for await (const { path, tag } of all.list(IDENTITIES + prefix))
         yield { path: path.slice(IDENTITIES.length), tag };
     },
     read: (path) => all.read(IDENTITIES + path),
-    write: (path, bytes) => all.write(IDENTITIES + path, bytes),
-    remove: (path) => all.remove(IDENTITIES + path),
+    write: (path, bytes, lock) => all.write(IDENTITIES + path, bytes, lock),
+    remove: (path, lock) => all.remove(IDENTITIES + path, lock),
   };
   const caches = await CacheSync.open({ ...tools, documents: all, role: isAlone ? 'alone' : 'peer' });
   const identities = new Identities(documents, tools.log);
@@ -47,7 +46,11 @@ export async function openIdentities({ store, service, isAlone, announce, ...too
     followIdentities: (learn) =>
       service.handle('identities.changed', ({ payload }) => learn(payload as readonly string[])),
   };
-  const open = { identities, documents };
+  const open = {
+    identities,
+    documents,
+    exclusively: <T>(work: (lock: Held) => Promise<T>) => all.locked(IDENTITIES_LOCK, work, 10_000),
+  };
   const { changes } = shareIdentities({ ...tools, open, caches, root: 'root', peers: cluster, workers: undefined });
   caches.start();
   return {

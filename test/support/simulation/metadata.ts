@@ -3,10 +3,10 @@
  * document, as IAM and settings are stored. Each is a register of the history, so an acknowledged change that is undone
  * is a contradiction.
  */
-import { SystemDocuments } from '../../../src/server/main/node/system-documents.js';
-import type { Store } from '../../../src/engine/store/index.js';
+import { Documents, type Store } from '../../../src/engine/store/index.js';
 import type { BucketUnderTest, Clients } from './clients.js';
 import type { NodeProcess } from './node.js';
+import { SETUP } from '../doubles/held-lock.js';
 
 export const LOCKED_BUCKET: BucketUnderTest = { name: 'locked', keepsOlder: true };
 export const LOCKED_KEYS = ['held', 'kept'] as const;
@@ -118,10 +118,12 @@ function document(coin: () => boolean): Register {
     name: DOCUMENT,
     next: (number) => (coin() && coin() ? undefined : String(number)),
     write(store, value) {
-      const documents = new SystemDocuments(store, {});
-      return value === undefined ? documents.remove(DOCUMENT) : documents.write(DOCUMENT, Buffer.from(value));
+      const documents = new Documents(store, {});
+      return value === undefined
+        ? documents.remove(DOCUMENT, SETUP)
+        : documents.write(DOCUMENT, Buffer.from(value), SETUP);
     },
-    read: async (store) => textOf(await new SystemDocuments(store, {}).read(DOCUMENT)),
+    read: async (store) => textOf(await new Documents(store, {}).read(DOCUMENT)),
   };
 }
 

@@ -1,6 +1,7 @@
 /** A locker that can list the locks that this node holds. */
 import type { Clock } from '../../../shared/base/index.js';
-import type { LockHandle, LockMode, LockRequest, Locker } from './locker.js';
+import { Held } from './held.js';
+import type { LockMode, LockRequest, Locker } from './locker.js';
 
 export interface HeldLock {
   readonly name: string;
@@ -17,20 +18,18 @@ export class ListedLocker implements Locker {
     private readonly clock: Clock,
   ) {}
 
-  async acquire(names: readonly string[], mode: LockMode, request: LockRequest): Promise<LockHandle> {
+  async acquire(names: readonly string[], mode: LockMode, request: LockRequest): Promise<Held> {
     const lock = await this.locker.acquire(names, mode, request);
     const entry = { names, mode, sinceMs: this.clock.monotonicMs() };
     this.#held.add(entry);
-    return {
-      get signal() {
-        return lock.signal;
-      },
+    return new Held({
+      signal: lock.signal,
       check: () => lock.check(),
       release: () => {
         this.#held.delete(entry);
         lock.release();
       },
-    };
+    });
   }
 
   oldest(count: number): HeldLock[] {

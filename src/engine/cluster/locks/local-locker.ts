@@ -3,7 +3,8 @@
  * of readers cannot starve a writer.
  */
 import { getOrInsert, StorageError } from '../../../shared/base/index.js';
-import type { LockHandle, LockMode, LockRequest, Locker } from './locker.js';
+import { Held, PERMANENT } from './held.js';
+import type { LockMode, LockRequest, Locker } from './locker.js';
 
 /** A lock request, which already holds the names before `next`. */
 interface Claim {
@@ -20,8 +21,6 @@ interface NameState {
   readonly queue: Claim[];
 }
 
-const NEVER = new AbortController().signal;
-
 export class LocalLocker implements Locker {
   readonly #states = new Map<string, NameState>();
 
@@ -30,23 +29,14 @@ export class LocalLocker implements Locker {
     return this.#states.size;
   }
 
-  async acquire(names: readonly string[], mode: LockMode, request: LockRequest): Promise<LockHandle> {
+  async acquire(names: readonly string[], mode: LockMode, request: LockRequest): Promise<Held> {
     if (request.signal?.aborted === true) throw aborted(names);
     // A global lock order prevents deadlocks.
     const ordered = names.length === 1 ? names : [...new Set(names)].sort();
     const claim: Claim = { names: ordered, mode, next: 0, granted: () => {} };
     this.#advance(claim);
     if (claim.next < ordered.length) await this.#wait(claim, request);
-    let isHeld = true;
-    return {
-      signal: NEVER,
-      check: () => {},
-      release: () => {
-        if (!isHeld) return;
-        isHeld = false;
-        this.#releaseFirst(claim, ordered.length);
-      },
-    };
+    return new Held({ ...PERMANENT, release: () => this.#releaseFirst(claim, ordered.length) });
   }
 
   /** Acquires names until one is unavailable, then joins that name's queue. */

@@ -8,7 +8,8 @@
 import { pause, StorageError, type Clock, type Random } from '../../../shared/base/index.js';
 import { LocalLocker } from './local-locker.js';
 import { LOCK_LEASE_MS, type LockClaim, type LockOwner, type LockVote, type LockVoter } from './lock-table.js';
-import type { LockHandle, LockMode, LockRequest, Locker } from './locker.js';
+import { Held } from './held.js';
+import type { LockMode, LockRequest, Locker } from './locker.js';
 import { halfOf, majorityOf } from '../quorum.js';
 
 export interface LockGroupOptions {
@@ -61,7 +62,7 @@ export class LockGroup implements Locker {
   }
 
   /** Throws timed-out if others hold a name until the timeout, aborted, and write-quorum if too few nodes respond. */
-  async acquire(names: readonly string[], mode: LockMode, request: LockRequest): Promise<LockHandle> {
+  async acquire(names: readonly string[], mode: LockMode, request: LockRequest): Promise<Held> {
     const deadlineMs = this.#options.clock.monotonicMs() + request.timeoutMs;
     const local = await this.#local.acquire(names, mode, request);
     const holds: Hold[] = [];
@@ -79,13 +80,13 @@ export class LockGroup implements Locker {
     const held = [...holds];
     const abort = new AbortController();
     for (const hold of held) hold.onLost = () => abort.abort(lost(hold));
-    return {
+    return new Held({
       signal: abort.signal,
       check: () => {
         for (const hold of held) if (!this.#isValid(hold)) throw lost(hold);
       },
       release,
-    };
+    });
   }
 
   /** Reports the held locks to a node immediately, because a node that has just started waits for them. */

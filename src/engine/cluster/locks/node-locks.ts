@@ -5,7 +5,8 @@
 import { StorageError, isStorageError, pause } from '../../../shared/base/index.js';
 import type { Caller, Peer, PeerService } from '../../../shared/net/index.js';
 import { LocalLocker } from './local-locker.js';
-import type { LockHandle, LockMode, LockRequest, Locker } from './locker.js';
+import { Held } from './held.js';
+import type { LockMode, LockRequest, Locker } from './locker.js';
 
 /** Deadline for calls that the node's process serves from memory. */
 const RESPONSE_TIMEOUT_MS = 2000;
@@ -34,7 +35,7 @@ export class NodeLocker implements Locker {
     });
   }
 
-  async acquire(names: readonly string[], mode: LockMode, { signal, timeoutMs }: LockRequest): Promise<LockHandle> {
+  async acquire(names: readonly string[], mode: LockMode, { signal, timeoutMs }: LockRequest): Promise<Held> {
     const number = ++this.#lastNumber;
     const connected = this.#connected.signal;
     // Retried until acknowledged: nothing else releases a lock while the connection is open.
@@ -62,8 +63,7 @@ export class NodeLocker implements Locker {
         throw new StorageError('aborted', `the request was canceled while waiting to lock ${names[0] ?? 'nothing'}`);
       throw isStorageError(error, 'timed-out') || isStorageError(error, 'write-quorum') ? error : lost(error);
     }
-    let isHeld = true;
-    return {
+    return new Held({
       signal: connected,
       check: async () => {
         if (connected.aborted) throw lost();
@@ -75,21 +75,18 @@ export class NodeLocker implements Locker {
             throw isStorageError(error, 'write-quorum') ? error : lost(error);
           });
       },
-      release: () => {
-        if (isHeld) void release();
-        isHeld = false;
-      },
-    };
+      release: () => void release(),
+    });
   }
 }
 
 /** The node's side. `onChange` is called for each write lock, because its worker is about to change something. */
 export function serveNodeLocks(service: PeerService, locker: Locker, onChange: () => void): void {
-  const held = new WeakMap<Caller, Map<number, LockHandle>>();
-  const locksOf = (caller: Caller): Map<number, LockHandle> => {
+  const held = new WeakMap<Caller, Map<number, Held>>();
+  const locksOf = (caller: Caller): Map<number, Held> => {
     const known = held.get(caller);
     if (known !== undefined) return known;
-    const locks = new Map<number, LockHandle>();
+    const locks = new Map<number, Held>();
     held.set(caller, locks);
     caller.closed.addEventListener('abort', () => {
       for (const lock of locks.values()) lock.release();

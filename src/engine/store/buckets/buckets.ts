@@ -5,10 +5,10 @@
  */
 import { checkNewBucketName, isBucketName, type BucketSettings } from '../../../shared/bucket/index.js';
 import { getOrInsert, isStorageError, orUndefined, StorageError } from '../../../shared/base/index.js';
-import { allSets, halfOf, majorityOf, type ErasureSet, type LockHandle } from '../../cluster/index.js';
+import { unshared, allSets, halfOf, majorityOf, type ErasureSet, type Held } from '../../cluster/index.js';
 import type { Drive, VolumeInfo } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
-import { inUse, movingPools, poolsToList, underLock, type StoreContext } from '../context.js';
+import { withLock, bucketLock, inUse, movingPools, poolsToList, underLock, type StoreContext } from '../context.js';
 import { listObjectVersions } from '../list/list.js';
 import type { BucketSettingsFile } from '../settings/bucket-settings.js';
 import { journalRemoteObjects } from '../tier/remote-deletion.js';
@@ -24,8 +24,6 @@ import type { BucketInfo, ObjectStore } from '../types.js';
 export interface BucketsOptions {
   readonly context: StoreContext;
   readonly settings: BucketSettingsFile;
-  /** Runs work while no other request, of this or another server, changes the bucket. */
-  readonly exclusively: <T>(bucket: string, work: (lock: LockHandle) => Promise<T>) => Promise<T>;
 }
 
 const RESPONSES = ['volume-not-found', 'volume-exists', 'volume-not-empty', 'file-not-found'] as const;
@@ -51,10 +49,10 @@ export class Buckets {
   /** Throws bucket-exists, bucket-name-invalid, write-quorum, storage-full. */
   async create(bucket: string, options: CreateOptions): Promise<void> {
     checkNewBucketName(bucket);
-    return this.options.exclusively(bucket, (lock) => this.#create(bucket, options, lock));
+    return withLock(this.options.context, bucketLock(bucket), (lock) => this.#create(bucket, options, lock));
   }
 
-  async #create(bucket: string, options: CreateOptions, lock: LockHandle): Promise<void> {
+  async #create(bucket: string, options: CreateOptions, lock: Held): Promise<void> {
     const { settings } = this.options;
     const context = underLock(this.options.context, lock);
     const sets = await this.#sets();
@@ -63,11 +61,10 @@ export class Buckets {
       for (const set of sets) await createDirectories(set, bucket, lock);
       throw new StorageError('bucket-exists', `The bucket ${bucket} already exists`, { bucket });
     }
-    await lock.check();
     // A deletion may have been interrupted, or made by MinIO, which keeps the uploads.
-    await this.#removeSettings(sets, bucket);
+    await this.#removeSettings(sets, bucket, lock);
     const newestUploadMs = await removeUploads(context, bucket);
-    if (newestUploadMs !== undefined) await recordEarlierUploads(context, bucket, newestUploadMs);
+    if (newestUploadMs !== undefined) await recordEarlierUploads(context, bucket, newestUploadMs, lock);
     await settings.create(bucket, { createdMs: context.clock.now(), ...options }, lock);
     const created: Drive[] = [];
     try {
@@ -75,16 +72,12 @@ export class Buckets {
       // Another creation may have replaced the settings, so success would not mean that these apply.
       await lock.check();
     } catch (error) {
-      const undo = async (drive: Drive): Promise<void> => {
-        await lock.check();
-        await drive.deleteVolume(bucket, { force: false });
-      };
-      await Promise.allSettled(created.map(undo));
+      await Promise.allSettled(created.map((drive) => lock.on(drive).deleteVolume(bucket, { force: false })));
       // The settings stay: a slow drive may still create its directory, and the next creation replaces them.
       await settings.remove(bucket);
       throw error;
     }
-    await this.#inEmptiedPools(sets, (drive) => drive.makeVolume(bucket));
+    await this.#inEmptiedPools(sets, (drive) => lock.on(drive).makeVolume(bucket));
   }
 
   /** Stricter than `check`, because a creation replaces the settings. Throws write-quorum, read-quorum. */
@@ -104,15 +97,24 @@ export class Buckets {
     return isUncertain && this.options.settings.exists(bucket);
   }
 
-  async #removeSettings(sets: readonly ErasureSet[], bucket: string): Promise<void> {
-    const remove = (drive: Drive): Promise<void> => drive.remove(SYSTEM_VOLUME, `buckets/${bucket}`);
+  async #removeSettings(sets: readonly ErasureSet[], bucket: string, lock: Held): Promise<void> {
+    const remove = (drive: Drive): Promise<void> => lock.on(drive).remove(SYSTEM_VOLUME, `buckets/${bucket}`);
     await Promise.all(sets.map((set) => onMostDrives(set, remove)));
   }
 
   /** Creates a bucket unless it exists, and restores its settings from elsewhere. */
   async import(bucket: string, settings: BucketSettings): Promise<void> {
     await orUndefined(this.create(bucket, {}), 'bucket-exists');
-    await this.options.settings.restore(bucket, settings);
+    await withLock(this.options.context, bucketLock(bucket), (lock) =>
+      this.options.settings.restore(bucket, settings, lock),
+    );
+  }
+
+  /** Throws bucket-not-found, bucket-locked. */
+  async update(bucket: string, documents: BucketSettings['documents'], updatedMs: number | undefined): Promise<void> {
+    const { context, settings } = this.options;
+    await this.check(bucket);
+    await withLock(context, bucketLock(bucket), (lock) => settings.update(bucket, documents, lock, updatedMs));
   }
 
   /**
@@ -185,10 +187,10 @@ export class Buckets {
 
   /** Throws bucket-not-found, bucket-not-empty, bucket-locked, write-quorum. */
   remove(bucket: string, options: { readonly force: boolean }): Promise<void> {
-    return this.options.exclusively(bucket, (lock) => this.#remove(bucket, options, lock));
+    return withLock(this.options.context, bucketLock(bucket), (lock) => this.#remove(bucket, options, lock));
   }
 
-  async #remove(bucket: string, options: { readonly force: boolean }, lock: LockHandle): Promise<void> {
+  async #remove(bucket: string, options: { readonly force: boolean }, lock: Held): Promise<void> {
     const context = underLock(this.options.context, lock);
     await this.check(bucket);
     if (options.force) await this.#rejectIfLocked(bucket);
@@ -198,8 +200,11 @@ export class Buckets {
     const isJournaled = await journalRemoteObjects(context, bucket);
     if (!options.force) await dropFreeVersions(context, bucket, isJournaled);
     const sets = await this.#sets();
+    const restoring = unshared('an empty directory of a bucket that still exists replaces nothing');
     const restoreFirst = (count: number): Promise<unknown> =>
-      Promise.all(sets.slice(0, count).map((set) => onMostDrives(set, (drive) => drive.makeVolume(bucket))));
+      Promise.all(
+        sets.slice(0, count).map((set) => onMostDrives(set, (drive) => restoring.on(drive).makeVolume(bucket))),
+      );
     for (const [index, set] of sets.entries()) {
       // Wait for the cleanup that object deletions do after their response.
       await context.driveQueues.settled(set.drives, bucket);
@@ -211,7 +216,7 @@ export class Buckets {
         await restoreFirst(index);
         throw error;
       }
-      const outcomes = await onMostDrives(set, (drive) => drive.deleteVolume(bucket, options));
+      const outcomes = await onMostDrives(set, (drive) => lock.on(drive).deleteVolume(bucket, options));
       const gone = outcomes.filter(
         ({ error }) => error === undefined || isStorageError(error, 'volume-not-found'),
       ).length;
@@ -246,8 +251,10 @@ export class Buckets {
         context.log.warn(`the ${what} of a deleted bucket could not be removed`, { bucket, reason: error.message });
       }
     };
-    await cleanUp('last directories', () => this.#inEmptiedPools(sets, (drive) => drive.deleteVolume(bucket, options)));
-    await cleanUp('settings', () => this.#removeSettings(allSets(context.deployment), bucket));
+    await cleanUp('last directories', () =>
+      this.#inEmptiedPools(sets, (drive) => lock.on(drive).deleteVolume(bucket, options)),
+    );
+    await cleanUp('settings', () => this.#removeSettings(allSets(context.deployment), bucket, lock));
     await this.options.settings.remove(bucket);
     await cleanUp('multipart uploads', () => removeUploads(context, bucket));
   }
@@ -266,14 +273,9 @@ export class Buckets {
  * Throws write-quorum, storage-full.
  * @param created receives the drives that did not have the directory
  */
-async function createDirectories(
-  set: ErasureSet,
-  bucket: string,
-  lock: LockHandle,
-  created: Drive[] = [],
-): Promise<void> {
+async function createDirectories(set: ErasureSet, bucket: string, lock: Held, created: Drive[] = []): Promise<void> {
   await lock.check();
-  const outcomes = await onMostDrives(set, (drive) => drive.makeVolume(bucket));
+  const outcomes = await onMostDrives(set, (drive) => lock.on(drive).makeVolume(bucket));
   for (const { drive, error } of outcomes) if (drive !== undefined && error === undefined) created.push(drive);
   const present = outcomes.filter(({ error }) => error === undefined || isStorageError(error, 'volume-exists')).length;
   if (present >= majorityOf(set.size)) return journalMissed(set, outcomes, bucket, 'volume-exists');

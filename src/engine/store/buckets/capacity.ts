@@ -4,15 +4,15 @@ import { quotaBytes, type BucketSettings } from '../../../shared/bucket/index.js
 import { isResizing, type Deployment, type ErasureSet } from '../../cluster/index.js';
 import type { DriveInfo } from '../../drive/index.js';
 import { readLastCount } from '../scan/last-count.js';
-import type { SystemObjects } from '../system-objects.js';
 import type { BucketCapacity } from '../types.js';
+import type { Documents } from '../documents.js';
 
 /** A drive that takes longer is not counted. */
 const DRIVE_INFO_MS = 2000;
 
 /** Throws read-quorum. */
 export async function bucketCapacity(
-  { deployment, objects }: { readonly deployment: Deployment; readonly objects: SystemObjects },
+  { deployment, objects }: { readonly deployment: Deployment; readonly objects: Documents },
   bucket: string,
   { documents }: BucketSettings,
 ): Promise<BucketCapacity> {

@@ -2,7 +2,7 @@
 import { quotaBytes, type BucketSettings } from '../../../shared/bucket/index.js';
 import { orUndefined, Revalidated, StorageError, type Clock } from '../../../shared/base/index.js';
 import { readLastCount, type LastCount } from '../scan/last-count.js';
-import type { SystemObjects } from '../system-objects.js';
+import type { Documents } from '../documents.js';
 
 /** How long the scanner's count is cached. */
 const COUNT_AGE_MAX_MS = 10_000;
@@ -102,7 +102,7 @@ class LocalLedger implements QuotaLedger {
 }
 
 interface QuotasOptions {
-  readonly objects: SystemObjects;
+  readonly objects: Documents;
   readonly clock: Clock;
   readonly settings: { read(bucket: string): Promise<BucketSettings> };
   /** In a request worker: the ledgers of its node. */

@@ -8,7 +8,7 @@
  * was not acknowledged.
  */
 import { errorMessage, isStorageError, StorageError } from '../../../shared/base/index.js';
-import { allSets, type ErasureSet, type LockHandle } from '../../cluster/index.js';
+import { allSets, type ErasureSet, type Held } from '../../cluster/index.js';
 import type { Drive, ListStagedOptions } from '../../drive/index.js';
 import { withLock, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
@@ -105,7 +105,7 @@ async function recoverOne(
   id: string,
   before: Leftovers,
   options: RecoverOptions,
-  lock: LockHandle,
+  lock: Held,
 ): Promise<boolean | undefined> {
   // At startup with only local drives, no other server can have changed anything.
   const mayHaveChanged = options.abandonedMs !== undefined || set.drives.some((drive) => drive?.isLocal === false);

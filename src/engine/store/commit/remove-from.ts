@@ -1,6 +1,6 @@
 /** Applies a change without data to all drives of a set: a version removal or a delete marker. */
 import { StorageError, isStorageError } from '../../../shared/base/index.js';
-import { deleteQuorum, type ErasureSet, type LockHandle } from '../../cluster/index.js';
+import { deleteQuorum, type ErasureSet, type Held } from '../../cluster/index.js';
 import type { VersionChange } from '../../drive/index.js';
 import { encodeVersion, withRevision, type DeleteMarker, type Version } from '../../../shared/format/index.js';
 import { isEmptiedPool, locate, setForMarker, type ObjectRef, type StoreContext } from '../context.js';
@@ -16,7 +16,7 @@ export function removeFrom(
   ref: ObjectRef,
   set: ErasureSet,
   versionId: string,
-  lock: LockHandle,
+  lock: Held,
   options: Pick<TransactionRequest, 'keepsTierData'> = {},
 ): Promise<TransactionResult> {
   return changeOnAll(context, ref, set, lock, () => ({ kind: 'remove', versionId }), options).catch(
@@ -38,7 +38,7 @@ export async function replaceWithMarker(
   ref: ObjectRef,
   found: FoundVersion | undefined,
   marker: DeleteMarker,
-  lock: LockHandle,
+  lock: Held,
   options: Pick<TransactionRequest, 'keepsTierData'> = {},
 ): Promise<void> {
   const set = found?.queried ?? (await setForMarker(context, ref));
@@ -57,7 +57,7 @@ export async function changeOnAll(
   context: StoreContext,
   ref: ObjectRef,
   set: ErasureSet,
-  lock: LockHandle,
+  lock: Held,
   change: (newestModTimeNs: bigint | undefined) => VersionChange,
   more: Pick<TransactionRequest, 'modTimeNs' | 'isNeeded' | 'isInPlace' | 'keepsTierData'> = {},
 ): Promise<TransactionResult> {

@@ -3,7 +3,7 @@
  * object's write lock from before `runTransaction` until it resolves.
  */
 import { errorMessage, isStorageError, StorageError, type Log } from '../../../shared/base/index.js';
-import { majorityOf, type LockHandle } from '../../cluster/index.js';
+import { majorityOf, type Guard } from '../../cluster/index.js';
 import type { Drive, StageResult, VersionChange } from '../../drive/index.js';
 import { parseXlMeta } from '../../../shared/format/index.js';
 import { SHORT_GRACE, gather, outcomeOf } from '../outcomes.js';
@@ -27,8 +27,8 @@ export interface TransactionRequest extends Named {
   /** Receives the prior state of the drives that staged the change. If it returns false, the change is dropped. */
   readonly isNeeded?: (before: readonly StageResult[]) => boolean;
   readonly quorum: number;
-  /** The object's lock, rechecked before anything becomes visible. Omitted if no other request can know the object. */
-  readonly lock?: LockHandle;
+  /** The object's lock, rechecked before anything becomes visible. */
+  readonly lock: Guard;
   /** True if the change keeps the version's mod time, so that a late drive cannot tell whether it is still the latest. */
   readonly isInPlace?: boolean;
   /** Slots that take the change but lack some of its data. They are journaled as having missed it. */
@@ -139,7 +139,7 @@ export async function runTransaction(
     if (request.isNeeded?.(before) === false) return { committed: [], missed: [], unreachable: [], changed: false };
     const changed = staged.some((outcome) => outcome?.ok === true && outcome.value.changed);
 
-    await request.lock?.check();
+    await request.lock.check();
     const isComplete = (request.incomplete ?? []).length === 0 && staged.every((outcome) => outcome?.ok === true);
     decided.resolve({ kind: 'commit', leavesTrace: !isComplete, newestModTimeNs: newestOf(staged) });
     const committed = await vote(progress.map((driveProgress) => driveProgress.committed));
@@ -227,7 +227,7 @@ function enter(
     const isChanged = !outcome.ok || outcome.value.changed;
     let commit: Outcome<void> = isChanged ? await outcomeOf(drive.commit(id, options)) : { ok: true, value: undefined };
     // Commit is idempotent, and a drive must not miss the change just because its response was lost.
-    if (!commit.ok && drive.state === 'online' && request.lock?.signal.aborted !== true)
+    if (!commit.ok && drive.state === 'online' && !request.lock.signal.aborted)
       commit = await outcomeOf(drive.commit(id, options));
     committed.resolve(commit);
     // Recovery decides on a failed commit, and on a change that reached no quorum.

@@ -2,7 +2,7 @@
 import { readFile, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { StorageError, pause } from '../../../shared/base/index.js';
-import type { ClusterLayout } from '../../cluster/index.js';
+import { LocalLocker, type ClusterLayout } from '../../cluster/index.js';
 import { SYSTEM_VOLUME, decodeFormatJson, type FormatJson } from '../../../shared/format/index.js';
 import { PoolError } from '../pools/types.js';
 import { rejectedChanges } from '../read-only.js';
@@ -44,6 +44,7 @@ export function openFsStore(root: string, reason: string): Store {
   const fs = new FsStore(root);
   return {
     ...rejectedChanges(reason),
+    locker: new LocalLocker(),
     keyVersions: () => Promise.reject(new StorageError('store-read-only', `The server is read-only: ${reason}`)),
     configuredTiers: () => Promise.resolve(new Map()),
     listBuckets: () => fs.listBuckets(),

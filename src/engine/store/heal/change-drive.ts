@@ -1,5 +1,5 @@
 /** A change of an object on a single drive, outside a transaction of its set. */
-import type { LockHandle } from '../../cluster/index.js';
+import type { Held } from '../../cluster/index.js';
 import type { Drive, VersionChange } from '../../drive/index.js';
 import { outcomeOf } from '../outcomes.js';
 import { stageOver } from '../commit/stage-over.js';
@@ -8,7 +8,7 @@ import type { HealSubject } from '../repair/survey.js';
 /** An object whose lock the caller holds. */
 export interface LockedObject {
   readonly subject: Pick<HealSubject, 'volume' | 'path'>;
-  readonly lock: LockHandle;
+  readonly lock: Held;
 }
 
 /** Changes nothing if the lock is lost before the commit: another writer may have replaced the version. */
@@ -20,8 +20,7 @@ export async function changeDrive(
 ): Promise<void> {
   try {
     await stageOver(drive, transaction, volume, path, change, () => lock.signal.aborted);
-    await lock.check();
-    await drive.commit(transaction);
+    await lock.on(drive).commit(transaction);
   } finally {
     await outcomeOf(drive.settle(transaction));
   }

@@ -13,7 +13,6 @@ import { ParityHistory } from '../scan/parity-history.js';
 import { Scanner, totalOf, type ScannerOptions } from '../scan/scanner.js';
 import { storeSpace } from '../space/space.js';
 import { DEFAULT_SPEEDS, type Speeds } from '../speeds.js';
-import type { SystemObjects } from '../system-objects.js';
 import { PeriodicTask, Throttle, type JobStatus } from '../../jobs/index.js';
 import { BackgroundHeals } from './background.js';
 import type { DamageNotices } from './damage-notices.js';
@@ -37,6 +36,7 @@ import type {
 } from './types.js';
 import type { DataUsage, ScannerStatus } from '../scan/types.js';
 import type { HealItem, HealOptions } from '../repair/types.js';
+import type { Documents } from '../documents.js';
 
 /** This node among the others. */
 export interface JobCluster {
@@ -62,7 +62,7 @@ export interface HealingOptions extends Pick<ScannerOptions, 'visitorsOf'> {
   readonly listBuckets: () => Promise<readonly { readonly name: string; readonly createdMs: number }[]>;
   readonly schedule: Schedule;
   /** Small objects below `.minio.sys`. */
-  readonly objects: SystemObjects;
+  readonly objects: Documents;
   readonly activity: Activity;
   /** Notifies other servers that a drive has been healed. Resolves when all reachable ones know. */
   readonly announceDrives?: (() => Promise<void>) | undefined;
@@ -315,7 +315,7 @@ export class StoreHealing implements Healing {
 
   /** Heals the keys on which the drives disagree. False if the bucket has no settings, as after its deletion. */
   async #healDiffering(set: ErasureSet, volume: string, signal: AbortSignal): Promise<boolean> {
-    const settings = await outcomeOf(this.options.objects.readDated(`buckets/${volume}/.metadata.bin`));
+    const settings = await outcomeOf(this.options.objects.find(`buckets/${volume}/.metadata.bin`));
     if (settings.ok && settings.value === undefined) return false;
     for await (const { key, isSame } of keysOfSet(set, volume, { prefix: '', from: '', signal }))
       if (!isSame)

@@ -11,11 +11,11 @@ import {
   type Deployment,
   type ErasureSet,
   type Locker,
-  type LockHandle,
+  type Held,
 } from '../../cluster/index.js';
 import type { ChangedName, Drive } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
-import { withLock } from '../context.js';
+import { bucketLock, withLock } from '../context.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import { setBehind } from '../read/missed-by.js';
 import type { DriveProblems } from './drive-problems.js';
@@ -213,7 +213,7 @@ export class Journal {
       await this.options.queue.run(set, volume === SYSTEM_VOLUME ? 'system' : 'journal', async () => {
         const { locker } = this.options;
         if (path === '')
-          await withLock({ locker }, `${SYSTEM_VOLUME}/buckets/${volume}`, async (lock) =>
+          await withLock({ locker }, bucketLock(volume), async (lock) =>
             forget(await healBucketChange(set, volume, slots, this.options.problems, lock)),
           );
         else
@@ -261,7 +261,7 @@ async function healBucketChange(
   bucket: string,
   slots: ReadonlySet<number>,
   problems: DriveProblems,
-  lock: LockHandle,
+  lock: Held,
 ): Promise<number[]> {
   const looks = await onEachDrive(set, (drive) => drive.statVolume(bucket));
   const others = looks.filter((_, slot) => !slots.has(slot));
@@ -286,12 +286,14 @@ async function healBucketChange(
     if (drive?.state !== 'online') continue;
     await lock.check();
     // Nothing in a deleted bucket is readable any more: its objects were deleted with it.
-    const outcome = await outcomeOf(exists ? drive.makeVolume(bucket) : drive.deleteVolume(bucket, { force: true }));
+    const outcome = await outcomeOf(
+      exists ? lock.on(drive).makeVolume(bucket) : lock.on(drive).deleteVolume(bucket, { force: true }),
+    );
     const isDone = outcome.ok || isStorageError(outcome.error, exists ? 'volume-exists' : 'volume-not-found');
     problems.recordAttempt(drive, bucket, isDone ? undefined : failureReason(outcome.error));
     if (!isDone) continue;
     await lock.check();
-    if (!exists) await outcomeOf(drive.remove(SYSTEM_VOLUME, `buckets/${bucket}`));
+    if (!exists) await outcomeOf(lock.on(drive).remove(SYSTEM_VOLUME, `buckets/${bucket}`));
     done.push(slot);
   }
   return done;

@@ -185,7 +185,7 @@ export class DriveQuarantine implements Quarantine {
         await rejectIfExists(set, subject, info, { id, drives });
         for (const drive of drives) {
           await this.#restoreOnDrive({ subject, lock }, drive, id, info.versionId);
-          await drive.remove(SYSTEM_VOLUME, `${DIRECTORY}/${id}`);
+          await lock.on(drive).remove(SYSTEM_VOLUME, `${DIRECTORY}/${id}`);
         }
       });
       return;
@@ -230,7 +230,9 @@ export class DriveQuarantine implements Quarantine {
     const dataDir = entryDataDir(entry);
     const isShared = meta.versions.some((other) => other !== entry && entryDataDir(other) === dataDir);
     if (dataDir !== undefined && !isShared && inline === undefined) {
-      const moved = await outcomeOf(drive.moveData(volume, path, dataDir, `${DIRECTORY}/${id}/${dataDir}`));
+      const moved = await outcomeOf(
+        locked.lock.on(drive).moveData(volume, path, dataDir, `${DIRECTORY}/${id}/${dataDir}`),
+      );
       if (!moved.ok && !isStorageError(moved.error, 'file-not-found')) throw moved.error;
     }
     await changeDrive(drive, this.context.random.uuid(), locked, { kind: 'remove', versionId });
@@ -240,11 +242,9 @@ export class DriveQuarantine implements Quarantine {
     const { volume, path } = subject;
     await drive.writeFile(SYSTEM_VOLUME, `${DIRECTORY}/${id}/xl.meta`, await drive.readFile(volume, `${path}/xl.meta`));
     await drive.writeFile(SYSTEM_VOLUME, entryInfoPath(id), entryInfoDocument.encode(info));
-    const dataDirs = await dataDirsBeside(drive, volume, path);
-    await lock.check();
-    for (const dataDir of dataDirs) await drive.moveData(volume, path, dataDir, `${DIRECTORY}/${id}/${dataDir}`);
-    await lock.check();
-    await drive.remove(volume, `${path}/xl.meta`);
+    for (const dataDir of await dataDirsBeside(drive, volume, path))
+      await lock.on(drive).moveData(volume, path, dataDir, `${DIRECTORY}/${id}/${dataDir}`);
+    await lock.on(drive).remove(volume, `${path}/xl.meta`);
   }
 
   /** Replaces nothing: if another version has its ID by now, it gets a new one. The entry stays until all is done. */

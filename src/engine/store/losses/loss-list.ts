@@ -10,10 +10,10 @@ import type { HealSubject, Survey } from '../repair/survey.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import type { Outcome } from '../quorum.js';
 import { lossMarkOf } from '../read/missed-by.js';
-import { systemObjects, type SystemObjects } from '../system-objects.js';
 import { LossRecords, type LossRecord, type RecordState } from './records.js';
 import { contentOf, standingOf } from './standing.js';
 import { diagnose } from '../repair/diagnosis.js';
+import { documentsOf, type Documents } from '../documents.js';
 
 const CONCURRENCY = 8;
 /** Further losses are dropped until a heal finds them again. */
@@ -38,7 +38,7 @@ export async function isLossSettled(
   modTimeNs: bigint,
 ): Promise<boolean> {
   if (bucket === SYSTEM_VOLUME && DERIVED.test(path)) return true;
-  const records = new LossRecords(context, systemObjects(context));
+  const records = new LossRecords(context, documentsOf(context));
   const record = await records.read('closed', lossId(bucket, path, versionId, modTimeNs));
   return record !== undefined && record.isHarmless !== true;
 }
@@ -54,7 +54,7 @@ export class LossList implements Losses {
 
   constructor(
     private readonly context: StoreContext,
-    objects: SystemObjects,
+    objects: Documents,
   ) {
     this.#records = new LossRecords(context, objects);
   }

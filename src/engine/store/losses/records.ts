@@ -6,11 +6,10 @@ import { keyAfter, orUndefined } from '../../../shared/base/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { LostVersion } from '../../../shared/health/index.js';
-import { allSets, halfOf } from '../../cluster/index.js';
-import { readStored } from '../../jobs/index.js';
+import { unshared, allSets, halfOf } from '../../cluster/index.js';
 import { inUse, isComplete, type StoreContext } from '../context.js';
 import { keysOfSet } from '../list/set-keys.js';
-import type { SystemObjects } from '../system-objects.js';
+import type { Documents } from '../documents.js';
 
 export interface LossRecord extends Omit<LostVersion, 'isCurrent'> {
   /** In decimal; 0 if it is unknown. */
@@ -46,25 +45,27 @@ const recordDocument = storedDocument<LossRecord>({
 
 const pathOf = (state: RecordState, id: string): string => `mts/losses/${state}/${id}`;
 
+const BLIND = unshared('a record describes one version that never changes, so all its writers store the same facts');
+
 export class LossRecords {
   constructor(
     private readonly context: StoreContext,
-    private readonly objects: SystemObjects,
+    private readonly objects: Documents,
   ) {}
 
   /** Throws read-quorum, state-unreadable. */
   read(state: RecordState, id: string): Promise<LossRecord | undefined> {
-    const reading = readStored(this.objects, pathOf(state, id), recordDocument);
+    const reading = this.objects.load(pathOf(state, id), recordDocument);
     // A record that was lost itself is listed under its own path, and must not hide the others.
     return allSets(inUse(this.context)).every(isComplete) ? orUndefined(reading, 'read-quorum') : reading;
   }
 
   write(state: RecordState, record: LossRecord): Promise<void> {
-    return this.objects.write(pathOf(state, record.id), recordDocument.encode(record));
+    return this.objects.write(pathOf(state, record.id), recordDocument.encode(record), BLIND);
   }
 
   remove(state: RecordState, id: string): Promise<void> {
-    return this.objects.remove(pathOf(state, id));
+    return this.objects.remove(pathOf(state, id), BLIND);
   }
 
   /** Yields the IDs that any drive has, in order. Throws read-quorum. */

@@ -1,5 +1,5 @@
 /** AbortMultipartUpload. */
-import type { LockHandle } from '../../cluster/index.js';
+import type { Held } from '../../cluster/index.js';
 import { underLock, withLock, type StoreContext } from '../context.js';
 import { findSuccessor, isOldUpload } from './resume.js';
 import { findUpload, removeUpload, removeUploadAndCopies, uploadLock, type Upload } from './upload.js';
@@ -13,7 +13,7 @@ export async function abortUpload(context: StoreContext, bucket: string, key: st
 }
 
 /** Removes an upload, its successor first. Throws read-quorum, write-quorum. */
-export async function removeWithSuccessor(context: StoreContext, upload: Upload, lock: LockHandle): Promise<void> {
+export async function removeWithSuccessor(context: StoreContext, upload: Upload, lock: Held): Promise<void> {
   const successor = isOldUpload(upload) ? await findSuccessor(context, upload) : undefined;
   if (successor !== undefined)
     await withLock(underLock(context, lock), uploadLock(successor), (both) => removeUpload(context, successor, both));

@@ -1,6 +1,6 @@
 /** Moves the staged files of a part into its upload's directory. */
 import { isStorageError, StorageError } from '../../../shared/base/index.js';
-import { writeQuorum } from '../../cluster/index.js';
+import { writeQuorum, type Held } from '../../cluster/index.js';
 import { encodePartMeta, type PartMeta } from '../../../shared/format/index.js';
 import type { StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
@@ -18,13 +18,15 @@ export async function commitPart(
   transaction: string,
   failures: readonly (StorageError | undefined)[],
   meta: PartMeta,
+  lock: Held,
 ): Promise<void> {
+  const checked = await outcomeOf(Promise.resolve().then(() => lock.check()));
   const { set, directory, version, ref, info } = upload;
   const bytes = encodePartMeta(meta);
   const { dataShards, parityShards } = version.erasure;
   const quorum = writeQuorum(dataShards, parityShards);
   const votes = set.drives.map((drive, slot): Promise<Outcome<void>> => {
-    const failure = failures[slot];
+    const failure = checked.ok ? failures[slot] : checked.error;
     if (failure !== undefined || drive === undefined) {
       if (drive !== undefined) void outcomeOf(drive.settle(transaction));
       return Promise.resolve({ ok: false, error: failure });
@@ -36,6 +38,7 @@ export async function commitPart(
       });
     });
   });
+  if (!checked.ok) throw checked.error;
   const late = new StorageError('drive-timeout', 'The drive was slower than the others');
   const outcomes = (await context.driveQueues.outcomes(set.drives, votes, quorum)).map(
     (outcome): Outcome<void> => outcome ?? { ok: false, error: late },

@@ -1,7 +1,7 @@
 /** CompleteMultipartUpload: the upload's record gets its parts, and its data dir becomes the object's. */
 import { PART_SIZE_MIN, isStorageError, StorageError } from '../../../shared/base/index.js';
 import { isReplica } from '../../../shared/bucket/index.js';
-import { writeQuorum, type LockHandle } from '../../cluster/index.js';
+import { writeQuorum, type Held } from '../../cluster/index.js';
 import { encodeVersion, NULL_VERSION_ID, withShardIndex, type ObjectVersion } from '../../../shared/format/index.js';
 import {
   checkPrecondition,
@@ -92,7 +92,7 @@ async function complete(
   upload: Upload,
   parts: readonly CompletePart[],
   options: CompleteOptions,
-  lock: LockHandle,
+  lock: Held,
 ): Promise<ObjectInfo> {
   const there = await readParts(context, upload);
   if (there.size === 0) await rejectIfCompleted(context, upload, lock);
@@ -150,7 +150,7 @@ async function removeOrphanedUpload(context: StoreContext, old: Upload): Promise
  * Removes an upload, left without parts by a completion that was interrupted after the object was committed. Then
  * throws upload-not-found, as for any completed upload.
  */
-async function rejectIfCompleted(context: StoreContext, upload: Upload, lock: LockHandle): Promise<void> {
+async function rejectIfCompleted(context: StoreContext, upload: Upload, lock: Held): Promise<void> {
   if (!(await isCompleted(context, upload))) return;
   await removeUpload(context, upload, lock);
   throw notFound(upload.ref, upload.info.uploadId);
@@ -229,7 +229,7 @@ async function commit(
   chosen: readonly AgreedPart[],
   bodyMetadata: BodyMetadata,
   options: CompleteOptions,
-  lock: LockHandle,
+  lock: Held,
 ): Promise<{ readonly info: ObjectInfo; readonly lacking: readonly number[] }> {
   const { ref, set, directory } = upload;
   const { bucket, key, path } = ref;
@@ -301,13 +301,12 @@ async function contributionsOf(
   upload: Upload,
   chosen: readonly AgreedPart[],
   hasAllParts: readonly boolean[],
-  lock: LockHandle,
+  lock: Held,
 ): Promise<('parts' | 'record' | 'nothing')[]> {
   const quorum = writeQuorum(upload.version.erasure.dataShards, upload.version.erasure.parityShards);
   if (hasAllParts.filter(Boolean).length >= quorum)
     return hasAllParts.map((isWhole) => (isWhole ? 'parts' : 'nothing'));
-  await lock.check();
-  const removals = hasAllParts.map((_, slot) => outcomeOf(removeOutdatedParts(context, upload, chosen, slot)));
+  const removals = hasAllParts.map((_, slot) => outcomeOf(removeOutdatedParts(context, upload, chosen, slot, lock)));
   const outcomes = await context.driveQueues.outcomes(upload.set.drives, removals, quorum);
   return outcomes.map((outcome) => (outcome?.ok !== true ? 'nothing' : outcome.value ? 'parts' : 'record'));
 }
@@ -351,7 +350,7 @@ async function cleanUp(
   context: StoreContext,
   upload: Upload,
   chosen: readonly AgreedPart[],
-  lock: LockHandle,
+  lock: Held,
 ): Promise<boolean> {
   const { set, ref, version } = upload;
   const votes = set.drives.map((drive) =>

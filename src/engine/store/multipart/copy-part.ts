@@ -6,6 +6,7 @@ import type { Upload } from './upload.js';
 import { storedPart, type PartFiles } from '../read/stored-part.js';
 import { StripeReader } from '../read/stripe-reader.js';
 import { stagePart } from '../transfer/stage-part.js';
+import type { Held } from '../../cluster/index.js';
 
 /** The copy is verified before it becomes a part of `to`. Throws read-quorum, write-quorum, storage-full, aborted. */
 export async function copyPart(
@@ -13,13 +14,14 @@ export async function copyPart(
   files: PartFiles,
   meta: PartMeta,
   to: Upload,
+  lock: Held,
   signal: AbortSignal | undefined,
 ): Promise<void> {
   const { dataDir, erasure } = to.version;
   const transaction = context.random.uuid();
   const staging = { ref: to.ref, set: to.set, transaction, dataDir, erasure };
   const failures = await stagePart(context, staging, meta, readPart(context, files, meta, signal), signal);
-  await commitPart(context, to, transaction, failures, meta);
+  await commitPart(context, to, transaction, failures, meta, lock);
 }
 
 async function* readPart(

@@ -4,6 +4,7 @@ import { isClosedPool, objectRef, setForWrite, type StoreContext } from '../cont
 import { moveUpload } from './move-upload.js';
 import type { UploadInfo } from '../types.js';
 import { beginUpload, uploadInfoOf, type CreateOptions } from './upload.js';
+import { unshared } from '../../cluster/index.js';
 
 /** Throws write-quorum, storage-full, and what the checks of names throw. */
 export async function createUpload(
@@ -18,7 +19,12 @@ export async function createUpload(
   const dataDir = context.random.uuid();
   const name = uploadName(dataDir, context.clock.nextModTimeNs());
   const directory = `${uploadsFolder(bucket, ref.path)}/${name}`;
-  const version = await beginUpload(context, { ref, set, directory, dataDir }, options);
+  const version = await beginUpload(
+    context,
+    { ref, set, directory, dataDir },
+    options,
+    unshared('no other request knows the new upload ID'),
+  );
   // A decommission began meanwhile, and may have moved the pool's uploads already.
   if (isClosedPool(await context.leavingPools(), set.poolIndex)) await moveUpload(context, { set, directory });
   return uploadInfoOf(key, encodeUploadId(context.deployment.id, name), version);

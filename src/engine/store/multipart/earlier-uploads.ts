@@ -6,10 +6,10 @@
  * start of the newest such upload instead, and accepts none that is not newer.
  */
 import { nsToMs, type ObjectVersion } from '../../../shared/format/index.js';
-import { readStored } from '../../jobs/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
 import type { StoreContext } from '../context.js';
-import { systemObjects } from '../system-objects.js';
+import type { Held } from '../../cluster/index.js';
+import { documentsOf } from '../documents.js';
 
 const boundaryDocument = storedDocument<{ readonly newestMs: number }>({
   name: 'record of earlier uploads',
@@ -19,12 +19,17 @@ const boundaryDocument = storedDocument<{ readonly newestMs: number }>({
 
 const pathOf = (bucket: string): string => `buckets/${bucket}/mts-earlier-uploads.json`;
 
-export function recordEarlierUploads(context: StoreContext, bucket: string, newestMs: number): Promise<void> {
-  return systemObjects(context).write(pathOf(bucket), boundaryDocument.encode({ newestMs }));
+export function recordEarlierUploads(
+  context: StoreContext,
+  bucket: string,
+  newestMs: number,
+  lock: Held,
+): Promise<void> {
+  return documentsOf(context).write(pathOf(bucket), boundaryDocument.encode({ newestMs }), lock);
 }
 
 /** For an upload that does not record its bucket. Throws read-quorum, state-unreadable. */
 export async function predatesBucket(context: StoreContext, bucket: string, upload: ObjectVersion): Promise<boolean> {
-  const boundary = await readStored(systemObjects(context), pathOf(bucket), boundaryDocument);
+  const boundary = await documentsOf(context).load(pathOf(bucket), boundaryDocument);
   return boundary !== undefined && nsToMs(upload.modTimeNs) <= boundary.newestMs;
 }

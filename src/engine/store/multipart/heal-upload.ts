@@ -3,7 +3,7 @@
  * is rebuilt without a lock, and added only if the client has not replaced it meanwhile.
  */
 import { isStorageError, StorageError } from '../../../shared/base/index.js';
-import { withCurrentDrives, type ErasureSet, type LockHandle } from '../../cluster/index.js';
+import { withCurrentDrives, type ErasureSet, type Held } from '../../cluster/index.js';
 import type { ChangedName, Drive } from '../../drive/index.js';
 import {
   LEGACY_DATA_DIR,
@@ -68,7 +68,7 @@ export async function healMissedUpload(
 ): Promise<HealItem[]> {
   const healed = await outcomeOf(healUpload(context, set, directory, { isDryRun: false }));
   if (!healed.ok && !isStorageError(healed.error, 'read-quorum')) throw healed.error;
-  await withLock(context, uploadLock({ directory }), async () => {
+  await withLock(context, uploadLock({ directory }), async (lock) => {
     const found = await outcomeOf(uploadIn(context, set, directory));
     if (!found.ok) {
       // An interrupted creation or removal can leave an upload that no heal makes readable. It expires.
@@ -80,18 +80,20 @@ export async function healMissedUpload(
     for (const slot of slots) {
       const isDone =
         found.value === undefined
-          ? await removeDirectory(set.drives[slot], directory)
+          ? await removeDirectory(set.drives[slot], directory, lock)
           : item === undefined || item.drives[slot]?.before === 'ok';
       if (!isDone) behind.add(slot);
     }
+    // A new holder of the lock may have added to the journal entry that this removes.
+    await lock.check();
     await confirm([], behind);
   });
   return healed.ok ? healed.value : [];
 }
 
-async function removeDirectory(drive: Drive | undefined, directory: string): Promise<boolean> {
+async function removeDirectory(drive: Drive | undefined, directory: string, lock: Held): Promise<boolean> {
   if (drive?.state !== 'online') return false;
-  const removed = await outcomeOf(drive.remove(SYSTEM_VOLUME, directory));
+  const removed = await outcomeOf(lock.on(drive).remove(SYSTEM_VOLUME, directory));
   return removed.ok || isStorageError(removed.error, 'file-not-found');
 }
 
@@ -123,14 +125,15 @@ async function healPart(
     const job = { ...stored, sources, targets, transaction, latency: context.dataLatency, signal };
     const failures = new Map((await rebuildParts(job)).failures);
     const partLock = `${uploadLock(upload)}/${number}`;
-    const commit = async (lock: LockHandle): Promise<void> => {
+    const commit = async (lock: Held): Promise<void> => {
       const now = (await readParts(context, upload, { first: number, last: number })).get(number);
       if (now?.meta.modTimeNs !== meta.modTimeNs || !slots.every((slot) => now.slots.includes(slot)))
         throw new StorageError('part-invalid', `part ${number} changed while it was healed`);
-      await lock.check();
       for (const [slot, drive] of targets) {
         if (failures.has(slot)) continue;
-        const added = await outcomeOf(drive.commitPart(transaction, directory, dataDir, number, encodePartMeta(meta)));
+        const added = await outcomeOf(
+          lock.on(drive).commitPart(transaction, directory, dataDir, number, encodePartMeta(meta)),
+        );
         if (!added.ok) failures.set(slot, added.error);
       }
     };

@@ -3,7 +3,7 @@
  * has no record and is therefore invisible. The record follows under the upload's lock, and then the source is removed.
  */
 import { StorageError } from '../../../shared/base/index.js';
-import { withCurrentDrives, type ErasureSet, type LockHandle } from '../../cluster/index.js';
+import { withCurrentDrives, type ErasureSet, type Held } from '../../cluster/index.js';
 import { SYSTEM_VOLUME, findName, type ObjectVersion } from '../../../shared/format/index.js';
 import { inUse, objectRef, setWithSpace, underLock, withLock, type ObjectRef, type StoreContext } from '../context.js';
 import { readParts, type AgreedPart } from './part-metas.js';
@@ -35,8 +35,8 @@ export function moveUpload(
   signal?: AbortSignal,
 ): Promise<number | undefined> {
   const lockName = uploadLock({ directory });
-  const move = async (moveLock: LockHandle): Promise<number | undefined> => {
-    const locked = <T>(work: (lock: LockHandle) => Promise<T>): Promise<T> =>
+  const move = async (moveLock: Held): Promise<number | undefined> => {
+    const locked = <T>(work: (lock: Held) => Promise<T>): Promise<T> =>
       withLock(underLock(context, moveLock), lockName, work);
     const source = await findSource(context, withCurrentDrives(set), directory);
     if (source === undefined) return undefined;
@@ -46,13 +46,13 @@ export function moveUpload(
     try {
       if (!(await locked(async (lock) => (await isOpen()) && prepare(context, source, target, lock)))) return undefined;
       // Under the lock, a second round copies what arrived meanwhile and reports the errors that persist.
-      await outcomeOf(copyParts(context, { source, target, copied }, signal));
+      await outcomeOf(copyParts(context, { source, target, copied }, moveLock, signal));
       return await locked(async (lock) => {
         if (!(await isOpen())) return undefined;
-        await copyParts(context, { source, target, copied }, signal);
+        await copyParts(context, { source, target, copied }, lock, signal);
         await verifyParts(context, target, copied);
         await writeUploadRecord(context, target, lock);
-        await onEachDrive(target.set, (drive) => drive.remove(SYSTEM_VOLUME, `${directory}/${PLACEHOLDER}`));
+        await onEachDrive(target.set, (drive) => lock.on(drive).remove(SYSTEM_VOLUME, `${directory}/${PLACEHOLDER}`));
         await removeUpload(context, source, lock);
         return [...copied.values()].reduce((sum, { meta }) => sum + meta.size, 0);
       });
@@ -118,7 +118,7 @@ function unmovable(directory: string, reason: string): StorageError {
  * Clears what an interrupted move left. False if that move had finished its copy and clients already use it: lookups
  * take the earliest pool.
  */
-async function prepare(context: StoreContext, source: Upload, target: Upload, lock: LockHandle): Promise<boolean> {
+async function prepare(context: StoreContext, source: Upload, target: Upload, lock: Held): Promise<boolean> {
   for (const set of candidateSets(context, source)) {
     if ((await findUploadIn(context, { ...source, set })) !== undefined && set.poolIndex < source.set.poolIndex) {
       await removeUpload(context, source, lock);
@@ -127,7 +127,7 @@ async function prepare(context: StoreContext, source: Upload, target: Upload, lo
     await removeUpload(context, { ...source, set }, lock);
   }
   const placeholder = `${target.directory}/${PLACEHOLDER}`;
-  await onEachDrive(target.set, (drive) => drive.writeFile(SYSTEM_VOLUME, placeholder, new Uint8Array()));
+  await onEachDrive(target.set, (drive) => lock.on(drive).writeFile(SYSTEM_VOLUME, placeholder, new Uint8Array()));
   return true;
 }
 
@@ -142,6 +142,7 @@ function candidateSets(context: StoreContext, source: Upload): ErasureSet[] {
 async function copyParts(
   context: StoreContext,
   { source, target, copied }: { source: Upload; target: Upload; copied: Map<number, AgreedPart> },
+  lock: Held,
   signal: AbortSignal | undefined,
 ): Promise<void> {
   const { set, version, directory } = source;
@@ -150,7 +151,7 @@ async function copyParts(
     if (before?.etag === part.meta.etag && before.modTimeNs === part.meta.modTimeNs) continue;
     const files = { set, version, slots: part.slots, volume: SYSTEM_VOLUME, path: directory, dataDir: version.dataDir };
     copied.delete(number);
-    await copyPart(context, files, part.meta, target, signal);
+    await copyPart(context, files, part.meta, target, lock, signal);
     copied.set(number, part);
   }
 }
@@ -169,6 +170,6 @@ async function verifyParts(
       );
 }
 
-async function removeIfUnrecorded(context: StoreContext, target: Upload, lock: LockHandle): Promise<void> {
+async function removeIfUnrecorded(context: StoreContext, target: Upload, lock: Held): Promise<void> {
   if ((await findUploadIn(context, target)) === undefined) await removeUpload(context, target, lock);
 }

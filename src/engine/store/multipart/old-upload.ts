@@ -13,7 +13,7 @@ import {
   uploadUuid,
   type ObjectVersion,
 } from '../../../shared/format/index.js';
-import type { LockHandle } from '../../cluster/index.js';
+import type { Held } from '../../cluster/index.js';
 import { objectRef, withLock, type ObjectRef, type StoreContext } from '../context.js';
 import { findSuccessor, healParts, isOldUpload, successorDirectory } from './resume.js';
 import {
@@ -99,12 +99,7 @@ async function unmovableReason(context: StoreContext, { ref, set, version }: Upl
 }
 
 /** Returns the successor, with every part that can still be read. The client must upload the others again. */
-async function rewrite(
-  context: StoreContext,
-  old: Upload,
-  existing: Upload | undefined,
-  lock: LockHandle,
-): Promise<Upload> {
+async function rewrite(context: StoreContext, old: Upload, existing: Upload | undefined, lock: Held): Promise<Upload> {
   const successor = existing ?? (await beginSuccessor(context, old, lock));
   for (const { number } of old.version.parts)
     await healParts(context, old, successor, [number]).catch((error: unknown) => {
@@ -115,7 +110,7 @@ async function rewrite(
 }
 
 /** Unlike one that a client causes, it keeps the start time, and may not know its key. */
-async function beginSuccessor(context: StoreContext, old: Upload, lock: LockHandle): Promise<Upload> {
+async function beginSuccessor(context: StoreContext, old: Upload, lock: Held): Promise<Upload> {
   const { ref, set, info } = old;
   const { erasure, metaSys } = shapeFor(set, ref, undefined);
   const target = ref.bucket === '' ? [] : [[UPLOAD_TARGET_KEY, Buffer.from(`${ref.bucket}/${ref.key}`)] as const];

@@ -9,6 +9,7 @@ import type { StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
 import { partIdentity, readMeta, READS_MAX, type AgreedPart } from './part-metas.js';
 import type { Upload } from './upload.js';
+import { unshared, type Held } from '../../cluster/index.js';
 
 /**
  * Before the commit: removes the drive's files of listed parts unless they are proven to be of the listed upload.
@@ -19,6 +20,7 @@ export async function removeOutdatedParts(
   { set, directory, version }: Upload,
   chosen: readonly AgreedPart[],
   slot: number,
+  lock: Held,
 ): Promise<boolean> {
   const uncertain = chosen.filter(({ slots }) => !slots.includes(slot));
   if (uncertain.length === 0) return true;
@@ -40,8 +42,8 @@ export async function removeOutdatedParts(
       throw new StorageError('drive-faulty', `Cannot read ${path}.meta`, { drive: drive.endpoint });
     if (own !== undefined && identify(own) === identify(meta)) hasParts = true;
     else {
-      if (names.has(`part.${meta.number}.meta`)) await drive.remove(SYSTEM_VOLUME, `${path}.meta`);
-      await drive.remove(SYSTEM_VOLUME, path);
+      if (names.has(`part.${meta.number}.meta`)) await lock.on(drive).remove(SYSTEM_VOLUME, `${path}.meta`);
+      await lock.on(drive).remove(SYSTEM_VOLUME, path);
     }
   });
   return hasParts;
@@ -67,6 +69,7 @@ export async function removeUnlistedFiles(
     if (typeof own === 'object' && identify(own) !== identify(meta)) isReplaced = true;
     else names.delete(name);
   });
-  await Promise.all([...names].map((name) => outcomeOf(drive.remove(ref.bucket, `${directory}/${name}`))));
+  const unused = unshared('no version uses these files, and no other upload has this directory');
+  await Promise.all([...names].map((name) => outcomeOf(unused.on(drive).remove(ref.bucket, `${directory}/${name}`))));
   return isReplaced;
 }

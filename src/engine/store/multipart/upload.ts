@@ -4,7 +4,7 @@
  */
 import { isStorageError, StorageError } from '../../../shared/base/index.js';
 import { isReplica, type Versioning } from '../../../shared/bucket/index.js';
-import { deleteQuorum, writeQuorum, type ErasureSet, type LockHandle } from '../../cluster/index.js';
+import { deleteQuorum, writeQuorum, type ErasureSet, type Held, type Guard } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
   LEGACY_DATA_DIR,
@@ -69,7 +69,7 @@ export async function beginUpload(
   context: StoreContext,
   { ref, set, directory, dataDir }: Pick<Upload, 'ref' | 'set' | 'directory'> & Pick<ObjectVersion, 'dataDir'>,
   options: CreateOptions,
-  lock?: LockHandle,
+  lock: Guard,
 ): Promise<ObjectVersion> {
   const { bucket, key } = ref;
   const { erasure, metaSys } = shapeFor(set, ref, options.storageClass);
@@ -93,7 +93,7 @@ export async function beginUpload(
 export async function writeUploadRecord(
   context: StoreContext,
   { ref: { bucket, key }, set, directory, version }: Omit<Upload, 'info'>,
-  lock?: LockHandle,
+  lock: Guard,
 ): Promise<void> {
   const { erasure } = version;
   const entry = encodeVersion(version, { shardIndex: 1 });
@@ -111,7 +111,7 @@ export async function writeUploadRecord(
     drives: set.drives,
     volume: SYSTEM_VOLUME,
     path: directory,
-    ...(lock && { lock }),
+    lock,
   };
   await runTransaction(
     context.driveQueues,
@@ -207,7 +207,7 @@ export async function movedUpload(context: StoreContext, upload: Upload): Promis
 }
 
 /** Removes an upload and the copy that an interrupted move left. Throws write-quorum. */
-export async function removeUploadAndCopies(context: StoreContext, upload: Upload, lock: LockHandle): Promise<void> {
+export async function removeUploadAndCopies(context: StoreContext, upload: Upload, lock: Held): Promise<void> {
   const others = setsOf(context, upload.ref).filter(({ poolIndex }) => poolIndex !== upload.set.poolIndex);
   await Promise.all(others.map((set) => outcomeOf(removeUpload(context, { ...upload, set }, lock))));
   await removeUpload(context, upload, lock);
@@ -259,15 +259,15 @@ function directoriesOf({ bucket, path }: ObjectRef, name: string): string[] {
 export async function removeUpload(
   context: StoreContext,
   { set, directory, ref }: Pick<Upload, 'set' | 'directory' | 'ref'>,
-  lock: LockHandle,
+  lock: Held,
 ): Promise<void> {
   await lock.check();
   const votes = set.drives.map(async (drive): Promise<Outcome<void>> => {
     const refusal = context.driveQueues.refuse(drive);
     if (refusal !== undefined || drive === undefined) return { ok: false, error: refusal };
-    const removed = await outcomeOf(drive.remove(SYSTEM_VOLUME, directory));
+    const removed = await outcomeOf(lock.on(drive).remove(SYSTEM_VOLUME, directory));
     if (directory.startsWith(oldUploadsFolder(ref.bucket, '')))
-      await removeOldList(drive, directory.slice(0, directory.lastIndexOf('/')));
+      await removeOldList(drive, directory.slice(0, directory.lastIndexOf('/')), lock);
     return removed.ok || isStorageError(removed.error, 'file-not-found') ? { ok: true, value: undefined } : removed;
   });
   const quorum = deleteQuorum(set.size);
@@ -298,9 +298,9 @@ export async function journalMissedUpload(
 }
 
 /** Releases of 2016 and 2017 listed a key's uploads in a file beside them, which is removed with the last upload. */
-async function removeOldList(drive: Drive, directory: string): Promise<void> {
+async function removeOldList(drive: Drive, directory: string, lock: Held): Promise<void> {
   const names = await outcomeOf(drive.listDir(SYSTEM_VOLUME, directory));
   // If the removal fails, the orphaned file is harmless.
   if (names.ok && names.value.join() === 'uploads.json')
-    await outcomeOf(drive.remove(SYSTEM_VOLUME, `${directory}/uploads.json`));
+    await outcomeOf(lock.on(drive).remove(SYSTEM_VOLUME, `${directory}/uploads.json`));
 }

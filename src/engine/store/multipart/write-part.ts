@@ -1,5 +1,5 @@
 /** A part's shards are written like an object's, then moved into the upload's directory. */
-import { writeQuorum, type LockHandle } from '../../cluster/index.js';
+import { writeQuorum, type Held } from '../../cluster/index.js';
 import type { PartMeta } from '../../../shared/format/index.js';
 import type { BodyReader } from '../encode/body-reader.js';
 import { withLock, type StoreContext } from '../context.js';
@@ -61,18 +61,17 @@ export async function writePart(
       checksums: bodyMetadata.partChecksums ?? new Map<string, string>(),
       ...(bodyMetadata.index !== undefined && { index: bodyMetadata.index }),
     };
-    const commit = async (lock: LockHandle): Promise<void> => {
-      await lock.check();
+    const commit = async (lock: Held): Promise<void> => {
       if ((await options.isWanted?.()) === false) return;
       const moved = await movedUpload(context, upload);
       if (moved === undefined) {
-        await commitPart(context, upload, transaction, writers.failures, meta);
+        await commitPart(context, upload, transaction, writers.failures, meta, lock);
         isDone = true;
         return;
       }
       const slots = writers.failures.flatMap((failure, slot) => (failure === undefined ? [slot] : []));
       const files = { ...stagedLocation({ transaction, dataDir }), set, version, slots };
-      await copyPart(context, files, meta, moved, options.signal);
+      await copyPart(context, files, meta, moved, lock, options.signal);
     };
     // Parts commit concurrently. Complete and abort wait for them, and parts with the same number are serialized.
     await withLock(

@@ -2,8 +2,8 @@
  * MinIO's records of the pools. `.minio.sys/pool.bin` has the drive arguments and the decommission state of each pool,
  * and every pool has a copy. `.minio.sys/rebalance.bin` is in the first pool only.
  */
-import { assert, isStorageError, orUndefined, type OuterLock } from '../../../shared/base/index.js';
-import { isResizing, LocalLocker, type Pool, type PoolList } from '../../cluster/index.js';
+import { unlessStorageError, assert, isStorageError, orUndefined } from '../../../shared/base/index.js';
+import { isResizing, LocalLocker, type Pool, type PoolList, type Held } from '../../cluster/index.js';
 import {
   NO_DECOMMISSION,
   SYSTEM_VOLUME,
@@ -21,11 +21,12 @@ import { inUse, withLock, type StoreContext } from '../context.js';
 import { LockTime } from '../lock-time.js';
 import { outcomeOf } from '../outcomes.js';
 import { Latency } from '../read/latency.js';
-import { systemObjects } from '../system-objects.js';
 import { DriveQueues } from '../encode/drive-queues.js';
 import { RunningUploads } from '../encode/running-uploads.js';
+import { documentsOf } from '../documents.js';
 
 export const POOL_LIST_PATH = 'pool.bin';
+const POOL_LIST_LOCK = `${SYSTEM_VOLUME}/${POOL_LIST_PATH}.lock`;
 export const REBALANCE_PATH = 'rebalance.bin';
 
 /** The copy of a pool that is not being served yet; undefined if it has none, or none that can be read. */
@@ -67,12 +68,12 @@ export async function rememberPools(context: StoreContext): Promise<void> {
   const before = await readAll();
   if ((pools.length === 1 && before[0] === undefined) || before.every(isCurrent)) return;
   const saved = await outcomeOf(
-    withLock(context, `${SYSTEM_VOLUME}/${POOL_LIST_PATH}.lock`, async () => {
+    withLock(context, POOL_LIST_LOCK, async (lock) => {
       const copies = await readAll();
       const bytes = encodePoolBin(statesOf(context, copies));
       const stale = pools.filter((_, index) => !isCurrent(copies[index]));
       await Promise.all(
-        stale.map((pool) => writeCopy(context, pool, bytes).catch((error: unknown) => warn(pool, error))),
+        stale.map((pool) => writeCopy(context, pool, bytes, lock).catch((error: unknown) => warn(pool, error))),
       );
     }),
   );
@@ -110,11 +111,10 @@ export function updatePoolList(
   required: 'every' | 'any',
   change: (pools: readonly PoolState[]) => readonly PoolState[],
 ): Promise<void> {
-  return withLock(context, `${SYSTEM_VOLUME}/${POOL_LIST_PATH}.lock`, async (lock) => {
+  return withLock(context, POOL_LIST_LOCK, async (lock) => {
     const { pools } = inUse(context);
     const states = change(await readNewestPoolList(context));
     const bytesOf = (pool: Pool): Uint8Array => encodePoolBin(states, needsOtherLayout(context, pool, states));
-    await lock.check();
     const writes = await Promise.all(
       context.deployment.pools.map((pool) => outcomeOf(writeCopy(context, pool, bytesOf(pool), lock))),
     );
@@ -134,24 +134,22 @@ function needsOtherLayout({ deployment }: StoreContext, { isAdded }: Pool, state
 }
 
 /** Undefined if no rebalance was ever started. Throws read-quorum, metadata-corrupt. */
-export async function readRebalance(context: StoreContext): Promise<Rebalance | undefined> {
-  const stored = await systemObjects(firstPool(context)).readDated(REBALANCE_PATH);
-  return stored && decodeRebalanceBin(stored.bytes);
+export function readRebalance(context: StoreContext): Promise<Rebalance | undefined> {
+  return documentsOf(firstPool(context)).load(REBALANCE_PATH, { decode: decodeRebalanceBin });
 }
+
+/** A corrupted record is replaced. */
+const REBALANCE = {
+  encode: encodeRebalanceBin,
+  decode: (bytes: Uint8Array) => unlessStorageError(() => decodeRebalanceBin(bytes), 'metadata-corrupt'),
+};
 
 /** Changes the record under a cluster-wide lock and returns it. Nothing is written if `change` returns its argument. */
 export function updateRebalance(
   context: StoreContext,
   change: (current: Rebalance | undefined) => Rebalance | undefined,
 ): Promise<Rebalance | undefined> {
-  return withLock(context, `${SYSTEM_VOLUME}/${REBALANCE_PATH}.lock`, async (lock) => {
-    const current = await orUndefined(readRebalance(context), 'metadata-corrupt');
-    const next = change(current);
-    await lock.check();
-    if (next !== undefined && next !== current)
-      await systemObjects(firstPool(context)).write(REBALANCE_PATH, encodeRebalanceBin(next), lock);
-    return next;
-  });
+  return documentsOf(firstPool(context)).update(REBALANCE_PATH, REBALANCE, change);
 }
 
 /**
@@ -176,12 +174,12 @@ function statesOf({ deployment, clock }: StoreContext, copies: readonly (PoolLis
 }
 
 async function readCopy(context: StoreContext): Promise<PoolList | undefined> {
-  const copy = await systemObjects(context).readDated(POOL_LIST_PATH);
+  const copy = await documentsOf(context).find(POOL_LIST_PATH);
   return copy && { pools: decodePoolBin(copy.bytes), writtenNs: copy.modTimeNs };
 }
 
-function writeCopy(context: StoreContext, pool: Pool, bytes: Uint8Array, lock?: OuterLock): Promise<void> {
-  return systemObjects(withPool(context, pool)).write(POOL_LIST_PATH, bytes, lock);
+function writeCopy(context: StoreContext, pool: Pool, bytes: Uint8Array, lock: Held): Promise<void> {
+  return documentsOf(withPool(context, pool)).write(POOL_LIST_PATH, bytes, lock);
 }
 
 function firstPool(context: StoreContext): StoreContext {

@@ -2,7 +2,7 @@
  * Heals an xl.meta that is unreadable on some drives: rewrites it if the object exists, removes it if it is deleted.
  */
 import { errorMessage } from '../../../shared/base/index.js';
-import { halfOf, type LockHandle } from '../../cluster/index.js';
+import { halfOf, type Held } from '../../cluster/index.js';
 import { serializeXlMeta, type XlMeta, type XlVersionEntry } from '../../../shared/format/index.js';
 import { outcomeOf } from '../outcomes.js';
 import { changeFor, inlineStreams } from './heal-version.js';
@@ -15,7 +15,7 @@ import { removeUnreadable } from './unreadable.js';
  * Replaces an unreadable xl.meta with all versions at once: written one by one, the remaining versions would appear
  * absent. Defers to a later heal if any version is undecided. Returns true if anything was written.
  */
-export async function rewriteDamaged(subject: HealSubject, look: Survey, lock: LockHandle): Promise<boolean> {
+export async function rewriteDamaged(subject: HealSubject, look: Survey, lock: Held): Promise<boolean> {
   const { set, volume, path } = subject;
   const damaged = damagedSlots(look);
   const agreed = look.versions.filter(({ state }) => state.kind === 'agreed');
@@ -29,7 +29,7 @@ export async function rewriteDamaged(subject: HealSubject, look: Survey, lock: L
       return (
         meta !== undefined &&
         drive !== undefined &&
-        (await outcomeOf(drive.writeFile(volume, `${path}/xl.meta`, serializeXlMeta(meta)))).ok
+        (await outcomeOf(lock.on(drive).writeFile(volume, `${path}/xl.meta`, serializeXlMeta(meta)))).ok
       );
     }),
   );
@@ -89,14 +89,13 @@ export async function healRemnants(
   }
   const slots = remnantsOf(look);
   if (slots.length === 0) return undefined;
-  await lock.check();
   const { set, volume, path } = subject;
   const removals = await Promise.all(
     slots.map(async (slot) => {
       const drive = set.drives[slot];
       return drive === undefined || missedBy?.has(slot) !== true
         ? undefined
-        : outcomeOf(removeUnreadable(drive, volume, path));
+        : outcomeOf(removeUnreadable(drive, volume, path, lock));
     }),
   );
   const failure = removals.find((removal) => removal?.ok === false);

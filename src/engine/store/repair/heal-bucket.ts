@@ -1,8 +1,7 @@
 /** Heals a bucket: its directory on every drive of every set. */
 import { StorageError, isStorageError } from '../../../shared/base/index.js';
-import { allSets, halfOf, type ErasureSet, type LockHandle } from '../../cluster/index.js';
-import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
-import { inUse, withLock, type StoreContext } from '../context.js';
+import { unshared, allSets, halfOf, type ErasureSet, type Guard } from '../../cluster/index.js';
+import { bucketLock, inUse, withLock, type StoreContext } from '../context.js';
 import { onEachDrive, type DriveOutcome } from '../outcomes.js';
 import { failureReason, NO_VERSION } from './heal-items.js';
 import { createMissingDirectory, type OnLostBucket } from './lost-buckets.js';
@@ -25,25 +24,28 @@ export async function healBucket(
   bucket: string,
   options: BucketHealOptions,
 ): Promise<HealItem> {
-  const look = await checkBucket(context, bucket, { ...options, isDryRun: true });
+  const look = await checkBucket(
+    context,
+    bucket,
+    { ...options, isDryRun: true },
+    unshared('a dry run changes nothing'),
+  );
   if (options.isDryRun || (look.outcome !== 'healable' && look.outcome !== 'dangling')) return look;
   try {
     // A bucket that is being created or deleted is on only some drives, and a heal must not complete it.
-    return await withLock(context, `${SYSTEM_VOLUME}/buckets/${bucket}`, (lock) =>
-      checkBucket(context, bucket, options, lock),
-    );
+    return await withLock(context, bucketLock(bucket), (lock) => checkBucket(context, bucket, options, lock));
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
     return { ...look, outcome: 'failed', reason: error.message };
   }
 }
 
-/** Checks the directories, and repairs them unless it is a dry run, which needs no lock. */
+/** Checks the directories, and repairs them unless it is a dry run. */
 async function checkBucket(
   context: BucketContext,
   bucket: string,
   options: BucketHealOptions,
-  lock?: LockHandle,
+  lock: Guard,
 ): Promise<HealItem> {
   const looks = await Promise.all(
     allSets(inUse(context)).map(async (set) => ({
@@ -57,10 +59,11 @@ async function checkBucket(
   const isUndecided =
     !exists &&
     looks.some(({ set, outcomes }) => outcomes.filter((one) => stateOf(one) !== 'missing').length >= halfOf(set.size));
+  await lock.check();
   const drives: HealDrive[] = [];
   for (const { set, outcomes } of looks) {
-    await lock?.check();
-    const repaired = options.isDryRun || isUndecided ? undefined : await repair(set, outcomes, bucket, exists, options);
+    const repaired =
+      options.isDryRun || isUndecided ? undefined : await repair(set, outcomes, bucket, exists, options, lock);
     outcomes.forEach((outcome, slot) => {
       const before = stateOf(outcome);
       const { drive } = outcome;
@@ -98,6 +101,7 @@ async function repair(
   bucket: string,
   exists: boolean,
   { remove, onLostBucket }: BucketHealOptions,
+  lock: Guard,
 ): Promise<Map<number, unknown>> {
   const repaired = new Map<number, unknown>();
   // A new set has not lost any of the bucket's data.
@@ -108,8 +112,8 @@ async function repair(
       const { drive } = outcome;
       if (drive === undefined || stateOf(outcome) !== wanted) return;
       try {
-        if (exists) await createMissingDirectory(set, slot, bucket, existed ? onLostBucket : undefined);
-        else await drive.deleteVolume(bucket, { force: false });
+        if (exists) await createMissingDirectory(set, slot, bucket, existed ? onLostBucket : undefined, lock);
+        else await lock.on(drive).deleteVolume(bucket, { force: false });
         repaired.set(slot, undefined);
       } catch (error) {
         const isOk = isStorageError(error, exists ? 'volume-exists' : 'volume-not-found');

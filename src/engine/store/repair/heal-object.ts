@@ -3,7 +3,7 @@
  * missing, outdated or corrupted. Nothing readable is ever deleted here: dangling versions are passed to `onDangling`.
  */
 import { orUndefined } from '../../../shared/base/index.js';
-import { withCurrentDrives, type LockHandle } from '../../cluster/index.js';
+import { withCurrentDrives, type Held } from '../../cluster/index.js';
 import { isHidden, type XlVersionEntry } from '../../../shared/format/index.js';
 import { withLock } from '../context.js';
 import { hasUnreadable } from './diagnosis.js';
@@ -37,7 +37,7 @@ export async function healObject({ set, ...location }: HealSubject, options: Obj
       return (await orUndefined(assessed, 'write-quorum', 'timed-out')) ?? classified(subject, initial);
     }
   }
-  const work = async (lock: LockHandle): Promise<HealItem[]> => {
+  const work = async (lock: Held): Promise<HealItem[]> => {
     const { items, unresponsive } = await healLocked(
       { ...location, set: withCurrentDrives(set) },
       { ...options, lock },

@@ -1,5 +1,5 @@
 /** The options and callbacks of an object heal. */
-import type { LockHandle } from '../../cluster/index.js';
+import type { Held } from '../../cluster/index.js';
 import type { XlVersionEntry } from '../../../shared/format/index.js';
 import type { VersionResult } from './heal-items.js';
 import type { HealSubject, Survey } from './survey.js';
@@ -46,7 +46,7 @@ export interface Assessment {
 export interface DanglingVersion {
   readonly subject: HealSubject;
   /** The object's lock, to be checked before each change. */
-  readonly lock: LockHandle;
+  readonly lock: Held;
   readonly entry: XlVersionEntry;
   /** Slots that hold its metadata. */
   readonly holders: readonly number[];
@@ -64,4 +64,4 @@ export interface Remnant extends Pick<DanglingVersion, 'subject' | 'lock' | 'res
 }
 
 /** The options while the object's lock is held. */
-export type LockedHealOptions = ObjectHealOptions & { readonly lock: LockHandle };
+export type LockedHealOptions = ObjectHealOptions & { readonly lock: Held };

@@ -1,6 +1,6 @@
 /** Writes a version that the set agrees on to the drives where it is missing, outdated or corrupted. */
 import { isStorageError, StorageError } from '../../../shared/base/index.js';
-import type { LockHandle } from '../../cluster/index.js';
+import type { Held } from '../../cluster/index.js';
 import type { Drive, StageResult, VersionChange } from '../../drive/index.js';
 import { SYSTEM_VOLUME, withShardIndex } from '../../../shared/format/index.js';
 import { outcomeOf } from '../outcomes.js';
@@ -101,19 +101,18 @@ async function replace(
   drive: Drive,
   transaction: string,
   change: VersionChange,
-  lock: LockHandle,
+  lock: Held,
 ): Promise<void> {
   const stage = (): Promise<Outcome<StageResult>> =>
     outcomeOf(stageOver(drive, transaction, volume, path, change, () => lock.signal.aborted));
   let staged = await stage();
   if (!staged.ok && isStorageError(staged.error, 'volume-not-found') && volume !== SYSTEM_VOLUME) {
     // The object has a quorum, so its bucket exists.
-    await outcomeOf(createMissingDirectory(set, set.drives.indexOf(drive), volume, onLostBucket));
+    await outcomeOf(createMissingDirectory(set, set.drives.indexOf(drive), volume, onLostBucket, lock));
     staged = await stage();
   }
   if (!staged.ok) throw staged.error;
-  await lock.check();
-  await drive.commit(transaction);
+  await lock.on(drive).commit(transaction);
 }
 
 /** The rebuilt inline shards by index: none where shards are not to be inline, undefined where too few are intact. */

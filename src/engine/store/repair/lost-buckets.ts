@@ -1,6 +1,6 @@
 /** Buckets whose whole directory is gone from a drive. The drive is healed, and its missing objects prove nothing. */
 import { isBucketName } from '../../../shared/bucket/index.js';
-import { halfOf, type ErasureSet } from '../../cluster/index.js';
+import { halfOf, type ErasureSet, type Guard } from '../../cluster/index.js';
 import { onEachDrive } from '../outcomes.js';
 
 /**
@@ -15,13 +15,15 @@ export async function createMissingDirectory(
   slot: number,
   bucket: string,
   onLost: OnLostBucket | undefined,
+  lock: Guard,
 ): Promise<void> {
   if (onLost !== undefined) {
     // If the drive was offline when the bucket was created, everything it lacks is in the heal journal.
     const journals = await onEachDrive(set, (drive) => drive.missedBy({ volume: bucket, path: '' }));
     if (!journals.some(({ value }) => value?.includes(slot))) await onLost(set, slot, bucket);
   }
-  await set.drives[slot]?.makeVolume(bucket);
+  const drive = set.drives[slot];
+  if (drive !== undefined) await lock.on(drive).makeVolume(bucket);
 }
 
 /** Buckets that some drive of this server lacks: `incomplete` if half of the drives have them. */

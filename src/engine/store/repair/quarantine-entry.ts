@@ -10,7 +10,7 @@ import {
   tierAloneOf,
   type XlVersionEntry,
 } from '../../../shared/format/index.js';
-import { writeQuorum, type LockHandle } from '../../cluster/index.js';
+import { writeQuorum, type Held } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import type { ObjectRef } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
@@ -73,7 +73,7 @@ export async function writeEntry(
  * moves until a write quorum has the entry, and a retry continues it. Throws write-quorum.
  */
 export async function quarantineShards(
-  { ref, found, lock }: { readonly ref: ObjectRef; readonly found: FoundVersion; readonly lock: LockHandle },
+  { ref, found, lock }: { readonly ref: ObjectRef; readonly found: FoundVersion; readonly lock: Held },
   about: Pick<EntryInfo, 'reason' | 'quarantinedMs'>,
 ): Promise<void> {
   const { version, queried, slots } = found;
@@ -104,11 +104,10 @@ export async function quarantineShards(
     return { drive, dataDir };
   };
   const holders = await onQuorum(slots.flatMap((slot) => queried.drives[slot] ?? []).map(prepare));
-  await lock.check();
   await onQuorum(
     holders.map(async ({ drive, dataDir }) => {
       if (dataDir !== undefined && !(await hasData(drive, id, dataDir)))
-        await drive.moveData(bucket, path, dataDir, `${DIRECTORY}/${id}/${dataDir}`);
+        await lock.on(drive).moveData(bucket, path, dataDir, `${DIRECTORY}/${id}/${dataDir}`);
     }),
   );
 }

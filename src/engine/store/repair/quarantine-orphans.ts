@@ -26,15 +26,14 @@ export function restoreOrphan(
   const entry = `${DIRECTORY}/${id}`;
   return withLock(context, `${bucket}/${path}`, async (lock) => {
     for (const drive of drives) {
-      await lock.check();
-      const { obstacle } = await drive.handleOrphan(bucket, { path, dataDir }, { kind: 'restore', entry });
+      const { obstacle } = await lock.on(drive).handleOrphan(bucket, { path, dataDir }, { kind: 'restore', entry });
       if (obstacle !== undefined)
         throw new StorageError(
           'precondition-failed',
           `${bucket}/${path}/${dataDir} cannot be restored on ${drive.endpoint}, because ${obstacle}; its files are in ` +
             `${SYSTEM_VOLUME}/${entry}`,
         );
-      await drive.remove(SYSTEM_VOLUME, entry);
+      await lock.on(drive).remove(SYSTEM_VOLUME, entry);
     }
   });
 }

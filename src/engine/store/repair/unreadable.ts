@@ -1,5 +1,6 @@
 /** The files of an object whose xl.meta is unreadable, so that no record names its data. */
 import type { Drive } from '../../drive/index.js';
+import type { Held } from '../../cluster/index.js';
 
 const DATA_DIR = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\/$/;
 
@@ -17,7 +18,8 @@ export async function dataDirsBeside(drive: Drive, volume: string, path: string)
 }
 
 /** The xl.meta is removed last, so that the removal can be retried after a crash. */
-export async function removeUnreadable(drive: Drive, volume: string, path: string): Promise<void> {
-  for (const dataDir of await dataDirsBeside(drive, volume, path)) await drive.remove(volume, `${path}/${dataDir}`);
-  await drive.remove(volume, `${path}/xl.meta`);
+export async function removeUnreadable(drive: Drive, volume: string, path: string, lock: Held): Promise<void> {
+  for (const dataDir of await dataDirsBeside(drive, volume, path))
+    await lock.on(drive).remove(volume, `${path}/${dataDir}`);
+  await lock.on(drive).remove(volume, `${path}/xl.meta`);
 }

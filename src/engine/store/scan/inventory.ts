@@ -3,12 +3,11 @@ import { orUndefined, sum } from '../../../shared/base/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
 import { sumParities, type StoredParity } from '../../../shared/health/index.js';
 import type { SpaceCount } from '../../../shared/space/index.js';
-import type { ErasureSet } from '../../cluster/index.js';
-import { readStored } from '../../jobs/index.js';
+import type { ErasureSet, Held } from '../../cluster/index.js';
 import { spaceCountSchema } from './space-count.js';
-import type { SystemObjects } from '../system-objects.js';
 import { bucketCountsSchema, type BucketCount } from './bucket-count.js';
 import type { ParityHistory } from './parity-history.js';
+import type { Documents } from '../documents.js';
 
 export interface SetInventory {
   /** `ErasureSet.id`. */
@@ -46,7 +45,7 @@ export class Inventory {
   #loadedFor: number | undefined;
 
   constructor(
-    private readonly objects: SystemObjects,
+    private readonly objects: Documents,
     readonly history: ParityHistory,
   ) {}
 
@@ -76,13 +75,13 @@ export class Inventory {
   async load(finishedMs: number): Promise<void> {
     await this.history.load();
     if (finishedMs === this.#loadedFor) return;
-    this.#sets = (await orUndefined(readStored(this.objects, PATH, inventoryDocument), 'state-unreadable'))?.sets ?? [];
+    this.#sets = (await orUndefined(this.objects.load(PATH, inventoryDocument), 'state-unreadable'))?.sets ?? [];
     this.#loadedFor = finishedMs;
   }
 
   /** The counts are complete, so they also replace an unreadable document. On full drives only this node has them. */
-  async save(sets: readonly SetInventory[]): Promise<void> {
+  async save(sets: readonly SetInventory[], lock: Held): Promise<void> {
     this.#sets = sets;
-    await orUndefined(this.objects.write(PATH, inventoryDocument.encode({ sets })), 'storage-full');
+    await orUndefined(this.objects.write(PATH, inventoryDocument.encode({ sets }), lock), 'storage-full');
   }
 }

@@ -1,8 +1,8 @@
 /** The result of the last scan cycle, as every process can read it from the drives. */
 import { orUndefined } from '../../../shared/base/index.js';
 import { decodeUsageJson, type BucketUsage } from '../../../shared/format/index.js';
-import type { SystemObjects } from '../system-objects.js';
 import { readScanState } from './scan-state.js';
+import type { Documents } from '../documents.js';
 
 /** Rewritten only when the count differs from the one before. */
 export const USAGE_PATH = 'buckets/.usage.json';
@@ -14,10 +14,10 @@ export interface LastCount {
 }
 
 /** Throws read-quorum. */
-export async function readLastCount(objects: SystemObjects): Promise<LastCount> {
+export async function readLastCount(objects: Documents): Promise<LastCount> {
   // The scanner writes the state last: read in this order, the count is never older than the state.
   const state = await optional(readScanState(objects));
-  const usage = await optional(objects.read(USAGE_PATH).then(decodeUsageJson));
+  const usage = await optional(objects.load(USAGE_PATH, { decode: decodeUsageJson }));
   return {
     buckets: usage?.buckets ?? new Map(),
     finishedMs: Math.max(state?.finishedMs ?? 0, usage?.lastUpdateMs ?? 0),
@@ -26,5 +26,5 @@ export async function readLastCount(objects: SystemObjects): Promise<LastCount> 
 
 /** The scanner reports a state that cannot be read. The count then has only its own time. */
 async function optional<T>(reading: Promise<T>): Promise<T | undefined> {
-  return orUndefined(reading, 'object-not-found', 'metadata-corrupt', 'state-unreadable');
+  return orUndefined(reading, 'metadata-corrupt', 'state-unreadable');
 }

@@ -4,11 +4,10 @@
  */
 import { orUndefined } from '../../../shared/base/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
-import { readStored } from '../../jobs/index.js';
 import type { StoreContext } from '../context.js';
 import { allUploads } from '../multipart/list-uploads.js';
 import { outcomeOf } from '../outcomes.js';
-import type { SystemObjects } from '../system-objects.js';
+import type { Documents } from '../documents.js';
 
 const PATH = 'mts/parity.json';
 
@@ -21,11 +20,10 @@ const historyDocument = storedDocument<{ readonly parities: readonly number[] }>
 export class ParityHistory {
   /** Oldest first. */
   #parities: readonly number[] = [];
-  #recording: Promise<unknown> = Promise.resolve();
 
   constructor(
     private readonly context: StoreContext,
-    private readonly objects: SystemObjects,
+    private readonly objects: Documents,
   ) {}
 
   get length(): number {
@@ -52,11 +50,12 @@ export class ParityHistory {
     const append = async (): Promise<void> => {
       await this.#read();
       if (this.#parities.at(-1) === parity) return;
-      const parities = [...this.#parities, parity];
-      await this.objects.write(PATH, historyDocument.encode({ parities }));
+      const { parities } = await this.objects.update(PATH, historyDocument, (stored) =>
+        stored?.parities.at(-1) === parity ? stored : { parities: [...(stored?.parities ?? []), parity] },
+      );
       this.#parities = parities;
     };
-    await (this.#recording = outcomeOf(this.#recording.then(append)));
+    await outcomeOf(append());
   }
 
   /** The index of the current setting, or `previous` while a multipart upload with less parity can still be completed. */
@@ -70,6 +69,6 @@ export class ParityHistory {
   }
 
   async #read(): Promise<void> {
-    this.#parities = (await readStored(this.objects, PATH, historyDocument))?.parities ?? [];
+    this.#parities = (await this.objects.load(PATH, historyDocument))?.parities ?? [];
   }
 }

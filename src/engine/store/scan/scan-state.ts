@@ -1,9 +1,10 @@
 /** The scanner's state in `mts/scanner.json`: the cycles that have finished, and the one in progress. */
 import type { Log } from '../../../shared/base/index.js';
-import { jobStatusSchema, readStored, type JobStatus } from '../../jobs/index.js';
+import { jobStatusSchema, type JobStatus } from '../../jobs/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
-import type { SystemObjects } from '../system-objects.js';
 import type { CyclePlan } from './drive-check.js';
+import type { Held } from '../../cluster/index.js';
+import type { Documents } from '../documents.js';
 
 export interface RunningCycle {
   /** Identifies the checkpoints of this cycle. */
@@ -69,14 +70,14 @@ const stateDocument = storedDocument<ScanState>({
 });
 
 /** Throws state-unreadable, read-quorum. */
-export async function readScanState(objects: Pick<SystemObjects, 'read'>): Promise<ScanState> {
-  return (await readStored(objects, STATE_PATH, stateDocument)) ?? NOTHING_SCANNED;
+export async function readScanState(objects: Documents): Promise<ScanState> {
+  return (await objects.load(STATE_PATH, stateDocument)) ?? NOTHING_SCANNED;
 }
 
 /** Throws state-unreadable instead of replacing such a state: a cycle can last for days after it was read. */
-export async function writeScanState(objects: Pick<SystemObjects, 'read' | 'write'>, state: ScanState): Promise<void> {
+export async function writeScanState(objects: Documents, state: ScanState, lock: Held): Promise<void> {
   await readScanState(objects);
-  await objects.write(STATE_PATH, stateDocument.encode(state));
+  await objects.write(STATE_PATH, stateDocument.encode(state), lock);
 }
 
 export const DAY_MS = 24 * 3_600_000;

@@ -3,7 +3,7 @@
  * (set-scan.ts) that any node can run and that continues at its checkpoint after an interruption.
  */
 import { isStorageError, pause, StorageError, type Random } from '../../../shared/base/index.js';
-import { allSets, type LockHandle } from '../../cluster/index.js';
+import { allSets, type Held } from '../../cluster/index.js';
 import { decodeUsageJson, encodeUsageJson, type BucketUsage } from '../../../shared/format/index.js';
 import {
   PeriodicTask,
@@ -37,6 +37,7 @@ import { ScanStatistics } from './scan-statistics.js';
 import { RETRY_COUNTER, SetScan, type ScanActivity, type SetScanOptions } from './set-scan.js';
 import { countsToKeep } from './set-space.js';
 import { noScanTotals } from './totals.js';
+import type { Documents } from '../documents.js';
 
 export interface ScanTiming {
   /** A fixed pause between cycles, whether or not anything changed. */
@@ -47,6 +48,7 @@ export interface ScanTiming {
 }
 
 export interface ScannerOptions extends JobContext, SetScanOptions {
+  readonly objects: Documents;
   readonly random: Random;
   readonly inventory: Inventory;
   readonly throttle: Throttle;
@@ -76,7 +78,7 @@ const dayOf = (ms: number): number => Math.floor(ms / DAY_MS);
 export class Scanner {
   readonly #loop: PeriodicTask;
   readonly #statistics: ScanStatistics;
-  #lock: LockHandle | undefined;
+  #lock: Held | undefined;
   #state: ScanState = NOTHING_SCANNED;
   #usage: DataUsage = { lastUpdateMs: undefined, buckets: new Map() };
   /** The cycle that this node takes part in. */
@@ -188,6 +190,11 @@ export class Scanner {
     this.#unreadable = reason;
   }
 
+  get #leaderLock(): Held {
+    if (this.#lock === undefined) throw new StorageError('aborted', 'This node no longer leads the scan');
+    return this.#lock;
+  }
+
   get #isLeader(): boolean {
     return this.#lock?.signal.aborted === false;
   }
@@ -208,7 +215,7 @@ export class Scanner {
   }
 
   /** The lock is kept between rounds, so that one node's memory decides what has changed. */
-  async #lead(signal: AbortSignal): Promise<LockHandle | undefined> {
+  async #lead(signal: AbortSignal): Promise<Held | undefined> {
     if (this.#isLeader) return this.#lock;
     this.#lock?.release();
     this.#lock = undefined;
@@ -361,7 +368,7 @@ export class Scanner {
       parityFrom: cycle.parityFrom ?? 0,
       ...countsToKeep(record.state ?? [], buckets),
     }));
-    await inventory.save(sets);
+    await inventory.save(sets, this.#leaderLock);
     const counts = sets.flatMap((set) => set.buckets);
     await this.#writeUsage(usageOf([...buckets], counts));
     await this.#writeState({
@@ -406,9 +413,9 @@ export class Scanner {
     // The usage is written first, so in this order it is never older than the state.
     const state = await outcomeOf(readScanState(this.options.objects));
     if (!state.ok && !isStorageError(state.error, 'state-unreadable')) throw state.error;
-    const usage = await outcomeOf(this.options.objects.read(USAGE_PATH).then(decodeUsageJson));
-    if (usage.ok) this.#usage = usage.value;
-    else if (!isStorageError(usage.error, 'object-not-found', 'metadata-corrupt')) throw usage.error;
+    const usage = await outcomeOf(this.options.objects.load(USAGE_PATH, { decode: decodeUsageJson }));
+    if (usage.ok) this.#usage = usage.value ?? this.#usage;
+    else if (!isStorageError(usage.error, 'metadata-corrupt')) throw usage.error;
     if (!state.ok) throw state.error;
     this.#state = state.value;
     this.#unreadable = '';
@@ -416,8 +423,7 @@ export class Scanner {
   }
 
   async #writeState(state: ScanState): Promise<void> {
-    await this.#lock?.check();
-    await writeScanState(this.options.objects, state);
+    await writeScanState(this.options.objects, state, this.#leaderLock);
     this.#state = state;
   }
 
@@ -426,7 +432,7 @@ export class Scanner {
     const encode = (counts: typeof buckets): Uint8Array => encodeUsageJson({ lastUpdateMs: 0, buckets: counts });
     const isSame = Buffer.compare(encode(buckets), encode(this.#usage.buckets)) === 0;
     this.#usage = usage;
-    if (!isSame) await this.options.objects.write(USAGE_PATH, encodeUsageJson(usage));
+    if (!isSame) await this.options.objects.write(USAGE_PATH, encodeUsageJson(usage), this.#leaderLock);
   }
 }
 

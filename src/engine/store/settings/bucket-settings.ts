@@ -9,15 +9,7 @@ import {
   type BucketSettings,
   type Versioning,
 } from '../../../shared/bucket/index.js';
-import {
-  CACHE_AGE_MAX_MS,
-  isStorageError,
-  orUndefined,
-  Revalidated,
-  StorageError,
-  type Clock,
-  type OuterLock,
-} from '../../../shared/base/index.js';
+import { CACHE_AGE_MAX_MS, isStorageError, Revalidated, StorageError, type Clock } from '../../../shared/base/index.js';
 import {
   ZERO_TIME_NS,
   decodeBucketMetadata,
@@ -27,9 +19,9 @@ import {
   type BucketDocumentName,
   type BucketMetadata,
 } from '../../../shared/format/index.js';
-import type { LockHandle } from '../../cluster/index.js';
+import type { Held } from '../../cluster/index.js';
 import { withOldFiles } from './old-bucket-files.js';
-import type { SystemObjects } from '../system-objects.js';
+import type { Documents } from '../documents.js';
 
 /** Maximum number of buckets with cached settings; the others are reloaded on demand. */
 const CACHED_MAX = 10_000;
@@ -37,15 +29,9 @@ const CACHED_BYTES_MAX = 64 * 1024 * 1024;
 
 const NO_LOCK: BucketSettings['documents'] = new Map([['ObjectLockConfigXML', new Uint8Array()]]);
 
-export interface BucketSettingsOptions {
-  readonly objects: SystemObjects;
+interface BucketSettingsOptions {
+  readonly objects: Documents;
   readonly clock: Clock;
-  /** Runs work while no other request, of this or another server, changes the bucket. */
-  readonly exclusively: <T>(
-    bucket: string,
-    work: (lock: LockHandle) => Promise<T>,
-    outerLock?: OuterLock,
-  ) => Promise<T>;
   /** If other servers share the drives: resolves when the reachable ones have invalidated their cache of the bucket. */
   readonly announce?: ((bucket: string) => Promise<void>) | undefined;
 }
@@ -77,7 +63,7 @@ export class BucketSettingsFile {
       readonly objectLock?: boolean;
       readonly documents?: BucketSettings['documents'];
     },
-    lock: LockHandle,
+    lock: Held,
   ): Promise<void> {
     const documents = new Map<BucketDocumentName, BucketDocument>();
     const set = (name: BucketDocumentName, xml: string | Uint8Array): void => {
@@ -93,14 +79,16 @@ export class BucketSettingsFile {
   }
 
   /** Restores settings from elsewhere. Throws bucket-locked if the bucket has object lock and they do not. */
-  restore(bucket: string, { createdMs, documents }: Pick<BucketSettings, 'createdMs' | 'documents'>): Promise<void> {
+  async restore(
+    bucket: string,
+    { createdMs, documents }: Pick<BucketSettings, 'createdMs' | 'documents'>,
+    lock: Held,
+  ): Promise<void> {
     const createdNs = msToNs(createdMs);
     const kept = [...documents].map(([name, bytes]) => [name, { bytes, updatedNs: createdNs }] as const);
-    return this.options.exclusively(bucket, async (lock) => {
-      const { settings } = await this.#loaded(bucket);
-      if (!documents.has('ObjectLockConfigXML')) checkObjectLock(bucket, settings, NO_LOCK);
-      await this.#write(bucket, { name: bucket, createdNs, isLockEnabled: false, documents: new Map(kept) }, lock);
-    });
+    const { settings } = await this.#loaded(bucket);
+    if (!documents.has('ObjectLockConfigXML')) checkObjectLock(bucket, settings, NO_LOCK);
+    await this.#write(bucket, { name: bucket, createdNs, isLockEnabled: false, documents: new Map(kept) }, lock);
   }
 
   async read(bucket: string): Promise<BucketSettings> {
@@ -111,20 +99,6 @@ export class BucketSettingsFile {
   async exists(bucket: string): Promise<boolean> {
     this.invalidate(bucket);
     return (await this.#loaded(bucket)).metadata !== undefined;
-  }
-
-  /** Replaces documents; an empty one unsets it. Throws bucket-locked. */
-  async update(
-    bucket: string,
-    documents: BucketSettings['documents'],
-    updatedMs?: number,
-    outerLock?: OuterLock,
-  ): Promise<void> {
-    await this.options.exclusively(
-      bucket,
-      (lock) => this.#replaceDocuments(bucket, documents, lock, updatedMs),
-      outerLock,
-    );
   }
 
   /** Invalidates a deleted bucket's settings, here and on the other servers. */
@@ -139,12 +113,8 @@ export class BucketSettingsFile {
     this.#cache.delete(bucket);
   }
 
-  async #replaceDocuments(
-    bucket: string,
-    documents: BucketSettings['documents'],
-    lock: LockHandle,
-    updatedMs?: number,
-  ): Promise<void> {
+  /** Replaces documents; an empty one unsets it. Throws bucket-locked. */
+  async update(bucket: string, documents: BucketSettings['documents'], lock: Held, updatedMs?: number): Promise<void> {
     if (this.options.announce !== undefined) this.invalidate(bucket);
     const { metadata, settings } = await this.#loaded(bucket);
     checkObjectLock(bucket, settings, documents);
@@ -160,7 +130,7 @@ export class BucketSettingsFile {
     await this.#write(bucket, { ...before, documents: merged }, lock);
   }
 
-  async #write(bucket: string, metadata: BucketMetadata, lock: LockHandle): Promise<void> {
+  async #write(bucket: string, metadata: BucketMetadata, lock: Held): Promise<void> {
     this.invalidate(bucket);
     await this.options.objects.write(pathOf(bucket), encodeBucketMetadata(metadata), lock);
     if (this.options.announce !== undefined) {
@@ -181,9 +151,9 @@ export class BucketSettingsFile {
   async #load(bucket: string): Promise<Loaded> {
     const { objects } = this.options;
     try {
-      const bytes = await orUndefined(objects.read(pathOf(bucket)), 'object-not-found', 'delete-marker');
+      const bytes = await objects.read(pathOf(bucket));
       const own = bytes === undefined ? undefined : decodeBucketMetadata(bytes);
-      return loaded(await withOldFiles(bucket, own, objects.readDated));
+      return loaded(await withOldFiles(bucket, own, (path) => objects.find(path)));
     } catch (error) {
       // Report the error for the bucket: the client did not request the settings object.
       if (isStorageError(error, 'read-quorum'))

@@ -10,7 +10,7 @@ import {
   type BucketDocumentName,
   type BucketMetadata,
 } from '../../../shared/format/index.js';
-import type { SystemObjects } from '../system-objects.js';
+import type { Documents } from '../documents.js';
 
 const FILES: readonly (readonly [file: string, document: BucketDocumentName])[] = [
   ['policy.json', 'PolicyConfigJSON'],
@@ -31,7 +31,7 @@ const LOCK_FILE = 'object-lock-enabled.json';
 export async function withOldFiles(
   bucket: string,
   metadata: BucketMetadata | undefined,
-  read: SystemObjects['readDated'],
+  read: Documents['find'],
 ): Promise<BucketMetadata | undefined> {
   if (metadata !== undefined && metadata.createdNs !== ZERO_TIME_NS) return metadata;
   const documents = new Map<BucketDocumentName, BucketDocument>(metadata?.documents);

@@ -19,7 +19,7 @@ import {
   type ReclaimResult,
   type SpaceTally,
 } from '../../../shared/space/index.js';
-import { allSets, type ErasureSet, type LockHandle } from '../../cluster/index.js';
+import { allSets, type ErasureSet, type Held } from '../../cluster/index.js';
 import type { Drive, Measured, Orphan } from '../../drive/index.js';
 import { inUse, withLock, type StoreContext } from '../context.js';
 import { hashOf } from '../repair/quarantine-entry.js';
@@ -161,7 +161,7 @@ export class Reclaim {
       if (this.#isAtLimit || this.#seen.has(path)) continue;
       if (this.#seen.size >= SEEN_MAX) this.#seen.clear();
       this.#seen.add(path);
-      const work = async (lock: LockHandle): Promise<void> => {
+      const work = async (lock: Held): Promise<void> => {
         const reason = await this.#quarantine(set, bucket, orphan, lock);
         if (reason !== undefined) note(this.#kept, { path, reason });
       };
@@ -170,7 +170,7 @@ export class Reclaim {
   }
 
   /** Returns why the data must stay, unless that is only its age. */
-  async #quarantine(set: ErasureSet, bucket: string, orphan: Orphan, lock: LockHandle): Promise<string | undefined> {
+  async #quarantine(set: ErasureSet, bucket: string, orphan: Orphan, lock: Held): Promise<string | undefined> {
     const { path, dataDir } = orphan;
     const drives = healthyDrives(set);
     const ageMinMs = this.#ageMinMs;
@@ -199,8 +199,7 @@ export class Reclaim {
     });
     for (const { drive, bytes, inodes } of holders) {
       if (!this.options.isDryRun) {
-        await lock.check();
-        const { obstacle } = await drive.handleOrphan(bucket, orphan, action);
+        const { obstacle } = await lock.on(drive).handleOrphan(bucket, orphan, action);
         if (obstacle !== undefined) return `${obstacle} on ${drive.endpoint}`;
       }
       addSpace(this.#tally, 'orphaned', bytes, inodes);

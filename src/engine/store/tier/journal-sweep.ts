@@ -1,8 +1,8 @@
 /** Resolves the entries of the tier journal, whichever node wrote them. */
 import { isStorageError, mapInOrder } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
-import type { LockHandle } from '../../cluster/index.js';
-import { objectRef, withLock } from '../context.js';
+import { unshared, type Guard } from '../../cluster/index.js';
+import { bucketLock, objectRef, withLock } from '../context.js';
 import { keyVersions } from '../commit/key-versions.js';
 import { dueActions, NO_TIER_RULES } from './due.js';
 import type { JournalEntry, RemoteObject } from './journal.js';
@@ -57,10 +57,11 @@ export class JournalSweep {
     }
     if (entry.kind === 'bucket') {
       // Waits for the deletion of the bucket to end.
-      await withLock(context, `${SYSTEM_VOLUME}/buckets/${bucket}`, () => Promise.resolve(), signal, 'read');
+      await withLock(context, bucketLock(bucket), () => Promise.resolve(), signal, 'read');
+      const guard = unshared('no transition can give a version one of these remote objects again');
       let isDone = true;
       for (const object of entry.objects)
-        if ((await this.#delete(bucket, object, signal)) === 'undecided') isDone = false;
+        if ((await this.#delete(bucket, object, signal, guard)) === 'undecided') isDone = false;
       return isDone;
     }
     const nowMs = context.clock.monotonicMs();
@@ -78,14 +79,14 @@ export class JournalSweep {
     bucket: string,
     { key, place: location, size }: RemoteObject & { readonly size?: number },
     signal: AbortSignal,
-    lock?: LockHandle,
+    lock: Guard,
   ): Promise<'deleted' | 'kept' | 'undecided'> {
     const { context, health, onFailure } = this.tools;
     if (this.#failedTiers.has(location.tier)) return 'undecided';
     const references = await RemoteReferences.read(context, objectRef(bucket, key), signal);
     const usage = references.usage(location, size === undefined ? 'quorum' : 'all');
     if (usage !== 'unused') return usage === 'used' ? 'kept' : 'undecided';
-    await lock?.check();
+    await lock.check();
     try {
       await health.using('deletion', location.tier, signal, (target) =>
         target.remove({ ...location, uploadSize: size }, signal),

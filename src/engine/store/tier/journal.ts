@@ -2,16 +2,14 @@
  * Tier work that must survive a crash and has no record in xl.meta. Each entry is a small object below
  * `.minio.sys/mts/tier-journal/`.
  */
-import { SYSTEM_VOLUME, type TierLocation } from '../../../shared/format/index.js';
-import { readStored } from '../../jobs/index.js';
+import type { TierLocation } from '../../../shared/format/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
-import { searched, type StoreContext } from '../context.js';
+import type { StoreContext } from '../context.js';
 import { TIER_JOURNAL_PREFIX } from '../repair/system-prefixes.js';
-import { listObjects } from '../list/list.js';
-import { systemObjects } from '../system-objects.js';
-import { deleteObject } from '../write/delete.js';
+import { unshared } from '../../cluster/index.js';
+import { documentsOf } from '../documents.js';
 
-const PAGE = 200;
+const UNIQUE = unshared('an entry has a random name and is never changed');
 
 export interface RemoteObject {
   readonly key: string;
@@ -50,25 +48,20 @@ export class TierJournal {
   /** Resolves to the entry's path when it is durable. */
   async add(entry: JournalEntry): Promise<string> {
     const path = TIER_JOURNAL_PREFIX + this.context.random.uuid();
-    await systemObjects(this.context).write(path, entryDocument.encode(entry));
+    await documentsOf(this.context).write(path, entryDocument.encode(entry), UNIQUE);
     return path;
   }
 
   async remove(path: string): Promise<void> {
-    await deleteObject(this.context, SYSTEM_VOLUME, path, { versioning: 'unversioned' });
+    await documentsOf(this.context).remove(path, UNIQUE);
   }
 
   /** Undefined if it has been removed. Throws state-unreadable. */
   read(path: string): Promise<JournalEntry | undefined> {
-    return readStored(systemObjects(this.context), path, entryDocument);
+    return documentsOf(this.context).load(path, entryDocument);
   }
 
   async *paths(): AsyncGenerator<string, void> {
-    for (let after: string | undefined = ''; after !== undefined;) {
-      const options = { prefix: TIER_JOURNAL_PREFIX, delimiter: '', after, limit: PAGE, mayHoldDeleteMarkers: false };
-      const page = await listObjects(searched(this.context), SYSTEM_VOLUME, options);
-      for (const { key } of page.objects) yield key;
-      after = page.isTruncated ? page.next : undefined;
-    }
+    for await (const { path } of documentsOf(this.context).list(TIER_JOURNAL_PREFIX)) yield path;
   }
 }

@@ -1,6 +1,6 @@
 /** All tier work for one key: transitions, restores, the expiry of restored copies, and remote deletions. */
 import { isStorageError, StorageError } from '../../../shared/base/index.js';
-import type { LockHandle } from '../../cluster/index.js';
+import type { Held } from '../../cluster/index.js';
 import { decodeVersion, isHidden, tierLocation, SYSTEM_VOLUME, tierOf } from '../../../shared/format/index.js';
 import { objectRef, type ObjectRef, type StoreContext } from '../context.js';
 import { statObject } from '../get.js';
@@ -33,7 +33,7 @@ export async function withWorkLock<T>(
   { locker }: StoreContext,
   { bucket, path }: ObjectRef,
   { signal, timeoutMs = BUSY_WAIT_MS }: { readonly signal: AbortSignal; readonly timeoutMs?: number },
-  work: (lock: LockHandle, signal: AbortSignal) => Promise<T>,
+  work: (lock: Held, signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const lock = await locker.acquire([`${SYSTEM_VOLUME}/mts/tier-work/${bucket}/${path}`], 'write', {
     timeoutMs,
@@ -93,7 +93,7 @@ class KeyWork {
   constructor(
     private readonly tools: KeyWorkContext,
     private readonly ref: ObjectRef,
-    private readonly lock: LockHandle,
+    private readonly lock: Held,
     private readonly signal: AbortSignal,
   ) {}
 

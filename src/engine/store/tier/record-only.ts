@@ -1,5 +1,5 @@
 /** Replaces a version with a record that has no data on the drives. The same transaction removes the old data. */
-import type { LockHandle } from '../../cluster/index.js';
+import type { Held } from '../../cluster/index.js';
 import type { ObjectVersion } from '../../../shared/format/index.js';
 import type { ObjectRef, StoreContext } from '../context.js';
 import type { FoundVersion } from '../read/read-version.js';
@@ -9,7 +9,7 @@ import { writeOnlyCopy } from '../write/only-copy.js';
 /** The caller holds the object's lock. Throws write-quorum. */
 export async function keepRecordOnly(
   context: StoreContext,
-  { ref, found, lock }: { readonly ref: ObjectRef; readonly found: FoundVersion; readonly lock: LockHandle },
+  { ref, found, lock }: { readonly ref: ObjectRef; readonly found: FoundVersion; readonly lock: Held },
   record: ObjectVersion,
 ): Promise<void> {
   const set = found.queried;

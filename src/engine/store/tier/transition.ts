@@ -3,10 +3,10 @@
  * delayed. The journal names the remote object beforehand, so a crash leaves no orphan.
  */
 import { isStorageError } from '../../../shared/base/index.js';
-import type { LockHandle } from '../../cluster/index.js';
+import type { Held } from '../../cluster/index.js';
 import { SYSTEM_VOLUME, tierOf, transitioned, type TierLocation } from '../../../shared/format/index.js';
 import { createCrc, type Crc } from '../../../shared/hash/index.js';
-import { locate, lockName, withLock, type ObjectRef } from '../context.js';
+import { underLock, bucketLock, locate, lockName, withLock, type ObjectRef } from '../context.js';
 import { openObject } from '../get.js';
 import { TIER_CONFIG_LOCK, type ObjectInfo, type TierTarget } from '../types.js';
 import { keyVersions } from '../commit/key-versions.js';
@@ -20,7 +20,7 @@ interface Transition {
   readonly tier: string;
   readonly target: TierTarget;
   /** Tells the journal's reader that the upload is still in progress. */
-  readonly workLock: LockHandle;
+  readonly workLock: Held;
   readonly signal: AbortSignal;
 }
 
@@ -63,8 +63,9 @@ function commit(
   { ref, tier, target, workLock, signal }: Transition,
   { info, place: location, crc32 }: { readonly info: ObjectInfo; readonly place: TierLocation; readonly crc32: string },
 ): Promise<ObjectInfo | undefined> {
-  const shared = <T>(name: string, work: () => Promise<T>): Promise<T> => withLock(context, name, work, signal, 'read');
-  const change = async (lock: LockHandle): Promise<ObjectInfo | undefined> => {
+  const shared = <T>(name: string, work: (lock: Held) => Promise<T>): Promise<T> =>
+    withLock(context, name, work, signal, 'read');
+  const change = async (lock: Held): Promise<ObjectInfo | undefined> => {
     const state = await Promise.all([
       locate(context, ref, { inline: false, isForChange: true }),
       keyVersions(context, ref),
@@ -82,13 +83,14 @@ function commit(
     const isSame =
       version?.kind === 'object' && version.modTimeNs === info.modTimeNs && version.dataDir === info.dataDir;
     if (found === undefined || !isSame || !isDue || !isConfigured) return undefined;
-    await workLock.check();
     const next = transitioned(version, location, crc32);
     await keepRecordOnly(context, { ref, found, lock }, next);
     return { ...next, key: ref.key, isLatest: found.isLatest };
   };
-  return shared(TIER_CONFIG_LOCK, () =>
-    shared(`${SYSTEM_VOLUME}/buckets/${ref.bucket}`, () => withLock(context, lockName(ref), change, signal)),
+  return shared(`${SYSTEM_VOLUME}/${TIER_CONFIG_LOCK}`, (tiers) =>
+    shared(bucketLock(ref.bucket), (bucket) =>
+      withLock(underLock(context, bucket.under(tiers).under(workLock)), lockName(ref), change, signal),
+    ),
   );
 }
 

@@ -6,7 +6,7 @@
  * version left in the source, where MinIO would drop it.
  */
 import { StorageError, isStorageError } from '../../../shared/base/index.js';
-import { halfOf, withCurrentDrives, type ErasureSet, type LockHandle } from '../../cluster/index.js';
+import { halfOf, withCurrentDrives, type ErasureSet, type Held } from '../../cluster/index.js';
 import type { Drive, DriveInfo } from '../../drive/index.js';
 import {
   parseXlMetaIndex,
@@ -49,7 +49,7 @@ export interface MoveFailure {
 }
 
 /** A version in the source set. */
-interface Held extends Pick<VersionSource, 'version' | 'read'> {
+interface HeldVersion extends Pick<VersionSource, 'version' | 'read'> {
   readonly set: ErasureSet;
   /** True if no drive has anything else under this key. */
   readonly isOnly: boolean;
@@ -85,7 +85,7 @@ export function moveKey(
  */
 export async function moveWritten(
   context: StoreContext,
-  { ref, set, lock }: { readonly ref: ObjectRef; readonly set: ErasureSet; readonly lock: LockHandle },
+  { ref, set, lock }: { readonly ref: ObjectRef; readonly set: ErasureSet; readonly lock: Held },
   versionId: string | undefined,
 ): Promise<void> {
   await new KeyMove(context, ref, set, {}).written(versionId, lock);
@@ -119,7 +119,7 @@ class KeyMove {
     }
   }
 
-  async written(versionId: string | undefined, lock: LockHandle): Promise<void> {
+  async written(versionId: string | undefined, lock: Held): Promise<void> {
     const found = await this.#find(this.from, versionId, true);
     if (found === undefined) return;
     const held = this.#held(found);
@@ -128,7 +128,7 @@ class KeyMove {
   }
 
   /** Moves the next version, or returns the work to do without the lock first. */
-  async #step(lock: LockHandle): Promise<'done' | 'continue' | (() => Promise<void>)> {
+  async #step(lock: Held): Promise<'done' | 'continue' | (() => Promise<void>)> {
     const held = (await this.#nextVersion()) ?? (await this.#nextFreeVersion());
     if (held === undefined) return 'done';
     const { version } = held;
@@ -151,7 +151,7 @@ class KeyMove {
   }
 
   /** An error counts only if the version is still the same under the lock: an overwrite makes its data unreadable. */
-  async #stageUnlocked(held: Held, elsewhere: Elsewhere): Promise<void> {
+  async #stageUnlocked(held: HeldVersion, elsewhere: Elsewhere): Promise<void> {
     const read = paced(held.read, this.options.pace);
     const copy = await this.#stage({ ...held, read }, elsewhere).catch((error: unknown) => {
       if (!isStorageError(error) || error.code === 'aborted') throw error;
@@ -166,7 +166,7 @@ class KeyMove {
     if (copy instanceof StagedCopy) await copy.discard();
   }
 
-  async #stage(held: Held, { pools }: Elsewhere): Promise<StagedCopy> {
+  async #stage(held: HeldVersion, { pools }: Elsewhere): Promise<StagedCopy> {
     const { context, ref, from, options } = this;
     const size = storedBytes(held.version);
     const set = await setWithSpace(context, ref, size, {
@@ -177,7 +177,7 @@ class KeyMove {
     return StagedCopy.stage(context, { ref, set }, held, options.signal);
   }
 
-  async #replace(held: Held, copy: StagedCopy, { copies }: Elsewhere, lock: LockHandle): Promise<void> {
+  async #replace(held: HeldVersion, copy: StagedCopy, { copies }: Elsewhere, lock: Held): Promise<void> {
     const { version } = held;
     await copy.commit(lock, version);
     for (const { queried: requested, version: other } of copies)
@@ -187,13 +187,13 @@ class KeyMove {
   }
 
   /** If `kept` does not use the removed version's data on a tier, a free version remains and is moved next. */
-  async #remove({ set, version }: Pick<Held, 'set' | 'version'>, kept: Version, lock: LockHandle): Promise<void> {
+  async #remove({ set, version }: Pick<HeldVersion, 'set' | 'version'>, kept: Version, lock: Held): Promise<void> {
     const keepsTierData = sharesTierData(kept, version);
     await removeFrom(this.context, this.ref, set, version.versionId, lock, { keepsTierData });
   }
 
   /** The version in another pool that clients already get instead of this one; the source then needs no copy. */
-  async #superseding({ version, set }: Held, { copies }: Elsewhere): Promise<Version | undefined> {
+  async #superseding({ version, set }: HeldVersion, { copies }: Elsewhere): Promise<Version | undefined> {
     for (const copy of copies) {
       if (copy.version.modTimeNs > version.modTimeNs) return copy.version;
       // Of two equal copies, reads and metadata changes use the one in the earlier pool.
@@ -232,7 +232,7 @@ class KeyMove {
     };
   }
 
-  async #nextVersion(): Promise<Held | undefined> {
+  async #nextVersion(): Promise<HeldVersion | undefined> {
     const { from, ref } = this;
     let versionId: string | undefined;
     if (this.#failures.size > 0) {
@@ -244,7 +244,7 @@ class KeyMove {
     return found && this.#held(found);
   }
 
-  async #nextFreeVersion(): Promise<Held | undefined> {
+  async #nextFreeVersion(): Promise<HeldVersion | undefined> {
     const { context, ref } = this;
     const set = withCurrentDrives(this.from);
     const reads = await onEachDrive(set, async (drive) =>
@@ -271,7 +271,7 @@ class KeyMove {
     return findInSet(this.context, { ref: this.ref, set }, versionId, withData);
   }
 
-  #held(found: FoundVersion): Held {
+  #held(found: FoundVersion): HeldVersion {
     const { context, ref, options } = this;
     const { version, queried: set, metas } = found;
     return {

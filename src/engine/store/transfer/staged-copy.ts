@@ -3,7 +3,7 @@
  * changes. Staging needs no lock and makes nothing visible. The commit needs the key's lock.
  */
 import { StorageError } from '../../../shared/base/index.js';
-import { deleteQuorum, writeQuorum, type ErasureSet, type LockHandle } from '../../cluster/index.js';
+import { deleteQuorum, writeQuorum, type ErasureSet, type Held } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
   INLINE_DATA_KEY,
@@ -87,7 +87,7 @@ export class StagedCopy {
    * @param current the source's record as it is now: tags and retention can change while the bytes are staged
    * @param drivesMin raises the write quorum
    */
-  async commit(lock: LockHandle, current: Version = this.version, drivesMin = 0): Promise<void> {
+  async commit(lock: Held, current: Version = this.version, drivesMin = 0): Promise<void> {
     const { context, ref, set } = this;
     const data = this.#data;
     const record = current.kind === 'object' && data !== undefined ? recordOf(current, data) : current;

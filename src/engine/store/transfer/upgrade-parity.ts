@@ -6,7 +6,7 @@
  * The stored bytes are therefore kept in a system object, the safety copy, for as long as the drives can disagree.
  */
 import { StorageError, orUndefined } from '../../../shared/base/index.js';
-import { halfOf, majorityOf, withCurrentDrives, type ErasureSet, type LockHandle } from '../../cluster/index.js';
+import { halfOf, majorityOf, withCurrentDrives, type ErasureSet, type Held } from '../../cluster/index.js';
 import {
   NULL_VERSION_ID,
   SYSTEM_VOLUME,
@@ -66,7 +66,7 @@ export async function upgradeVersion(
   const safety = await StagedCopy.stage(context, { ref: safetyRef, set }, { version: record, read }, signal);
   try {
     const copy = await StagedCopy.stage(context, { ref, set }, { version, read }, signal);
-    const replace = async (lock: LockHandle): Promise<void> => {
+    const replace = async (lock: Held): Promise<void> => {
       const current = (await findInSet(context, { ref, set }, versionId, false))?.version;
       if (current === undefined || !isSameData(current, version)) throw overwrittenError({ ...ref, version });
       try {
@@ -95,7 +95,7 @@ export async function settleSafetyCopy(context: StoreContext, set: ErasureSet, n
 }
 
 /** @param lock of the original's key */
-async function restoreIfSplit(context: StoreContext, safety: KeyInSet, lock: LockHandle): Promise<void> {
+async function restoreIfSplit(context: StoreContext, safety: KeyInSet, lock: Held): Promise<void> {
   const { set } = safety;
   const saved = await findInSet(context, safety, undefined, true);
   if (saved === undefined) return;

@@ -1,6 +1,6 @@
 /** DeleteObject: writes a delete marker, or removes a version or the object, depending on the bucket's versioning. */
 import { isExpiryMarker } from '../../../shared/bucket/index.js';
-import type { LockHandle } from '../../cluster/index.js';
+import type { Held } from '../../cluster/index.js';
 import type { StageResult, VersionChange } from '../../drive/index.js';
 import {
   decodeVersion,
@@ -16,7 +16,6 @@ import {
   objectRef,
   setForMarker,
   setsOf,
-  underLock,
   withLock,
   type ObjectRef,
   type StoreContext,
@@ -54,7 +53,7 @@ export async function deleteObject(
   const ref = objectRef(bucket, key, options.versionId);
   const removing = (versionId: string, change: () => Promise<DeleteResult>): Promise<DeleteResult> =>
     reportingRemoval(context, { ref, versionId }, options, change);
-  return withLock(underLock(context, options.outerLock), lockName(ref), async (lock) => {
+  return withLock(context, lockName(ref), async (lock) => {
     if (precondition !== undefined) {
       const current = await locate(
         context,
@@ -91,12 +90,7 @@ export async function deleteObject(
 }
 
 /** Only those next to the given marker, which hides the same version. */
-async function removeExpiryMarkers(
-  context: StoreContext,
-  ref: ObjectRef,
-  markerId: string,
-  lock: LockHandle,
-): Promise<void> {
+async function removeExpiryMarkers(context: StoreContext, ref: ObjectRef, markerId: string, lock: Held): Promise<void> {
   const versions = await keyVersions(context, ref);
   const index = versions.findIndex(({ header }) => header.versionId === markerId);
   for (const neighbor of index < 0 ? [] : [versions[index - 1], versions[index + 1]]) {
@@ -107,7 +101,7 @@ async function removeExpiryMarkers(
 }
 
 /** From every pool: a copy that lost a race long ago must not come back. */
-async function removeUnversioned(context: StoreContext, ref: ObjectRef, lock: LockHandle): Promise<DeleteResult> {
+async function removeUnversioned(context: StoreContext, ref: ObjectRef, lock: Held): Promise<DeleteResult> {
   let existed = false;
   for (const set of setsOf(context, ref)) {
     const { changed } = await removeFrom(context, ref, set, NULL_VERSION_ID, lock);
@@ -120,7 +114,7 @@ async function removeVersion(
   context: StoreContext,
   ref: ObjectRef,
   versionId: string,
-  lock: LockHandle,
+  lock: Held,
   options: VersionedDelete,
 ): Promise<DeleteResult> {
   const { mayBypass, recorder, quarantineReason: reason } = options;
@@ -169,7 +163,7 @@ async function putMarker(
   context: StoreContext,
   ref: ObjectRef,
   versionId: string,
-  lock: LockHandle,
+  lock: Held,
   { marker: source, recorder, isLocal, onAbsent }: VersionedDelete,
 ): Promise<DeleteResult> {
   const sourceNs = source?.modTimeNs;

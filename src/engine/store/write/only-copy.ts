@@ -4,7 +4,7 @@
  * the older one over it.
  */
 import { isStorageError } from '../../../shared/base/index.js';
-import type { ErasureSet, LockHandle } from '../../cluster/index.js';
+import type { ErasureSet, Held } from '../../cluster/index.js';
 import { sharesTierData, SYSTEM_VOLUME, type Version } from '../../../shared/format/index.js';
 import { isClosedPool, setsOf, type ObjectRef, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
@@ -18,7 +18,7 @@ export interface Copy {
   readonly set: ErasureSet;
   /** undefined for a new id, which no pool can have. */
   readonly versionId: string | undefined;
-  readonly lock: LockHandle;
+  readonly lock: Held;
   /** The record that is written, if it can refer to data on a tier. */
   readonly record?: Version;
   /** True if a decommission is certain to find this version: it was in the pool before, as a version or an upload. */

@@ -1,6 +1,6 @@
 /** PutObject: small objects go into xl.meta, larger ones stripe by stripe into part files; both become visible by a transaction. */
 import { freeMemory, LARGE_BUFFER_BYTES, StorageError } from '../../../shared/base/index.js';
-import { writeQuorum, type ErasureSet, type LockHandle } from '../../cluster/index.js';
+import { writeQuorum, type ErasureSet, type Held } from '../../cluster/index.js';
 import {
   INLINE_DATA_KEY,
   NULL_VERSION_ID,
@@ -17,7 +17,6 @@ import {
   nextModTime,
   objectRef,
   setForWrite,
-  underLock,
   withLock,
   type ObjectRef,
   type StoreContext,
@@ -148,7 +147,7 @@ interface Written {
 async function commit(put: Put, written: Written): Promise<ObjectInfo> {
   const { context, ref, set, options } = put;
   const { bucket, key, path } = ref;
-  const work = async (lock: LockHandle): Promise<readonly [ObjectInfo, TransactionResult]> => {
+  const work = async (lock: Held): Promise<readonly [ObjectInfo, TransactionResult]> => {
     if (options.signal?.aborted === true)
       throw new StorageError('aborted', `The client disconnected while uploading ${key}`, { bucket, key });
     if (options.precondition !== undefined) await checkPrecondition(context, ref, options.precondition);
@@ -204,8 +203,7 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
     const result = await reportingRemoval(context, copy, options, () => writeOnlyCopy(context, copy, write));
     return [{ key, ...version, isLatest: true }, result];
   };
-  const locking = underLock(context, options.outerLock);
-  const [info, { missed, unreachable }] = await withLock(locking, lockName(ref), work, options.signal);
+  const [info, { missed, unreachable }] = await withLock(context, lockName(ref), work, options.signal);
   const version = { set, ref, erasure: put.shape.erasure, lacking: missed };
   // A drive that was only cut off can take its shard now. One that is full or failing would slow every write in vain.
   if (!hasSpareShard(version) && unreachable.some((slot) => isHealable(context, set, slot)))

@@ -1,6 +1,6 @@
 /** Metadata of a version replaced in place: its data stays where it is, inline data is written again with the record. */
 import { isStorageError, StorageError, withLimit } from '../../../shared/base/index.js';
-import { writeQuorum, type LockHandle } from '../../cluster/index.js';
+import { writeQuorum, type Held } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
   LEGACY_DATA_DIR,
@@ -50,7 +50,7 @@ export async function updateMetadata(
 interface LockedVersion {
   readonly ref: ObjectRef;
   readonly found: FoundVersion;
-  readonly lock: LockHandle;
+  readonly lock: Held;
 }
 
 /** Writes the new record of a version that was found with its inline data, under the object's lock. */

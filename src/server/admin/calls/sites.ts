@@ -66,7 +66,7 @@ const align: AdminCall = async ({ sites, store }, request) => {
 const join: SiteCall = async (sites, request) => {
   demandAllIdentities(request);
   const [body, { admitUnaligned }] = await Promise.all([readSealedText(request), loadJoinCalls()]);
-  await sites.join(request.who, body, (peers) => admitUnaligned(sites.context, request.who, peers));
+  await sites.join(request.who, body, (peers, lock) => admitUnaligned(sites.context, request.who, peers, lock));
 };
 
 const edit: SiteCall = async (sites, request) => {

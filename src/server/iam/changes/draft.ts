@@ -1,9 +1,10 @@
 /** IAM changes: serialized across the cluster, and acknowledged only when all serving processes have loaded them. */
-import type { Clock, OuterLock } from '../../../shared/base/index.js';
+import type { Clock } from '../../../shared/base/index.js';
 import type { Directory } from '../accounts/directory.js';
 import { parseDocument, type Document } from '../accounts/documents.js';
 import type { IamDocuments, Identities } from '../identities.js';
 import { completeRevocations } from './silo-cleanup.js';
+import type { Held } from '../../../engine/cluster/index.js';
 
 /** The operations available to a change while it holds the exclusive lock. */
 export interface Draft {
@@ -25,8 +26,8 @@ interface ChangesOptions {
   readonly documents: IamDocuments;
   readonly root: string;
   readonly clock: Pick<Clock, 'now'>;
-  /** Runs work while no other server changes identities. It passes its lock, if that can be lost. */
-  readonly exclusively: <T>(work: (lock?: OuterLock) => Promise<T>) => Promise<T>;
+  /** Runs work while no other server changes identities.  */
+  readonly exclusively: <T>(work: (lock: Held) => Promise<T>) => Promise<T>;
   /** Loads unannounced changes by other processes. Throws store errors. */
   readonly refresh: () => Promise<void>;
   /** Resolves when all other serving processes have reloaded these documents. */
@@ -92,8 +93,6 @@ export class Changes {
       const nowMs = clock.now();
       const changed = new Set<string>();
       const change = async (path: string, apply: () => Promise<void>): Promise<void> => {
-        // Site replication records a change before it is written.
-        await lock?.check();
         changed.add(path);
         await apply();
         await identities.learn([path]);

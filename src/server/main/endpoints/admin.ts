@@ -22,10 +22,9 @@ import { allSets, type ListedLocker, type OpenedDeployment } from '../../../engi
 import type { EventTargets, LogTargets } from '../../events/index.js';
 import type { Peer, PeerService } from '../../../shared/net/index.js';
 import type { Traffic } from '../../s3/index.js';
-import type { Store } from '../../../engine/store/index.js';
+import type { Store, Documents } from '../../../engine/store/index.js';
 import { clusterTiers, type RemoteTiers } from '../../tiers/index.js';
 import type { SettingsDocument } from '../node/settings-document.js';
-import type { SystemDocuments } from '../node/system-documents.js';
 import type { RequestWorkers } from '../workers/request-workers.js';
 import type { FreezeGate } from './gate.js';
 
@@ -49,7 +48,7 @@ interface AdminOptions extends Pick<
   readonly opened: OpenedDeployment;
   readonly layout: LayoutSettings;
   readonly store: Store;
-  readonly documents: SystemDocuments;
+  readonly documents: Documents;
   readonly tiers: RemoteTiers;
   readonly targets: EventTargets;
   readonly records: Pick<LogTargets, 'states' | 'deadLetterSources'>;
@@ -88,10 +87,10 @@ export interface OpenAdmin {
 }
 
 const appliedFileRecorder =
-  ({ documents, locker }: AdminOptions): AdminContext['recordAppliedFile'] =>
+  ({ documents }: AdminOptions): AdminContext['recordAppliedFile'] =>
   async (digest, entries) => {
     const { StoredRecord } = await import('../provisioning/stored-record.js');
-    await new StoredRecord(documents, locker).add(digest, entries);
+    await new StoredRecord(documents).add(digest, entries);
   };
 
 export function openAdmin(options: AdminOptions): OpenAdmin {

@@ -1,13 +1,12 @@
 /** The list of the latest changes to IAM documents and settings, which every serving process polls. */
 import { isStorageError, type Random } from '../../../shared/base/index.js';
-import type { Locker } from '../../../engine/cluster/index.js';
-import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import type { Held } from '../../../engine/cluster/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
-import type { SystemDocuments } from './system-documents.js';
+import type { Documents } from '../../../engine/store/index.js';
 
 const PATH = 'mts/config-changes.json';
 /** Differs from the document's own name, which is locked while it is written. */
-const LOCK = `${SYSTEM_VOLUME}/mts/config-changes`;
+const LOCK = 'mts/config-changes';
 const LOCK_TIMEOUT_MS = 10_000;
 /** A process that has missed more than this reloads everything. */
 const PATHS_MAX = 128;
@@ -29,8 +28,7 @@ const codec = storedDocument<{ readonly changes: readonly LoggedChange[] }>({
 });
 
 export interface ChangeLogOptions {
-  readonly documents: Pick<SystemDocuments, 'readStored' | 'writePlain'>;
-  readonly locker: Locker;
+  readonly documents: Documents;
   readonly random: Random;
 }
 
@@ -39,15 +37,13 @@ export class ChangeLog {
 
   /** Oldest first. Throws state-unreadable and store errors. */
   async read(): Promise<readonly LoggedChange[]> {
-    const bytes = await this.options.documents.readStored(PATH);
-    return bytes === undefined ? [ORIGIN] : codec.decode(bytes, PATH).changes;
+    return (await this.options.documents.plain.load(PATH, codec))?.changes ?? [ORIGIN];
   }
 
   /** Resolves when the entry is durable. Throws state-unreadable and store errors. */
   async append(paths: readonly string[]): Promise<void> {
-    const { documents, locker, random } = this.options;
-    const lock = await locker.acquire([LOCK], 'write', { timeoutMs: LOCK_TIMEOUT_MS });
-    try {
+    const { documents, random } = this.options;
+    const append = async (lock: Held): Promise<void> => {
       // Dropping entries is safe: it makes their readers reload everything.
       const earlier = await this.read().catch((error: unknown) => {
         if (!isStorageError(error, 'read-quorum')) throw error;
@@ -56,9 +52,8 @@ export class ChangeLog {
       const id = random.uuid();
       const changes = paths.length > PATHS_MAX ? [{ id, paths: [] }] : [...earlier, { id, paths }];
       while (changes.reduce((sum, change) => sum + change.paths.length, 0) > PATHS_MAX) changes.shift();
-      await documents.writePlain(PATH, codec.encode({ changes }), lock);
-    } finally {
-      lock.release();
-    }
+      await documents.plain.write(PATH, codec.encode({ changes }), lock);
+    };
+    await documents.locked(LOCK, append, LOCK_TIMEOUT_MS);
   }
 }

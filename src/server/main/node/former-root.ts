@@ -1,10 +1,11 @@
 /** Migrates stored data from the previous root credentials to the current ones while the server is running. */
 import { errorMessage, isStorageError, pause, type Log } from '../../../shared/base/index.js';
-import type { Kms } from '../../../engine/content/index.js';
+import { openDocument, sealOf, type DocumentKeys, type Kms } from '../../../engine/content/index.js';
 import { adoptRoot, type Changes, type RootUser } from '../../iam/index.js';
-import type { Store } from '../../../engine/store/index.js';
-import { IDENTITIES, keysOf, type IdentitySettings } from './identities.js';
-import { SystemDocuments } from './system-documents.js';
+import { Documents, type Store } from '../../../engine/store/index.js';
+import { credentialOf, IDENTITIES, IDENTITIES_LOCK, keysOf, type IdentitySettings } from './identities.js';
+import { SETTINGS_LOCK } from './settings-document.js';
+import { sealPayload } from '../../../shared/encoding/index.js';
 
 const AGAIN_MS = 5000;
 
@@ -28,13 +29,33 @@ export async function adoptRootOnce(
   changes: Changes,
   { store, kms }: Kept,
 ): Promise<AdoptedRoot> {
-  const documents = new SystemDocuments(store, keysOf({ ...settings, former }, kms));
-  const resealed = await documents.reseal('config/');
+  const resealed = await reseal(new Documents(store), keysOf({ ...settings, former }, kms), credentialOf(settings));
   await changes.found(resealed.flatMap((path) => (path.startsWith(IDENTITIES) ? [path.slice(IDENTITIES.length)] : [])));
   return {
     documents: resealed.length,
     accessKeys: await changes.make((draft) => adoptRoot(draft, former.accessKey)),
   };
+}
+
+/** Re-encrypts the documents that use the previous root credentials, and returns their paths. */
+async function reseal(documents: Documents, keys: DocumentKeys, rootCredential: string): Promise<string[]> {
+  const outdated = async (path: string): Promise<Uint8Array | undefined> => {
+    const stored = await documents.read(path);
+    if (stored === undefined || sealOf(stored) !== 'root credential') return undefined;
+    return (await openDocument(stored, path, { rootCredential })) ? undefined : openDocument(stored, path, keys);
+  };
+  const resealed: string[] = [];
+  for await (const { path } of documents.list('config/')) {
+    if ((await outdated(path)) === undefined) continue;
+    // The document is read again under the lock of its writers, because a revocation may have replaced it.
+    await documents.locked(path.startsWith(IDENTITIES) ? IDENTITIES_LOCK : SETTINGS_LOCK, async (lock) => {
+      const opened = await outdated(path);
+      if (opened === undefined) return;
+      await documents.write(path, await sealPayload(rootCredential, opened), lock);
+      resealed.push(path);
+    });
+  }
+  return resealed;
 }
 
 /** Starts immediately and retries until it succeeds or is refused. Returns the function that stops it. */

@@ -1,6 +1,6 @@
 /** Sets up IAM from the identities on the drives and the root user, who exists only in the server's settings. */
 import { StorageError, type Clock, type Log } from '../../../shared/base/index.js';
-import type { Locker } from '../../../engine/cluster/index.js';
+import type { Held } from '../../../engine/cluster/index.js';
 import type { DocumentKeys, Kms, KmsSettings } from '../../../engine/content/index.js';
 import type { Environment } from '../../../shared/config/index.js';
 import type { PolicyListener, Rules } from '../../../shared/policy/index.js';
@@ -18,10 +18,12 @@ import { isRootDisabled, regionIn } from '../settings/index.js';
 import { guardLocalPolicies } from './authorization-guard.js';
 import { followingRootName } from './root-keys.js';
 import type { ServedSettings } from './served-settings.js';
-import type { SystemDocuments } from './system-documents.js';
+import type { Documents } from '../../../engine/store/index.js';
 
 /** The prefix of IAM documents. */
 export const IDENTITIES = 'config/iam/';
+export const IDENTITIES_LOCK = 'config/iam';
+const LOCK_TIMEOUT_MS = 10_000;
 
 export interface IdentitySettings extends RootUser {
   /** The previous root credentials. */
@@ -37,12 +39,11 @@ export interface IdentitySettings extends RootUser {
 }
 
 interface Tools {
-  readonly documents: SystemDocuments;
+  readonly documents: Documents;
   readonly served: ServedSettings;
   readonly clock: Clock;
   readonly log: Log;
   readonly onPolicy?: PolicyListener | undefined;
-  readonly locker: Locker;
   readonly deploymentId: string;
   /** Makes the node's main process send recorded changes to the peer sites. Never rejects. */
   readonly deliverToSites: (newBucket?: string) => Promise<void>;
@@ -52,6 +53,7 @@ export interface OpenIdentities {
   /** Changes through these are recorded for the peer sites; those through `unrecorded` are not. */
   readonly documents: IamDocuments;
   readonly unrecorded: IamDocuments;
+  readonly exclusively: <T>(work: (lock: Held) => Promise<T>) => Promise<T>;
   readonly recorder: SiteRecorder;
   readonly identities: Identities;
   readonly authority: Authority;
@@ -60,7 +62,7 @@ export interface OpenIdentities {
 
 export function openIdentities(
   settings: IdentitySettings,
-  { documents: all, served, clock, log, onPolicy, locker, deploymentId, deliverToSites }: Tools,
+  { documents: all, served, clock, log, onPolicy, deploymentId, deliverToSites }: Tools,
 ): OpenIdentities {
   const unrecorded = followingRootName(below(IDENTITIES, all), {
     current: settings.accessKey,
@@ -68,8 +70,7 @@ export function openIdentities(
     hasNamesake: () => identities.directory().users.has(settings.accessKey),
   });
   const recorder = new SiteRecorder({
-    documents: all,
-    locker,
+    documents: all.plain,
     clock,
     deploymentId,
     root: settings.accessKey,
@@ -93,6 +94,7 @@ export function openIdentities(
   return {
     documents,
     unrecorded,
+    exclusively: (work) => all.locked(IDENTITIES_LOCK, work, LOCK_TIMEOUT_MS),
     recorder,
     identities,
     authority: new Authority({ ...settings, isDisabled: () => isDisabled, checkNonRoot }, identities, clock, () => {
@@ -117,9 +119,9 @@ export const keysOf = (
   formerRootCredential: former && credentialOf(former),
 });
 
-const credentialOf = ({ accessKey, secretKey }: RootUser): string => `${accessKey}:${secretKey}`;
+export const credentialOf = ({ accessKey, secretKey }: RootUser): string => `${accessKey}:${secretKey}`;
 
-const below = (folder: string, documents: SystemDocuments): IamDocuments => ({
+const below = (folder: string, documents: Documents): IamDocuments => ({
   async *list(prefix) {
     for await (const { path, tag } of documents.list(folder + prefix)) yield { path: path.slice(folder.length), tag };
   },

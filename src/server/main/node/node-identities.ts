@@ -2,11 +2,10 @@
 import { policyWarnings, type PolicyListener } from '../../../shared/policy/index.js';
 import type { IdentitySync } from '../../admin/index.js';
 import type { Log } from '../../../shared/base/index.js';
-import type { Locker } from '../../../engine/cluster/index.js';
 import { sourceSettings, type Authority, type Changes, type RootUser } from '../../iam/index.js';
 import type { Replication } from '../../replication/index.js';
 import { Sites } from '../../sites/index.js';
-import type { Store } from '../../../engine/store/index.js';
+import type { Store, Documents } from '../../../engine/store/index.js';
 import { Closing } from '../closing.js';
 import type { S3Settings } from '../endpoints/s3.js';
 import type { OpenNode } from '../open-node.js';
@@ -16,13 +15,11 @@ import type { CacheSync } from './cache-sync.js';
 import { adoptFormerRoot, adoptRootOnce, type AdoptedRoot } from './former-root.js';
 import { openIdentities } from './identities.js';
 import { shareIdentities } from './shared-identities.js';
-import type { SystemDocuments } from './system-documents.js';
 
 interface Tools extends Pick<OpenNode, 'served' | 'kms' | 'peers' | 'workers' | 'isReadOnly' | 'clock'> {
   readonly store: Store;
-  readonly documents: SystemDocuments;
+  readonly documents: Documents;
   readonly caches: CacheSync;
-  readonly locker: Locker;
   readonly log: Log;
   readonly deploymentId: string;
   readonly replication: Replication;
@@ -52,6 +49,7 @@ export function openNodeIdentities(settings: S3Settings, tools: Tools): NodeIden
   const { changes, identitySync } = shareIdentities({ ...tools, open, root: settings.accessKey });
   const sites: Sites = new Sites({
     ...tools,
+    documents: tools.documents.plain,
     rootSecret: settings.secretKey,
     recorder: open.recorder,
     changes: changes.through(open.unrecorded),

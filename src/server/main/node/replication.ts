@@ -6,7 +6,7 @@ import { NULL_VERSION_ID } from '../../../shared/format/index.js';
 import { Replication, type ReplicationOptions } from '../../replication/index.js';
 import type { Closing } from '../closing.js';
 import type { Peers } from './peers.js';
-import { SystemDocuments } from './system-documents.js';
+import { Documents } from '../../../engine/store/index.js';
 
 interface Options extends Omit<ReplicationOptions, 'cluster' | 'documents'> {
   readonly peers: Peers | undefined;
@@ -21,11 +21,10 @@ const SOURCE: EventSource = {
 };
 
 export function openReplication({ peers, ...options }: Options): Replication {
-  const documents = new SystemDocuments(options.store, {});
   return new Replication({
     ...options,
     cluster: peers && { peers: peers.all, service: peers.server },
-    documents: { read: (path) => documents.readStored(path), write: (path, bytes) => documents.write(path, bytes) },
+    documents: new Documents(options.store),
   });
 }
 

@@ -2,7 +2,7 @@
 import { errorMessage, pause, type Log } from '../../../shared/base/index.js';
 import { openStored, Settings, type Environment, type StoredSettings } from '../../../shared/config/index.js';
 import { SETTINGS_PATH } from './settings-document.js';
-import type { SystemDocuments } from './system-documents.js';
+import type { Documents } from '../../../engine/store/index.js';
 
 const AGAIN_MS = 1000;
 /** Requests are served during these attempts; if all fail, only the environment applies. */
@@ -19,7 +19,7 @@ export class ServedSettings {
   readonly #closing = new AbortController();
   readonly #followers: ((settings: Settings) => void)[] = [];
 
-  #documents: Pick<SystemDocuments, 'read'> | undefined;
+  #documents: Pick<Documents, 'read'> | undefined;
 
   /** @param storedAtStart in a request worker, which can start long after its node: what the node started with */
   constructor(
@@ -52,7 +52,7 @@ export class ServedSettings {
   }
 
   /** Resolves when they are read, or the server closes. Never rejects. */
-  load(documents: Pick<SystemDocuments, 'read'>): Promise<void> {
+  load(documents: Pick<Documents, 'read'>): Promise<void> {
     this.#documents = documents;
     return (this.#loaded = this.#load());
   }

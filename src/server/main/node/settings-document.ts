@@ -2,17 +2,16 @@
 import { randomUUID } from 'node:crypto';
 
 import { StorageError } from '../../../shared/base/index.js';
-import type { Locker, LockHandle } from '../../../engine/cluster/index.js';
+import type { Held } from '../../../engine/cluster/index.js';
 import { openStored, type StoredSettings } from '../../../shared/config/index.js';
-import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
-import type { SystemDocuments } from './system-documents.js';
+import type { Documents } from '../../../engine/store/index.js';
 
 export const SETTINGS_PATH = 'config/config.json';
 const HISTORY = 'config/history/';
 const ENDING = '.kv';
 
 /** Differs from the document's own name, which is locked while it is written. */
-const LOCK = `${SYSTEM_VOLUME}/config`;
+export const SETTINGS_LOCK = 'config';
 const LOCK_TIMEOUT_MS = 10_000;
 
 export interface PastChange {
@@ -24,8 +23,7 @@ export interface PastChange {
 
 export class SettingsDocument {
   constructor(
-    private readonly documents: Pick<SystemDocuments, 'list' | 'read' | 'write' | 'remove'>,
-    private readonly locker: Locker,
+    private readonly documents: Documents,
     /** Resolves when all reachable processes have reloaded the document. */
     private readonly announce: () => Promise<void>,
   ) {}
@@ -40,16 +38,13 @@ export class SettingsDocument {
     edit: (settings: StoredSettings) => StoredSettings | Promise<StoredSettings>,
     typed?: string,
   ): Promise<void> {
-    const lock = await this.locker.acquire([LOCK], 'write', { timeoutMs: LOCK_TIMEOUT_MS });
     let isWritten = false;
-    try {
+    const change = async (lock: Held): Promise<void> => {
       await this.#write(await edit(await this.read()), lock);
       isWritten = true;
-      if (typed !== undefined) await this.documents.write(HISTORY + randomUUID() + ENDING, Buffer.from(typed));
-    } finally {
-      lock.release();
-      if (isWritten) await this.announce();
-    }
+      if (typed !== undefined) await this.documents.write(HISTORY + randomUUID() + ENDING, Buffer.from(typed), lock);
+    };
+    await this.documents.locked(SETTINGS_LOCK, change, LOCK_TIMEOUT_MS).finally(() => isWritten && this.announce());
   }
 
   async isInvalid(): Promise<boolean> {
@@ -63,15 +58,14 @@ export class SettingsDocument {
 
   /** Stores the initial settings. Returns false if another node did so first. */
   async begin(settings: StoredSettings): Promise<boolean> {
-    const lock = await this.locker.acquire([LOCK], 'write', { timeoutMs: LOCK_TIMEOUT_MS });
-    try {
+    const begin = async (lock: Held): Promise<boolean> => {
       if (await this.isThere()) return false;
       await this.#write(settings, lock);
-    } finally {
-      lock.release();
-    }
-    await this.announce();
-    return true;
+      return true;
+    };
+    const isFirst = await this.documents.locked(SETTINGS_LOCK, begin, LOCK_TIMEOUT_MS);
+    if (isFirst) await this.announce();
+    return isFirst;
   }
 
   /** The most recent changes, oldest first. */
@@ -89,7 +83,8 @@ export class SettingsDocument {
 
   /** Does nothing if the change does not exist. */
   async forget(id: string): Promise<void> {
-    if (/^[\w-]+$/.test(id)) await this.documents.remove(HISTORY + id + ENDING);
+    if (/^[\w-]+$/.test(id))
+      await this.documents.locked(SETTINGS_LOCK, (lock) => this.documents.remove(HISTORY + id + ENDING, lock));
   }
 
   async forgetAll(): Promise<void> {
@@ -106,16 +101,11 @@ export class SettingsDocument {
   async #find(): Promise<StoredSettings | undefined> {
     const bytes = await this.documents.read(SETTINGS_PATH);
     if (bytes !== undefined) return openStored(bytes) ?? {};
-    for await (const { path } of this.documents.list(SETTINGS_PATH))
-      if (path === SETTINGS_PATH)
-        throw new StorageError(
-          'key-wrong',
-          'The stored settings are encrypted with a key that this server does not have',
-        );
-    return undefined;
+    if ((await this.documents.find(SETTINGS_PATH)) === undefined) return undefined;
+    throw new StorageError('key-wrong', 'The stored settings are encrypted with a key that this server does not have');
   }
 
-  #write(settings: StoredSettings, lock: LockHandle): Promise<void> {
+  #write(settings: StoredSettings, lock: Held): Promise<void> {
     return this.documents.write(SETTINGS_PATH, Buffer.from(JSON.stringify(settings)), lock);
   }
 }

@@ -1,25 +1,19 @@
 /** Synchronizes identities across processes: a change takes effect in all of them before it is acknowledged. */
 import type { IdentitySync } from '../../admin/index.js';
-import { errorMessage, whileHeld, type Clock, type Log } from '../../../shared/base/index.js';
-import type { Locker } from '../../../engine/cluster/index.js';
-import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import { errorMessage, type Clock, type Log } from '../../../shared/base/index.js';
 import { Changes } from '../../iam/index.js';
 import type { RequestWorkers } from '../workers/request-workers.js';
 import type { CacheSync } from './cache-sync.js';
 import { IDENTITIES, type OpenIdentities } from './identities.js';
 import type { Peers } from './peers.js';
 
-const LOCK = `${SYSTEM_VOLUME}/config/iam`;
-const LOCK_TIMEOUT_MS = 10_000;
-
 interface Options {
-  readonly open: Pick<OpenIdentities, 'identities' | 'documents'>;
+  readonly open: Pick<OpenIdentities, 'identities' | 'documents' | 'exclusively'>;
   readonly caches: CacheSync;
   /** The root user's access key. */
   readonly root: string;
   readonly peers: Pick<Peers, 'broadcast' | 'followIdentities'> | undefined;
   readonly workers: RequestWorkers | undefined;
-  readonly locker: Locker;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -30,8 +24,8 @@ export interface SharedIdentities {
 }
 
 export function shareIdentities(options: Options): SharedIdentities {
-  const { open, caches, root, peers, workers, locker, clock, log } = options;
-  const { identities, documents } = open;
+  const { open, caches, root, peers, workers, clock, log } = options;
+  const { identities, documents, exclusively } = open;
   const learnHere = async (paths: readonly string[]): Promise<void> => {
     await Promise.all([identities.learn(paths), workers?.learnIdentities(paths)]);
   };
@@ -73,7 +67,7 @@ export function shareIdentities(options: Options): SharedIdentities {
       root,
       clock,
       refresh,
-      exclusively: (work) => whileHeld(locker.acquire([LOCK], 'write', { timeoutMs: LOCK_TIMEOUT_MS }), work),
+      exclusively,
       announce: async (paths) => {
         await Promise.all([
           caches.record(paths.map((path) => IDENTITIES + path)),

@@ -1,5 +1,5 @@
 /** Applies the file of MTS_APPLY_FILE before the server reports ready. Only a server with such a file loads this. */
-import type { LockHandle } from '../../../engine/cluster/index.js';
+import type { Held } from '../../../engine/cluster/index.js';
 import { errorMessage, isStorageError, plural, UsageError, type Log } from '../../../shared/base/index.js';
 import { isTransient } from '../../../shared/client/index.js';
 import type { RequestHandler } from '../../../shared/net/index.js';
@@ -20,9 +20,9 @@ import { isAdminPath } from '../../admin/index.js';
 import { loadLocalClient } from '../../batch/index.js';
 import type { Authority, Changes } from '../../iam/index.js';
 import { pauseUnless, StoppedError } from '../node/stopping.js';
-import type { SystemDocuments } from '../node/system-documents.js';
 import type { OpenNode, ServerConfig } from '../open-node.js';
 import { StoredRecord } from './stored-record.js';
+import type { Documents } from '../../../engine/store/index.js';
 
 const RETRY_MS = 1000;
 const CALLER = {
@@ -37,7 +37,7 @@ const CALLER = {
 } as const;
 
 interface Tools {
-  readonly documents: SystemDocuments;
+  readonly documents: Documents;
   readonly authority: Authority;
   readonly changes: Changes;
   readonly s3: RequestHandler;
@@ -103,7 +103,7 @@ class Provisioning {
     private readonly tools: Tools,
   ) {
     this.#digests = new FileDigests(file.declared);
-    this.#stored = new StoredRecord(tools.documents, node.locker);
+    this.#stored = new StoredRecord(tools.documents);
   }
 
   async run(checkRunning: () => void): Promise<void> {
@@ -123,7 +123,7 @@ class Provisioning {
     });
   }
 
-  async #apply(target: Target, stored: AppliedRecord, lock: LockHandle, checkRunning: () => void): Promise<void> {
+  async #apply(target: Target, stored: AppliedRecord, lock: Held, checkRunning: () => void): Promise<void> {
     const { log } = this.node;
     const buckets = new Map((await target.s3.listBuckets()).map(({ name }) => [name, {}]));
     const existing = { ...(await readIdentities(target)), buckets };

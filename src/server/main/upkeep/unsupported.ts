@@ -3,8 +3,7 @@ import { errorMessage, mapInOrder, type Log } from '../../../shared/base/index.j
 import { notificationRules } from '../../../shared/bucket/index.js';
 import type { PolicyListener } from '../../../shared/policy/index.js';
 import type { Sites } from '../../sites/index.js';
-import type { Store } from '../../../engine/store/index.js';
-import type { SystemDocuments } from '../node/system-documents.js';
+import type { Store, Documents } from '../../../engine/store/index.js';
 import { SETTINGS_PATH } from '../node/settings-document.js';
 import { unsupportedSettings } from './stored-settings.js';
 
@@ -27,7 +26,7 @@ interface UnservedOptions {
 /** One line for each rule: with `isWhole` it names every bucket, else a few. Never rejects. */
 export async function logUnsupportedRules(
   store: InspectedStore,
-  documents: SystemDocuments,
+  documents: Documents,
   log: Log,
   { isWhole, targets, onPolicy, sites }: UnservedOptions,
 ): Promise<void> {
@@ -54,20 +53,15 @@ export async function logUnsupportedRules(
   }
 }
 
-async function settingsOf(documents: SystemDocuments): Promise<readonly string[]> {
+async function settingsOf(documents: Documents): Promise<readonly string[]> {
   const document = await documents.read(SETTINGS_PATH);
   if (document !== undefined) return unsupportedSettings(document);
-  return (await hasAny(documents, SETTINGS_PATH))
+  return (await documents.find(SETTINGS_PATH)) !== undefined
     ? [
         'settings that are encrypted with another key and could not be checked: start with the credentials that ' +
           'MinIO used',
       ]
     : [];
-}
-
-async function hasAny(documents: SystemDocuments, prefix: string): Promise<boolean> {
-  for await (const _ of documents.list(prefix)) return true;
-  return false;
 }
 
 async function bucketsWithUnknownTargets(

@@ -37,7 +37,7 @@ import {
 } from '../../../shared/net/index.js';
 import { socketOf } from '../../../shared/platform/index.js';
 import { isReplicationCall, listensForEvents, Traffic } from '../../s3/index.js';
-import { createStore, type Store } from '../../../engine/store/index.js';
+import { Documents, createStore, type Store } from '../../../engine/store/index.js';
 import type { RemoteTiers } from '../../tiers/index.js';
 import { isForConsole } from '../../console/index.js';
 import { Closing } from '../closing.js';
@@ -52,7 +52,6 @@ import { IDENTITIES, keysOf, openIdentities, type OpenIdentities } from '../node
 import { ServedSettings } from '../node/served-settings.js';
 import { SETTINGS_PATH } from '../node/settings-document.js';
 import { followClasses } from '../node/storage-classes.js';
-import { SystemDocuments } from '../node/system-documents.js';
 import { openTiers } from '../node/tiers.js';
 import { LoadMeter } from './load-meter.js';
 import type {
@@ -153,14 +152,13 @@ export class RequestWorker implements WorkerCalls {
     });
     const kms = await openKms(settings.kms);
     this.#kms = kms;
-    const locker = new NodeLocker(node);
     this.#tiers = openTiers(() => store, { ...common, ...settings, kms, services: this.#services });
     const store: Store = createStore({
       ...common,
       tiers: this.#tiers,
       log: this.#log,
       deployment: this.#opened.deployment,
-      locker,
+      locker: new NodeLocker(node),
       quotas: nodeQuotas(node),
       onRecorded: reportingTo(node),
       announceBucket: async (bucket) =>
@@ -171,8 +169,8 @@ export class RequestWorker implements WorkerCalls {
       notices: nodeNotices(node),
     });
     this.#store = store;
-    const documents = new SystemDocuments(store, keysOf(settings, kms));
-    const caches = await CacheSync.open({ ...common, documents, locker, log: this.#log, role: 'worker' });
+    const documents = new Documents(store, keysOf(settings, kms));
+    const caches = await CacheSync.open({ ...common, documents, log: this.#log, role: 'worker' });
     this.#caches = caches;
     const served = new ServedSettings(settings.environment, this.#log, deployment.storedSettings);
     followClasses(served, this.#opened, silentLog);
@@ -181,7 +179,6 @@ export class RequestWorker implements WorkerCalls {
       ...common,
       documents,
       served,
-      locker,
       log: this.#log,
       deploymentId: this.#opened.deployment.id,
       deliverToSites: async (newBucket = '') =>

@@ -1,5 +1,5 @@
 /** The senders of one bucket's targets, on the node that holds the bucket's replication lock. */
-import type { LockHandle } from '../../../engine/cluster/index.js';
+import type { Held } from '../../../engine/cluster/index.js';
 import type { BucketReplication } from '../configuration.js';
 import type { LoadMeter, LoadSample } from '../load-meter.js';
 import type { TargetClients } from '../target-clients.js';
@@ -12,7 +12,7 @@ export class BucketSender {
 
   constructor(
     private readonly options: TargetSenderOptions & { readonly clients: TargetClients },
-    readonly lock: LockHandle,
+    readonly lock: Held,
   ) {}
 
   get load(): LoadMeter {

@@ -8,7 +8,10 @@ import type { BucketInfo } from '../messages.js';
 import type { Peer } from '../peer.js';
 import { timeMs } from '../state.js';
 
-export async function findBucket(store: ObjectStore, bucket: string): Promise<BucketSettings | undefined> {
+export async function findBucket(
+  store: Pick<ObjectStore, 'bucketSettings'>,
+  bucket: string,
+): Promise<BucketSettings | undefined> {
   return orUndefined(store.bucketSettings(bucket), 'bucket-not-found');
 }
 
@@ -28,10 +31,11 @@ export function changeSiteState(
   bucket: string,
   change: (state: BucketSiteState) => Partial<BucketSiteState>,
 ): Promise<void> {
-  return outbox.exclusively(`state/${bucket}`, async () => {
+  return outbox.exclusively(`state/${bucket}`, async (lock) => {
     const before = bucketSiteState(bucket, await store.bucketSettings(bucket));
     const after = { ...before, ...change(before) };
     if (after.awaited.length === 0) after.restoredMs = undefined;
-    if (JSON.stringify(after) !== JSON.stringify(before)) await store.updateBucket(bucket, siteStateDocuments(after));
+    if (JSON.stringify(after) !== JSON.stringify(before))
+      await store.under(lock).updateBucket(bucket, siteStateDocuments(after));
   });
 }

@@ -15,6 +15,7 @@ import { remoteDocument } from './compare.js';
 import { splitMarkerRules } from './marker-rules.js';
 import { settingDigest, weakens } from './precedence.js';
 import { SETTINGS, sharedDocument, type Setting } from './settings.js';
+import { unshared, type Held } from '../../../engine/cluster/index.js';
 
 const PREFIX = `${OWN_PREFIX}before-join/`;
 const CONCURRENT_READS = 16;
@@ -44,14 +45,19 @@ const stored = storedDocument<JoinRecord>({
 });
 
 /** Throws a SiteError if the settings of a site cannot be read. */
-export async function recordBeforeJoin(context: SiteContext, sites: readonly Site[], secretKey: string): Promise<void> {
+export async function recordBeforeJoin(
+  context: SiteContext,
+  sites: readonly Site[],
+  secretKey: string,
+  lock: Held,
+): Promise<void> {
   const { documents, clients, deploymentId } = context;
-  for await (const { path } of documents.list(PREFIX)) await documents.remove(path);
+  for await (const { path } of documents.list(PREFIX)) await documents.remove(path, lock);
   for (const site of sites.filter(({ deploymentID }) => deploymentID !== deploymentId))
     await clients.using({ ...site, accessKey: SITE_ACCESS_KEY, secretKey }, async (client) => {
       if (!(await isMinio(client))) return;
       const buckets = await client.s3.listBuckets(client.signal);
-      await forEachParallel(buckets, CONCURRENT_READS, ({ name }) => record(context, client, name));
+      await forEachParallel(buckets, CONCURRENT_READS, ({ name }) => record(context, client, name, lock));
       if (sites.some((one) => one['replicate-ilm-expiry'])) await protectMarkerRules(context, client);
     });
 }
@@ -75,7 +81,12 @@ async function isMinio(client: PeerClient): Promise<boolean> {
   }
 }
 
-async function record({ documents, clock }: SiteContext, { s3, signal }: PeerClient, bucket: string): Promise<void> {
+async function record(
+  { documents, clock }: SiteContext,
+  { s3, signal }: PeerClient,
+  bucket: string,
+  lock: Held,
+): Promise<void> {
   const settings: Record<string, string> = {};
   for (const setting of RESET_SETTINGS) {
     try {
@@ -88,7 +99,7 @@ async function record({ documents, clock }: SiteContext, { s3, signal }: PeerCli
     }
   }
   if (Object.keys(settings).length > 0)
-    await documents.writePlain(PREFIX + bucket, stored.encode({ atMs: clock.now(), settings }));
+    await documents.write(PREFIX + bucket, stored.encode({ atMs: clock.now(), settings }), lock);
 }
 
 /** The buckets whose settings may still be reset. */
@@ -96,7 +107,7 @@ export async function recordedBuckets({ documents, clock }: SiteContext): Promis
   const names = new Set<string>();
   for await (const { path, changedMs } of documents.list(PREFIX)) {
     if (clock.now() - changedMs < RECORD_MS) names.add(path.slice(PREFIX.length));
-    else await documents.remove(path);
+    else await documents.remove(path, unshared('the record has expired'));
   }
   return names;
 }
@@ -113,9 +124,8 @@ export async function restoreAfterJoin(
 ): Promise<boolean> {
   const { documents, store, outbox, clock } = context;
   const path = PREFIX + name;
-  const bytes = await documents.read(path);
-  if (bytes === undefined) return false;
-  const before = stored.decode(bytes, path);
+  const before = await documents.load(path, stored);
+  if (before === undefined) return false;
   const recorded = RESET_SETTINGS.flatMap((setting) => {
     const text = before.settings[setting.type];
     return text === undefined ? [] : [{ setting, document: Buffer.from(text) }];
@@ -124,18 +134,20 @@ export async function restoreAfterJoin(
     return false;
   for (const { setting, document } of recorded) {
     const subject = { kind: setting.type, name };
-    await outbox.locked(subject, async () => {
+    await outbox.locked(subject, async (lock) => {
       const settings = await store.bucketSettings(name);
       const own = sharedDocument(setting, settings);
       const ownMs = settings.updatedMs.get(setting.document) ?? 0;
       const isChanged = ownMs > Math.max(before.atMs, bucketSiteState(name, settings).originMs);
       const atMs = Math.max(clock.now(), ownMs + 1);
       const replaced = [settingDigest(setting, Buffer.from(RESET_DOCUMENTS[setting.type] ?? ''))];
-      await outbox.add(peers, { ...subject, atMs, replaced });
+      await outbox.add(peers, { ...subject, atMs, replaced }, lock);
       // A client's change since the join stays, and is sent instead.
-      await store.updateBucket(name, new Map([[setting.document, (isChanged ? own : undefined) ?? document]]), atMs);
+      await store
+        .under(lock)
+        .updateBucket(name, new Map([[setting.document, (isChanged ? own : undefined) ?? document]]), atMs);
     });
   }
-  await documents.remove(path);
+  await documents.remove(path, unshared('the recorded settings are restored'));
   return true;
 }

@@ -27,6 +27,7 @@ import { findBucket } from './identity.js';
 import { prevails, settingDigest, weakens, type DatedSetting } from './precedence.js';
 import { linkBucket } from './rules.js';
 import { canonicalSetting, decodeMember, expiryRules, sharedSettings, wireType, type Setting } from './settings.js';
+import { unshared } from '../../../engine/cluster/index.js';
 
 interface NewBucket {
   readonly liveMs: number;
@@ -48,6 +49,7 @@ export async function receiveBucket(
   const { store, outbox, clock } = context;
   const { objectLock, awaited } = sent;
   const removal = { kind: 'bucket-removal', name } as const;
+  const guarded = store.under(unshared('the store creates a bucket only once, and object lock is never turned off'));
   let isNew = false;
   if ((await findBucket(store, name)) === undefined) {
     if (await outbox.overrides(peers, removal, sent.liveMs)) return;
@@ -65,7 +67,7 @@ export async function receiveBucket(
         awaited: ids,
         isPartlyLinked: replacedMs > 0,
       });
-      await store.makeBucket(name, { versioning: 'enabled', objectLock, createdMs: originMs, documents });
+      await guarded.makeBucket(name, { versioning: 'enabled', objectLock, createdMs: originMs, documents });
       isNew = true;
     } catch (error) {
       if (!isStorageError(error, 'bucket-exists')) throw error;
@@ -78,7 +80,7 @@ export async function receiveBucket(
   const settings = await store.bucketSettings(name);
   // Dated like the bucket, so that the default retention that follows prevails.
   if (objectLock && !settings.objectLockEnabled)
-    await store.updateBucket(
+    await guarded.updateBucket(
       name,
       new Map([['ObjectLockConfigXML', Buffer.from(OBJECT_LOCK_DOCUMENT)]]),
       Math.max(settings.createdMs, 1),
@@ -122,7 +124,7 @@ export function applySetting(
 ): Promise<void> {
   const { store, outbox, clock } = context;
   const subject = { kind: setting.type, name };
-  return outbox.locked(subject, async () => {
+  return outbox.locked(subject, async (lock) => {
     const settings = await store.bucketSettings(name);
     const identity = bucketSiteState(name, settings);
     if (source !== undefined && replaces(source, identity))
@@ -153,8 +155,8 @@ export function applySetting(
       // This site may have sent the replaced value to a MinIO peer, where it now looks later than this one.
       const others = peers.filter(({ deploymentID }) => source !== undefined && deploymentID !== source.from);
       if (!isSame && own.atMs > 0)
-        await outbox.add(others, { ...subject, atMs, replaced: [settingDigest(setting, own.bytes)] });
-      await store.updateBucket(name, new Map([[setting.document, content ?? new Uint8Array()]]), atMs);
+        await outbox.add(others, { ...subject, atMs, replaced: [settingDigest(setting, own.bytes)] }, lock);
+      await store.under(lock).updateBucket(name, new Map([[setting.document, content ?? new Uint8Array()]]), atMs);
     };
     if (!isStored) return storeSetting(context, name, settings, { setting, bytes, write });
     const document = settings.documents.get(setting.document);

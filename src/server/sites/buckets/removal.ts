@@ -32,6 +32,7 @@ import { timeMs, type Site, type SiteState } from '../state.js';
 import { bucketOn, changeSiteState, findBucket, isLive, remoteIdentity } from './identity.js';
 import { defaultArn, siteArn, withoutReplication } from './rules.js';
 import { SETTINGS, type Setting } from './settings.js';
+import type { Held } from '../../../engine/cluster/index.js';
 
 const CONCURRENT_DELETES = 32;
 
@@ -50,21 +51,21 @@ export function receiveRemoval(
   const { store, outbox, clock, log } = context;
   const { atMs, by } = removal;
   const subject = { kind: 'bucket-removal', name, atMs } as const;
-  return outbox.locked(subject, async () => {
+  return outbox.locked(subject, async (lock) => {
     const settings = await findBucket(store, name);
     const isCovered = settings !== undefined && bucketSiteState(name, settings).liveMs <= atMs;
     if (!isCovered && ((await outbox.tombstone(subject))?.atMs ?? 0) >= atMs) return;
     let reason: string | undefined;
     try {
-      if (isCovered) await deleteBucket(context, state, name, removal);
+      if (isCovered) await deleteBucket(context, state, name, removal, lock);
     } catch (error) {
       if (!isStorageError(error, 'bucket-not-empty')) throw error;
       reason = error.message;
     }
-    await outbox.noteTombstone({ ...subject, removals: [removal] });
+    await outbox.noteTombstone({ ...subject, removals: [removal] }, lock);
     // A third site that is offline now would otherwise send the bucket back.
     const others = state.peers.length > 1 ? state.peers.filter(({ deploymentID }) => deploymentID !== by) : [];
-    if (isCovered) await outbox.add(others, { ...subject, removals: [removal] });
+    if (isCovered) await outbox.add(others, { ...subject, removals: [removal] }, lock);
     if (reason === undefined) return;
     log.warn(`another site deleted the bucket ${name}; it is kept and restored on all sites`, { bucket: name, reason });
     await changeSiteState(context, name, () => ({ liveMs: atMs + 1 }));
@@ -121,9 +122,10 @@ async function deleteBucket(
   state: SiteState,
   bucket: string,
   removal: BucketRemoval,
+  lock: Held,
 ): Promise<void> {
   const { store } = context;
-  if (removal.isForced) await deleteReplicated(context, state, bucket, removal.by);
+  if (removal.isForced) await deleteReplicated(context, state, bucket, removal.by, lock);
   const [left] = (await store.listVersions(bucket, { prefix: '', delimiter: '', after: '', limit: 1 })).versions;
   if (left !== undefined)
     throw new StorageError(
@@ -131,7 +133,9 @@ async function deleteBucket(
       `The bucket ${bucket} holds versions that the deleting site did not have, such as ${JSON.stringify(left.key)}`,
     );
   // Without rules, deletions that still wait for a site do not keep the bucket.
-  await withoutReplication(context, bucket, () => store.deleteBucket(bucket, { force: false }));
+  await withoutReplication(context, bucket, (rules) =>
+    store.under(rules.under(lock)).deleteBucket(bucket, { force: false }),
+  );
 }
 
 /** Version by version, so that a version that is written meanwhile keeps the bucket. */
@@ -140,6 +144,7 @@ async function deleteReplicated(
   { peers }: SiteState,
   bucket: string,
   by: string,
+  lock: Held,
 ): Promise<void> {
   const settings = await store.bucketSettings(bucket);
   const deleter = peers.find(({ deploymentID }) => deploymentID === by);
@@ -156,6 +161,7 @@ async function deleteReplicated(
       if (arn !== undefined) return pendingSinceMs(settings, key, version, arn) === undefined;
       return isReplica(version) || statusOf(version, defaultArn(bucket, peer)) === 'COMPLETED';
     });
+  const guarded = store.under(lock);
   const deleteKey = async (key: string, versions: readonly Version[]): Promise<void> => {
     // Markers stay with the objects that they may hide.
     const keepsObjects = versions.some((version) => version.kind === 'object' && !wasSent(key, version));
@@ -165,7 +171,7 @@ async function deleteReplicated(
         if (current !== undefined && current.modTimeNs !== version.modTimeNs)
           throw new StorageError('precondition-failed', `${bucket}/${key} was replaced`);
       };
-      const deleting = store.delete(bucket, key, {
+      const deleting = guarded.delete(bucket, key, {
         versionId: version.versionId,
         isLocal: true,
         precondition,
@@ -210,12 +216,12 @@ export async function reconcileIdentity(
   log.warn(
     `the bucket ${name} was created again on site ${site.name}; the versions that were kept here are now part of it`,
   );
-  await outbox.exclusively(`state/${name}`, async () => {
+  await outbox.exclusively(`state/${name}`, async (lock) => {
     const current = bucketSiteState(name, await store.bucketSettings(name));
     const { originMs, replacedMs } = theirs;
     const state = siteStateDocuments({ ...current, originMs, replacedMs, liveMs: Math.max(current.liveMs, originMs) });
     const cleared = NOT_INHERITED.map(({ document }) => [document, new Uint8Array()] as const);
-    await store.updateBucket(name, new Map([...cleared, ...state]), originMs);
+    await store.under(lock).updateBucket(name, new Map([...cleared, ...state]), originMs);
   });
   return true;
 }

@@ -13,6 +13,7 @@ import type { BucketReplication, RemoteTarget } from '../../replication/index.js
 import type { SiteContext } from '../context.js';
 import type { Site } from '../state.js';
 import { changeSiteState } from './identity.js';
+import type { Held } from '../../../engine/cluster/index.js';
 
 const PRIORITY_STEP = 10;
 
@@ -29,7 +30,7 @@ export const siteArn = (settings: BucketSettings, peer: Site): string | undefine
 export async function linkBucket(context: SiteContext, bucket: string, empty: readonly Site[] = []): Promise<void> {
   const { store, recorder, replication, outbox } = context;
   // Under this lock, a bucket that is being deleted gets no rules back, and a removed site none at all.
-  await outbox.exclusively(`rules/${bucket}`, async () => {
+  await outbox.exclusively(`rules/${bucket}`, async (lock) => {
     const all = (await recorder.state())?.peers ?? [];
     const settings = await store.bucketSettings(bucket);
     const peers: Site[] = [];
@@ -43,11 +44,13 @@ export async function linkBucket(context: SiteContext, bucket: string, empty: re
     const secretKey = peers.length === 0 ? '' : await recorder.secretKey();
     // Dated like the bucket, so that it does not override the exceptions of a peer's bucket.
     if (all.length > 0 && settings.versioning !== 'enabled')
-      await store.updateBucket(
-        bucket,
-        new Map([['VersioningConfigXML', Buffer.from(NEW_VERSIONING_DOCUMENTS.enabled)]]),
-        Math.max(settings.createdMs, 1),
-      );
+      await store
+        .under(lock)
+        .updateBucket(
+          bucket,
+          new Map([['VersioningConfigXML', Buffer.from(NEW_VERSIONING_DOCUMENTS.enabled)]]),
+          Math.max(settings.createdMs, 1),
+        );
     const isEmpty = ({ deploymentID }: Site): boolean => empty.some((one) => one.deploymentID === deploymentID);
     await changeSiteState(context, bucket, ({ awaited }) => ({
       awaited: peers
@@ -60,7 +63,7 @@ export async function linkBucket(context: SiteContext, bucket: string, empty: re
     const wanted = (current: BucketReplication): BucketReplication => linked(bucket, current, peers, secretKey);
     const current = await replication.configuration.read(bucket);
     if (JSON.stringify(wanted(current)) !== JSON.stringify(current))
-      await replication.configuration.edit(bucket, wanted);
+      await replication.configuration.editUnder(lock, bucket, wanted);
     if (isJoining(settings, 0)) await changeSiteState(context, bucket, () => ({ joinsUntilMs: undefined }));
   });
 }
@@ -149,14 +152,19 @@ export function replaceBandwidth(
 }
 
 /** Runs the deletion of a bucket without its rules, and restores them if it fails. */
-export function withoutReplication(context: SiteContext, bucket: string, work: () => Promise<void>): Promise<void> {
+export function withoutReplication(
+  context: SiteContext,
+  bucket: string,
+  work: (lock: Held) => Promise<void>,
+): Promise<void> {
   const { configuration } = context.replication;
-  return context.outbox.exclusively(`rules/${bucket}`, async () => {
+  return context.outbox.exclusively(`rules/${bucket}`, async (lock) => {
     const { rules } = await configuration.read(bucket);
-    await configuration.edit(bucket, () => ({ rules: [] }));
+    await configuration.editUnder(lock, bucket, () => ({ rules: [] }));
     try {
-      await work();
+      await work(lock);
     } catch (error) {
+      // Also without the lock, because a bucket that stays must keep replicating.
       await configuration.edit(bucket, () => ({ rules }));
       throw error;
     }

@@ -5,8 +5,10 @@
  */
 import { errorMessage, pause, type Log } from '../../../shared/base/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
-import type { Outbox, Subject } from '../outbox.js';
-import { OWN_PREFIX, type Site, type SiteDocuments } from '../state.js';
+import type { Subject } from '../outbox.js';
+import { OWN_PREFIX, siteLock, type Site } from '../state.js';
+import type { Held } from '../../../engine/cluster/index.js';
+import type { Documents } from '../../../engine/store/index.js';
 
 /** Between two writes of a list, so that a burst of changes costs few of them. */
 const WRITE_GAP_MS = 200;
@@ -20,14 +22,19 @@ const stored = storedDocument<string[]>({
   schema: (v) => v.array(v.string()),
 });
 
+function withChanges(before: readonly string[] | undefined, changes: ReadonlyMap<string, boolean>): string[] {
+  const keys = new Set(before);
+  for (const [key, isPresent] of changes) keys[isPresent ? 'add' : 'delete'](key);
+  return [...keys];
+}
+
 export class KnownIdentities {
   /** By deployment ID: whether the peer has each identity. */
   #unsaved = new Map<string, Map<string, boolean>>();
   #saving: Promise<void> | undefined;
 
   constructor(
-    private readonly documents: SiteDocuments,
-    private readonly outbox: Outbox,
+    private readonly documents: Documents,
     private readonly signal: AbortSignal,
     private readonly log: Log,
   ) {}
@@ -42,21 +49,16 @@ export class KnownIdentities {
 
   async of(peer: Site): Promise<ReadonlySet<string>> {
     await this.saved();
-    return this.#read(peer.deploymentID);
+    return new Set(await this.documents.load(pathOf(peer.deploymentID), stored));
   }
 
-  async clear(peer: Site): Promise<void> {
+  async clear(peer: Site, lock: Held): Promise<void> {
     await this.saved();
-    await this.documents.remove(pathOf(peer.deploymentID));
+    await this.documents.remove(pathOf(peer.deploymentID), lock);
   }
 
   async saved(): Promise<void> {
     await this.#saving;
-  }
-
-  async #read(id: string): Promise<Set<string>> {
-    const bytes = await this.documents.read(pathOf(id));
-    return new Set(bytes && stored.decode(bytes, pathOf(id)));
   }
 
   async #save(): Promise<void> {
@@ -64,12 +66,8 @@ export class KnownIdentities {
       const batch = this.#unsaved;
       this.#unsaved = new Map();
       for (const [id, changes] of batch)
-        await this.outbox
-          .exclusively(`known/${id}`, async () => {
-            const keys = await this.#read(id);
-            for (const [key, isPresent] of changes) keys[isPresent ? 'add' : 'delete'](key);
-            await this.documents.writePlain(pathOf(id), stored.encode([...keys]));
-          })
+        await this.documents
+          .update(pathOf(id), stored, (keys) => withChanges(keys, changes), siteLock(`known/${id}`))
           .catch((error: unknown) =>
             this.log.warn("saving a peer site's identities failed", { reason: errorMessage(error) }),
           );

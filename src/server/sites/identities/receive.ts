@@ -135,15 +135,16 @@ export async function applyIdentity(
     for (const peer of peers) if (!isPresent || peer === holder) known.note(peer, subject, isPresent);
     if (isPresent || (before === undefined && source === undefined)) return;
     const removed = { ...subject, atMs, removedMs: atMs, detail: FORWARDED };
-    await outbox.locked(subject, async () => {
-      await outbox.noteTombstone(removed, { replaces: isUnseenRemoval });
+    await outbox.locked(subject, async (lock) => {
+      await outbox.noteTombstone(removed, lock, { replaces: isUnseenRemoval });
       if (kind === 'temporary' || (before === undefined && !isUnseenRemoval)) return;
-      if (isUnseenRemoval) await outbox.discard(peers, subject);
+      if (isUnseenRemoval) await outbox.discard(peers, subject, lock);
       // The sender may be offline, or as MinIO forget the removal, before a third site has it.
       if (peers.length > 1)
         await outbox.add(
           peers.filter((peer) => peer !== source),
           removed,
+          lock,
         );
     });
   });

@@ -2,7 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { LocalLocker } from '../../../../src/engine/cluster/locks/local-locker.js';
-import type { LockHandle, LockMode } from '../../../../src/engine/cluster/locks/locker.js';
+import type { LockMode } from '../../../../src/engine/cluster/locks/locker.js';
+import type { Held } from '../../../../src/engine/cluster/index.js';
 
 const request = { timeoutMs: 60_000 };
 
@@ -111,7 +112,7 @@ describe('a lock', () => {
           claims.map(async ({ names, mode, turns, abortAfter }) => {
             const abort = new AbortController();
             if (abortAfter !== null) void pause(abortAfter).then(() => abort.abort());
-            let lock: LockHandle;
+            let lock: Held;
             try {
               lock = await locker.acquire(names, mode, { timeoutMs: 10_000, signal: abort.signal });
             } catch (error) {

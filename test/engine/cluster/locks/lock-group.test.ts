@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
 import { systemRandom, type StorageError } from '../../../../src/shared/base/index.js';
-import type { LockHandle, LockMode } from '../../../../src/engine/cluster/index.js';
+import type { Held, LockMode } from '../../../../src/engine/cluster/index.js';
 import { lockQuorum } from '../../../../src/engine/cluster/locks/lock-group.js';
 import { LockNet } from '../../../support/doubles/lock-net.js';
 import { scaled } from '../../../support/soak.js';
@@ -28,7 +28,7 @@ async function started(names: readonly string[] = THREE): Promise<LockNet> {
 
 /** Outcome of a wish for a lock, with how long it took in virtual time. */
 interface LockAttempt {
-  lock?: LockHandle;
+  lock?: Held;
   error?: StorageError;
   tookMs?: number;
 }
@@ -45,7 +45,7 @@ function attemptLock(node: string, name = 'bucket/key', mode: LockMode = 'write'
   return result;
 }
 const pass = (ms: number) => vi.advanceTimersByTimeAsync(ms);
-async function locked(node: string, name?: string, mode?: LockMode): Promise<LockHandle> {
+async function locked(node: string, name?: string, mode?: LockMode): Promise<Held> {
   const wished = attemptLock(node, name, mode);
   await pass(50);
   expect(wished.error).toBeUndefined();
@@ -350,10 +350,10 @@ describe('under random faults', () => {
           let tick = 0;
           net.latencyMs = () => 1 + ((tick += 37) % latencyMs);
           const held = new Map<
-            LockHandle,
+            Held,
             { readonly name: string; readonly mode: LockMode; readonly isAlive: () => boolean }
           >();
-          const isValid = (lock: LockHandle): boolean => {
+          const isValid = (lock: Held): boolean => {
             try {
               void lock.check();
               return true;
@@ -362,7 +362,7 @@ describe('under random faults', () => {
             }
           };
           /** The locks whose name was granted in a conflicting mode before their release. */
-          const overtaken = new Set<LockHandle>();
+          const overtaken = new Set<Held>();
           const look = (): void => {
             expect([...overtaken].filter(isValid), 'valid locks that another holder has used').toEqual([]);
             const valid = [...held]

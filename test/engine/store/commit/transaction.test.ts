@@ -11,6 +11,7 @@ import {
   type TransactionResult,
 } from '../../../../src/engine/store/commit/transaction.js';
 import { objectEntry, scriptedSet, uuid, type ScriptedDrive } from '../../../support/doubles/scripted-drive.js';
+import { SETUP } from '../../../support/doubles/held-lock.js';
 
 const PUT = { kind: 'put', entry: objectEntry(5) } as const;
 const DONE = 'stage, commit, settle';
@@ -30,7 +31,7 @@ class Writer extends DriveQueues {
 
   write(more: Partial<TransactionRequest> = {}): Promise<TransactionResult> {
     const drives = this.drives as unknown as Drive[];
-    const names = { id: uuid(9), bucket: 'b', key: 'k', volume: 'b', path: 'k', what: 'Writing' };
+    const names = { id: uuid(9), bucket: 'b', key: 'k', volume: 'b', path: 'k', what: 'Writing', lock: SETUP };
     const log = { ...silentLog, warn: (_: string, details?: object) => this.warnings.push(details) };
     return runTransaction(this, { ...names, drives, changes: () => drives.map(() => PUT), quorum: 3, ...more }, log);
   }

@@ -6,12 +6,13 @@ import { describe, expect, it } from 'vitest';
 import { silentLog } from '../../../../src/shared/base/index.js';
 import { decodeHealingTracker, encodeHealingTracker, newHealingTracker } from '../../../../src/shared/format/index.js';
 import { createStore, type Store } from '../../../../src/engine/store/index.js';
+import { documentsOf } from '../../../../src/engine/store/documents.js';
 import type { StoreOptions } from '../../../../src/engine/store/store.js';
-import { systemObjects } from '../../../../src/engine/store/system-objects.js';
 import { BUCKET, TestSet, body, content, finalizeWithMd5 } from '../../../support/drives/test-set.js';
 import { filesBelow } from '../../../support/drives/damage.js';
 import { fastPause, journalEntries } from '../../../support/drives/healing-setup.js';
 import { until } from '../../../support/wait.js';
+import { SETUP } from '../../../support/doubles/held-lock.js';
 
 const SLOT = 1;
 
@@ -73,7 +74,7 @@ describe('an emptied drive', () => {
       origin: { modTimeNs: BigInt(Date.now() + 3_600_000) * 1_000_000n },
     });
     const documents = ['pool.bin', 'rebalance.bin', 'mts/jobs/1/job.json', 'mts/new-feature/state.json', 'other/a'];
-    for (const path of documents) await systemObjects(testSet.context).write(path, content(100));
+    for (const path of documents) await documentsOf(testSet.context).write(path, content(100), SETUP);
     const { uploadId } = await store.createUpload('older', 'open', { metaUser: new Map() });
     for (const [index, size] of [2_500_000, 0, 100].entries())
       await store.putPart('older', 'open', uploadId, index + 1, body(content(size)), { finalize: finalizeWithMd5 });

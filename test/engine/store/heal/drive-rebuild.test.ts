@@ -5,6 +5,7 @@ import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 
 import { silentLog, StorageError } from '../../../../src/shared/base/index.js';
 import { LocalLocker, type ErasureSet } from '../../../../src/engine/cluster/index.js';
+import { documentsOf } from '../../../../src/engine/store/documents.js';
 import type { Drive, DriveInfo } from '../../../../src/engine/drive/index.js';
 import type { HealingTracker } from '../../../../src/shared/format/index.js';
 import { Throttle } from '../../../../src/engine/jobs/throttle.js';
@@ -14,8 +15,8 @@ import { HealQueue } from '../../../../src/engine/store/repair/heal-queue.js';
 import { freshTracker, readTracker, writeTracker } from '../../../../src/engine/store/heal/tracker-file.js';
 import type { HealItem } from '../../../../src/engine/store/repair/types.js';
 import type { FoundUpload } from '../../../../src/engine/store/multipart/list-uploads.js';
-import { systemObjects } from '../../../../src/engine/store/system-objects.js';
 import { BUCKET, content, TestSet } from '../../../support/drives/test-set.js';
+import { SETUP } from '../../../support/doubles/held-lock.js';
 
 let testSet: TestSet;
 let set: ErasureSet;
@@ -27,7 +28,7 @@ beforeAll(async () => {
   set = testSet.context.deployment.pools[0]!.sets[0]!;
   drive = set.drives[0]!;
   for (const key of ['a', 'b', 'c']) await testSet.put(key, content(10));
-  await systemObjects(testSet.context).write('config/document', content(10));
+  await documentsOf(testSet.context).write('config/document', content(10), SETUP);
   await testSet.idle();
   for (const path of [`${BUCKET}/b`, '.minio.sys/config']) rmSync(join(testSet.paths[0]!, path), { recursive: true });
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
 import { LossList } from '../../../../src/engine/store/losses/loss-list.js';
-import { systemObjects } from '../../../../src/engine/store/system-objects.js';
+import { documentsOf } from '../../../../src/engine/store/documents.js';
 import { silentLog } from '../../../../src/shared/base/index.js';
 import { createStore, type Store } from '../../../../src/engine/store/index.js';
 import { deleteObject } from '../../../../src/engine/store/write/delete.js';
@@ -187,7 +187,7 @@ describe('a missed write', () => {
       context,
       quarantine: new DriveQuarantine(context),
       problems: new DriveProblems(silentLog),
-      losses: new LossList(context, systemObjects(context)),
+      losses: new LossList(context, documentsOf(context)),
     });
     const missed = { set: context.deployment.pools[0]!.sets[0]!, ...name, slots: new Set([1, 2, 3]) };
 

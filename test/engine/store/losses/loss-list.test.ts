@@ -3,10 +3,12 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
 import { healWholeDrive } from '../../../../src/engine/store/heal/tracker-file.js';
+import { documentsOf } from '../../../../src/engine/store/documents.js';
 import { createStore, type Store } from '../../../../src/engine/store/index.js';
-import { systemObjects } from '../../../../src/engine/store/system-objects.js';
 import { fastPause } from '../../../support/drives/healing-setup.js';
 import { body, content, TestSet } from '../../../support/drives/test-set.js';
+import { SETUP } from '../../../support/doubles/held-lock.js';
+import { SYSTEM_VOLUME } from '../../../../src/shared/format/index.js';
 
 const NAME = { volume: 'data', path: 'key' };
 
@@ -155,8 +157,8 @@ it.each([
 ])('%s', async (_, rebuilt, code) => {
   await using setup = await begin();
   const { set, store, testSet } = setup;
-  const [objects, path] = [systemObjects(testSet.context), 'config/iam/policies/deny/policy.json'];
-  await objects.write(path, Buffer.from('{}'));
+  const [objects, path] = [documentsOf(testSet.context), 'config/iam/policies/deny/policy.json'];
+  await objects.write(path, Buffer.from('{}'), SETUP);
   await testSet.idle();
   setup.remove(`.minio.sys/${path}`);
   for (const isHealing of [true, false]) {
@@ -164,5 +166,5 @@ it.each([
     await store.reported.healNow(set, '.minio.sys', path);
   }
   expect(await listed(store)).toEqual([path]);
-  await expect(objects.read(path)).rejects.toMatchObject({ code });
+  await expect(store.stat(SYSTEM_VOLUME, path, {})).rejects.toMatchObject({ code });
 });

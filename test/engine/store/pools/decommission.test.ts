@@ -3,15 +3,16 @@ import { cpSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { setFor } from '../../../../src/engine/cluster/index.js';
+import { documentsOf } from '../../../../src/engine/store/documents.js';
 import { NO_DECOMMISSION, encodeDecommission, parseXlMeta, tieredObject } from '../../../../src/shared/format/index.js';
 import { objectRef } from '../../../../src/engine/store/context.js';
 import { exportVersion, type Body, type Store } from '../../../../src/engine/store/index.js';
 import { findUpload, writeUploadRecord } from '../../../../src/engine/store/multipart/upload.js';
 import { updatePoolList } from '../../../../src/engine/store/pools/pool-list.js';
-import { systemObjects } from '../../../../src/engine/store/system-objects.js';
 import { moveKey } from '../../../../src/engine/store/transfer/move-key.js';
 import { body, content, contextOver, finalizeWithMd5 } from '../../../support/drives/test-set.js';
 import { ALL, BUCKET, GIB, TwoPools, WAIT, put, read, snapshot } from './two-pools.js';
+import { SETUP } from '../../../support/doubles/held-lock.js';
 
 const LARGE = 1_200_000;
 
@@ -72,7 +73,7 @@ it('moves every kind of version, open uploads and system objects out of the firs
   await old.putPart(BUCKET, 'open', uploadId, 3, body(content(LARGE, 7)), { finalize: finalizeWithMd5 });
   const context = contextOver({ ...pools.undisturbed, pools: pools.undisturbed.pools.slice(0, 1) });
   const documents = ['config/iam/users/u/identity.json', 'batch-jobs/job', 'mts/unknown/document'];
-  for (const path of documents) await systemObjects(context).write(path, Buffer.from(path));
+  for (const path of documents) await documentsOf(context).write(path, Buffer.from(path), SETUP);
   const before = await snapshot(old);
 
   const moves = await pools.moves();
@@ -299,10 +300,14 @@ it.each([
     const { uploadId } = await pools.only(0).createUpload(BUCKET, 'open', { metaUser: new Map() });
     await store.putPart(BUCKET, 'open', uploadId, 1, body(content(100)), { finalize: finalizeWithMd5 });
     const upload = await findUpload(contextOver(undisturbed), BUCKET, 'open', uploadId);
-    await writeUploadRecord(contextOver(undisturbed), {
-      ...upload,
-      version: { ...upload.version, metaSys: new Map() },
-    });
+    await writeUploadRecord(
+      contextOver(undisturbed),
+      {
+        ...upload,
+        version: { ...upload.version, metaSys: new Map() },
+      },
+      SETUP,
+    );
     await markDraining(pools, 0);
     const moves = await pools.moves();
     await moves.adopt({ retriesFailed: false });

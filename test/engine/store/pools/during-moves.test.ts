@@ -4,7 +4,6 @@ import { expect, it, vi } from 'vitest';
 import type { ExpireDefinition } from '../../../../src/server/batch/definition/definition.js';
 import { Run } from '../../../../src/server/batch/run.js';
 import { StorageError } from '../../../../src/shared/base/index.js';
-import type { LockHandle } from '../../../../src/engine/cluster/index.js';
 import { tierAloneOf } from '../../../../src/shared/format/index.js';
 import { objectRef, setWithSpace, type LeavingState } from '../../../../src/engine/store/context.js';
 import type { TierTarget } from '../../../../src/engine/store/index.js';
@@ -12,6 +11,7 @@ import { TierJournal } from '../../../../src/engine/store/tier/journal.js';
 import { transition } from '../../../../src/engine/store/tier/transition.js';
 import { content, contextOver } from '../../../support/drives/test-set.js';
 import { BUCKET, TwoPools, put } from './two-pools.js';
+import { heldLock } from '../../../support/doubles/held-lock.js';
 
 it('a transition keeps the remote object if an error follows its commit', async () => {
   await using pools = new TwoPools([1, 1]);
@@ -35,7 +35,7 @@ it('a transition keeps the remote object if an error follows its commit', async 
   const leaving = new Map<number, LeavingState>();
   const context = { ...contextOver(pools.undisturbed), leavingPools: () => Promise.resolve(leaving) };
   // The decommission begins just before the commit.
-  const workLock = { check: () => Promise.resolve(void leaving.set(0, 'emptying')) } as LockHandle;
+  const workLock = heldLock({ check: () => void leaving.set(0, 'emptying') });
   const tools = { context, journal: new TierJournal(context), settings: { read: () => old.bucketSettings(BUCKET) } };
   const ref = { ...objectRef(BUCKET, 'key'), versionId: 'null' };
   const { signal } = new AbortController();

@@ -1,12 +1,13 @@
 import { expect, it } from 'vitest';
 
 import type { PlannedSet } from '../../../../src/engine/store/index.js';
+import { documentsOf } from '../../../../src/engine/store/documents.js';
 import { noContents } from '../../../../src/engine/store/pools/move-plan.js';
 import { estimateByUsage, shortages, summarizeLayout } from '../../../../src/engine/store/pools/resize-fit.js';
-import { systemObjects } from '../../../../src/engine/store/system-objects.js';
 import { encodePoolBin } from '../../../../src/shared/format/index.js';
 import { content, contextOver } from '../../../support/drives/test-set.js';
 import { BUCKET, put, TwoPools } from './two-pools.js';
+import { SETUP } from '../../../support/doubles/held-lock.js';
 
 const nodeOf = (endpoint: string): string => endpoint[0]!;
 
@@ -67,7 +68,7 @@ it('a pool list that MinIO has written to the new drives neither completes nor s
   await using pools = new TwoPools([1, 1]);
   const added = Object.assign(pools.deployment.pools[1]!, { isAdded: true });
   const list = encodePoolBin([{ index: 0, commandLine: added.commandLine, lastUpdateNs: 0n }]);
-  await systemObjects(contextOver({ ...pools.deployment, pools: [added] })).write('pool.bin', list);
+  await documentsOf(contextOver({ ...pools.deployment, pools: [added] })).write('pool.bin', list, SETUP);
   const { startResize } = await pools.moves();
   expect(await startResize({ target: 'added', nodeOf: () => '', allowsLowerTolerance: true }, 'root')).toMatchObject({
     stage: 'ready',

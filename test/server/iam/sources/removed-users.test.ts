@@ -14,6 +14,7 @@ import {
 } from '../../../../src/server/iam/index.js';
 import { LdapSource } from '../../../../src/server/iam/sources/ldap.js';
 import { LdapServer } from '../../../support/services/ldap-server.js';
+import { heldLock } from '../../../support/doubles/held-lock.js';
 
 function memoryOf(drives: Map<string, Uint8Array>): IamDocuments {
   return {
@@ -37,7 +38,7 @@ function changesOf(drives: Map<string, Uint8Array>): Changes {
     root: 'root',
     clock: { now: () => Date.now() },
     refresh: async () => void (await identities.refresh()),
-    exclusively: (work) => work(),
+    exclusively: (work) => work(heldLock()),
     announce: () => Promise.resolve(),
   });
 }

@@ -41,6 +41,7 @@ import {
   textOf,
   type Dated,
 } from './buckets.js';
+import { heldLock } from '../../../support/doubles/held-lock.js';
 
 describe('a delivery', () => {
   const send = (site: Scripted, kind: string, more: Partial<Entry> = {}): Promise<string> =>
@@ -336,7 +337,7 @@ describe('healing', () => {
     request.mockImplementation(({ query }) =>
       Promise.resolve({ body: Readable.from([Buffer.from(answers[Object.keys(query!)[0]!] as string)]) }),
     );
-    await recordBeforeJoin(site.context, site.state.sites, '');
+    await recordBeforeJoin(site.context, site.state.sites, '', heldLock());
     const written = request.mock.calls.flatMap(([{ body }]) =>
       body ? (body as Buffer).toString().match(/(?<=<ID>)[a-z]+(?:-markers)?|<DelMarker/g) : [],
     );
@@ -356,7 +357,7 @@ describe('healing', () => {
       0,
     ]);
     expect(await restoreAfterJoin(site.context, site.state, 'b')).toBe(false);
-    await recordBeforeJoin(site.context, site.state.sites, '');
+    await recordBeforeJoin(site.context, site.state.sites, '', heldLock());
     site.nowMs += 24 * 3_600_000;
     expect([await recordedBuckets(site.context), site.files.size]).toEqual([new Set(), 0]);
   });
@@ -374,10 +375,10 @@ describe('healing', () => {
       site.files.set('mts/site-replication/other', Buffer.from(''));
       if (probeStatus) site.client.probe.mockRejectedValue(s3Error(probeStatus, 'probe'));
       site.client.s3.request.mockRejectedValue(s3Error(status, 'request'));
-      expect([await failureOf(recordBeforeJoin(site.context, site.state.sites, '')), site.files.size]).toEqual([
-        failure,
-        1,
-      ]);
+      expect([
+        await failureOf(recordBeforeJoin(site.context, site.state.sites, '', heldLock())),
+        site.files.size,
+      ]).toEqual([failure, 1]);
     },
   );
 });

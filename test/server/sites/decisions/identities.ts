@@ -7,6 +7,7 @@ import { receiveIdentity } from '../../../../src/server/sites/identities/receive
 import { identityItemSchema, readMessage } from '../../../../src/server/sites/messages.js';
 import { wireTime } from '../../../../src/server/sites/state.js';
 import { failureOf, NOW_MS, Scripted, SECRET, type Kind, type Message } from './scripted.js';
+import { heldLock } from '../../../support/doubles/held-lock.js';
 
 export const POLICY = {
   Version: '2012-10-17',
@@ -70,7 +71,7 @@ export async function populated(kind?: Kind, peers?: string[]): Promise<Scripted
     key('Create'),
   ])
     expect(await receive(site, item, 1000)).toBe('');
-  await site.context.known.clear(site.peer.site);
+  await site.context.known.clear(site.peer.site, heldLock());
   return site;
 }
 

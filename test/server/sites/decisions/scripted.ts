@@ -20,6 +20,9 @@ import { PeerClock } from '../../../../src/server/sites/peer-clock.js';
 import type { Peer } from '../../../../src/server/sites/peer.js';
 import { Problems } from '../../../../src/server/sites/problems.js';
 import type { Site, SiteState } from '../../../../src/server/sites/state.js';
+import type { Held } from '../../../../src/engine/cluster/index.js';
+import { heldLock } from '../../../support/doubles/held-lock.js';
+import { memoryDocuments } from '../../../support/doubles/memory-documents.js';
 
 export const NOW_MS = 1_000_000;
 export const SECRET = 'the-secret-of-the-sites';
@@ -45,11 +48,10 @@ function documentsIn(files: Map<string, Uint8Array>) {
   return {
     async *list(folder: string) {
       for (const [path, bytes] of await done([...files]))
-        if (path.startsWith(folder)) yield { path, tag: Buffer.from(bytes).toString(), changedMs: NOW_MS };
+        if (path.startsWith(folder)) yield { path, tag: Buffer.from(bytes).toString() };
     },
     read: (path: string) => done(files.get(path)),
     write,
-    writePlain: write,
     remove: (path: string) => done(void files.delete(path)),
   };
 }
@@ -132,7 +134,7 @@ export class Scripted {
       ...traits,
     } as unknown as Peer;
     const clock = { now: () => this.nowMs, monotonicMs: () => this.nowMs };
-    const run = <T>(_: unknown, work: () => Promise<T>): Promise<T> => work();
+    const run = <T>(_: unknown, work: (lock: Held) => Promise<T>): Promise<T> => work(heldLock());
     const add = (to: readonly Site[], entry: Entry): Promise<void> =>
       done(to.forEach(({ name }) => this.entries.set(`${name} ${idOf(entry)}`, entry)));
     const pending = ({ name }: Site, subject: Subject): unknown => this.entries.get(`${name} ${idOf(subject)}`);
@@ -147,10 +149,13 @@ export class Scripted {
       discard: (to: readonly Site[], subject: Subject) =>
         done(to.forEach(({ name }) => this.entries.delete(`${name} ${idOf(subject)}`))),
       tombstone: (subject: Subject) => done(this.tombstones.get(idOf(subject))),
-      noteTombstone: (entry: Entry, options = {}) =>
+      noteTombstone: (entry: Entry, _lock: Held, options = {}) =>
         done(void this.tombstones.set(idOf(entry), { ...entry, ...options })),
     };
-    const [documents, identityDocuments] = [documentsIn(this.files), documentsIn(this.identityFiles)];
+    const [documents, identityDocuments] = [
+      memoryDocuments(this.files, { nowMs: NOW_MS }),
+      documentsIn(this.identityFiles),
+    ];
     const identities = new Identities(identityDocuments, silentLog);
     const refresh = async (): Promise<void> => void (await identities.refresh());
     const edit = (_: string, change: (current: BucketReplication) => Partial<BucketReplication>): Promise<void> => {
@@ -165,7 +170,7 @@ export class Scripted {
       ...{
         deploymentId: 'self',
         region: () => '',
-        store: this.store,
+        store: Object.assign(this.store, { under: () => this.store }),
         log: this.log,
         clock,
         outbox,
@@ -179,13 +184,20 @@ export class Scripted {
         root: 'root',
         clock,
         refresh,
-        exclusively: (work) => work(),
+        exclusively: (work) => work(heldLock()),
         announce: () => done(),
       }),
-      known: new KnownIdentities(documents, outbox as never, AbortSignal.abort(), silentLog),
+      known: new KnownIdentities(documents, AbortSignal.abort(), silentLog),
       problems: new Problems(clock as never),
       recorder: { state: () => done(this.state), secretKey: () => done(SECRET) },
-      replication: { resync: this.resync, configuration: { read: () => done(this.replication), edit } },
+      replication: {
+        resync: this.resync,
+        configuration: {
+          read: () => done(this.replication),
+          edit,
+          editUnder: (_: Held, ...call: Parameters<typeof edit>) => edit(...call),
+        },
+      },
       epochs: { of: () => done(this.epoch) },
       sources: () => ({ ldap: { groupsOf: () => done(['cn=looked-up']) } }),
       clients: {
