@@ -61,6 +61,8 @@ export class Identities {
   #looks = 0;
   /** Documents whose latest reload failed. */
   readonly #unreadable = new Set<string>();
+  /** Documents that this process is writing. */
+  readonly #changing = new Set<string>();
   /** Documents that were found but did not load. They are invalid, need another key, or have been deleted since. */
   readonly #ignored = new Set<string>();
 
@@ -161,9 +163,15 @@ export class Identities {
     return this.#reload(paths);
   }
 
-  /** Like `learn`, and also retries the documents whose latest reload failed. */
+  /** Like `learn`, and also reads the documents whose latest reload failed, or that this process is writing. */
   reload(paths: readonly string[]): Promise<void> {
-    return this.#reload([...new Set([...paths, ...this.#unreadable])]);
+    return this.#reload([...new Set([...paths, ...this.#unreadable, ...this.#changing])]);
+  }
+
+  /** Runs a write and loads its result. A write that fails or has not returned yet may still be on the drives. */
+  async change(path: string, write: () => Promise<void>): Promise<void> {
+    this.#changing.add(path);
+    await write().finally(() => this.learn([path]).then(() => this.#changing.delete(path)));
   }
 
   /** @param listed the tags of a listing that preceded this call */

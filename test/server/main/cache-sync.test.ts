@@ -82,7 +82,7 @@ it('holds the first request after an outage until the missed changes are loaded,
   reader.state.isCutOff = true;
   await writer.change('alice');
   await vi.advanceTimersByTimeAsync(5000);
-  await reader.sync.overdue();
+  await Promise.all([reader.sync.overdue(), vi.advanceTimersByTimeAsync(2200)]);
   expect(reader.state.cached.size).toBe(0);
   reader.state.isCutOff = false;
   await reader.sync.overdue();
@@ -130,4 +130,38 @@ it('reads a changed document soon after its drives are back', async () => {
   document.isReadable = true;
   await vi.advanceTimersByTimeAsync(300);
   expect(document.isLoaded).toBe(true);
+});
+
+it('holds requests after a suspension until the other nodes are reachable again', async () => {
+  const drives = new Drives();
+  const [writer, reader] = [await startProcess(drives), await startProcess(drives)];
+  reader.state.isCutOff = true;
+  await writer.change('alice');
+  await vi.advanceTimersByTimeAsync(5000);
+  const served = reader.sync.overdue()?.then(() => new Map(reader.state.cached));
+  await vi.advanceTimersByTimeAsync(700);
+  reader.state.isCutOff = false;
+  await vi.advanceTimersByTimeAsync(1300);
+  expect(await served).toEqual(drives.values);
+});
+
+it('holds requests briefly, and only at first, while a changed document cannot be read', async () => {
+  const { sync } = await startProcess(new Drives());
+  await vi.advanceTimersByTimeAsync(100);
+  const document = { isReadable: false, isLoaded: false };
+  sync.follow('other/', {
+    reload: () => Promise.resolve(void (document.isLoaded = document.isReadable)),
+    isBehind: () => !document.isLoaded,
+    reloadAll: () => Promise.resolve(),
+  });
+  const served = Promise.resolve(sync.overdue()).then(() => document.isLoaded);
+  await vi.advanceTimersByTimeAsync(700);
+  document.isReadable = true;
+  await vi.advanceTimersByTimeAsync(1300);
+  expect(await served).toBe(true);
+
+  Object.assign(document, { isReadable: false, isLoaded: false });
+  const first = sync.overdue();
+  await vi.advanceTimersByTimeAsync(2500);
+  await Promise.all([first, sync.overdue()]);
 });

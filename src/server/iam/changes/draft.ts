@@ -92,10 +92,9 @@ export class Changes {
       this.options.authorize?.();
       const nowMs = clock.now();
       const changed = new Set<string>();
-      const change = async (path: string, apply: () => Promise<void>): Promise<void> => {
+      const change = (path: string, apply: () => Promise<void>): Promise<void> => {
         changed.add(path);
-        await apply();
-        await identities.learn([path]);
+        return identities.change(path, apply);
       };
       const draft: Draft = {
         directory,

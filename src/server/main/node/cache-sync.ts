@@ -6,6 +6,7 @@ import {
   CACHE_AGE_MAX_MS,
   errorMessage,
   isStorageError,
+  pause,
   Revalidated,
   scheduleAligned,
   scheduleByTimers,
@@ -58,6 +59,8 @@ export class CacheSync {
   #hasWarned = false;
   /** Consecutive checks that left a cache behind. */
   #incompleteChecks = 0;
+  /** Until when requests wait for failed reads to be retried; undefined while the caches are current. */
+  #retriesUntilMs: number | undefined;
 
   private constructor(private readonly options: CacheSyncOptions) {
     this.#readsLog = options.role === 'peer' || options.role === 'worker';
@@ -100,8 +103,17 @@ export class CacheSync {
    * the drives. Otherwise a request waits for the result. It never rejects: without the drives, the caches stay in use.
    */
   overdue(): Promise<void> | undefined {
-    if (!this.#readsLog || this.#checked.isCurrent) return undefined;
-    return withLimit(Promise.allSettled([this.#checked.get()]), WAIT_MS);
+    if (this.#isCurrent) return (this.#retriesUntilMs = undefined);
+    return withLimit(this.#catchUp(), WAIT_MS);
+  }
+
+  /** Reloads these documents, named with their prefixes, in the caches that hold them. Never rejects. */
+  async reload(paths: readonly string[]): Promise<void> {
+    await Promise.all(
+      [...this.#caches].map(([prefix, cache]) =>
+        cache.reload(paths.filter((path) => path.startsWith(prefix)).map((path) => path.slice(prefix.length))),
+      ),
+    );
   }
 
   /** Logs a change of these documents. It must not be acknowledged if this throws; logging is then retried. */
@@ -127,8 +139,29 @@ export class CacheSync {
     await Promise.all([this.#poll.close(), this.#reload.close()]);
   }
 
+  get #isBehind(): boolean {
+    for (const cache of this.#caches.values()) if (cache.isBehind?.() === true) return true;
+    return false;
+  }
+
+  get #isCurrent(): boolean {
+    return (!this.#readsLog || this.#checked.isCurrent) && !this.#isBehind;
+  }
+
+  /** The first reads after a suspension fail, until the other nodes are connected again. */
+  async #catchUp(): Promise<void> {
+    const { clock } = this.options;
+    const untilMs = (this.#retriesUntilMs ??= clock.monotonicMs() + WAIT_MS);
+    await Promise.allSettled([this.#checked.get()]);
+    while (!this.#isCurrent && clock.monotonicMs() < untilMs) {
+      this.#poll.wake();
+      await pause(RETRY.pauseMs / 2, undefined);
+    }
+  }
+
   async #round(): Promise<void> {
     await this.#checked.renew();
+    if (this.#isCurrent) this.#retriesUntilMs = undefined;
     const unlogged = [...this.#unlogged];
     this.#unlogged.clear();
     if (unlogged.length > 0) await this.record(unlogged);
@@ -139,15 +172,9 @@ export class CacheSync {
     const changes = this.#readsLog ? await this.#readLog() : [];
     const index = changes.findIndex(({ id }) => id === position);
     if (this.#readsLog && index === -1) this.reloadAll();
-    const paths = [...new Set(changes.slice(index + 1).flatMap((change) => change.paths))];
-    await Promise.all(
-      [...this.#caches].map(([prefix, cache]) =>
-        cache.reload(paths.filter((path) => path.startsWith(prefix)).map((path) => path.slice(prefix.length))),
-      ),
-    );
+    await this.reload([...new Set(changes.slice(index + 1).flatMap((change) => change.paths))]);
     this.#position = changes.at(-1)?.id;
-    const isBehind = [...this.#caches.values()].some((cache) => cache.isBehind?.() === true);
-    this.#incompleteChecks = isBehind ? this.#incompleteChecks + 1 : 0;
+    this.#incompleteChecks = this.#isBehind ? this.#incompleteChecks + 1 : 0;
     if (this.#incompleteChecks === 1) this.#poll.wake();
   }
 

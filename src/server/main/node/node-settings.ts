@@ -18,7 +18,7 @@ interface Options extends Pick<OpenNode, 'served' | 'isReadOnly' | 'peers' | 'wo
 export async function openNodeSettings(options: Options): Promise<SettingsDocument> {
   const { served, caches, documents, oldConfig, isReadOnly, peers, workers, log } = options;
   const refresh = async (): Promise<void> => {
-    await Promise.all([served.refresh(), workers?.refreshSettings()]);
+    await Promise.all([served.refresh(), workers?.reloadDocuments([SETTINGS_PATH])]);
   };
   peers?.followSettings(refresh);
   caches.follow(SETTINGS_PATH, { reload: (paths) => served.reload(paths), reloadAll: refresh });

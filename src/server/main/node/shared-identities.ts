@@ -26,9 +26,7 @@ export interface SharedIdentities {
 export function shareIdentities(options: Options): SharedIdentities {
   const { open, caches, root, peers, workers, clock, log } = options;
   const { identities, documents, exclusively } = open;
-  const learnHere = async (paths: readonly string[]): Promise<void> => {
-    await Promise.all([identities.learn(paths), workers?.learnIdentities(paths)]);
-  };
+  const whole = (paths: readonly string[]): string[] => paths.map((path) => IDENTITIES + path);
   let sync: IdentitySync = { successes: 0, failures: 0, last: undefined };
   const timed = async <T>(loading: Promise<T>): Promise<T> => {
     const startedMs = clock.monotonicMs();
@@ -43,7 +41,7 @@ export function shareIdentities(options: Options): SharedIdentities {
     try {
       const changed = await timed(identities.refresh());
       isFailing = false;
-      if (changed.length > 0) await workers?.learnIdentities(changed);
+      if (changed.length > 0) await workers?.reloadDocuments(whole(changed));
     } catch (error) {
       sync = { ...sync, failures: sync.failures + 1 };
       if (!isFailing)
@@ -54,7 +52,9 @@ export function shareIdentities(options: Options): SharedIdentities {
       throw error;
     }
   };
-  peers?.followIdentities(learnHere);
+  peers?.followIdentities(async (paths) => {
+    await Promise.all([identities.learn(paths), workers?.reloadDocuments(whole(paths))]);
+  });
   caches.follow(IDENTITIES, {
     reload: (paths) => identities.reload(paths),
     isBehind: () => identities.unreadable('').length > 0,
@@ -70,9 +70,9 @@ export function shareIdentities(options: Options): SharedIdentities {
       exclusively,
       announce: async (paths) => {
         await Promise.all([
-          caches.record(paths.map((path) => IDENTITIES + path)),
+          caches.record(whole(paths)),
           peers?.broadcast('identities.changed', paths),
-          workers?.learnIdentities(paths),
+          workers?.reloadDocuments(whole(paths)),
         ]);
       },
     }),

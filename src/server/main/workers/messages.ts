@@ -62,12 +62,10 @@ export interface WorkerCalls {
   setDraining(isDraining: boolean): void;
   setCertificate(certificate: Certificate): void;
   forgetBucket(bucket: string): void;
-  /** Reloads changed IAM documents. */
-  learnIdentities(paths: readonly string[]): Promise<void>;
+  /** Reloads changed IAM documents and settings. The paths are below `.minio.sys`. */
+  reloadDocuments(paths: readonly string[]): Promise<void>;
   /** Reloads which pools objects are being moved out of. */
   refreshPools(): Promise<void>;
-  /** Reads the settings on the drives again. */
-  refreshSettings(): Promise<void>;
   /** S3 requests wait while it is true. */
   freeze(isFrozen: boolean): void;
   /** Sends only trace events of these kinds from now on. */

@@ -90,7 +90,6 @@ export class RequestWorker implements WorkerCalls {
   #node: Peer | undefined;
   #opened: OpenedDeployment | undefined;
   #store: Store | undefined;
-  #served: ServedSettings | undefined;
   #caches: CacheSync | undefined;
   #kms: Kms | undefined;
   #tiers: RemoteTiers | undefined;
@@ -174,7 +173,6 @@ export class RequestWorker implements WorkerCalls {
     this.#caches = caches;
     const served = new ServedSettings(settings.environment, this.#log, deployment.storedSettings);
     followClasses(served, this.#opened, silentLog);
-    this.#served = served;
     this.#identities = openIdentities(settings, {
       ...common,
       documents,
@@ -265,16 +263,12 @@ export class RequestWorker implements WorkerCalls {
     this.#store?.forgetBucket(bucket);
   }
 
-  async learnIdentities(paths: readonly string[]): Promise<void> {
-    await this.#identities?.identities.learn(paths);
+  async reloadDocuments(paths: readonly string[]): Promise<void> {
+    await this.#caches?.reload(paths);
   }
 
   async refreshPools(): Promise<void> {
     await this.#store?.pools.refresh();
-  }
-
-  async refreshSettings(): Promise<void> {
-    await this.#served?.refresh();
   }
 
   freeze(isFrozen: boolean): void {

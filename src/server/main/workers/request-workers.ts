@@ -125,8 +125,8 @@ export class RequestWorkers implements Listener {
   }
 
   /** Resolves when all responsive workers have reloaded these documents. */
-  learnIdentities(paths: readonly string[]): Promise<void> {
-    return this.#callAll('learnIdentities', paths);
+  reloadDocuments(paths: readonly string[]): Promise<void> {
+    return this.#callAll('reloadDocuments', paths);
   }
 
   /** True if every worker has reloaded the state of the pools. */
@@ -141,11 +141,6 @@ export class RequestWorkers implements Listener {
       ]),
     );
     return (await Promise.all(confirmations)).every((isConfirmed) => isConfirmed === true);
-  }
-
-  /** Resolves when all responsive workers have reloaded the stored settings. */
-  refreshSettings(): Promise<void> {
-    return this.#callAll('refreshSettings');
   }
 
   /** The drives that the workers' running uploads are written without; undefined if a worker did not respond. */
