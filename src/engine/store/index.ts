@@ -12,7 +12,7 @@ export { findFsDrive, fsFormatOf, openFsStore, type FsDrive } from './fs/open.js
 export { readPoolList } from './pools/pool-list.js';
 export { PoolError, type PlannedSet, type PoolMoves, type Pools, type PoolStatus } from './pools/types.js';
 export { readOnlyStore } from './read-only.js';
-export { createStore, type Expired, type Store } from './store.js';
+export { createStore, type Expired, type Store, type StoreOptions } from './store.js';
 export * from './salvage/index.js';
 export type { StoredVersion } from './read/drive-shard.js';
 export { EtagCheck, etagOf } from './read/etag-check.js';

@@ -204,7 +204,7 @@ describe('users and policies', () => {
     const found = new Map<string, string>();
     try {
       for await (const { path } of opened.system.list('config/iam/'))
-        found.set(path, Buffer.from(await opened.system.read(path)).toString());
+        found.set(path, Buffer.from((await opened.system.read(path))!).toString());
     } finally {
       await opened.close();
     }

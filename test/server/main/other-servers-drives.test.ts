@@ -71,7 +71,7 @@ describe('drives of Silo', () => {
       expect(await status(server.url, 'DELETE', '/docs?lifecycle')).toBe(204);
     }
     const source = await openSource(drives, silentLog);
-    const after = decodeBucketMetadata(await source.system.read('buckets/docs/.metadata.bin')).documents;
+    const after = decodeBucketMetadata((await source.system.read('buckets/docs/.metadata.bin'))!).documents;
     await source.close();
     expect(deleted.map((name) => after.get(name)?.updatedNs)).toEqual(deleted.map(() => tombstone.updatedNs));
   });

@@ -54,12 +54,13 @@ async function inventoryOf(
   };
   const open = async (path: string): Promise<Uint8Array> => {
     const keys = { kms, rootCredential: rootCredential(environment) };
-    const opened = await openDocument(await system.read(path), path, keys);
+    const stored = await system.read(path);
+    if (stored === undefined) throw new Error(`${path} was removed while it was read`);
+    const opened = await openDocument(stored, path, keys);
     if (opened === undefined) throw new Error(`${path}: ${ENCRYPTED}`);
     return opened;
   };
-  const has = async (path: string): Promise<boolean> =>
-    (await list(path.slice(0, path.lastIndexOf('/') + 1))).includes(path);
+  const has = async (path: string): Promise<boolean> => (await system.find(path)) !== undefined;
   const notOnDrives = 'they are not stored on the drives: check the alias of the running server';
   // The variables of this command are assessed too, but they need not be all of the server's.
   gaps.all.push({ feature: 'environment variables', reason: notOnDrives });
@@ -84,8 +85,8 @@ async function inventoryOf(
       signal,
     ),
     tiers: await gaps.read('tiers', async () => {
-      if (!(await has('config/tier-config.bin'))) return new Map<string, string>();
       const bytes = await system.read('config/tier-config.bin');
+      if (bytes === undefined) return new Map<string, string>();
       if (bytes[0] !== 1) throw new Error('the tier configuration is encrypted: check the alias of the running server');
       return new Map([...parseTierConfig(bytes)].map(([name, { type }]) => [name, type.toLowerCase()]));
     }),

@@ -6,22 +6,15 @@
  */
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
-import { orUndefined } from '../../../shared/base/index.js';
+import { StorageError } from '../../../shared/base/index.js';
 import { openDocument, sealOf } from '../../../engine/content/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
-import type { Store } from '../../../engine/store/index.js';
+import { Documents, type Store } from '../../../engine/store/index.js';
 import type { SettingNote } from './target.js';
 
 const FOLDER = 'config/iam/';
 /** Holds only the layout version; every server recreates it. */
 const LAYOUT_FILE = 'config/iam/format.json';
-
-/** A source's `.minio.sys` files, however they are stored. */
-export interface SystemFiles {
-  /** Paths that begin with the prefix. */
-  list(prefix: string): AsyncIterable<{ readonly path: string; readonly modTimeNs: bigint }>;
-  read(path: string): Promise<Uint8Array>;
-}
 
 /** The old server's root credentials as `USER:PASSWORD`; undefined if they are not set. */
 export function rootCredential(environment: Readonly<Record<string, string | undefined>>): string | undefined {
@@ -31,16 +24,16 @@ export function rootCredential(environment: Readonly<Record<string, string | und
 }
 
 /** Returns the files that could not be copied. Never overwrites a file on the target. Throws drive errors. */
-export async function copyIam(
-  files: SystemFiles,
-  target: Pick<Store, 'put' | 'open'>,
-  credential: string | undefined,
-): Promise<SettingNote[]> {
+export async function copyIam(files: Documents, target: Store, credential: string | undefined): Promise<SettingNote[]> {
+  const copies = new Documents(target);
   const notes: SettingNote[] = [];
   const skip = (document: string, reason: string): void => void notes.push({ bucket: SYSTEM_VOLUME, document, reason });
-  for await (const { path, modTimeNs } of files.list(FOLDER)) {
+  for await (const { path } of files.list(FOLDER)) {
     if (path === LAYOUT_FILE) continue;
-    const bytes = await opened(await files.read(path), path, credential);
+    const stored = await files.find(path);
+    if (stored === undefined)
+      throw new StorageError('object-not-found', `${SYSTEM_VOLUME}/${path} was listed, but is gone`);
+    const bytes = await opened(stored.bytes, path, credential);
     if (bytes === undefined) {
       skip(
         path,
@@ -49,7 +42,7 @@ export async function copyIam(
       );
       continue;
     }
-    const there = await orUndefined(readSystemObject(target, path), 'object-not-found');
+    const there = await copies.read(path);
     if (there === undefined) {
       const etag = createHash('md5').update(bytes).digest('hex');
       await target.put(
@@ -57,13 +50,13 @@ export async function copyIam(
         path,
         { size: bytes.length, stream: Readable.from([bytes]), digests: [] },
         {
-          origin: { modTimeNs },
+          origin: { modTimeNs: stored.modTimeNs },
           metaUser: new Map([['content-type', 'application/octet-stream']]),
           finalize: () => ({ etag }),
         },
       );
     }
-    const back = there ?? (await orUndefined(readSystemObject(target, path), 'object-not-found'));
+    const back = there ?? (await copies.read(path));
     if (back === undefined || !Buffer.from(bytes).equals(back))
       skip(
         path,
@@ -73,13 +66,6 @@ export async function copyIam(
       );
   }
   return notes;
-}
-
-/** Throws object-not-found. */
-export async function readSystemObject(store: Pick<Store, 'open'>, path: string): Promise<Buffer> {
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of (await store.open(SYSTEM_VOLUME, path, {})).read()) chunks.push(Uint8Array.from(chunk));
-  return Buffer.concat(chunks);
 }
 
 /** Returns plaintext, or KMS-encrypted bytes unchanged; undefined without the root credentials that encrypted it. */

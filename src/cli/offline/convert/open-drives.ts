@@ -1,6 +1,5 @@
 /** Opens drives of any generation as a store, without a server. Source drives are opened read-only. */
-import { readdir, readFile, stat } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { SystemClock, systemRandom, UsageError, type Log } from '../../../shared/base/index.js';
 import {
   allSets,
@@ -11,18 +10,18 @@ import {
   type DriveEndpoint,
 } from '../../../engine/cluster/index.js';
 import { DriveClaims, LocalDrive, requirePosix, type Drive } from '../../../engine/drive/index.js';
-import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { systemHosts } from '../../../shared/net/index.js';
 import {
+  Documents,
   createStore,
   fsFormatOf,
   FsStore,
+  openFsStore,
   readPoolList,
   type ObjectStore,
   type Store,
 } from '../../../engine/store/index.js';
 import { expandLocations, lookAt } from '../format/observation.js';
-import { readSystemObject, type SystemFiles } from './iam.js';
 
 /** The read operations that a conversion needs. */
 export interface SourceStore extends Pick<ObjectStore, 'listBuckets' | 'bucketSettings' | 'open' | 'listVersions'> {
@@ -36,7 +35,7 @@ interface OpenedStore<T> {
 }
 
 export interface OpenedSource extends OpenedStore<SourceStore> {
-  readonly system: SystemFiles;
+  readonly system: Documents;
   /** False for an FS drive. */
   readonly isErasureCoded: boolean;
 }
@@ -56,7 +55,7 @@ export async function openSource(paths: readonly string[], log: Log): Promise<Op
       store: new FsStore(resolve(only)),
       close: () => Promise.resolve(),
       isErasureCoded: false,
-      system: plainFiles(join(resolve(only), SYSTEM_VOLUME)),
+      system: new Documents(openFsStore(resolve(only), 'it is being converted')),
     };
   await requireFormat(paths);
   const opened = await openDrives(paths, true, log, await setSizeOf(paths));
@@ -64,7 +63,7 @@ export async function openSource(paths: readonly string[], log: Log): Promise<Op
   return {
     ...opened,
     isErasureCoded: true,
-    system: systemObjects(store),
+    system: new Documents(store),
     store: {
       listBuckets: () => store.listBuckets(),
       bucketSettings: (bucket) => store.bucketSettings(bucket),
@@ -112,35 +111,6 @@ async function setSizeOf(paths: readonly string[]): Promise<string | undefined> 
       'also specify the lost drives, using any placeholder path; the path does not need to exist',
     );
   return String(size);
-}
-
-/** On an FS drive, system files are plain files. */
-function plainFiles(root: string): SystemFiles {
-  return {
-    async *list(prefix) {
-      const names = await readdir(join(root, prefix), { recursive: true }).catch(() => []);
-      for (const name of names.sort()) {
-        const found = await stat(join(root, prefix, name), { bigint: true });
-        if (found.isFile()) yield { path: `${prefix}${name}`, modTimeNs: found.mtimeNs };
-      }
-    },
-    read: (path) => readFile(join(root, path)),
-  };
-}
-
-function systemObjects(store: Store): SystemFiles {
-  return {
-    async *list(prefix) {
-      for (let after = ''; ;) {
-        const page = await store.listVersions(SYSTEM_VOLUME, { prefix, delimiter: '', after, limit: 1000 });
-        for (const { key, kind, modTimeNs, isLatest } of page.versions)
-          if (kind === 'object' && isLatest) yield { path: key, modTimeNs };
-        if (!page.isTruncated || page.nextKey === undefined) return;
-        after = page.nextKey;
-      }
-    },
-    read: (path) => readSystemObject(store, path),
-  };
 }
 
 const parsePaths = (paths: readonly string[], setDriveCount?: string): ReturnType<typeof parseDriveArguments> =>

@@ -1,13 +1,12 @@
 /** The inputs of the throttles of background work: the speed settings and the foreground load. */
 import type { Clock } from '../../../shared/base/index.js';
 import type { Traffic, TrafficReport } from '../../s3/index.js';
-import type { Speeds } from '../../../engine/store/index.js';
+import type { Speeds, StoreOptions } from '../../../engine/store/index.js';
 import { scannerCycleMs } from '../settings/index.js';
 import { speedsIn } from '../settings/speeds.js';
 import type { RequestWorkers } from '../workers/request-workers.js';
 import type { Peers } from './peers.js';
 import type { ServedSettings } from './served-settings.js';
-import type { StoreOptions } from './store.js';
 
 const SAMPLE_MS = 1000;
 /** Occasional requests, such as a monitor's, do not slow background work down. */

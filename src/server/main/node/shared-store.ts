@@ -1,16 +1,16 @@
 /** The store of a node's main process, kept in step with the other processes that serve the same drives. */
-import type { Store } from '../../../engine/store/index.js';
+import { createStore, openFsStore, readOnlyStore, type Store, type StoreOptions } from '../../../engine/store/index.js';
 import type { RemoteTiers } from '../../tiers/index.js';
 import type { Closing } from '../closing.js';
 import type { OpenNode } from '../open-node.js';
+import { convertHint } from './fs-drive.js';
 import { NodePools } from './pools.js';
-import { openStore, type StoreOptions } from './store.js';
 import { openTiers } from './tiers.js';
 
 interface SharedStoreOptions
   extends
     Omit<StoreOptions, 'deployment' | 'announceBucket' | 'announceDrives' | 'announcePools' | 'cluster' | 'tiers'>,
-    Pick<OpenNode, 'layout' | 'kms' | 'opened' | 'peers' | 'workers'> {
+    Pick<OpenNode, 'layout' | 'fsDrive' | 'isReadOnly' | 'kms' | 'opened' | 'peers' | 'workers'> {
   readonly authorities: readonly string[];
   readonly services: Closing;
 }
@@ -32,8 +32,8 @@ export async function openSharedStore({ opened, peers, workers, services, ...opt
     ...options,
     tiers,
     deployment: opened.deployment,
-    announceBucket: peers === undefined && workers === undefined ? undefined : announceBucket,
-    announceDrives: peers && (() => peers.broadcast('drives.changed', undefined)),
+    ...((peers ?? workers) && { announceBucket }),
+    ...(peers && { announceDrives: () => peers.broadcast('drives.changed', undefined) }),
     announcePools: pools.announce,
     cluster: peers && { node: peers.self, announce: (what) => peers.broadcast(`${what}.changed`, undefined) },
   });
@@ -51,4 +51,19 @@ export async function openSharedStore({ opened, peers, workers, services, ...opt
     await workers?.forgetBucket(bucket);
   });
   return { store, tiers, pools, announceBucket };
+}
+
+function openStore({
+  fsDrive,
+  isReadOnly,
+  ...options
+}: StoreOptions & Pick<OpenNode, 'fsDrive' | 'isReadOnly'>): Store {
+  if (fsDrive !== undefined)
+    return openFsStore(fsDrive.path, `this is an FS drive, without erasure coding; ${convertHint(fsDrive.path)}`);
+  if (!isReadOnly) return createStore(options);
+  const withoutBackgroundWork = createStore({ ...options, schedule: () => () => undefined });
+  return readOnlyStore(
+    withoutBackgroundWork,
+    'it was started with --read-only; restart it without that flag to make changes',
+  );
 }
