@@ -3,8 +3,8 @@ import { lstat, opendir } from 'node:fs/promises';
 import { monotonicMs } from '../../../shared/base/index.js';
 import { join } from '../../../shared/platform/index.js';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Changes } from '../mirror/changes.js';
-import { FolderWatch } from '../mirror/watch-local.js';
+import { Changes } from './changes.js';
+import { FolderWatch } from './watch-local.js';
 import { walkTree } from '../transfer/walk.js';
 
 const POLL_MS = 100;

@@ -10,7 +10,7 @@ import { locationName, type Location } from '../transfer/location.js';
 import type { Planned } from '../transfer/run.js';
 import { inodeOf } from '../transfer/source/file-source.js';
 import { TransferTotals } from '../transfer/totals.js';
-import { Changes } from './changes.js';
+import { Changes } from '../events/changes.js';
 import { KnownPairs } from './known-pairs.js';
 import { directoryFilter, hidesEntries } from './plan.js';
 import { runMirror, type MirrorListener, type MirrorRunOptions } from './run.js';

@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { EventStream } from '../../../../src/cli/operations/events/listen.js';
 import { watchMirror } from '../../../../src/cli/operations/mirror/index.js';
-import { FolderWatch } from '../../../../src/cli/operations/mirror/watch-local.js';
+import { FolderWatch } from '../../../../src/cli/operations/events/watch-local.js';
 import type { Location } from '../../../../src/cli/operations/transfer/location.js';
 import { TransferTotals } from '../../../../src/cli/operations/transfer/totals.js';
 import { s3Error } from '../../../support/doubles/memory-s3.js';

@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { FolderWatch } from '../../../../src/cli/operations/mirror/watch-local.js';
+import { FolderWatch } from '../../../../src/cli/operations/events/watch-local.js';
 import { temporaryPath } from '../../../../src/cli/operations/transfer/sink/temporary-files.js';
 import { Scene } from '../transfer/scene.js';
 

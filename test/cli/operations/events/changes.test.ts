@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Changes } from '../../../../src/cli/operations/mirror/changes.js';
+import { Changes } from '../../../../src/cli/operations/events/changes.js';
 
 it('releases a file when it is idle, and a file that is never idle after five seconds', () => {
   const changes = new Changes(() => {});
