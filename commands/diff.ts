@@ -40,7 +40,7 @@ export default class Diff extends ObjectCommand<typeof Diff> {
     versions: Flags.boolean({
       exclusive: ['min-size', 'max-size'],
       description:
-        'compare all versions and delete markers of two buckets or aliases, with their order, metadata, tags and locks',
+        'compare all versions and delete markers of two buckets or aliases, with their order, metadata, tags, locks and encryption',
     }),
     ...readKeyFlags,
     ...linkFlags,
@@ -60,6 +60,10 @@ export default class Diff extends ObjectCommand<typeof Diff> {
 
   protected override get failureCode(): number {
     return this.#hasExitCode ? DIFF_EXIT.failed : super.failureCode;
+  }
+
+  protected override get needsListedName(): boolean {
+    return this.#hasExitCode;
   }
 
   /** Also known if the flags are invalid. */
@@ -88,6 +92,8 @@ export default class Diff extends ObjectCommand<typeof Diff> {
       isDownloading,
       isStrict: this.#hasExitCode,
     };
+    const onLoss = (property: string, _name: string, reason: string): void =>
+      this.warnOnce(`The comparison does not cover the ${property}: ${reason}.`);
     const urlOf = (folder: Location, name: string | undefined): string => {
       if (name === undefined) return '';
       const location = childLocation(folder, name);
@@ -97,7 +103,7 @@ export default class Diff extends ObjectCommand<typeof Diff> {
       for await (const { first: a, second: b, code } of (this.flags.versions ? compareVersions : compareFolders)(
         ...locations,
         dir,
-        transferContext(dir, this.signal, { downloadLimit, retry: { ...RETRY_DEFAULT, attempts } }),
+        transferContext(dir, this.signal, { downloadLimit, retry: { ...RETRY_DEFAULT, attempts }, onLoss }),
         (error) => this.itemFailed('Unable to compare.', error),
         options,
       )) {

@@ -2,14 +2,18 @@ import { stat } from 'node:fs/promises';
 import type { Encryption } from '../src/shared/client/index.js';
 import { resolve, withSlashes } from '../src/shared/platform/index.js';
 import { Flags } from '@oclif/core';
-import { monotonicMs, UsageError } from '../src/shared/base/index.js';
+import { errorMessage, monotonicMs, UsageError } from '../src/shared/base/index.js';
 import {
+  loadFilters,
   loadMirror,
   loadTransfers,
   type Location,
   type MirrorListener,
   type MirrorRunOptions,
+  type RemoteLocation,
+  type TransferTotals,
 } from '../src/cli/operations/index.js';
+import { loadUnlistedKeys } from '../src/cli/doctor/index.js';
 import {
   argument,
   bulkFlags,
@@ -66,6 +70,9 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
       min: 0,
       dependsOn: ['remove'],
       description: 'with --remove, fail and remove nothing if more files or objects than this would be removed',
+    }),
+    'ignore-errors': Flags.boolean({
+      description: 'with --remove, also remove after failures, except at or below a name that failed',
     }),
     dangerous: Flags.boolean({ description: 'with --remove, allow an entire server as the target' }),
     watch: Flags.boolean({ char: 'w', description: 'keep mirroring changes until you press Ctrl-C' }),
@@ -141,7 +148,9 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
         await this.untilDone(watchMirror(source, target, options, retrying, watching, totals));
       } else {
         const run = this.flags.versions ? mirrorVersions : runMirror;
-        await this.untilDone(run(source, target, options, retrying, listener, totals));
+        await this.untilDone<unknown>(run(source, target, options, retrying, listener, totals));
+        if (options.rewindMs !== undefined && source.kind === 'remote')
+          await this.#reportUnlisted(source, options, totals);
         if (
           options.rewindMs !== undefined &&
           totals.itemCount + totals.skippedCount + totals.failedCount + totals.removedCount === 0
@@ -171,6 +180,16 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     this.filterUse = isRemoving ? 'sync' : 'copy';
     if (backupDir !== undefined && !isOverwriting && !isRemoving)
       throw new UsageError('--backup-dir has nothing to keep without --overwrite or --remove.');
+    if (flags['ignore-errors'] && !isRemoving)
+      throw new UsageError(
+        '--ignore-errors only lets --remove proceed after failures, and this command removes nothing.',
+        'Other entries are copied after a failure anyway; see also --skip-errors.',
+      );
+    if (isRollback && flags.update)
+      throw new UsageError(
+        'A rollback replaces newer objects with older ones, so --update would keep the changes that it is to undo.',
+        'Use --overwrite, or --no-overwrite to restore only deleted objects.',
+      );
     return {
       transfer: {
         ...(await this.runOptions(flags, false)),
@@ -182,6 +201,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
       isOverwriting,
       isKeepingExisting: flags['no-overwrite'],
       isRemoving,
+      isIgnoringErrors: flags['ignore-errors'],
       deleteMax: flags['max-delete'],
       ...(await this.namePatterns()),
       isOneFileSystem: flags['one-file-system'],
@@ -194,6 +214,32 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
       memoryDir: this.session.aliases.dir,
       signal: this.signal,
     };
+  }
+
+  /** MinIO does not list `a/b` while `a` has versions, so only a search of its drives shows that a restore lacks it. */
+  async #reportUnlisted(source: RemoteLocation, options: MirrorRunOptions, totals: TransferTotals): Promise<void> {
+    const [{ unlistedKeys }, { NameFilter }] = [await loadUnlistedKeys(), await loadFilters()];
+    const [{ s3, alias, key: prefix }, { signal }, filter] = [source, this, new NameFilter(options)];
+    try {
+      const buckets = source.bucket === '' ? (await s3.listBuckets(signal)).map(({ name }) => name) : [source.bucket];
+      for (const bucket of buckets)
+        for await (const { key } of unlistedKeys(s3, bucket, { prefix, withBytes: false, signal })) {
+          if (!filter.selects(source.bucket === '' ? `${bucket}/${key}` : key.slice(prefix.length))) continue;
+          totals.settle('failed');
+          this.itemFailed(
+            `Unable to mirror \`${alias}/${bucket}/${key}\`.`,
+            new Error(
+              'MinIO does not list its versions, because a key above it has some. Restore it separately, or exclude it.',
+            ),
+          );
+        }
+    } catch (error) {
+      signal.throwIfAborted();
+      this.warnOnce(
+        'Keys such as `a/b` beside a key `a`, which MinIO does not list, may have been left out. The search for them ' +
+          `requires admin:InspectData, and has failed: ${errorMessage(error)}`,
+      );
+    }
   }
 
   async #checkSource(source: Location, text: string): Promise<void> {
@@ -300,6 +346,11 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
           new Error(
             `Overwrite not allowed for \`${locationName(location)}\`. Use \`--overwrite\` to override this behavior.`,
           ),
+        ),
+      onVanished: (location) =>
+        this.warnOnce(
+          `\`${printable(sourceName(location))}\` vanished before it was copied. Further cases are not reported.`,
+          'vanished',
         ),
       onObstacle: (location, reason) => this.notCopied(`Unable to mirror \`${sourceName(location)}\`.`, reason),
     };

@@ -99,6 +99,17 @@ const onlyDigests: esbuild.Plugin = {
   },
 };
 
+/** bin/run.js gives the command lines that need the doctor's search to the main bundle. */
+const withoutDoctor: esbuild.Plugin = {
+  name: 'without-doctor',
+  setup(build) {
+    build.onResolve({ filter: /\/cli\/doctor\/index\.js$/ }, () => ({ path: 'doctor', namespace: 'doctor' }));
+    build.onLoad({ filter: /./, namespace: 'doctor' }, () => ({
+      contents: "export const loadUnlistedKeys = () => Promise.reject(new Error('This needs the main bundle.'));",
+    }));
+  },
+};
+
 /** Optional parts of packages: add-ons that need a compiler or have a fallback, and development tools. */
 const OMITTED = /^(?:bufferutil|cpu-features|pg-native|typescript|utf-8-validate)$|\.node$/;
 
@@ -177,7 +188,9 @@ export async function bundleProgram(entry: string, { isMinimal = false, isSync =
     prefix: isSync ? '' : 'async ',
     directive: "'use strict';",
     plugins: [
-      ...(isMinimal ? [onlyDigests, withoutHelp, withoutUnused('src/')] : [withoutUnused('src/shared/hash/')]),
+      ...(isMinimal
+        ? [onlyDigests, withoutDoctor, withoutHelp, withoutUnused('src/')]
+        : [withoutUnused('src/shared/hash/')]),
       ownModules,
     ],
   });

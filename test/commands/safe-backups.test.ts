@@ -76,7 +76,6 @@ test('an empty list selects nothing', async () => {
 
 test('an excluded backup directory keeps files and directories that replace each other, as the dry run predicts', async () => {
   for (const name of ['src/b', 'dst/b/c', 'src/d/e', 'dst/d', 'dst/old/earlier', 'outside']) h.file(name, name);
-  link('dst/old/a', 'outside');
   for (const flag of ['--dry-run', '--stats=1h']) {
     const { stderr } = await run(`mirror ${flag} --overwrite --remove --exclude old/* --backup-dir dst/old src dst`);
     expect(stderr).toContain('3 files copied (15 B), 0 skipped, 2 removed, 3 backed up, 0 failed');

@@ -29,6 +29,8 @@ export class S3Error extends Error {
     readonly endpoint?: string,
     /** How long the server asked the client to wait before it retries. */
     readonly retryAfterMs?: number,
+    /** The requested object or version is a delete marker. */
+    readonly isDeleteMarker = false,
   ) {
     super(fields.Message);
   }
@@ -126,7 +128,8 @@ export function errorFromResponse(answer: ErrorResponse): S3Error {
     Region: textOf(root, 'Region') || header(answer, 'x-amz-bucket-region'),
     Server: header(answer, 'server'),
   };
-  return new S3Error(answer.status, fields, textOf(root, 'Endpoint') || undefined, retryAfterMs(answer, code));
+  const [endpoint, isDeleteMarker] = [textOf(root, 'Endpoint'), header(answer, 'x-amz-delete-marker') === 'true'];
+  return new S3Error(answer.status, fields, endpoint || undefined, retryAfterMs(answer, code), isDeleteMarker);
 }
 
 /** MinIO, and mts while it starts, always name a minute or more, although they are usually back within seconds. */

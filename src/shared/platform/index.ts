@@ -7,6 +7,7 @@ export * from './node-internals.js';
 export * from './paths.js';
 export * from './rename.js';
 export * from './spelling.js';
+export * from './spool.js';
 export * from './standard-output.js';
 export * from './sync.js';
 export { readInputFile, sourceName } from './input-file.js';

@@ -7,7 +7,7 @@ import { compositeEtag, md5OfEtag } from '../../../src/shared/client/etag.js';
 import { pages } from '../../../src/cli/operations/objects/list.js';
 import { S3 } from '../../../src/shared/client/s3.js';
 import type { Marker, Page } from '../../../src/shared/client/s3-types.js';
-import { walkObjectsInOrder } from '../../../src/cli/operations/transfer/walk.js';
+import { objectsInOrder } from '../../../src/cli/operations/objects/key-order.js';
 import { one } from '../../support/fixtures/test-certificates.js';
 import { answer, withServer, type Reply } from '../../support/doubles/fake-server.js';
 
@@ -134,10 +134,10 @@ describe('a listing is complete or fails', () => {
     });
   });
 
-  test('refuses to compare keys that are not in S3 order', async () => {
+  test('sorts keys that are not in S3 order for a comparison', async () => {
     await withServer([listing(row('b'), row('a'))], async (s3) => {
-      const walk = walkObjectsInOrder(s3, 'bkt', '', new AbortController().signal);
-      await expect(walk.next()).rejects.toThrow(/in key order/);
+      const walk = objectsInOrder({ s3, bucket: 'bkt', prefix: '', signal: new AbortController().signal });
+      expect([(await walk.next()).value, (await walk.next()).value]).toMatchObject([{ key: 'a' }, { key: 'b' }]);
       expect(await objects(s3)).toEqual(['b', 'a']);
     });
   });

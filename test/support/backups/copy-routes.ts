@@ -88,6 +88,8 @@ interface Route {
   /** The properties that the manual says are not kept. */
   readonly drops?: string;
   readonly warnings?: readonly string[];
+  /** The last line exits with 1. */
+  readonly fails?: boolean;
   readonly isOnlyForMts?: true;
 }
 
@@ -103,12 +105,13 @@ const ROUTES: Readonly<Record<string, Route>> = {
   },
   'mirror --preserve onto equal content': {
     lines: ['cp -r --attr artist=x --tags x=y a/source/ b/$', 'mirror -a --overwrite a/source b/$'],
-    drops: 'origin class encryption checksum parts',
+    drops: 'origin',
   },
   'mirror --preserve to a bucket without object lock': {
     lines: ['rb b/$', 'mb b/$', 'mirror -a a/source b/$'],
     drops: 'origin lock',
-    warnings: ['retention'],
+    warnings: ['retention', 'retention'],
+    fails: true,
   },
   'mirror --versions': { lines: ['mirror --versions a/source b/$'] },
   'mirror --backup-dir': {
@@ -207,7 +210,7 @@ export function testCopyRoutes(minio?: string): void {
   );
   it.each(routes)(
     '%s keeps the properties of an object',
-    async (name, { lines, server = 'b', drops = '', warnings = [] }) => {
+    async (name, { lines, server = 'b', drops = '', warnings = [], fails = false }) => {
       const bucket = name === 'convert' ? 'source' : `route-${Object.keys(ROUTES).indexOf(name)}`;
       const { s3, site } = servers[server as 'a' | 'b'];
       for (const each of new Set(lines.join(' ').match(/[ab]\/\$[\w-]*/g) ?? ['b/$']))
@@ -218,7 +221,7 @@ export function testCopyRoutes(minio?: string): void {
         const result = await programs.run('mts', ...line.replaceAll('$', bucket).split(' '));
         // A comparison exits with 1 if it had something to repair.
         if (line.includes('--repair')) expect(result.stdout + result.stderr).not.toMatch(/repair again|ERROR/);
-        else expect(result.code, result.stdout + result.stderr).toBe(0);
+        else expect(result.code, result.stdout + result.stderr).toBe(fails && line === lines.at(-1) ? 1 : 0);
         stderr += result.stderr;
       }
       await until(async () => (await s3.listObjectsV2({ Bucket: bucket })).KeyCount === 2, 'both objects have arrived');

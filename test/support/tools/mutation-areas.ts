@@ -53,11 +53,18 @@ export const AREAS: Readonly<Record<string, Area>> = {
     processes: 'simulation/',
   },
   transfer: {
-    sources: /^src\/cli\/operations\/(?:transfer|mirror)\//,
+    sources: /^src\/cli\/operations\/transfer\//,
     quick:
-      'cli/operations/transfer/building-blocks cli/operations/transfer/objects cli/operations/transfer/replaced-source cli/operations/transfer/downloads cli/operations/transfer/uploads cli/operations/transfer/selection cli/operations/mirror/decisions cli/operations/mirror/comparison cli/operations/mirror/watch.test',
+      'cli/operations/transfer/building-blocks cli/operations/transfer/objects cli/operations/transfer/replaced-source cli/operations/transfer/downloads cli/operations/transfer/uploads cli/operations/transfer/selection cli/operations/mirror/decisions cli/operations/mirror/comparison cli/operations/mirror/outcomes',
     slow: 'cli/operations/transfer/ cli/operations/mirror/',
     processes: 'commands/cp commands/rm commands/mirror commands/verified-removal commands/safe-backups e2e/transfers/',
+  },
+  mirror: {
+    sources: /^src\/cli\/operations\/mirror\//,
+    quick:
+      'cli/operations/mirror/decide cli/operations/mirror/outcomes cli/operations/mirror/decisions cli/operations/mirror/comparison cli/operations/mirror/watch.test cli/operations/mirror/versions',
+    slow: 'cli/operations/mirror/',
+    processes: 'commands/mirror commands/safe-backups e2e/backups/ e2e/transfers/flags/',
   },
   sites: {
     sources: /^src\/server\/sites\/(?:buckets|identities)\//,

@@ -80,7 +80,7 @@ export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand
       given: flags.map(({ name, value }) => ({ flag: name, input: String(value) })),
       paths,
       piped: this.pipedInput,
-      warn: (message) => this.warnOnce(message),
+      warn: (message, topic) => this.warnOnce(printable(message), topic),
     });
     if (patterns.rules instanceof filters.NameList) this.#names = patterns.rules;
     return patterns;
@@ -137,6 +137,11 @@ export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand
       );
   }
 
+  /** True if the command fails with a list of names that selects nothing. */
+  protected get needsListedName(): boolean {
+    return ['copy', 'sync'].includes(this.filterUse);
+  }
+
   /** As in rclone, missing names are no failure, unless a copy finds none, as with a list of absolute paths. */
   #reportUnmatchedNames(): void {
     const names = this.#names?.unmatched() ?? [];
@@ -144,7 +149,7 @@ export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand
     const message =
       `${plural(names.length, 'listed name')} matched no file, such as \`${names[0]}\`. ` +
       'Names are relative to the source, and a directory does not stand for its contents.';
-    if (['copy', 'sync'].includes(this.filterUse) && this.#names?.hasMatch === false) this.itemFailed(message);
+    if (this.needsListedName && this.#names?.hasMatch === false) this.itemFailed(message);
     else this.warnOnce(message);
   }
 

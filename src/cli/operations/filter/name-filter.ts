@@ -30,6 +30,8 @@ export interface NamePatterns {
   readonly sizes?: { readonly min: number; readonly max: number } | undefined;
   /** A link is matched by its own name, without the suffix of its object. */
   readonly keepsLinks?: boolean | undefined;
+  /** Receives the notice that a name is about to be removed although another tool would exclude it. */
+  readonly warn?: ((message: string, topic: string) => void) | undefined;
 }
 
 export class NameFilter implements Selection {
@@ -40,6 +42,8 @@ export class NameFilter implements Selection {
   readonly #excludedTrees: readonly RegExp[];
   /** The exclude patterns with `**`, each as it matches in rclone and rsync: at any depth. */
   readonly #foreign: readonly (readonly [string, RegExp])[];
+  /** The exclude patterns that match only at the top, each as it matches in other tools: in every directory. */
+  readonly #topOnly: readonly (readonly [string, RegExp])[];
   /** The text of each include pattern before its first wildcard. */
   readonly #includedPrefixes: readonly string[];
 
@@ -58,6 +62,7 @@ export class NameFilter implements Selection {
     this.#foreign = exclude
       .filter((each) => each.includes('**'))
       .map((each) => [each, compilePattern(`*/${each.replace(/^\*\*\//, '')}`)]);
+    this.#topOnly = exclude.filter((each) => !each.startsWith('*')).map((each) => [each, compilePattern(`*/${each}`)]);
     this.#includedPrefixes = include.map((pattern) => unescaped(pattern).replace(/[*?].*/s, ''));
   }
 
@@ -82,11 +87,21 @@ export class NameFilter implements Selection {
         `Use --filter '- ${foreign.replace(/^\*\*\//, '')}' to exclude it, or a single * to remove it.`,
       );
     const pattern = this.patterns.exclude?.find((each) => `/${name}`.includes(`/${each}/`));
-    if (pattern === undefined) return;
+    if (pattern === undefined) return this.#noteDeeperMatch(name);
     const directory = name.slice(0, `/${name}`.indexOf(`/${pattern}/`) + pattern.length);
     throw new UsageError(
       `--exclude '${pattern}' does not exclude the contents of the directory \`${directory}\`, so the removal was stopped.`,
       `Use --exclude '${directory}/*', or --filter '- ${pattern}/' for every directory of that name.`,
+    );
+  }
+
+  #noteDeeperMatch(name: string): void {
+    const [pattern] = this.#topOnly.find(([, expression]) => expression.test(name)) ?? [];
+    if (pattern === undefined) return;
+    this.patterns.warn?.(
+      `--exclude '${pattern}' matches only at the top, so it does not protect \`${name}\` from removal. To exclude the ` +
+        `name in every directory, add --exclude '*/${pattern}'.`,
+      `--exclude ${pattern}`,
     );
   }
 

@@ -8,7 +8,10 @@ const NAMES_MAX = 5_000_000;
 export class NameList implements Selection {
   /** The value says whether the walk has met the name. */
   readonly #names = new Map<string, boolean>();
+  /** The parents of the listed names. */
   readonly #directories = new Set<string>();
+  /** The directories that are listed without any of their contents, although they have some. */
+  readonly #hollow = new Set<string>();
 
   /** @param keepsLinks a link may be listed with the suffix of its object */
   constructor(private readonly keepsLinks = false) {}
@@ -20,7 +23,7 @@ export class NameList implements Selection {
     const name = withSlashes(this.keepsLinks ? withoutLinkSuffix(text) : text).replace(/^(?:\.?\/)+/, '');
     if (name === '' || name === '.') return;
     this.#names.set(name, false);
-    for (let end = name.lastIndexOf('/'); end > 0; end = name.lastIndexOf('/', end - 1)) {
+    for (let end = name.lastIndexOf('/', name.length - 2); end > 0; end = name.lastIndexOf('/', end - 1)) {
       const directory = name.slice(0, end + 1);
       if (this.#directories.has(directory)) break;
       this.#directories.add(directory);
@@ -30,22 +33,31 @@ export class NameList implements Selection {
   selects(name: string): boolean {
     const isMet = this.#names.get(name);
     if (isMet === false) this.#names.set(name, true);
+    if (isMet === undefined) this.#noteOmitted(name);
     return isMet !== undefined;
   }
 
   skipsDirectory(directory: string): boolean {
-    return !this.#directories.has(directory);
+    const isSkipped = !this.#directories.has(directory) && !this.#names.has(directory);
+    if (isSkipped) this.#noteOmitted(directory);
+    return isSkipped;
+  }
+
+  #noteOmitted(name: string): void {
+    const parent = name.slice(0, name.lastIndexOf('/', name.length - 2) + 1);
+    if (this.#names.has(parent) && !this.#directories.has(parent)) this.#hollow.add(parent);
   }
 
   get hasMatch(): boolean {
-    for (const isMet of this.#names.values()) if (isMet) return true;
+    for (const [name, isMet] of this.#names) if (isMet && !this.#hollow.has(name)) return true;
     return false;
   }
 
-  /** The names that the walk has not met, other than the parents of listed names, which `find` prints too. */
+  /** The names that select nothing, other than the parents of listed names, which `find` prints too. */
   unmatched(): string[] {
     const names: string[] = [];
-    for (const [name, isMet] of this.#names) if (!isMet && !this.#directories.has(`${name}/`)) names.push(name);
+    for (const [name, isMet] of this.#names)
+      if (this.#hollow.has(name) || (!isMet && !this.#directories.has(name.replace(/\/?$/, '/')))) names.push(name);
     return names;
   }
 }

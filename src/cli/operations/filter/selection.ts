@@ -24,7 +24,7 @@ interface SelectionInput {
   readonly paths: readonly string[];
   /** Receives the content of the files that cannot be read twice. */
   readonly piped: Map<string, Uint8Array>;
-  readonly warn: (message: string) => void;
+  readonly warn: (message: string, topic?: string) => void;
 }
 
 /** Throws UsageError. */
@@ -52,6 +52,7 @@ export async function readSelection(flags: Flags, input: SelectionInput): Promis
     rules: await rulesOf(flags, input),
     sizes: sizesOf(flags, input),
     keepsLinks: flags.links,
+    warn: input.warn,
   };
 }
 

@@ -13,6 +13,11 @@ const HOW_TO_WRITE =
  * `2006-01-02 15:04:05 UTC`; without a zone it is local time. Throws UsageError.
  */
 export function parseRewind(given: string, nowMs: number): Date {
+  // A listing omits the fraction of a second, so its time must include the version that it is shown for.
+  return new Date(parsePast(given, nowMs).getTime() + (/\d \d\d:\d\d:\d\d(?!\.)/.test(given) ? 999 : 0));
+}
+
+function parsePast(given: string, nowMs: number): Date {
   const text = given.trim().replace(/^\[(.*)\]$/, '$1');
   const duration = parseDurationMs(text);
   return duration === undefined ? parseMoment(text, given) : new Date(nowMs - duration);
@@ -75,7 +80,7 @@ export const zoneName = (date: Date): string =>
 
 /** Reads `--older-than` and `--newer-than`: a duration back from now, or a time as for `--rewind`. Throws UsageError. */
 export function parseCutoff(given: string, flag: string, nowMs: number): Date {
-  if (/^\s*\[?\d{4}[-.]\d{2}[-.]/.test(given)) return parseRewind(given, nowMs);
+  if (/^\s*\[?\d{4}[-.]\d{2}[-.]/.test(given)) return parsePast(given, nowMs);
   const duration = parseDurationMs(given.trim());
   if (duration === undefined) throw new UsageError(`Unable to parse ${flag}=\`${given}\`.`, HOW_TO_WRITE);
   return new Date(nowMs - duration);

@@ -1,8 +1,9 @@
 /**
  * `mirror --backup-dir`. An entry that will be overwritten is copied there first, so that the target never lacks it. An
- * entry that will be removed is moved there. If that fails, the entry stays as it is.
+ * entry that will be removed is moved there. If that fails, the entry stays as it is. No backup replaces another.
  */
-import { lstat, unlink } from 'node:fs/promises';
+import { hash } from 'node:crypto';
+import { lstat } from 'node:fs/promises';
 import { errorMessage, isErrno, UsageError } from '../../../shared/base/index.js';
 import { ConnectionError, isS3Error } from '../../../shared/client/index.js';
 import { join, rename } from '../../../shared/platform/index.js';
@@ -11,13 +12,22 @@ import type { TransferContext } from '../transfer/context.js';
 import { copyItem } from '../transfer/copy-item.js';
 import type { CopyItem } from '../transfer/copy-plan.js';
 import { requireBucket, type DryRun } from '../transfer/dry-run.js';
-import { childLocation, LINK_SUFFIX, locationName, pathOf, type Location } from '../transfer/location.js';
+import {
+  childLocation,
+  exists,
+  LINK_SUFFIX,
+  locationName,
+  pathOf,
+  withoutLinkSuffix,
+  type Location,
+} from '../transfer/location.js';
 import { readMetadataFile, setMetadataFile } from '../transfer/metadata-files.js';
 import { syncParentDirectory } from '../transfer/move.js';
 import { addressOf } from '../transfer/real-path.js';
+import { stateOf } from '../transfer/source/file-source.js';
 import { currentState } from '../transfer/source/object-state.js';
 import { TreeCopy } from '../transfer/tree-copy.js';
-import { directoryFilter, type MirrorOptions } from './plan.js';
+import { MirrorFilter, type MirrorOptions } from './options.js';
 
 /** Throws UsageError if the mirror could overwrite, remove or copy its own backups. */
 export async function checkBackupDir(source: Location, target: Location, options: MirrorOptions): Promise<void> {
@@ -30,7 +40,7 @@ export async function checkBackupDir(source: Location, target: Location, options
       `${flag} must be ${target.kind === 'local' ? 'a local directory' : `in a bucket of \`${target.alias}\``}, like the target.`,
     );
   const own = await addressOf(backupDir);
-  const { skipsDirectory } = directoryFilter(source, target, options);
+  const { skipsDirectory } = new MirrorFilter({ source, target, options });
   for (const [name, side] of Object.entries({ source, target })) {
     const other = await addressOf(side);
     if (other.startsWith(own) || (own.startsWith(other) && !skipsDirectory(own.slice(other.length))))
@@ -41,6 +51,19 @@ export async function checkBackupDir(source: Location, target: Location, options
   }
   if (backupDir.kind === 'remote') await requireBucket(backupDir, signal);
 }
+
+type Found = Omit<CopyItem, 'target'> & { readonly state: string };
+
+/** The name of a further backup of `name`. It follows from the entry's state, so a retry replaces only its own copy. */
+function datedName(name: string, { modifiedMs = 0, state }: Found): string {
+  const time = new Date(modifiedMs).toISOString().replace(/[-:]|\.\d+/g, '');
+  const path = withoutLinkSuffix(name);
+  return `${path}.~${time}-${hash('sha256', state || String(Date.now())).slice(0, 8)}~${name.slice(path.length)}`;
+}
+
+/** The local location as a link if `model` is one, and otherwise as a file. */
+const typedLike = (model: Location, location: Location): Location =>
+  model.kind === 'local' ? { ...model, text: pathOf(location) + (model.keepsLinks ? LINK_SUFFIX : '') } : location;
 
 export class Backup {
   readonly tree: TreeCopy;
@@ -66,11 +89,17 @@ export class Backup {
    * content to keep.
    */
   async keep(name: string, how: 'copy' | 'move'): Promise<boolean> {
-    const [source, target] = [childLocation(this.target, name), childLocation(this.directory, name)];
+    const source = childLocation(this.target, name);
+    let target = childLocation(this.directory, name);
     try {
-      const item = await this.#itemOf(source, target);
-      if (item === undefined || (name.endsWith('/') && item.sizeBytes === 0)) return false;
-      if (this.dryRun === undefined) await this.#store({ ...item, place: { tree: this.tree, name } }, how === 'move');
+      const found = await this.#itemOf(source);
+      if (found === undefined || (name.endsWith('/') && found.sizeBytes === 0)) return false;
+      const isFree = !(await this.#isTaken(target));
+      const place = { tree: this.tree, name: isFree ? name : datedName(name, found) };
+      target = childLocation(this.directory, place.name);
+      const item = { ...found, target: typedLike(found.source, target), place };
+      if (this.dryRun === undefined)
+        await this.#store({ ...item, finding: isFree ? 'missing' : undefined }, how === 'move');
       else {
         await this.dryRun.checkTarget(target, false);
         if (how === 'move' && source.kind === 'local') this.dryRun.remove(source);
@@ -85,24 +114,29 @@ export class Backup {
     return true;
   }
 
+  /** A directory in the way is no backup, and makes this one fail. */
+  async #isTaken(location: Location): Promise<boolean> {
+    if (location.kind === 'remote') return exists(location, this.context.signal);
+    return (await lstat(pathOf(location)).catch(() => undefined))?.isDirectory() === false;
+  }
+
   /** A symbolic link is kept as a link, because it is the link that is replaced or removed. */
-  async #itemOf(source: Location, target: Location): Promise<CopyItem | undefined> {
+  async #itemOf(source: Location): Promise<Found | undefined> {
     try {
-      if (source.kind === 'remote') return { source, ...(await currentState(source, this.context.signal)), target };
-      const stats = await lstat(pathOf(source));
+      if (source.kind === 'remote') {
+        const current = await currentState(source, this.context.signal);
+        return { source, ...current, state: current.etag };
+      }
+      const stats = await lstat(pathOf(source), { bigint: true });
       const keepsLinks = stats.isSymbolicLink();
       if (source.text.endsWith('/') || !(stats.isFile() || keepsLinks)) return undefined;
-      const typed = (each: Location): Location => ({
-        kind: 'local',
-        keepsLinks,
-        text: pathOf(each) + (keepsLinks ? LINK_SUFFIX : ''),
-      });
+      const [sizeBytes, modifiedMs] = [Number(stats.size), Number(stats.mtimeNs) / 1e6];
       return {
-        source: typed(source),
-        sizeBytes: stats.size,
-        modifiedMs: stats.mtimeMs,
+        source: typedLike({ ...source, keepsLinks }, source),
+        sizeBytes,
+        modifiedMs,
         etag: '',
-        target: typed(target),
+        state: stateOf(stats),
       };
     } catch (error) {
       // HEAD returns 405 for a delete marker.
@@ -112,15 +146,15 @@ export class Backup {
   }
 
   async #store(item: CopyItem, isMove: boolean): Promise<void> {
-    const copy = (): Promise<unknown> =>
-      copyItem(item, { metadata: {}, isPreserving: true, omitsLock: true, isMove }, this.context, () => {});
-    if (item.target.kind === 'remote') return void (await copy());
+    const copy = async (): Promise<void> => {
+      const options = { metadata: {}, isPreserving: true, omitsLock: true, isMove };
+      if (!(await copyItem(item, options, this.context, () => {})))
+        throw new Error('another run has just taken that name.');
+    };
+    if (item.target.kind === 'remote') return copy();
     const path = pathOf(item.target);
     await item.place?.tree.prepare(item.place.name);
     await recordBackup(this.directory.text, path.slice(join(pathOf(this.directory), '/').length), item.modifiedMs);
-    const earlier = await lstat(path).catch(() => undefined);
-    // A move onto a link to its own source is refused, and a rename between two hard links does nothing.
-    if (earlier?.isSymbolicLink() === true || (earlier?.isFile() === true && earlier.nlink > 1)) await unlink(path);
     if (!(isMove && (await renamed(pathOf(item.source), path)))) await copy();
     if (!isMove) await syncParentDirectory(item.target);
   }

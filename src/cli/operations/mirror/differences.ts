@@ -5,10 +5,11 @@ import type { Selection } from '../filter/name-filter.js';
 import type { ReadContext } from '../transfer/context.js';
 import type { Location } from '../transfer/location.js';
 import { InvalidName, NoFile, OtherFileSystem, walkSettings, type WalkOptions } from '../transfer/walk.js';
+import { decideWith } from './decide.js';
 import { KnownPairs } from './known-pairs.js';
 import { isFolder, listFolder, type MirrorEntry } from './listing.js';
 import { ContentComparison } from './same-content.js';
-import { sideBySide, type Pair } from './side-by-side.js';
+import { kindOf, nameOf, sideBySide, type Pair } from './side-by-side.js';
 
 /** The codes in mc's JSON output. In mc, 7 means a later modification time. */
 export const DIFFERENCE = { size: 2, onlyFirst: 5, onlySecond: 6, content: 7 } as const;
@@ -29,6 +30,20 @@ export interface CompareOptions extends WalkOptions {
 
 const COMPARE_PARALLEL = 8;
 
+/** A difference is what `mirror --overwrite --remove` would change, if it could write everything and kept no properties. */
+const AS_MIRROR = {
+  ...({ overwrite: 'yes', remove: true, origin: 'other', keepsBackups: false, watchesFiles: false } as const),
+  ...{ isValidName: true, isWritable: true, hasSameProperties: true },
+};
+
+export const differenceOf = (first: MirrorEntry | undefined, second: MirrorEntry | undefined): Difference => ({
+  first,
+  second,
+  code: DIFFERENCE[
+    !first ? 'onlySecond' : !second ? 'onlyFirst' : first.sizeBytes === second.sizeBytes ? 'content' : 'size'
+  ],
+});
+
 /**
  * Yields the differences in name order. Passes unreadable entries to `onUnreadable`. Caches equal pairs in `memoryDir`, as
  * `mirror` does.
@@ -45,39 +60,39 @@ export async function* compareFolders(
   const known = await KnownPairs.open(isDownloading ? undefined : memoryDir, first, second);
   const comparison = new ContentComparison(first, second, known, context, isStrict);
   const reported = new WeakSet<Error>();
-  const decide = async ({ source: a, target: b }: Pair): Promise<Difference | undefined> => {
+  const compare = async (listed: Pair): Promise<Difference | undefined> => {
+    const name = nameOf(listed);
+    const entry = (listed.source ?? listed.target) as MirrorEntry;
     // An unreadable directory may contain selected files.
-    const isExcluded = (entry?: MirrorEntry): boolean =>
-      entry !== undefined &&
-      !(entry.obstacle !== undefined && isFolder(entry)) &&
-      filter?.selects(entry.name, entry === (a ?? b) && entry.obstacle === undefined ? entry.sizeBytes : undefined) ===
-        false;
-    if ([a, b].some((entry) => isExcluded(entry) || entry?.obstacle instanceof OtherFileSystem)) return undefined;
-    const errors = [a?.obstacle, b?.obstacle].filter((each) => each !== undefined && !(each instanceof NoFile));
-    const [error] = errors;
-    // A name that is not UTF-8 certainly differs if only one side has it.
-    if (error instanceof InvalidName && (a === undefined || b === undefined))
-      return { first: a, second: b, code: a === undefined ? DIFFERENCE.onlySecond : DIFFERENCE.onlyFirst };
-    if (error !== undefined) {
+    const isExcluded =
+      [listed.source, listed.target].some((each) => each?.obstacle instanceof OtherFileSystem) ||
+      (!(entry.obstacle && name.endsWith('/')) &&
+        filter?.selects(name, entry.obstacle ? undefined : entry.sizeBytes) === false);
+    // A pipe or a broken link is no counterpart, and a name that is not UTF-8 certainly differs if only one side has it.
+    const [from, to] = [listed.source, listed.target].map((each) =>
+      each?.obstacle instanceof NoFile ? undefined : each,
+    );
+    const error = from?.obstacle ?? to?.obstacle;
+    if (!isExcluded && error instanceof InvalidName && !(from && to)) return differenceOf(from, to);
+    if (!isExcluded && error !== undefined) {
       // Everything below an unreadable directory is paired with the same error.
       if (!reported.has(error)) onUnreadable(error);
-      reported.add(error);
-      return undefined;
+      return void reported.add(error);
     }
-    const [from, to] = [a, b].map((entry) => (entry?.obstacle === undefined ? entry : undefined));
-    // Local directories are not objects and have no counterpart to compare with.
-    if ([from, to].every((entry) => entry === undefined || (isFolder(entry) && entry.etag === ''))) return undefined;
-    if (from === undefined) return { first: undefined, second: to, code: DIFFERENCE.onlySecond };
-    if (to === undefined) return { first: from, second: undefined, code: DIFFERENCE.onlyFirst };
-    try {
-      if (isFolder(from) || (await comparison[isDownloading ? 'haveSameBytes' : 'areEqual'](from, to)))
-        return undefined;
-    } catch (cause) {
+    const facts = {
+      ...AS_MIRROR,
+      ...{ source: kindOf(from, name), target: kindOf(to, name) },
+      excludedBy: isExcluded ? ('name' as const) : ('nothing' as const),
+      // Local directories and buckets are not objects, and have no counterpart.
+      isImplied: [from, to].every((each) => each === undefined || (isFolder(each) && each.etag === '')),
+    };
+    const areEqual = (): Promise<boolean> =>
+      comparison[isDownloading ? 'haveSameBytes' : 'areEqual'](from as MirrorEntry, to as MirrorEntry);
+    const verdict = await decideWith(facts, areEqual).catch((cause: unknown) => {
       if (!isStrict || signal.aborted || cause instanceof ConnectionError) throw cause;
-      onUnreadable(new Error(`\`${from.name}\` cannot be read: ${errorMessage(cause)}`));
-      return undefined;
-    }
-    return { first: from, second: to, code: from.sizeBytes === to.sizeBytes ? DIFFERENCE.content : DIFFERENCE.size };
+      onUnreadable(new Error(`\`${name}\` cannot be read: ${errorMessage(cause)}`));
+    });
+    return verdict === 'create' || verdict === 'replace' || verdict === 'remove' ? differenceOf(from, to) : undefined;
   };
   const list = async (side: Location): Promise<AsyncIterable<MirrorEntry>> =>
     listFolder(side, signal, {
@@ -85,7 +100,7 @@ export async function* compareFolders(
       ...(await walkSettings(side, walk)),
     });
   const pairs = sideBySide(await list(first), await list(second));
-  for await (const difference of mapInOrder(pairs, COMPARE_PARALLEL, decide))
+  for await (const difference of mapInOrder(pairs, COMPARE_PARALLEL, compare))
     if (difference !== undefined) yield difference;
   await known.save(filter === undefined);
 }

@@ -1,16 +1,17 @@
 /** Pairs the versions of each key in two buckets, for `mirror --versions` and `diff --versions`. Nothing is stored for it. */
 import { errorMessage, mapInOrder, UsageError } from '../../../shared/base/index.js';
-import { ConnectionError, derivedVersionId, missingLock, type VersionEntry } from '../../../shared/client/index.js';
-import type { ReadContext } from '../transfer/context.js';
-import { childLocation, type Location, type RemoteLocation } from '../transfer/location.js';
+import { ConnectionError, derivedVersionId, type VersionEntry } from '../../../shared/client/index.js';
+import { historiesInOrder } from '../objects/key-order.js';
+import type { TransferContext } from '../transfer/context.js';
+import { childLocation, locationName, type Location, type RemoteLocation } from '../transfer/location.js';
 import { describeSource } from '../transfer/metadata.js';
 import { ObjectSource } from '../transfer/source/object-source.js';
-import { walkHistories } from '../transfer/walk.js';
-import { DIFFERENCE, type CompareOptions, type Difference } from './differences.js';
+import { checkLockVisible } from '../transfer/to-object.js';
+import { differenceOf, type CompareOptions, type Difference } from './differences.js';
 import { KnownPairs } from './known-pairs.js';
 import { BARE, versionEntry, type MirrorEntry } from './listing.js';
 import { ContentComparison } from './same-content.js';
-import { differingMetadata } from './same-properties.js';
+import { differingMetadata, missingProtection } from './same-properties.js';
 import { sideBySide } from './side-by-side.js';
 
 const COMPARE_PARALLEL = 8;
@@ -51,7 +52,7 @@ export async function* listHistories(
   signal: AbortSignal,
 ): AsyncGenerator<History> {
   async function* list({ s3, bucket, key: prefix }: RemoteLocation): AsyncGenerator<MirrorEntry> {
-    for await (const all of walkHistories(s3, bucket, prefix, signal)) {
+    for await (const all of historiesInOrder({ s3, bucket, prefix, signal })) {
       const [latest] = all;
       const name = latest.key.slice(prefix.length);
       // MinIO and mts keep no history of a folder object.
@@ -118,7 +119,7 @@ export async function* compareVersions(
   first: Location,
   second: Location,
   memoryDir: string,
-  context: ReadContext,
+  context: TransferContext,
   onUnreadable: (error: Error) => void,
   options: CompareOptions,
 ): AsyncGenerator<Difference, void> {
@@ -131,10 +132,8 @@ export async function* compareVersions(
     const named = (entry: MirrorEntry | undefined): MirrorEntry | undefined =>
       entry && { ...entry, name: path + entry.name };
     if (options.filter?.skipsDirectory(path) === true) continue;
-    if (!there.includes(bucket))
-      yield { first: { ...BARE, name: path }, second: undefined, code: DIFFERENCE.onlyFirst };
-    else if (!here.includes(bucket))
-      yield { first: undefined, second: { ...BARE, name: path }, code: DIFFERENCE.onlySecond };
+    const [a, b] = [here, there].map((names) => (names.includes(bucket) ? { ...BARE, name: path } : undefined));
+    if (a === undefined || b === undefined) yield differenceOf(a, b);
     else
       for await (const found of compare(childLocation(first, path), childLocation(second, path), path))
         yield { ...found, first: named(found.first), second: named(found.second) };
@@ -144,20 +143,23 @@ export async function* compareVersions(
 async function* compareBucket(
   { source: first, target: second, path }: BucketPair,
   memoryDir: string,
-  context: ReadContext,
+  context: TransferContext,
   onUnreadable: (error: Error) => void,
   { filter, isDownloading = false }: CompareOptions,
 ): AsyncGenerator<Difference, void> {
   const known = await KnownPairs.open(isDownloading ? undefined : memoryDir, first, second);
   const content = new ContentComparison(first, second, known, context, true);
-  const describe = (side: Location, entry: MirrorEntry): ReturnType<typeof describeSource> => {
-    const location = { ...inBucket(childLocation(side, entry.name)), versionId: entry.versionId };
-    return describeSource(new ObjectSource(location, entry, context), { metadata: {}, isPreserving: true });
-  };
+  const open = (side: Location, entry: MirrorEntry): ObjectSource =>
+    new ObjectSource({ ...inBucket(childLocation(side, entry.name)), versionId: entry.versionId }, entry, context);
   const areEqual = async (a: MirrorEntry, b: MirrorEntry): Promise<boolean> => {
     if (!(await content[isDownloading ? 'haveSameBytes' : 'areEqual'](a, b))) return false;
-    const [original, copy] = await Promise.all([describe(first, a), describe(second, b)]);
-    return differingMetadata(original, copy).length === 0 && missingLock(original.lock, copy.lock) === undefined;
+    const [original, copy, all] = [open(first, a), open(second, b), { metadata: {}, isPreserving: true }];
+    const hidden = await checkLockVisible(original, locationName(childLocation(second, b.name)), context);
+    if (hidden !== undefined) throw hidden;
+    const fields = differingMetadata(
+      ...(await Promise.all([describeSource(original, all), describeSource(copy, all)])),
+    );
+    return fields.length === 0 && (await missingProtection(original, copy)) === undefined;
   };
   const compare = async (history: History): Promise<Difference[]> => {
     const { name, originals, copies } = history;
@@ -171,17 +173,11 @@ async function* compareBucket(
       const [a, b] = [versionEntry(name, original), copy && versionEntry(name, copy)];
       const isInPlace =
         copy !== undefined && inOrder.next().value === copy && copy.isDeleteMarker === original.isDeleteMarker;
-      if (b === undefined) differences.push({ first: a, second: b, code: DIFFERENCE.onlyFirst });
-      else if (!isInPlace || !(original.isDeleteMarker || (await areEqual(a, b))))
-        differences.push({
-          first: a,
-          second: b,
-          code: a.sizeBytes === b.sizeBytes ? DIFFERENCE.content : DIFFERENCE.size,
-        });
+      if (b === undefined || !isInPlace || !(original.isDeleteMarker || (await areEqual(a, b))))
+        differences.push(differenceOf(a, b));
     }
     for (const copy of copies)
-      if (!matched.has(copy))
-        differences.push({ first: undefined, second: versionEntry(name, copy), code: DIFFERENCE.onlySecond });
+      if (!matched.has(copy)) differences.push(differenceOf(undefined, versionEntry(name, copy)));
     return differences;
   };
   const histories = listHistories(first, second, context.signal);

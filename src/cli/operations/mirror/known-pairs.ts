@@ -4,6 +4,7 @@
  */
 import { hash } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { DigestSet } from '../../../shared/base/index.js';
 import { dirname, join, rename } from '../../../shared/platform/index.js';
 import { sourceName, type Location } from '../transfer/location.js';
 
@@ -68,39 +69,4 @@ function digestOf(...parts: readonly string[]): bigint {
   digestBytes.write(hash('sha256', parts.join('\0'), 'binary'), 'binary');
   // Zero marks an empty slot in the set.
   return digestBytes.readBigUInt64LE() || 1n;
-}
-
-/**
- * A hash set of uniformly distributed numbers at 16 bytes each. A Set needs five times that, too much for millions of
- * files.
- */
-class DigestSet {
-  size = 0;
-  #slots = new BigUint64Array(1024);
-
-  has(digest: bigint): boolean {
-    return this.#slots[this.#offsetOf(digest)] === digest;
-  }
-
-  add(digest: bigint): void {
-    const location = this.#offsetOf(digest);
-    if (this.#slots[location] === digest) return;
-    this.#slots[location] = digest;
-    this.size += 1;
-    if (this.size * 2 <= this.#slots.length) return;
-    const old = this.#slots;
-    this.#slots = new BigUint64Array(old.length * 2);
-    for (const each of old) if (each !== 0n) this.#slots[this.#offsetOf(each)] = each;
-  }
-
-  *values(): Generator<bigint> {
-    for (const digest of this.#slots) if (digest !== 0n) yield digest;
-  }
-
-  #offsetOf(digest: bigint): number {
-    const mask = this.#slots.length - 1;
-    let location = Number(digest & 0xffff_ffffn) & mask;
-    while (this.#slots[location] !== 0n && this.#slots[location] !== digest) location = (location + 1) & mask;
-    return location;
-  }
 }

@@ -1,18 +1,13 @@
 /** Lists a mirrored directory, bucket or server in a common format and order. */
 import { stat } from 'node:fs/promises';
 import { resolve } from '../../../shared/platform/index.js';
-import { compareKeys, mapInOrder, UsageError } from '../../../shared/base/index.js';
-import { isS3Error, type ObjectEntry, type VersionEntry, type VersioningState } from '../../../shared/client/index.js';
-import { refusalOf } from '../transfer/copy-plan.js';
+import { compareKeys, mapInOrder } from '../../../shared/base/index.js';
+import { isS3Error, type ObjectEntry, type VersionEntry } from '../../../shared/client/index.js';
+import { historiesInOrder, objectsInOrder } from '../objects/key-order.js';
+import { refusalOf, type CopyItem } from '../transfer/copy-plan.js';
 import { childLocation, remoteAt, type Location, type RemoteLocation } from '../transfer/location.js';
-import {
-  walkHistories,
-  walkObjectsInOrder,
-  walkPath,
-  walkTree,
-  type DirectoryFilter,
-  type WalkEntry,
-} from '../transfer/walk.js';
+import { InvalidName, NoFile, walkPath, walkTree, type DirectoryFilter, type WalkEntry } from '../transfer/walk.js';
+import { MissingHistory, requireVersioning, versionAt } from './rewind.js';
 
 const LOOKUP_PARALLEL = 8;
 
@@ -36,6 +31,8 @@ export interface MirrorEntry {
   readonly obstacle?: Error;
   /** Set if it is not simply the current version. */
   readonly versionId?: string;
+  /** With `--rewind`: when the key last changed. */
+  readonly changedMs?: number;
   /** In a listing of histories: all versions and delete markers, oldest first. */
   readonly versions?: readonly VersionEntry[];
 }
@@ -45,7 +42,11 @@ export interface ListingFilter extends DirectoryFilter {
   readonly rewindMs?: number | undefined;
 }
 
-export const isFolder = (entry: MirrorEntry): boolean => entry.name.endsWith('/') && entry.sizeBytes === 0;
+export const isFolder = (entry: MirrorEntry | undefined): boolean => entry?.sizeBytes === 0 && entry.name.endsWith('/');
+
+/** True if an obstacle may hide the new name of an entry that only the target has. */
+export const hidesEntries = (reason: Error): boolean =>
+  ![NoFile, InvalidName, MissingHistory].some((kind) => reason instanceof kind);
 
 /**
  * Everything under a folder, sorted by name. A folder or prefix that does not exist is empty; a missing bucket is not.
@@ -162,40 +163,28 @@ async function* listPrefix(
 ): AsyncGenerator<MirrorEntry> {
   const prefix = folder.key === '' || folder.key.endsWith('/') ? folder.key : `${folder.key}/`;
   const nameOf = (key: string): string => leading + key.slice(prefix.length);
+  const listing = { s3: folder.s3, bucket: folder.bucket, prefix, signal };
   if (filter?.rewindMs !== undefined) {
     await requireVersioning(folder, '--rewind');
-    for await (const versions of walkHistories(folder.s3, folder.bucket, prefix, signal)) {
-      const entry = entryAt(nameOf(versions[0].key), versions, filter.rewindMs);
-      if (entry !== undefined && entry.name !== '') yield entry;
+    for await (const versions of historiesInOrder(listing)) {
+      const [{ key, modifiedAt }] = versions;
+      const [name, found] = [nameOf(key), await versionAt({ ...folder, key }, versions, filter.rewindMs)];
+      if (found === undefined || name === '') continue;
+      const entry = found instanceof Error ? { ...BARE, name, obstacle: found } : versionEntry(name, found);
+      yield { ...entry, changedMs: modifiedAt.getTime() };
     }
     return;
   }
-  const byKey = filter && { skipsDirectory: (key: string) => filter.skipsDirectory(nameOf(key)) };
-  for await (const entry of walkObjectsInOrder(folder.s3, folder.bucket, prefix, signal, byKey)) {
+  for await (const entry of objectsInOrder(listing, (key) => filter?.skipsDirectory(nameOf(key)) === true)) {
     const name = nameOf(entry.key);
     if (name !== '') yield objectEntry(name, entry);
   }
 }
 
-/** Throws UsageError. */
-export async function requireVersioning({ s3, alias, bucket }: RemoteLocation, flag: string): Promise<VersioningState> {
-  const state = await s3.versioningState(bucket);
-  if (state.status === 'Enabled') return state;
-  throw new UsageError(
-    `${flag} requires that versioning is enabled on \`${alias}/${bucket}\`.`,
-    'See `mts version --help`.',
-  );
-}
-
-/** The entry of a key at one time; undefined if it had none. */
-export function entryAt(name: string, versions: readonly VersionEntry[], atMs: number): MirrorEntry | undefined {
-  const version = versions.find(({ modifiedAt, versionId }) => modifiedAt.getTime() <= atMs || versionId === 'null');
-  if (version === undefined) return undefined;
-  if (version.modifiedAt.getTime() <= atMs) return version.isDeleteMarker ? undefined : versionEntry(name, version);
-  // MinIO and mts write every folder object as the null version.
-  if (name.endsWith('/')) return undefined;
-  const reason = 'It was written later without versioning, so its state at that time is unknown. Exclude it.';
-  return { ...BARE, name, obstacle: new Error(reason) };
+export function copyItemFor(sides: Record<'source' | 'target', Location>, entry: MirrorEntry): CopyItem {
+  const { name, sizeBytes, modifiedMs, etag, versionId } = entry;
+  const [source, target] = [childLocation(sides.source, name), childLocation(sides.target, name)];
+  return { source, target, sizeBytes, modifiedMs, etag, versionId };
 }
 
 export const versionEntry = (name: string, version: VersionEntry): MirrorEntry => ({

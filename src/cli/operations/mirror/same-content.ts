@@ -66,6 +66,21 @@ export class ContentComparison {
     return isPrefix === true;
   }
 
+  /** Resolves to undefined if the entry cannot be read. */
+  async md5Of(side: 'source' | 'target', entry: MirrorEntry): Promise<string | undefined> {
+    let opened: Opened | undefined;
+    try {
+      opened = await this.#open(this[side], entry);
+      const stored = opened instanceof ObjectSource && entry.sizeBytes > SMALL_BYTES_MAX && (await storedMd5(opened));
+      return stored || (await digestOf('md5', opened.open({ first: 0, last: entry.sizeBytes - 1 })));
+    } catch (error) {
+      if (this.context.signal.aborted || !isOfEntry(error)) throw error;
+      return undefined;
+    } finally {
+      await opened?.close();
+    }
+  }
+
   /** Records that the target in `targetState` has the same content as the source in `sourceState`. */
   remember(name: string, sourceState: string, targetState: string): void {
     if (isSettled(sourceState)) this.known.add(name, sourceState, targetState);
@@ -85,8 +100,7 @@ export class ContentComparison {
       return b.state === target.state && [a.state, ''].includes(source.state) ? await compare(a, b) : undefined;
     } catch (error) {
       this.context.signal.throwIfAborted();
-      const isOfEntry = error instanceof Repeatable || error instanceof UsageError || isFileError(error);
-      if (!this.isStrict && (isOfEntry || (isS3Error(error) && !isTransient(error)))) return undefined;
+      if (!this.isStrict && isOfEntry(error)) return undefined;
       throw error;
     } finally {
       await Promise.all([a?.close(), b?.close()]);
@@ -109,14 +123,15 @@ async function haveSameContent(a: Opened, b: Opened): Promise<boolean> {
   if (file instanceof FileSource && object instanceof ObjectSource && (await hasEtagOf(file, object))) return true;
   const objects = [a, b].filter((each) => each instanceof ObjectSource);
   // Reading a small object costs no more than asking whether its ETag is an MD5.
-  if (objects.length > 0 && sizeBytes > SMALL_BYTES_MAX) {
-    await Promise.all(objects.map((each) => each.head()));
-    if (
-      objects.every(({ digests }) => digests.some(({ name, partCount }) => name === 'md5' && partCount === undefined))
-    )
-      return false;
-  }
+  if (objects.length > 0 && sizeBytes > SMALL_BYTES_MAX && (await Promise.all(objects.map(storedMd5))).every(Boolean))
+    return false;
   return readBoth(a, b);
+}
+
+/** The ETag, if it is the MD5 of the whole object. */
+async function storedMd5(object: ObjectSource): Promise<string | undefined> {
+  await object.head();
+  return object.digests.find(({ name, partCount }) => name === 'md5' && partCount === undefined)?.hex;
 }
 
 async function readBoth(a: Opened, b: Opened): Promise<boolean> {
@@ -150,5 +165,9 @@ async function hasEtagOf(file: FileSource, object: ObjectSource): Promise<boolea
 /** The target's state as it is cached for a pair that differs. */
 const differing = ({ state }: MirrorEntry): string => `!${state}`;
 
-/** The file is unreadable. The copy that follows reports the error. */
-const isFileError = (error: unknown): boolean => typeof (error as NodeJS.ErrnoException).syscall === 'string';
+/** True if the entry is unreadable or has changed, as opposed to an outage. A copy that follows reports the error. */
+const isOfEntry = (error: unknown): boolean =>
+  error instanceof Repeatable ||
+  error instanceof UsageError ||
+  typeof (error as NodeJS.ErrnoException).syscall === 'string' ||
+  (isS3Error(error) && !isTransient(error));

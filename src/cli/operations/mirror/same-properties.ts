@@ -1,7 +1,9 @@
 /** Compares the attributes and metadata of two entries with equal content, and updates them without a transfer. */
 import { isErrno } from '../../../shared/base/index.js';
 import {
+  activeLock,
   compareFieldsOf,
+  describeHead,
   differingFields,
   isDescriptive,
   isS3Error,
@@ -10,8 +12,8 @@ import {
   type VersionDescription,
 } from '../../../shared/client/index.js';
 import type { TransferContext } from '../transfer/context.js';
-import { copyItem, type CopyOptions } from '../transfer/copy-item.js';
-import { Repeatable } from '../transfer/errors.js';
+import { copyItem } from '../transfer/copy-item.js';
+import { Repeatable, Unprotected } from '../transfer/errors.js';
 import {
   applyAttributes,
   ATTRIBUTES_HEADER,
@@ -19,6 +21,7 @@ import {
   hasAttributes,
   needsAttributes,
   storedAttributes,
+  TIME_HEADER,
 } from '../transfer/file-attributes.js';
 import {
   childLocation,
@@ -35,47 +38,69 @@ import { reportAttributes } from '../transfer/sink/local-file.js';
 import { isSettled } from '../transfer/source/file-source.js';
 import { ObjectSource } from '../transfer/source/object-source.js';
 import { metadataFileOf, sourceAttributes } from '../transfer/to-file.js';
-import { LOCK_PROPERTY } from '../transfer/to-object.js';
+import { checkLockVisible, LOCK_PROPERTY, locksOf } from '../transfer/to-object.js';
 import type { KnownPairs } from './known-pairs.js';
 import { isFolder, type MirrorEntry } from './listing.js';
+import type { Mirror } from './options.js';
 
-/** What makes the target equal: a function that changes it, or a new copy. Undefined if it is equal. */
-export type Update = (() => Promise<void>) | 'copy' | undefined;
+/** What makes the target equal: a function that changes it, or a new copy. An error if nothing does; undefined if it is. */
+export type Update = (() => Promise<void>) | 'copy' | Error | undefined;
 
 /** The names of the headers in which two descriptions differ, and `tags`. */
 export const differingMetadata = (a: VersionDescription, b: VersionDescription): string[] =>
   differingFields(compareFieldsOf(a), compareFieldsOf(b)).filter((name) => name === 'tags' || isDescriptive(name));
 
+/** Returns the protection that `original` has and `copy` lacks. The copy is not requested if there is none. */
+export async function missingProtection(
+  original: ObjectSource,
+  copy: ObjectSource,
+): Promise<'encryption' | typeof LOCK_PROPERTY | undefined> {
+  const protectionOf = async (object: ObjectSource): Promise<[isEncrypted: boolean, VersionDescription['lock']]> => {
+    const head = await object.head();
+    const isEncrypted = Object.keys(head.headers).some((name) => name.startsWith('x-amz-server-side-encryption'));
+    return [isEncrypted, activeLock(describeHead(head, '').lock)];
+  };
+  const [isEncrypted, lock] = await protectionOf(original);
+  if (!isEncrypted && lock === undefined) return undefined;
+  const [staysEncrypted, kept] = await protectionOf(copy);
+  return isEncrypted && !staysEncrypted ? 'encryption' : missingLock(lock, kept) && LOCK_PROPERTY;
+}
+
 export class PropertyComparison {
   constructor(
-    private readonly source: Location,
-    private readonly target: Location,
-    private readonly options: CopyOptions & { readonly isOverwriting: boolean },
+    private readonly mirror: Mirror,
     private readonly known: KnownPairs,
     private readonly context: TransferContext,
   ) {}
 
   async updateFor(from: MirrorEntry, to: MirrorEntry): Promise<Update> {
-    const { isPreserving, isOverwriting, writesMetadataFiles = false } = this.options;
-    const isWanted = isOverwriting
+    const { source, options } = this.mirror;
+    const { isPreserving, writesMetadataFiles = false } = options.transfer;
+    const target = childLocation(this.mirror.target, to.name);
+    const isWanted = options.isOverwriting
       ? isPreserving || writesMetadataFiles
-      : writesMetadataFiles && this.target.kind === 'local';
+      : writesMetadataFiles && target.kind === 'local';
+    const isProtected = isPreserving && source.kind === 'remote' && !options.isRollback && !isFolder(from);
     // The destination of a link in the target is another file.
-    if (!isWanted || to.isLink === true) return undefined;
-    const target = childLocation(this.target, to.name);
+    if (to.isLink === true) return undefined;
     try {
-      return await (target.kind === 'local'
-        ? this.#ofFile(from, to, pathOf(target))
-        : this.#ofObject(from, to, target));
+      if (target.kind === 'local') return isWanted ? await this.#ofFile(from, to, pathOf(target)) : undefined;
+      if (!isWanted && !isProtected) return undefined;
+      const [original, copy] = [
+        await this.#open(source, from),
+        (await this.#open(this.mirror.target, to)) as ObjectSource,
+      ];
+      const repair = isProtected ? await this.#ofProtection(from, to, original as ObjectSource, copy) : undefined;
+      return repair ?? (isWanted ? await this.#ofObject(from, to, target, original, copy) : undefined);
     } catch (error) {
       // The next run sees an entry that has changed since it was listed.
       if (error instanceof Repeatable || isS3Error(error, 'NoSuchKey') || isErrno(error, 'ENOENT')) return undefined;
       if (!(error instanceof Error)) throw error;
-      if (!isS3Error(error) || error.status !== 403) return () => Promise.reject(error);
+      if (!isS3Error(error) || error.status !== 403) return error;
       this.context.onLoss(
         'changes of attributes and metadata',
         locationName(target),
-        'comparing them requires s3:GetObject',
+        'comparing them requires s3:GetObject and s3:GetObjectTagging',
       );
       return undefined;
     }
@@ -88,20 +113,38 @@ export class PropertyComparison {
     return { name: pathOf(location), stats: await (isLink(location) ? lstatOf : stat)(pathOf(location)) };
   }
 
+  /** A copy that an earlier run left without its lock or encryption is not equal, whether or not it may be changed. */
+  async #ofProtection(from: MirrorEntry, to: MirrorEntry, original: ObjectSource, copy: ObjectSource): Promise<Update> {
+    const { target, options } = this.mirror;
+    const name = locationName(childLocation(target, to.name));
+    const pair = [to.name, `protection ${from.state} ${from.modifiedMs}`, `${to.state} ${to.modifiedMs}`] as const;
+    const hidden = await checkLockVisible(original, name, this.context);
+    // A lock can be added without a change that a listing shows.
+    if (hidden !== undefined || ((await locksOf(original)) !== 'visible' && this.known.has(...pair))) return hidden;
+    const missing = await missingProtection(original, copy);
+    if (missing === undefined) return void this.known.add(...pair);
+    // Only a new copy can be encrypted, and a version cannot be replaced.
+    if (missing === 'encryption' && to.versionId !== undefined)
+      return new Unprotected(name, missing, `version ${to.versionId} must be removed and copied again`);
+    if (!options.isOverwriting) return new Unprotected(name, missing, 'adding it requires --overwrite');
+    return missing === 'encryption' ? 'copy' : undefined;
+  }
+
   async #ofFile(from: MirrorEntry, to: MirrorEntry, path: string): Promise<Update> {
-    const { options, known } = this;
-    const isCached = this.source.kind === 'remote' && options.writesMetadataFiles !== true;
+    const { known } = this;
+    const { isOverwriting, transfer: options } = this.mirror.options;
+    const isCached = this.mirror.source.kind === 'remote' && options.writesMetadataFiles !== true;
     const pair = [to.name, `attributes ${from.state} ${from.modifiedMs}`, to.state] as const;
     if (isCached && known.has(...pair)) return undefined;
-    const [source, stats] = [await this.#open(this.source, from), await lstatOf(path)];
+    const [source, stats] = [await this.#open(this.mirror.source, from), await lstatOf(path)];
     // An invalid metadata file is written again.
     const stored = await readMetadataFile(path).catch(() => undefined);
-    if (stored !== undefined && !options.isOverwriting) return undefined;
+    if (stored !== undefined && !isOverwriting) return undefined;
     const metadata = stats.isFile() ? await metadataFileOf(source, options) : undefined;
     const attributes = options.isPreserving ? await sourceAttributes(source) : {};
     // The upload time of an object is no attribute of its file.
     const isStated = !(source instanceof ObjectSource) || storedAttributes((await source.head()).headers) !== undefined;
-    const setsAttributes = options.isOverwriting && isStated && needsAttributes(stats, attributes);
+    const setsAttributes = isOverwriting && isStated && needsAttributes(stats, attributes);
     if (isCached && !setsAttributes && isSettled(to.state)) known.add(...pair);
     if (!setsAttributes && (metadata === undefined || (stored && differingMetadata(metadata, stored).length === 0)))
       return undefined;
@@ -114,17 +157,26 @@ export class PropertyComparison {
     };
   }
 
-  async #ofObject(from: MirrorEntry, to: MirrorEntry, target: RemoteLocation): Promise<Update> {
-    const { options, context, known } = this;
+  async #ofObject(
+    from: MirrorEntry,
+    to: MirrorEntry,
+    target: RemoteLocation,
+    source: ObjectSource | LocalEntry,
+    copy: ObjectSource,
+  ): Promise<Update> {
+    const { context, known } = this;
+    const options = this.mirror.options.transfer;
     // The state of a file covers its attributes, but no listing shows a change of tags or of a lock.
     const pair = [to.name, `attributes ${from.state}`, `${to.state} ${to.modifiedMs}`] as const;
     if (known.has(...pair)) return undefined;
-    const source = await this.#open(this.source, from);
     const all = { metadata: {}, isPreserving: true };
-    const current = await describeSource(await this.#open(this.target, to), all);
+    const current = await describeSource(copy, all);
     const own = await metadataFileOf(source, { ...options, writesMetadataFiles: true });
     let wanted = current;
-    if (own !== undefined) wanted = { ...current, headers: { ...own.headers, ...options.metadata }, tags: own.tags };
+    // The time that --update has stored is no difference.
+    const time = options.keepsNewer && current.headers[TIME_HEADER] && { [TIME_HEADER]: current.headers[TIME_HEADER] };
+    if (own !== undefined)
+      wanted = { ...current, headers: { ...time, ...own.headers, ...options.metadata }, tags: own.tags };
     if (!(source instanceof ObjectSource) && options.isPreserving) {
       const isCurrent = hasAttributes(storedAttributes(current.headers) ?? {}, await sourceAttributes(source));
       const text = isCurrent ? current.headers[ATTRIBUTES_HEADER] : fileAttributes(source.stats);
@@ -152,7 +204,7 @@ export class PropertyComparison {
       else if (fields.includes('tags')) await updateVersion(version, { tags: wanted.tags });
       await updateVersion(version, { lock }).catch((error: unknown) => {
         if (!isS3Error(error) || ![400, 403, 501].includes(error.status)) throw error;
-        context.onLoss(LOCK_PROPERTY, locationName(target), `the server refuses it (${error.message})`);
+        throw new Unprotected(locationName(target), LOCK_PROPERTY, `the server refuses it (${error.message})`);
       });
       if (!differs) return;
       // A server that does not store a header must not get a new version from every run.

@@ -1,11 +1,26 @@
 /** Two listings in key order, merged by name. */
 import { compareKeys, errorMessage } from '../../../shared/base/index.js';
+import { NoFile } from '../transfer/walk.js';
+import type { Kind } from './decide.js';
 import { isFolder, type MirrorEntry } from './listing.js';
+import { MissingHistory } from './rewind.js';
 
 /** The source and target entries for one name. */
 export interface Pair {
   readonly source: MirrorEntry | undefined;
   readonly target: MirrorEntry | undefined;
+}
+
+/** The other entry may be an obstacle above that name. */
+export const nameOf = ({ source, target }: Pair): string =>
+  ((source?.name.length ?? 0) < (target?.name.length ?? 0) ? target : source)?.name ?? '';
+
+export function kindOf(entry: MirrorEntry | undefined, name: string): Kind {
+  if (entry?.name !== name) return entry === undefined ? 'absent' : 'covered';
+  const { obstacle } = entry;
+  if (obstacle === undefined) return isFolder(entry) ? 'folder' : 'file';
+  if (obstacle instanceof MissingHistory && obstacle.isDoubtful) return 'doubtful';
+  return obstacle instanceof NoFile ? 'special' : 'unreadable';
 }
 
 /** One side could not be listed. */

@@ -1,4 +1,5 @@
 /** `mirror --versions`: adds the versions and delete markers that the target lacks, oldest first. It removes nothing. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { forEachParallel, matchesWildcard, UsageError } from '../../../shared/base/index.js';
 import {
   acceptsReplicas,
@@ -8,10 +9,13 @@ import {
   type VersionEntry,
   type VersionOrigin,
 } from '../../../shared/client/index.js';
+import { hasVersioning } from '../buckets/create-like.js';
 import { NameFilter } from '../filter/name-filter.js';
+import { historyOf } from '../objects/key-order.js';
 import type { TransferContext } from '../transfer/context.js';
 import { copyItem } from '../transfer/copy-item.js';
 import type { CopyItem } from '../transfer/copy-plan.js';
+import { Unprotected } from '../transfer/errors.js';
 import { childLocation, locationName, type Location, type RemoteLocation } from '../transfer/location.js';
 import { addressOf } from '../transfer/real-path.js';
 import type { TransferTotals } from '../transfer/totals.js';
@@ -28,27 +32,38 @@ import {
   type History,
 } from './histories.js';
 import { KnownPairs } from './known-pairs.js';
-import { requireVersioning, versionEntry } from './listing.js';
-import { copyItemFor, refuseNesting } from './plan.js';
-import { isForAll, type MirrorListener, type MirrorRunOptions } from './run.js';
+import { copyItemFor, versionEntry } from './listing.js';
+import { MirrorFilter, type Mirror, type MirrorOptions } from './options.js';
+import { Outcomes, type MirrorListener } from './outcomes.js';
+import { requireVersioning } from './rewind.js';
+import { isForAll } from './copies.js';
 import { ContentComparison } from './same-content.js';
 import { PropertyComparison } from './same-properties.js';
-import { hasVersioning } from './buckets.js';
 
 const KEY_PARALLEL = 10;
+const MARKER_ATTEMPTS_MAX = 8;
+
+interface BucketMirror extends Mirror, BucketPair {
+  readonly source: RemoteLocation;
+  readonly target: RemoteLocation;
+  readonly context: TransferContext;
+  readonly listener: MirrorListener;
+  readonly outcomes: Outcomes;
+}
 
 /** Failures of keys go to the listener, as do those of a server's buckets. Any other listing that fails is thrown. */
 export async function mirrorVersions(
   from: Location,
   to: Location,
-  options: MirrorRunOptions,
+  options: MirrorOptions,
   context: TransferContext,
   listener: MirrorListener,
   totals: TransferTotals,
 ): Promise<void> {
   const { signal, transfer } = options;
+  const run = { options, context, listener, outcomes: new Outcomes(totals, listener) };
   if (!isServer(from) || !isServer(to))
-    return mirrorBucket({ source: inBucket(from), target: inBucket(to), path: '' }, options, context, listener, totals);
+    return mirrorBucket({ ...run, source: inBucket(from), target: inBucket(to), path: '' });
   const filter = new NameFilter(options);
   const present = await bucketNames(to, signal);
   for (const name of await bucketNames(from, signal)) {
@@ -57,33 +72,32 @@ export async function mirrorVersions(
     // A dry run has reported the new bucket as a whole.
     if (transfer.dryRun !== undefined && !present.includes(name)) continue;
     const [source, target] = [inBucket(childLocation(from, name)), inBucket(childLocation(to, name))];
-    try {
-      await mirrorBucket({ source, target, path }, options, context, listener, totals);
-    } catch (error) {
-      if (signal.aborted || (isForAll(error) && !options.isSkippingErrors)) throw error;
-      totals.failedCount += 1;
-      listener.onObstacle(source, error as Error);
-    }
+    await mirrorBucket({ ...run, source, target, path }).catch((error: unknown) => fail(run, source, error));
   }
 }
 
-async function mirrorBucket(
-  { source, target, path }: BucketPair,
-  options: MirrorRunOptions,
-  context: TransferContext,
-  listener: MirrorListener,
-  totals: TransferTotals,
-): Promise<void> {
+/** Records the failure of one key or bucket, and throws one that affects all. */
+function fail(
+  { options, outcomes }: Pick<BucketMirror, 'options' | 'outcomes'>,
+  location: Location,
+  error: unknown,
+): void {
+  if (options.signal.aborted || (isForAll(error) && !options.isSkippingErrors)) throw error;
+  outcomes.record({ kind: 'unreadable', location, reason: error as Error });
+}
+
+async function mirrorBucket(mirror: BucketMirror): Promise<void> {
+  const { source, target, path, options, context } = mirror;
   const { signal, transfer } = options;
   if ((await addressOf(source)) === (await addressOf(target)))
     throw new UsageError('The source and the target are the same.');
-  await refuseNesting(source, target, options);
+  await new MirrorFilter(mirror).refuseNesting();
   const isVersioned = await hasVersioning(target.s3, target.bucket);
   const acceptsIds = await acceptsReplicas(target.s3, signal);
   const isUnversioned = acceptsIds && !isVersioned && !(await hasVersioning(source.s3, source.bucket));
   const excludedPrefixes = isUnversioned ? [] : (await requireVersioning(target, '--versions')).excludedPrefixes;
   const known = await KnownPairs.open(options.memoryDir, source, target);
-  const copier = new HistoryCopier(source, target, options, context, listener, totals, known);
+  const copier = new HistoryCopier(mirror, known);
   const filter = new NameFilter(options);
   // It copies the folder objects of the prefix itself and of the directories that a filter selects only in part.
   const tree = new TreeCopy(
@@ -92,10 +106,6 @@ async function mirrorBucket(
     { isPreserving: true, isDryRun: transfer.dryRun !== undefined, overwrites: options.isOverwriting ? 'all' : 'none' },
     context,
   );
-  const onFailed = (location: Location, error: unknown): void => {
-    totals.failedCount += 1;
-    listener.onObstacle(location, error as Error);
-  };
   await forEachParallel(
     listHistories(source, target, signal),
     transfer.itemParallel || KEY_PARALLEL,
@@ -108,12 +118,13 @@ async function mirrorBucket(
         await (isUnversioned ? copier.copyUnversioned(history) : copier.copy(history, acceptsIds));
         tree.use(name);
       } catch (error) {
-        if (signal.aborted || (isForAll(error) && !options.isSkippingErrors)) throw error;
-        onFailed(childLocation(source, name), error);
+        fail(mirror, childLocation(source, name), error);
       }
     },
   );
-  await tree.finish(onFailed);
+  await tree.finish((location, reason) =>
+    mirror.outcomes.record({ kind: 'unreadable', location, reason: reason as Error }),
+  );
   if (transfer.dryRun === undefined) await known.save(false);
 }
 
@@ -131,23 +142,12 @@ class HistoryCopier {
   readonly #properties: PropertyComparison;
 
   constructor(
-    private readonly source: RemoteLocation,
-    private readonly target: RemoteLocation,
-    private readonly options: MirrorRunOptions,
-    private readonly context: TransferContext,
-    private readonly listener: MirrorListener,
-    private readonly totals: TransferTotals,
+    private readonly mirror: BucketMirror,
     known: KnownPairs,
   ) {
     // A version that cannot be compared must not be taken for a missing one.
-    this.#content = new ContentComparison(source, target, known, context, true);
-    this.#properties = new PropertyComparison(
-      source,
-      target,
-      { ...options.transfer, isOverwriting: options.isOverwriting },
-      known,
-      context,
-    );
+    this.#content = new ContentComparison(mirror.source, mirror.target, known, mirror.context, true);
+    this.#properties = new PropertyComparison(mirror, known, mirror.context);
   }
 
   /** Stops at the first failure, so that no version arrives before an older one. */
@@ -180,17 +180,20 @@ class HistoryCopier {
         const reason = acceptsIds
           ? 'that requires s3:ReplicateObject and s3:ReplicateDelete'
           : 'only MinIO and mts accept them';
-        if (!isFolder && this.options.transfer.dryRun === undefined)
-          this.context.onLoss('version ID and time', locationName(childLocation(this.target, name)), reason);
+        if (!isFolder && this.mirror.options.transfer.dryRun === undefined)
+          this.mirror.context.onLoss(
+            'version ID and time',
+            locationName(childLocation(this.mirror.target, name)),
+            reason,
+          );
       }
     }
     const latest = originals.at(-1);
     if (latest === undefined || current === undefined || current === latest || current === matches.get(latest)) return;
     // The target has a later version of its own, or one that the source has removed.
     if (history.copies.includes(current) && (await areAlike(name, latest, current, this.#content))) return;
-    if (this.options.isOverwriting) return this.#write(name, latest);
-    this.totals.conflictCount += 1;
-    this.listener.onConflict(childLocation(this.target, name), 'content');
+    if (this.mirror.options.isOverwriting) return this.#write(name, latest);
+    this.mirror.outcomes.record({ kind: 'conflict', location: childLocation(this.mirror.target, name) });
   }
 
   /** Copies the only version of a key with its time. It replaces another only with --overwrite. */
@@ -198,18 +201,17 @@ class HistoryCopier {
     const [version, ...others] = originals;
     if (version === undefined || version.isDeleteMarker || others.length > 0)
       throw new UsageError('It has versions, but the target has no versioning.', 'See `mts version --help`.');
-    const { isOverwriting } = this.options;
+    const { isOverwriting } = this.mirror.options;
     const mayStay = !isOverwriting || copy?.modifiedAt.getTime() === version.modifiedAt.getTime();
     if (copy !== undefined && mayStay && (await areAlike(name, version, copy, this.#content)))
       return this.#update(name, version, copy);
     if (copy === undefined || isOverwriting)
       return this.#write(name, version, { versionId: '', modTime: version.modifiedAt.toISOString() });
-    this.totals.conflictCount += 1;
-    this.listener.onConflict(childLocation(this.target, name), 'content');
+    this.mirror.outcomes.record({ kind: 'conflict', location: childLocation(this.mirror.target, name) });
   }
 
   #itemOf(name: string, version: VersionEntry): CopyItem {
-    return copyItemFor(this.source, this.target, versionEntry(name, version));
+    return copyItemFor(this.mirror, versionEntry(name, version));
   }
 
   async #update(name: string, version: VersionEntry, copy: VersionEntry): Promise<void> {
@@ -221,47 +223,74 @@ class HistoryCopier {
     const update = version.isDeleteMarker
       ? undefined
       : await this.#properties.updateFor(versionEntry(name, version), versionEntry(name, copy));
-    if (typeof update === 'function') await this.#perform({ ...this.#itemOf(name, version), sizeBytes: 0 }, update);
-    else this.totals.skippedCount += 1;
+    const item = { ...this.#itemOf(name, version), sizeBytes: 0 };
+    if (update instanceof Error) fail(this.mirror, item.source, update);
+    else if (typeof update === 'function') await this.#perform(item, update);
+    else this.mirror.outcomes.record({ kind: 'equal' });
   }
 
   #write(name: string, version: VersionEntry, origin?: VersionOrigin): Promise<void> {
-    const { options, context, totals } = this;
+    const { options, context, outcomes } = this.mirror;
     const item = { ...this.#itemOf(name, version), origin };
-    const [{ s3, bucket, key }, { signal }] = [inBucket(item.target), options];
+    const [target, { signal }] = [inBucket(item.target), options];
     return this.#perform(item, async () => {
       if (!version.isDeleteMarker) {
-        const evidence = await copyItem(item, options.transfer, context, (count) => (totals.movedBytes += count));
+        const evidence = await copyItem(
+          item,
+          options.transfer,
+          context,
+          (count) => (outcomes.totals.movedBytes += count),
+        );
         return this.#content.remember(name, version.etag, evidence?.targetState ?? '');
       }
-      if (origin === undefined) return void (await s3.delete(bucket, key, { signal }));
-      // Another run may have added the marker since the listing.
-      const isThere = await s3
-        .head(bucket, key, { versionId: origin.versionId, signal, headers: INSPECTION_HEADERS })
-        .then(
-          () => true,
-          (error: unknown) => {
-            // A user who may only write gets 403, and has nothing but the listing to rely on.
-            if (!isS3Error(error) || ![403, 404, 405].includes(error.status)) throw error;
-            return error.status === 405;
-          },
-        );
-      if (!isThere) await sendMarker({ s3, bucket, protocol: 'copy', signal }, key, origin);
+      await (origin ? addMarker(target, origin, signal) : target.s3.delete(target.bucket, target.key, { signal }));
     });
   }
 
   /** A version is reported once it is stored, because an attempt with its ID may be denied. */
   async #perform(item: CopyItem, work: () => Promise<void>): Promise<void> {
-    const { totals } = this;
+    const { options, outcomes, listener } = this.mirror;
+    const { totals } = outcomes;
     totals.plan(item.sizeBytes);
     try {
-      if (this.options.transfer.dryRun === undefined) await work();
+      if (options.transfer.dryRun === undefined) await work();
       else totals.movedBytes += item.sizeBytes ?? 0;
     } catch (error) {
       totals.unplan(item.sizeBytes);
+      // The version is stored, so the later ones can follow.
+      if (error instanceof Unprotected) return fail(this.mirror, item.source, error);
       throw error;
     }
-    totals.settle('done');
-    this.listener.onStart(item, totals);
+    outcomes.record({ kind: 'copied' });
+    listener.onStart(item, totals);
+  }
+}
+
+/** On MinIO, the request removes a marker that another run has just added, so every request is followed by a check. */
+async function addMarker(
+  { s3, bucket, key }: RemoteLocation,
+  origin: VersionOrigin,
+  signal: AbortSignal,
+): Promise<void> {
+  const { versionId } = origin;
+  const isThere = (): Promise<boolean> =>
+    s3.head(bucket, key, { versionId, signal, headers: INSPECTION_HEADERS }).then(
+      () => true,
+      async (error: unknown) => {
+        if (!isS3Error(error) || ![403, 404, 405].includes(error.status)) throw error;
+        if (error.status !== 403) return error.status === 405;
+        // A user who may only write has nothing but the listing.
+        return (await historyOf({ s3, bucket, key }, signal)).some((each) => each.versionId === versionId);
+      },
+    );
+  for (let count = 0; !(await isThere()); count++) {
+    if (count === MARKER_ATTEMPTS_MAX)
+      throw new UsageError(
+        `The delete marker ${versionId} keeps disappearing from the target.`,
+        'Run one mirror at a time.',
+      );
+    // Two runs that retry in step would undo each other again.
+    if (count > 0) await sleep(Math.random() * 20 * 2 ** count, undefined, { signal });
+    if (count === 0 || !(await isThere())) await sendMarker({ s3, bucket, protocol: 'copy', signal }, key, origin);
   }
 }

@@ -12,9 +12,11 @@ import { inodeOf } from '../transfer/source/file-source.js';
 import { TransferTotals } from '../transfer/totals.js';
 import { Changes } from '../events/changes.js';
 import { KnownPairs } from './known-pairs.js';
-import { directoryFilter, hidesEntries } from './plan.js';
-import { runMirror, type MirrorListener, type MirrorRunOptions } from './run.js';
-import { SourceReplaced, WatchedDirectory, WatchedServer, type WatchedSource } from './watch-source.js';
+import { hidesEntries } from './listing.js';
+import { MirrorFilter, type Mirror, type MirrorOptions } from './options.js';
+import type { MirrorListener } from './outcomes.js';
+import { runMirror } from './run.js';
+import { SourceReplaced, WatchedDirectory, WatchedServer, type WatchedSource } from '../events/watch-source.js';
 
 /** The time between complete comparisons: the minimum, or a multiple of their duration for a large source. */
 const INTERVAL = { minMs: 30_000, factor: 20 };
@@ -33,13 +35,13 @@ interface WatchListener extends MirrorListener {
 export async function watchMirror(
   source: Location,
   target: Location,
-  options: MirrorRunOptions,
+  options: MirrorOptions,
   context: TransferContext,
   listener: WatchListener,
   totals = new TransferTotals(),
 ): Promise<void> {
   const known = await KnownPairs.open(options.memoryDir, source, target);
-  await new Watch(source, target, options, context, listener, totals, known).run();
+  await new Watch({ source, target, options }, context, listener, totals, known).run();
 }
 
 class Watch {
@@ -58,29 +60,29 @@ class Watch {
   /** Both count from the last complete comparison without a failure. */
   #failureCount = 0;
   #removedCount = 0;
-  #hasFailedCopies = false;
+  /** A name was skipped or has failed since the last complete comparison began. */
+  #hasLeftovers = false;
   #hasSucceeded = false;
   #isFirstComparison = true;
 
   constructor(
-    private readonly source: Location,
-    private readonly target: Location,
-    private readonly options: MirrorRunOptions,
+    private readonly mirror: Mirror,
     private readonly context: TransferContext,
     private readonly listener: WatchListener,
     private readonly totals: TransferTotals,
     private readonly known: KnownPairs,
   ) {
+    const { source, options } = mirror;
     this.#events =
       source.kind === 'remote'
         ? new WatchedServer(source, this.#changes, options.signal)
-        : new WatchedDirectory(source, directoryFilter(source, target, options), this.#changes, (reason) =>
+        : new WatchedDirectory(source, new MirrorFilter(mirror), this.#changes, (reason) =>
             listener.onObstacle(source, reason),
           );
   }
 
   async run(): Promise<void> {
-    const { signal } = this.options;
+    const { signal } = this.mirror.options;
     const wake = (): void => this.#wake();
     signal.addEventListener('abort', wake);
     try {
@@ -113,9 +115,12 @@ class Watch {
   }
 
   async #step(): Promise<void> {
-    this.options.signal.throwIfAborted();
+    this.mirror.options.signal.throwIfAborted();
     const changed = this.#changes.take(monotonicMs());
-    const names = changed.filter((name) => name !== '' && !this.#mayNeedBucket(name));
+    // Only a complete comparison knows whether an extra is the only copy of a file that is skipped under another name.
+    const { isRemoving, excludeStorageClasses: classes, beforeMs, afterMs } = this.mirror.options;
+    const needsAll = isRemoving && (this.#hasLeftovers || classes.length > 0 || (beforeMs ?? afterMs) !== undefined);
+    const names = changed.filter((name) => name !== '' && !needsAll && !this.#mayNeedBucket(name));
     if (this.#changes.takeGap() || names.length < changed.length) this.#dueMs = Math.min(this.#dueMs, this.#earliestMs);
     if (monotonicMs() >= this.#dueMs) {
       await this.listener.prepare?.();
@@ -128,7 +133,8 @@ class Watch {
   }
 
   #mayNeedBucket(name: string): boolean {
-    if (![this.source, this.target].some((side) => side.kind === 'remote' && side.bucket === '')) return false;
+    if (![this.mirror.source, this.mirror.target].some((side) => side.kind === 'remote' && side.bucket === ''))
+      return false;
     const [bucket = ''] = name.split('/');
     const isNew = bucket === name || !this.#buckets.has(bucket);
     this.#buckets.add(bucket);
@@ -145,7 +151,8 @@ class Watch {
     const endMs = monotonicMs();
     if (doneCount === 0) this.#durationMs = endMs - startMs;
     // Directories behind links are not watched.
-    const isPolling = this.#events.needsPolling || (this.options.followsLinks === true && this.source.kind === 'local');
+    const isPolling =
+      this.#events.needsPolling || (this.mirror.options.followsLinks === true && this.mirror.source.kind === 'local');
     const { minMs, factor } = isPolling ? POLLING_INTERVAL : INTERVAL;
     const maxMs = Math.max(minMs, this.#durationMs * factor);
     const { firstMs } = OUTAGE_BACKOFF;
@@ -160,7 +167,8 @@ class Watch {
 
   /** Mirrors `names` and everything below them, or everything if undefined. */
   async #compare(names: readonly string[] | undefined): Promise<{ hasFailed: boolean; doneCount: number }> {
-    const { source, target, options, listener, totals } = this;
+    const { listener, totals, known } = this;
+    const { source, target, options } = this.mirror;
     const isDryRun = options.transfer.dryRun !== undefined;
     const { itemCount, sizeBytes, doneCount } = totals;
     // The totals cover the whole watch, and a reported change has those of its comparison.
@@ -169,8 +177,7 @@ class Watch {
       sizeBytes: totals.sizeBytes - sizeBytes,
     });
     if (names === undefined) totals.skippedCount = totals.conflictCount = 0;
-    this.#hasFailedCopies &&= names !== undefined;
-    const tracksCopies = source.kind === 'local' && !options.isOverwriting;
+    const { removedCount } = totals;
     let hasFailed = false;
     const isNews = (location: Location, message: string): boolean => {
       const isKnown = this.#reported.has(locationName(location), 'reported', message);
@@ -181,8 +188,13 @@ class Watch {
       onStart: (item) => {
         if (!isDryRun || isNews(item.target, `${item.sizeBytes} ${item.modifiedMs}`)) listener.onStart(item, planned());
       },
+      onDone: ({ place }, { source: { state }, targetState }) => {
+        const name = place?.name ?? '';
+        // A pause of the writer cannot be told from its end, so any file that was written during the watch may continue.
+        const origin = this.#isFirstComparison && !this.#changes.isBusy(name) ? 'initial' : 'growing';
+        if (source.kind === 'local') known.add(name, ownCopy(origin, state), targetState);
+      },
       onFailed: (item, error) => {
-        this.#hasFailedCopies = true;
         if (error === item.refusal) {
           if (isNews(item.target, String(error))) listener.onFailed(item, error);
           return;
@@ -205,28 +217,30 @@ class Watch {
         if (isNews(location, String(reason))) listener.onObstacle(location, reason);
       },
     };
-    await runMirror(source, target, options, this.context, filtered, totals, {
+    this.#hasLeftovers = true;
+    const { hasLeftovers } = await runMirror(source, target, options, this.context, filtered, totals, {
       names,
-      known: this.known,
-      hasFailedCopies: this.#hasFailedCopies,
+      known,
       removedCount: this.#removedCount,
       // A source that has been empty from the start may never have been mounted.
       mayBeEmpty: () => this.#events.hasRemovals && (this.#hasSucceeded || names !== undefined),
       confirmSource: () => this.#events.confirm(),
-      isOwnCopy: (from, to) => tracksCopies && this.known.has(from.name, ownCopy(from.state), to.state),
-      onCopied: (name, { source: { state }, targetState }) => {
-        // A pause of the writer cannot be told from its end, so any file that was written during the watch may continue.
-        if (tracksCopies && (!this.#isFirstComparison || this.#changes.isBusy(name)))
-          this.known.add(name, ownCopy(state), targetState);
-      },
-      onRemoved: () => (this.#removedCount += isDryRun ? 0 : 1),
+      originOf: (from, to) =>
+        (source.kind === 'local' &&
+          ORIGINS.find((origin) => known.has(from.name, ownCopy(origin, from.state), to.state))) ||
+        'other',
     });
+    this.#hasLeftovers = hasLeftovers;
+    if (!isDryRun) this.#removedCount += totals.removedCount - removedCount;
     return { hasFailed, doneCount: totals.doneCount - doneCount };
   }
 }
 
+const ORIGINS = ['growing', 'initial'] as const;
+
 /** Stands for every state of one file in the cache of pairs. */
-const ownCopy = (state: string): string => `copy of inode ${inodeOf(state)}`;
+const ownCopy = (origin: (typeof ORIGINS)[number], state: string): string =>
+  `${origin === 'growing' ? 'copy' : 'first copy'} of inode ${inodeOf(state)}`;
 
 /** The source entry was removed or replaced after it was listed, which is routine. */
 const isOutdated = (error: unknown): boolean =>

@@ -13,7 +13,7 @@ import {
 } from '../../../shared/bucket/index.js';
 import { isS3Error, readText, type S3 } from '../../../shared/client/index.js';
 
-interface LockedObject {
+export interface LockedObject {
   readonly s3: S3;
   readonly bucket: string;
   readonly key: string;

@@ -1,5 +1,6 @@
 /** Opens the source and the sink of one planned copy, and starts again if the source changes or arrives corrupted. */
 import { UsageError } from '../../../shared/base/index.js';
+import { isS3Error, type S3 } from '../../../shared/client/index.js';
 import type { TransferContext } from './context.js';
 import { passesAge, type CopyItem } from './copy-plan.js';
 import { Repeatable, TargetExists } from './errors.js';
@@ -22,7 +23,7 @@ import { EntrySource } from './source/entry-source.js';
 import { FileSource } from './source/file-source.js';
 import { ObjectSource } from './source/object-source.js';
 import type { Source } from './source/source.js';
-import { copyToFile } from './to-file.js';
+import { copyToFile, sourceAttributes } from './to-file.js';
 import { copyToObject } from './to-object.js';
 import { compareCopy, transfer, type Evidence } from './transfer.js';
 
@@ -32,12 +33,17 @@ export interface CopyOptions extends PropertyOptions {
   readonly isMove: boolean;
   /** Skip items whose target exists; a move keeps their sources. */
   readonly keepsExisting?: boolean;
+  /** Skip items whose target is newer. Each copy gets the time of its source, so that the next run can compare them. */
+  readonly keepsNewer?: boolean | undefined;
 }
 
 type Opened = ObjectSource | FileSource | EntrySource;
 
 /** Snapshots of one source that are tried. */
 const ATTEMPTS_MAX = 3;
+
+/** The servers that reject a conditional write. */
+const UNCONDITIONAL = new WeakSet<S3>();
 
 /** Calls `attempt` again after a Repeatable failure, as long as `mayRepeat` allows it. */
 export async function repeating<T>(attempt: (isRepeated: boolean) => Promise<T>, mayRepeat = () => true): Promise<T> {
@@ -68,9 +74,24 @@ export async function copyItem(
       if (options.isMove) throw new UsageError(`A move would lose the tags, because ${reason}.`);
       context.onLoss('tags', locationName(target), reason);
     };
-    const own = { ...options, onBytes, onUnreadableTags, requiresDigest: options.isMove && isUnprotected(source) };
-    if (target.kind === 'remote')
-      return copyToObject(source, objectAt(target), { ...own, origin, isOnOneServer: isOnOneServer(item) }, context);
+    const isNew = item.finding === 'missing' && (target.kind === 'local' || !UNCONDITIONAL.has(target.s3));
+    const own = {
+      ...options,
+      onBytes,
+      onUnreadableTags,
+      requiresDigest: options.isMove && isUnprotected(source),
+      keepsExisting: options.keepsExisting === true || isNew,
+      timeMs:
+        options.keepsNewer === true && !isFolderName(target) ? (await sourceAttributes(source)).mtimeMs : undefined,
+    };
+    if (target.kind === 'remote') {
+      const copy = { ...own, origin, isOnOneServer: isOnOneServer(item), hasContent: item.finding === 'equal' };
+      return copyToObject(source, objectAt(target), copy, context).catch((error: unknown) => {
+        if (!isNew || !isS3Error(error) || !(error.status === 501 || /if-none-match/i.test(error.message))) throw error;
+        UNCONDITIONAL.add(target.s3);
+        return write(source);
+      });
+    }
     if (isFolderName(target)) return transfer(source, new DirectorySink(target.text), context, own);
     const path = pathOf(target);
     if (isLink(target) && item.versionId === undefined) await refuseTwin(item.source, context.signal);
@@ -94,7 +115,7 @@ export async function copyItem(
       const evidence = await write(source).catch((error: unknown) => {
         if (!(error instanceof TargetExists)) throw error;
         // The target may be this very copy, if the response to the first request was lost.
-        return options.isMove ? findCopy(source, item.target, context) : undefined;
+        return options.isMove || item.finding === 'missing' ? findCopy(source, item.target, context) : undefined;
       });
       if (options.isMove && evidence !== undefined) await removeSource(item, evidence, context.signal);
       return evidence;
@@ -166,6 +187,12 @@ export function objectAt(location: RemoteLocation): RemoteLocation {
     );
   }
   return location;
+}
+
+/** True if the target is an object with the content of the source. */
+export async function hasCopy(item: CopyItem, context: TransferContext): Promise<boolean> {
+  const source = await openSource(item, false, context);
+  return (await findCopy(source, item.target, context).finally(() => source.close())) !== undefined;
 }
 
 /** The evidence that an existing object equals the source, if it does. */

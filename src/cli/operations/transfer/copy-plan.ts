@@ -33,7 +33,7 @@ import type { TreeCopy } from './tree-copy.js';
 import { OtherFileSystem, walkObjects, walkObjectsAt, walkSettings, walkTree, type WalkOptions } from './walk.js';
 
 /** Only what was modified before / after, milliseconds since 1970. */
-interface AgeLimits {
+export interface AgeLimits {
   readonly beforeMs?: number | undefined;
   readonly afterMs?: number | undefined;
 }
@@ -52,6 +52,8 @@ export interface CopyItem extends ObjectState {
   readonly place?: { readonly tree: TreeCopy; readonly name: string } | undefined;
   /** The ID and time that the copy keeps. */
   readonly origin?: VersionOrigin | undefined;
+  /** What a comparison has found in the target. One that was `missing` is kept if it has appeared since. */
+  readonly finding?: 'missing' | 'equal' | 'different' | undefined;
   /** Set if the target has the content already. It runs instead of the copy. */
   readonly update?: (() => Promise<void>) | undefined;
 }

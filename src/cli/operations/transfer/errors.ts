@@ -31,3 +31,12 @@ export class TargetExists extends Error {
     super(`\`${target}\` exists.`);
   }
 }
+
+/** The copy is stored, but lacks a lock or the encryption that it was to keep. */
+export class Unprotected extends Error {
+  override readonly name = 'Unprotected';
+
+  constructor(target: string, property: string, reason: string) {
+    super(`The copy \`${target}\` does not keep the ${property}: ${reason}. Correct that, or copy without --preserve.`);
+  }
+}

@@ -6,6 +6,8 @@ import { chmod, chown, utimes } from './quick-files.js';
 
 /** Where mc keeps file attributes. */
 export const ATTRIBUTES_HEADER = 'x-amz-meta-mc-attrs';
+/** Where rclone keeps the modification time, and `--update` does too. */
+export const TIME_HEADER = 'x-amz-meta-mtime';
 
 const SECOND_NS = 1_000_000_000n;
 /** The errors of a user or a file system that cannot set an attribute. EINVAL is for an ID that a container lacks. */

@@ -1,23 +1,53 @@
 /** `--update`. As in rclone, the time of an object is that of its file if it was stored, and otherwise that of its upload. */
-import { isErrno } from '../../../shared/base/index.js';
+import { isErrno, UsageError } from '../../../shared/base/index.js';
 import { isS3Error, knownTime } from '../../../shared/client/index.js';
+import type { TransferContext } from './context.js';
+import { hasCopy } from './copy-item.js';
 import type { CopyItem } from './copy-plan.js';
 import { storedAttributes } from './file-attributes.js';
-import { isLink, pathOf, type Location } from './location.js';
+import { isLink, locationName, pathOf, type Location } from './location.js';
 import { lstatOf, stat } from './quick-files.js';
 
 interface Dated {
-  readonly timeMs: number;
+  /** The modification time of the content; undefined for an object that does not state it. */
+  readonly statedMs: number | undefined;
+  /** When the entry got that content, or its name. */
+  readonly changedMs: number;
   readonly sizeBytes: number | undefined;
 }
 
-/** True if the target is newer than the source, or has the same time and size. */
-export async function isTargetCurrent(item: CopyItem, signal: AbortSignal): Promise<boolean> {
-  if (item.target.text.endsWith('/')) return false;
-  const to = await dateOf(item.target, undefined, signal);
-  const from = to && (await dateOf(item.source, item.versionId, signal));
+const timeOf = ({ statedMs, changedMs }: Dated): number => statedMs ?? changedMs;
+
+/** True if the target is newer than the source, or has the same time and size. Throws UsageError if that is unknown. */
+export async function isTargetKept(item: CopyItem, context: TransferContext): Promise<boolean> {
+  const { source, target, versionId, finding } = item;
+  const { signal } = context;
+  let to = target.text.endsWith('/') ? undefined : await dateOf(target, undefined, signal);
+  let from = to && (await dateOf(source, versionId, signal));
   if (to === undefined || from === undefined) return false;
-  return Math.abs(to.timeMs - from.timeMs) < 1 ? to.sizeBytes === item.sizeBytes : to.timeMs > from.timeMs;
+  // HEAD has whole seconds.
+  if ([timeOf(from), from.changedMs].some((timeMs) => Math.abs(timeMs - timeOf(to as Dated)) < 1000)) {
+    from = { ...from, changedMs: (versionId ? item.modifiedMs : await listedTime(source, signal)) ?? from.changedMs };
+    to = { ...to, changedMs: (await listedTime(target, signal)) ?? to.changedMs };
+  }
+  const aheadMs = timeOf(to) - timeOf(from);
+  if (Math.abs(aheadMs) < 1) return finding !== 'different' && to.sizeBytes === from.sizeBytes;
+  if (aheadMs < 0) return false;
+  // The object may be the upload of an older file, which a rename or an extraction has replaced since.
+  if (to.statedMs !== undefined || to.changedMs >= from.changedMs) return true;
+  if (finding === 'equal' || (finding === undefined && (await hasCopy(item, context)))) return true;
+  throw new UsageError(
+    `It is unknown whether \`${locationName(target)}\` is newer, so it is kept: it has no modification time, and the source ` +
+      'was replaced after its upload.',
+    'To replace it, copy this file without --update.',
+  );
+}
+
+async function listedTime(location: Location, signal: AbortSignal): Promise<number | undefined> {
+  if (location.kind === 'local') return undefined;
+  const { s3, bucket, key } = location;
+  const page = await s3.listObjects(bucket, { prefix: key, maxKeys: 1, signal }).catch(() => undefined);
+  return page?.entries.find((entry) => entry.key === key)?.modifiedAt.getTime();
 }
 
 async function dateOf(
@@ -28,10 +58,12 @@ async function dateOf(
   try {
     if (location.kind === 'local') {
       const stats = await (isLink(location) ? lstatOf : stat)(pathOf(location));
-      return stats.isDirectory() ? undefined : { timeMs: Number(stats.mtimeNs) / 1e6, sizeBytes: Number(stats.size) };
+      const [statedMs, changedMs] = [Number(stats.mtimeNs) / 1e6, Number(stats.ctimeNs) / 1e6];
+      return stats.isDirectory() ? undefined : { statedMs, changedMs, sizeBytes: Number(stats.size) };
     }
     const head = await location.s3.head(location.bucket, location.key, { versionId, signal });
-    return { timeMs: storedAttributes(head.headers)?.mtimeMs ?? knownTime(head).getTime(), sizeBytes: head.sizeBytes };
+    const statedMs = storedAttributes(head.headers)?.mtimeMs;
+    return { statedMs, changedMs: knownTime(head).getTime(), sizeBytes: head.sizeBytes };
   } catch (error) {
     // HEAD returns 405 for a delete marker.
     if (isS3Error(error) ? [404, 405].includes(error.status) : isErrno(error, 'ENOENT', 'ENOTDIR')) return undefined;

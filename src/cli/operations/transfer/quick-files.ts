@@ -64,6 +64,7 @@ export const mkdirAll = adaptive(
 );
 
 export const mkdir = adaptive<[string, number], unknown>(fs.mkdirSync, promisify(fs.mkdir));
+export const link = adaptive(fs.linkSync, promisify(fs.link));
 export const unlink = adaptive(fs.unlinkSync, promisify(fs.unlink));
 export const rename = IS_WINDOWS ? renameWithRetries : adaptive(fs.renameSync, promisify(fs.rename));
 

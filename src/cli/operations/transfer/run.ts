@@ -1,16 +1,15 @@
 /**
  * Runs many copies concurrently. Failures are counted and reported while the other copies continue.
  */
-import { forEachParallel, monotonicMs, Slots } from '../../../shared/base/index.js';
+import { forEachParallel, monotonicMs, readAhead, Slots } from '../../../shared/base/index.js';
 import { Concurrency } from './concurrency.js';
 import { SLOT_COUNT, type TransferContext } from './context.js';
 import { copyItem, type CopyOptions } from './copy-item.js';
 import type { CopyItem } from './copy-plan.js';
 import type { DryRun } from './dry-run.js';
 import { exists } from './location.js';
-import { isTargetCurrent } from './newer-target.js';
+import { isTargetKept } from './newer-target.js';
 import { SMALL_BYTES_MAX } from './parts.js';
-import { readAhead } from './read-ahead.js';
 import { TransferTotals } from './totals.js';
 import type { Evidence } from './transfer.js';
 import { NoFile } from './walk.js';
@@ -30,79 +29,79 @@ export interface TransferListener {
   onFailed(item: CopyItem, error: unknown): void;
 }
 
-export interface RunOptions extends CopyOptions {
+/** A dry run and a change of properties have no evidence. */
+export type CopyResult =
+  | { readonly kind: 'done'; readonly evidence?: Evidence }
+  | { readonly kind: 'skipped' }
+  | { readonly kind: 'failed'; readonly error: unknown };
+
+export interface RunOptions<Item = CopyItem> extends CopyOptions {
   /** 0 or undefined: the default. */
   readonly itemParallel?: number | undefined;
-  /** Skip items whose target is newer. */
-  readonly keepsNewer?: boolean | undefined;
   /** If set, items are only checked. */
   readonly dryRun?: DryRun | undefined;
   /** Runs before each copy, which fails if this does. */
-  readonly prepare?: ((item: CopyItem) => Promise<unknown>) | undefined;
+  readonly prepare?: ((item: Item) => Promise<unknown>) | undefined;
+  /** Counts and reports each result. By default, it goes to the totals and the listener. */
+  readonly settle?: (item: Item, result: CopyResult) => Promise<void> | void;
   /** Plans the items after `last` a second time, to count them. */
-  readonly planAfter?: (last: CopyItem, signal: AbortSignal) => AsyncIterable<CopyItem>;
+  readonly planAfter?: (last: Item, signal: AbortSignal) => AsyncIterable<Pick<CopyItem, 'sizeBytes'>>;
 }
 
 /**
  * Copies all items. A failed item is reported to the listener and the others continue. A planning error is thrown after
  * the running items have finished.
  */
-export async function runTransfers(
-  items: AsyncIterable<CopyItem>,
-  options: RunOptions,
+export async function runTransfers<Item extends CopyItem>(
+  items: AsyncIterable<Item>,
+  options: RunOptions<Item>,
   context: TransferContext,
   listener: TransferListener,
   totals = new TransferTotals(),
 ): Promise<TransferTotals> {
   const { dryRun, planAfter, prepare } = options;
-  const onPlanned = (item: CopyItem, isFull: boolean): void => {
+  const onPlanned = (item: Item, isFull: boolean): void => {
     totals.plan(item.sizeBytes);
     if (isFull && planAfter !== undefined && dryRun === undefined)
       totals.countAhead((signal) => planAfter(item, signal));
   };
   totals.isCounted = false;
   const planned = readAhead(items, PLAN_AHEAD_MAX, onPlanned, () => totals.endPlan());
-  const skip = (item: CopyItem): void => {
-    totals.settle('skipped', item.sizeBytes);
-    listener.onSkipped?.(item);
+  const report = (item: Item, result: CopyResult): void => {
+    const isSpecial = result.kind === 'failed' && result.error instanceof NoFile;
+    totals.settle(isSpecial ? 'skipped' : result.kind, item.sizeBytes);
+    if (result.kind === 'failed') listener.onFailed(item, result.error);
+    else if (result.kind === 'skipped') listener.onSkipped?.(item);
+    else if (result.evidence !== undefined) listener.onDone?.(item, result.evidence);
   };
-  const run = async (item: CopyItem): Promise<void> => {
+  const copy = async (item: Item, onBytes: (count: number) => void): Promise<CopyResult> => {
+    const { sizeBytes = 0, update } = item;
+    if (options.keepsExisting === true && (await exists(item.target, context.signal))) return { kind: 'skipped' };
+    if (item.refusal !== undefined) throw item.refusal;
+    if (options.keepsNewer === true && (await isTargetKept(item, context))) return { kind: 'skipped' };
+    if (dryRun !== undefined && update === undefined) await dryRun.checkCopy(item, options.isMove);
+    if (prepare !== undefined) await prepare(item);
+    listener.onStart(item, totals);
+    if (dryRun !== undefined) onBytes(sizeBytes);
+    else if (update !== undefined) await update();
+    else {
+      const evidence = await copyItem(item, options, context, onBytes);
+      if (evidence !== undefined) totals.sizeBytes += evidence.sizeBytes - sizeBytes;
+      return evidence === undefined ? { kind: 'skipped' } : { kind: 'done', evidence };
+    }
+    return { kind: 'done' };
+  };
+  const run = async (item: Item): Promise<void> => {
     context.signal.throwIfAborted();
-    const { sizeBytes = 0 } = item;
-    const file = totals.activate(item.source.text, sizeBytes);
+    const file = totals.activate(item.source.text, item.sizeBytes);
     const onBytes = (count: number): void => {
       totals.movedBytes += count;
       if (file !== undefined) file.movedBytes += count;
     };
-    try {
-      if (options.keepsExisting === true && (await exists(item.target, context.signal))) return skip(item);
-      if (item.refusal !== undefined) throw item.refusal;
-      if (options.keepsNewer === true && (await isTargetCurrent(item, context.signal))) return skip(item);
-      if (item.update !== undefined) {
-        await prepare?.(item);
-        listener.onStart(item, totals);
-        if (dryRun === undefined) await item.update();
-        return totals.settle('done');
-      }
-      if (dryRun !== undefined) await dryRun.checkCopy(item, options.isMove);
-      if (prepare !== undefined) await prepare(item);
-      listener.onStart(item, totals);
-      if (dryRun !== undefined) {
-        onBytes(sizeBytes);
-        return totals.settle('done');
-      }
-      const evidence = await copyItem(item, options, context, onBytes);
-      if (evidence === undefined) return skip(item);
-      totals.sizeBytes += evidence.sizeBytes - sizeBytes;
-      totals.settle('done');
-      listener.onDone?.(item, evidence);
-    } catch (error) {
-      context.signal.throwIfAborted();
-      totals.settle(error instanceof NoFile ? 'skipped' : 'failed', sizeBytes);
-      listener.onFailed(item, error);
-    } finally {
-      if (file !== undefined) totals.active.delete(file);
-    }
+    const result = await copy(item, onBytes).catch((error: unknown): CopyResult => ({ kind: 'failed', error }));
+    if (file !== undefined) totals.active.delete(file);
+    if (result.kind === 'failed') context.signal.throwIfAborted();
+    await (options.settle ?? report)(item, result);
   };
   // A dry run reports in order, unless it needs a request for each item.
   const itemParallel =

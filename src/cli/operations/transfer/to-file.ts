@@ -18,6 +18,8 @@ import { transfer, type Evidence, type TransferOptions } from './transfer.js';
 interface FileCopy extends PropertyOptions, TransferOptions {
   readonly keepsExisting?: boolean | undefined;
   readonly isLink: boolean;
+  /** The modification time of a copy that keeps no attributes. */
+  readonly timeMs?: number | undefined;
 }
 
 /** The metadata in which mc and rclone describe a file. */
@@ -51,9 +53,10 @@ export async function copyToFile(
   // The backup of a private file is private too.
   const attributes = isPreserving
     ? await sourceAttributes(source)
-    : source.isRemote && storedMode !== undefined
-      ? { mode: (storedMode & 0o755) | 0o600 }
-      : undefined;
+    : {
+        mtimeMs: options.timeMs,
+        mode: source.isRemote && storedMode !== undefined ? (storedMode & 0o755) | 0o600 : undefined,
+      };
   // A new file never appears without its metadata, and an old one keeps its own if the transfer fails.
   const isMetadataFirst = present === undefined && metadata !== undefined;
   if (isMetadataFirst) await setMetadataFile(path, metadata, attributes);

@@ -12,6 +12,8 @@ import {
   type VersionOrigin,
 } from '../../../shared/client/index.js';
 import type { TransferContext } from './context.js';
+import { Unprotected } from './errors.js';
+import { storedAttributes, TIME_HEADER } from './file-attributes.js';
 import { locationName, type RemoteLocation } from './location.js';
 import { changedHeaders, describeSource, type LocalEntry, type PropertyOptions } from './metadata.js';
 import { ObjectSink } from './sink/object-sink.js';
@@ -24,9 +26,14 @@ interface ObjectCopy extends PropertyOptions, TransferOptions {
   readonly keepsExisting?: boolean | undefined;
   readonly isOnOneServer: boolean;
   readonly origin: VersionOrigin | undefined;
+  /** The modification time to store, unless the copy gets one from its source. */
+  readonly timeMs?: number | undefined;
+  /** The target has the content already, so a copy without its protection would gain nothing. */
+  readonly hasContent?: boolean | undefined;
 }
 
-type Wanted = VersionDescription & { readonly checksum?: string | undefined };
+/** `loss` is thrown once the copy is stored. */
+type Wanted = VersionDescription & { readonly checksum?: string | undefined; readonly loss?: Error | undefined };
 
 interface Optional {
   readonly name: string;
@@ -35,13 +42,21 @@ interface Optional {
   /** A bucket that refuses one value may accept another. */
   readonly valueIn: (wanted: Wanted) => string | undefined;
   readonly without: Partial<Wanted>;
+  /** A copy that lacks it counts as a failure. */
+  readonly isProtection?: boolean;
 }
 
 export const LOCK_PROPERTY = 'retention or legal hold';
 
 /** If an error names no property, they are given up in this order. */
 const OPTIONAL: readonly Optional[] = [
-  { name: LOCK_PROPERTY, refusal: /object.?lock/i, valueIn: ({ lock }) => lock && 'on', without: { lock: undefined } },
+  {
+    name: LOCK_PROPERTY,
+    refusal: /object.?lock/i,
+    valueIn: ({ lock }) => lock && 'on',
+    without: { lock: undefined },
+    isProtection: true,
+  },
   {
     name: 'KMS key',
     refusal: /kms|encryption/i,
@@ -65,12 +80,13 @@ const OPTIONAL: readonly Optional[] = [
     refusal: /kms|encryption/i,
     valueIn: ({ encryption }) => encryption?.kind,
     without: { encryption: undefined },
+    isProtection: true,
   },
 ];
 
 interface BucketFacts {
-  /** The properties, with their values, that the bucket has refused by name. */
-  readonly refused: Set<string>;
+  /** The properties, with their values, that the bucket has refused by name, and its reasons. */
+  readonly refused: Map<string, string>;
   /** The headers for which a copy was inspected. */
   readonly inspected: Set<string>;
   encrypts?: Promise<boolean>;
@@ -81,15 +97,16 @@ const buckets = new WeakMap<S3, Map<string, BucketFacts>>();
 function factsOf({ s3, bucket }: RemoteLocation): BucketFacts {
   const ofServer = buckets.get(s3) ?? new Map<string, BucketFacts>();
   buckets.set(s3, ofServer);
-  return getOrInsert(ofServer, bucket, () => ({ refused: new Set(), inspected: new Set() }));
+  return getOrInsert(ofServer, bucket, () => ({ refused: new Map(), inspected: new Set() }));
 }
 
 export async function copyToObject(
   source: ObjectSource | (Source & LocalEntry),
   target: RemoteLocation,
-  options: ObjectCopy,
+  given: ObjectCopy,
   context: TransferContext,
 ): Promise<Evidence> {
+  const options = await withTime(source, given);
   const isServerSide =
     source instanceof ObjectSource && options.isOnOneServer && source.state !== '' && source.sizeBytes !== undefined;
   const { keepsExisting, origin } = options;
@@ -98,7 +115,8 @@ export async function copyToObject(
     const headers = { ...descriptionHeaders(await describeSource(source, options)), ...changedHeaders(options) };
     return transfer(source, new ObjectSink(target, { headers, keepsExisting, origin }, context), context, options);
   }
-  return withAccepted(await wantedOf(source, target, options, context), target, context, async (wanted) => {
+  const all = await wantedOf(source, target, options, context);
+  return withAccepted(all, target, options.hasContent === true, context, async (wanted) => {
     if (isServerSide) {
       const copy = new ServerCopy(
         source,
@@ -137,6 +155,14 @@ export async function copyToObject(
   });
 }
 
+async function withTime(source: ObjectSource | LocalEntry, options: ObjectCopy): Promise<ObjectCopy> {
+  const { timeMs, metadata, isPreserving } = options;
+  if (timeMs === undefined) return options;
+  const hasTime =
+    source instanceof ObjectSource ? storedAttributes((await source.head()).headers)?.mtimeMs : isPreserving;
+  return hasTime ? options : { ...options, metadata: { [TIME_HEADER]: (timeMs / 1000).toFixed(6), ...metadata } };
+}
+
 /** The source's ETag, if it results from an encryption that the copy gets too. */
 async function opaqueEtag(source: ObjectSource, { encryption }: Wanted): Promise<string | undefined> {
   if (encryption === undefined) return undefined;
@@ -163,36 +189,59 @@ async function wantedOf(
         ({ algorithm }) => algorithm !== '',
         () => false,
       )));
-  if ('x-amz-server-side-encryption-customer-algorithm' in head.headers && !(await encrypts()))
-    context.onLoss('encryption', locationName(target), '--enc-c has no key for it');
+  const lacksKey = 'x-amz-server-side-encryption-customer-algorithm' in head.headers && !(await encrypts());
+  const hidden = options.omitsLock ? undefined : await checkLockVisible(source, locationName(target), context);
   return {
     ...description,
+    loss: lacksKey ? new Unprotected(locationName(target), 'encryption', '--enc-c has no key for it') : hidden,
     storageClass: options.storageClass === undefined ? description.storageClass : undefined,
     encryption: description.encryption && !(await encrypts()) ? description.encryption : undefined,
     checksum: context.checksum === undefined ? checksumAlgorithmOf(head) : undefined,
   };
 }
 
-/** Calls `write` with fewer properties until the server accepts them. */
+export const locksOf = async ({ location }: ObjectSource): Promise<string> =>
+  (await import('../object-lock/hidden.js')).lockVisibility(location);
+
+/** Returns the failure if the server hides the lock of `source` from this user, and warns if its bucket may have none. */
+export async function checkLockVisible(
+  source: ObjectSource,
+  copy: string,
+  { onLoss }: Pick<TransferContext, 'onLoss'>,
+): Promise<Unprotected | undefined> {
+  const locks = await locksOf(source);
+  const reason = 'reading it requires s3:GetObjectRetention and s3:GetObjectLegalHold';
+  if (locks === 'unknown') onLoss(`${LOCK_PROPERTY}, if the source has one`, copy, reason);
+  return locks === 'hidden' ? new Unprotected(copy, LOCK_PROPERTY, reason) : undefined;
+}
+
+/** Calls `write` with fewer properties until the server accepts them. Throws Unprotected after it has succeeded. */
 async function withAccepted(
   all: Wanted,
   target: RemoteLocation,
+  needsProtection: boolean,
   context: TransferContext,
   write: (wanted: Wanted) => Promise<Evidence>,
 ): Promise<Evidence> {
   const { refused } = factsOf(target);
-  let wanted = all;
   const idOf = ({ name, valueIn }: Optional): string => `${name} ${valueIn(all)}`;
-  for (const each of OPTIONAL) if (refused.has(idOf(each))) wanted = { ...wanted, ...each.without };
-  const dropped: { readonly property: Optional; readonly reason: string; readonly isNamed: boolean }[] = [];
+  const dropped = OPTIONAL.flatMap((property) => {
+    const reason = refused.get(idOf(property));
+    return reason === undefined ? [] : { property, reason, isNamed: true };
+  });
   for (;;) {
+    const wanted = dropped.reduce((rest, { property }) => ({ ...rest, ...property.without }), all);
+    const lost = dropped.find(({ property }) => property.isProtection);
+    const loss = lost ? new Unprotected(locationName(target), lost.property.name, lost.reason) : all.loss;
+    if (loss !== undefined && needsProtection) throw loss;
     try {
       const evidence = await write(wanted);
       for (const { property, reason, isNamed } of dropped) {
-        if (isNamed) refused.add(idOf(property));
-        context.onLoss(property.name, locationName(target), `the server refuses it (${reason})`);
+        if (isNamed) refused.set(idOf(property), reason);
+        if (!property.isProtection) context.onLoss(property.name, locationName(target), reason);
       }
       await inspect(target, wanted, evidence, context);
+      if (loss !== undefined) throw loss;
       return evidence;
     } catch (error) {
       if (!isS3Error(error) || isTransient(error)) throw error;
@@ -200,8 +249,7 @@ async function withAccepted(
       const named = sent.find(({ refusal }) => refusal.test(`${error.code} ${error.message}`));
       const property = named ?? (['AccessDenied', 'NotImplemented'].includes(error.code) ? sent[0] : undefined);
       if (property === undefined) throw error;
-      dropped.push({ property, reason: error.message, isNamed: named !== undefined });
-      wanted = { ...wanted, ...property.without };
+      dropped.push({ property, reason: `the server refuses it (${error.message})`, isNamed: named !== undefined });
     }
   }
 }

@@ -5,11 +5,10 @@ import { isUtf8 } from 'node:buffer';
 import type { BigIntStats } from 'node:fs';
 import { lstat, readdir, stat } from 'node:fs/promises';
 import { join, resolve } from '../../../shared/platform/index.js';
-import { compareKeys, groupByKey, isErrno, UsageError } from '../../../shared/base/index.js';
+import { compareKeys, isErrno } from '../../../shared/base/index.js';
 import { escapeBytes } from '../filter/invalid-names.js';
 import { pages } from '../objects/list.js';
-import { pagesAhead } from '../objects/pages-ahead.js';
-import { isAscending, type ObjectEntry, type Page, type S3, type VersionEntry } from '../../../shared/client/index.js';
+import type { ObjectEntry, S3, VersionEntry } from '../../../shared/client/index.js';
 import type { Selection } from '../filter/name-filter.js';
 import { hasLinkSuffix, LINK_SUFFIX, withoutLinkSuffix, type Location } from './location.js';
 import { METADATA_DIRECTORY } from './metadata-files.js';
@@ -317,44 +316,6 @@ export async function* walkObjects(
   for await (const page of pages((marker) => s3.listObjects(bucket, { prefix, marker, signal }))) yield* page.entries;
 }
 
-/**
- * Like `walkObjects`, for comparison with another listing. Throws if keys are not in the byte order that S3 documents,
- * because existing objects would then appear to be missing. Omits most pages of the prefixes that `filter` skips.
- */
-export async function* walkObjectsInOrder(
-  s3: S3,
-  bucket: string,
-  prefix: string,
-  signal: AbortSignal,
-  filter?: DirectoryFilter,
-): AsyncGenerator<ObjectEntry> {
-  let last: string[] = [];
-  const fetch = async (marker: Page<ObjectEntry>['next']): Promise<Page<ObjectEntry>> => {
-    const [key = ''] = last;
-    const directories = [...key.matchAll(/\//g)].map(({ index }) => key.slice(0, index + 1));
-    const skipped = directories.find((each) => each.length > prefix.length && filter?.skipsDirectory(each));
-    const startAfter = `${skipped}\u{10FFFF}`;
-    if (skipped !== undefined && compareKeys(key, startAfter) < 0) {
-      // Not every server supports `start-after`.
-      const page = await s3.listObjects(bucket, { prefix, startAfter, signal }).catch(absent);
-      if (page?.entries.every((entry) => compareKeys(entry.key, startAfter) > 0) === true) return page;
-    }
-    return s3.listObjects(bucket, { prefix, marker, signal });
-  };
-  const fetchInOrder: typeof fetch = async (marker) => {
-    const page = await fetch(marker);
-    const keys = page.entries.map(({ key }) => key);
-    if (!isAscending([...last, ...keys]))
-      throw new UsageError(
-        `${s3.alias.url} does not list \`${bucket}\` in key order, so the bucket cannot be compared.`,
-        'Use `mts cp --recursive` to copy the entire bucket.',
-      );
-    last = keys.length === 0 ? last : keys.slice(-1);
-    return page;
-  };
-  for await (const { entries } of pagesAhead(fetchInOrder)) for (const entry of entries) yield entry;
-}
-
 /** All versions and delete markers of those keys: keys in order, versions newest first. */
 export async function* walkVersions(
   s3: S3,
@@ -363,16 +324,6 @@ export async function* walkVersions(
   signal: AbortSignal,
 ): AsyncGenerator<VersionEntry> {
   for await (const page of pages((marker) => s3.listVersions(bucket, { prefix, marker, signal }))) yield* page.entries;
-}
-
-/** The same, with all versions of one key together. */
-export function walkHistories(
-  s3: S3,
-  bucket: string,
-  prefix: string,
-  signal: AbortSignal,
-): AsyncGenerator<[VersionEntry, ...VersionEntry[]]> {
-  return groupByKey(walkVersions(s3, bucket, prefix, signal));
 }
 
 /** The objects as of `atMs`: each key's newest version at that time, unless it is a delete marker. */

@@ -1,5 +1,5 @@
 /** What a mirror copies, removes, keeps and reports. */
-import fs, { existsSync, linkSync, utimesSync } from 'node:fs';
+import fs, { existsSync, utimesSync } from 'node:fs';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { checkBackupDir } from '../../../../src/cli/operations/mirror/backup.js';
@@ -53,14 +53,14 @@ it.each<[string, string, Options, string | RegExp, string?]>([
   ['s/f s/b/a y/old/k', 's y', { ...REMOVE, excludeBuckets: ['old'] }, /^!y\/f\/\(.*as a bucket.* \+y\/b\/a$/],
   ['x/b/a x/skip/a y/old/k', 'x y', { ...REMOVE, excludeBuckets: ['skip'] }, '+y/b/a -y/old/k'],
   ['x/b/a x/b/c y/b/a=2', 'x/b y/b', { ...BOTH, afterMs: 20_000 }, '+y/b/c'],
-  ['x/b/a x/b/c y/b/a=2 y/b/d', 'x/b y/b', { ...BOTH, excludeStorageClasses: ['STANDARD'] }, '-y/b/d'],
+  ['x/b/a x/b/c y/b/a=2 y/b/d=3', 'x/b y/b', { ...BOTH, excludeStorageClasses: ['STANDARD'] }, '-y/b/d'],
   ['s/a', 's s/t', {}, /subdirectories of each other/],
   ['s/a', 's s/t', { exclude: ['t/*'] }, '+s/t/a'],
   ['x/b/p/a', 'x/b/p x/b', {}, '+x/b/a'],
   ['x/b/p/a', 'x/b/p x/b', REMOVE, /subdirectories of each other/],
   ['x/b/a', 'x/b x/b/', REMOVE, ''],
   [
-    's/a=2 s/n t/a t/d/e t/l>a k/a>../out out',
+    's/a=2 s/n t/a t/d/e t/l>a out',
     's t',
     { ...BOTH, backup: 'k' },
     '+t/a +t/n -t/d/ -t/d/e -t/l',
@@ -102,7 +102,6 @@ it.each<[string, string, Options, string | RegExp, string?]>([
 
 it('counts skipped entries, backups and removals, and copies again after a removal has made way', async () => {
   const [scene, totals] = [new Scene('s/a s/b=22 s/broken>none s/c t/a t/b/d t/c=2'), new TransferTotals()];
-  linkSync(scene.path('s/a'), scene.path('c'));
   await mirror(scene, 's t', { ...BOTH, backup: '' }, totals);
   expect(totals).toMatchObject({
     itemCount: 2,
@@ -137,7 +136,7 @@ it('keeps an extra whose backup fails', async () => {
 });
 
 it('counts a conflict as skipped, and removes more than one request takes', async () => {
-  const extras = Array.from({ length: 1001 }, (_, index) => `y/b/${index}`).join(' ');
+  const extras = Array.from({ length: 1001 }, (_, index) => `y/b/${index}=3`).join(' ');
   const [scene, totals] = [new Scene(`x/b/a y/b/a=22 ${extras}`), new TransferTotals()];
   const deleteMany = vi.spyOn(scene.y, 'deleteMany');
   await mirror(scene, 'x/b y/b', REMOVE, totals);
@@ -326,8 +325,8 @@ it('lists a changed object from its HEAD, and neither an excluded bucket nor the
 
 it('estimates the copies after a name by their sizes', async () => {
   const scene = new Scene('s/a s/b s/c=2 s/d=22 t/c t/d t/e');
-  const items = estimateCopies(scene.at('s'), scene.at('t'), optionsOf(scene, BOTH), 'a');
-  expect(await scene.list(items, ({ target }) => target.text)).toBe('t/b t/d');
+  const items = estimateCopies({ source: scene.at('s'), target: scene.at('t'), options: optionsOf(scene, BOTH) }, 'a');
+  expect(await scene.list(items, ({ name }) => name)).toBe('b d');
 });
 
 it.each<[string, Error | object | undefined, string]>([

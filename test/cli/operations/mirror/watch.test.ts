@@ -238,6 +238,36 @@ describe('a watch of a directory', () => {
     ]);
   });
 
+  it('keeps each saved state of a file in the backup directory, but no fragment', async () => {
+    const scene = new Scene('s/f=original x/k/z');
+    const { change } = await watch(scene, { isOverwriting: true, backup: 'x/k' });
+    for (const content of ['half', 'half-done', 'again']) await change('f', content);
+    expect(scene.x.contents.map((each) => each.replace(/~.*~/, ''))).toEqual([
+      'b/f=again',
+      'k/f.=half-done',
+      'k/f=original',
+      'k/z=1',
+    ]);
+  });
+
+  it('completes a file that outgrows the size limit', async () => {
+    const scene = new Scene('s/');
+    const { change } = await watch(scene, { sizes: { min: 0, max: 1 } });
+    expect([await change('f', '1'), await change('f', '12'), await change('g', '12')]).toEqual([
+      '+x/b/f',
+      '+x/b/f',
+      '',
+    ]);
+  });
+
+  it('does not remove the only copy of a file that an earlier comparison has skipped', async () => {
+    const scene = new Scene('s/a=ab s/b=cd');
+    const { change, after } = await watch(scene, REMOVE);
+    await change('b', 'ab');
+    expect((await change('a')) + (await after(700))).toMatch(/^!x\/b\/a\(.*only copy of `b`/);
+    expect(scene.x.contents).toEqual(['b/a=ab', 'b/b=cd']);
+  });
+
   it.each([
     [true, '+x/b/silent'],
     [false, ''],

@@ -29,7 +29,7 @@ import { childLocation } from '../../../../src/cli/operations/transfer/location.
 import { fileAttributes, parseFileAttributes } from '../../../../src/cli/operations/transfer/file-attributes.js';
 import { RangeReader } from '../../../../src/cli/operations/transfer/range-reader.js';
 import { parseRateLimit } from '../../../../src/cli/operations/transfer/rate-limit.js';
-import { readAhead } from '../../../../src/cli/operations/transfer/read-ahead.js';
+import { readAhead } from '../../../../src/shared/base/read-ahead.js';
 import { BlockWriter } from '../../../../src/cli/operations/transfer/sink/block-writer.js';
 import { bufferedParts } from '../../../../src/cli/operations/transfer/sink/buffered-parts.js';
 import { refuseCaseCollision } from '../../../../src/cli/operations/transfer/sink/case-collisions.js';

@@ -2,7 +2,7 @@ import { setImmediate as tick } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { Slots } from '../../../../src/shared/base/index.js';
 import { forEachParallel } from '../../../../src/shared/base/index.js';
-import { readAhead } from '../../../../src/cli/operations/transfer/read-ahead.js';
+import { readAhead } from '../../../../src/shared/base/read-ahead.js';
 
 async function* numbers(count: number, onPull: (n: number) => void = () => {}): AsyncGenerator<number> {
   for (let n = 0; n < count; n += 1) {

@@ -92,7 +92,7 @@ export class Scene {
   /** The files and objects, as `add` takes them. */
   get state(): string {
     const files = readdirSync(this.root, { recursive: true, withFileTypes: true })
-      .filter((entry) => entry.isFile())
+      .filter((entry) => entry.isFile() && !entry.parentPath.endsWith('.mts-backup'))
       .map(({ parentPath, name }) => join(parentPath, name))
       .map((path) => `${relative(this.root, path)}=${readFileSync(path, 'utf8')}`);
     const objects = [this.x, this.y].flatMap(({ name, contents }) => contents.map((text) => `${name}/${text}`));

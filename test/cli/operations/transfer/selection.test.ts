@@ -19,13 +19,8 @@ import { exists, hasPrefix, relativeName } from '../../../../src/cli/operations/
 import { temporaryPath } from '../../../../src/cli/operations/transfer/sink/temporary-files.js';
 import { TransferTotals } from '../../../../src/cli/operations/transfer/totals.js';
 import { deleteVerified } from '../../../../src/cli/operations/transfer/verified-delete.js';
-import {
-  LinkTrail,
-  walkFiles,
-  walkObjectsInOrder,
-  walkPath,
-  walkTree,
-} from '../../../../src/cli/operations/transfer/walk.js';
+import { LinkTrail, walkFiles, walkPath, walkTree } from '../../../../src/cli/operations/transfer/walk.js';
+import { objectsInOrder } from '../../../../src/cli/operations/objects/key-order.js';
 import { s3Error } from '../../../support/doubles/memory-s3.js';
 import { matching, Scene } from './scene.js';
 
@@ -332,14 +327,14 @@ it('enters no excluded directory', async () => {
   expect(await scene.list(entries, ({ name }) => name)).toBe('c');
 });
 
-it('skips the pages of an excluded prefix if the server supports start-after, and refuses keys out of order', async () => {
+it('skips the pages of an excluded prefix if the server supports start-after, and refuses repeated keys', async () => {
   const scene = new Scene('x/b/a/1 x/b/a/2 x/b/a/3 x/b/c');
   const { listObjects } = scene.x;
   const spy = vi.spyOn(scene.x, 'listObjects');
   const walk = (changes: object): Promise<string> => {
     spy.mockImplementation((bucket, options) => listObjects(bucket, { ...options, maxKeys: 1, ...changes }));
     return scene.list(
-      walkObjectsInOrder(scene.x.at('').s3, 'b', '', signal, { skipsDirectory: (name) => name === 'a/' }),
+      objectsInOrder({ s3: scene.x.at('').s3, bucket: 'b', prefix: '', signal }, (name) => name === 'a/'),
       ({ key }) => key,
     );
   };

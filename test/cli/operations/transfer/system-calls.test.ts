@@ -20,7 +20,7 @@ import { matching, Scene } from './scene.js';
 const MIB = 2 ** 20;
 const { signal } = new AbortController();
 
-type Binding = Record<'fdatasync' | 'lchown' | 'rename' | 'writeBuffer', (...args: unknown[]) => unknown>;
+type Binding = Record<'fdatasync' | 'lchown' | 'link' | 'rename' | 'writeBuffer', (...args: unknown[]) => unknown>;
 
 /** Sees every form of a call, also those that a module has taken from `node:fs` when it was loaded. */
 function spyOnCall(name: keyof Binding, before: (...args: unknown[]) => unknown): void {
@@ -87,7 +87,10 @@ it.each([
   ['EEXIST', 'g', 'skipped', 'f=2 old'],
 ])('keeps existing files if link fails with %s: %s is %s', async (code, target, expected, state) => {
   const scene = new Scene('f=2 old');
-  if (code !== undefined) onBuiltin(vi.spyOn(fs.promises, 'link')).mockRejectedValue(failure(code));
+  if (code !== undefined)
+    spyOnCall('link', () => {
+      throw failure(code);
+    });
   const evidence = await copy(scene.at('f'), scene.at(target), scene.context(), { keepsExisting: true });
   expect([evidence ? 'copied' : 'skipped', scene.state]).toEqual([expected, state]);
 });
@@ -191,7 +194,11 @@ it('syncs the backup of a file that will be overwritten, and leaves other links 
   const syncs = recordSyncs(scene);
   const backup = new Backup(scene.at('t'), scene.at('k'), scene.context(), undefined, () => {});
   expect([await backup.keep('a', 'copy'), await backup.keep('b', 'move')]).toEqual([true, true]);
-  expect([syncs, scene.state]).toEqual([['k: k/a=2 k/b other t/a=2 t/b'], 'k/a=2 k/b other t/a=2']);
+  const undated = (text: string): string => text.replace(/~\S*~/g, '~');
+  expect([syncs.map(undated), undated(scene.state)]).toEqual([
+    ['k: k/a.~=2 k/a k/b other t/a=2 t/b'],
+    'k/a.~=2 k/a k/b.~ k/b other t/a=2',
+  ]);
 });
 
 it.each([

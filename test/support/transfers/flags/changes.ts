@@ -36,7 +36,7 @@ function effectOf(
     else {
       changed.push(name);
       counts.transferred += parseInt(from ?? '0');
-      if (command === 'backup' && to !== undefined) state[`old/${name}`] = to;
+      if (command === 'backup' && to !== undefined) state[`old/${name}${`old/${name}` in before ? '.~' : ''}`] = to;
       if (from !== undefined && command !== 'rm') {
         state[`copy/${name}`] = from;
         counts.copied++;

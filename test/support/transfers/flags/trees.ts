@@ -81,7 +81,10 @@ export class Trees implements AsyncDisposable {
 
   async state(): Promise<State> {
     const entries = [...(await this.source.snapshot()), ...(await this.target.snapshot())];
-    return Object.fromEntries(entries.map(([name, content]) => [name, describe(content)]));
+    // A further backup of a name has a time and a digest in its own.
+    return Object.fromEntries(
+      entries.map(([name, content]) => [name.replace(/\.~\d{8}T\d{6}Z-\w{8}~$/, '.~'), describe(content)]),
+    );
   }
 
   /** During `action`, the source's top directories are symbolic links, and each contains two cycles. */

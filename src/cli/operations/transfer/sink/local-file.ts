@@ -1,12 +1,12 @@
 /** Every local file is written in these steps: private under a temporary name, synced, given its attributes, renamed. */
 import { constants, type BigIntStats } from 'node:fs';
-import { access, link, open as openHandle, rm, type FileHandle } from 'node:fs/promises';
+import { access, open as openHandle, rm, type FileHandle } from 'node:fs/promises';
 import { getOrInsert, isErrno } from '../../../../shared/base/index.js';
 import { dirname } from '../../../../shared/platform/index.js';
 import type { OnLoss } from '../context.js';
 import { TargetExists } from '../errors.js';
 import { applyAttributes, type FileAttributes } from '../file-attributes.js';
-import { close, fstat, lstatIfPresent, open, rename, unlink } from '../quick-files.js';
+import { absent, close, fstat, link, lstatIfPresent, open, rename, unlink } from '../quick-files.js';
 import { refuseCaseCollision } from './case-collisions.js';
 import { openTarget, type FileTarget } from './local-target.js';
 import { removeLeftovers, temporaryPath } from './temporary-files.js';
@@ -64,13 +64,17 @@ export async function publish(temporary: string, path: string, keepsExisting = f
   refuseCaseCollision(temporary, path);
   if (!keepsExisting) return rename(temporary, path);
   try {
-    await link(temporary, path);
+    // Only Linux links a symbolic link itself, instead of its destination.
+    if (process.platform === 'linux' || (await lstatIfPresent(temporary))?.isFile() === true) {
+      await link(temporary, path);
+      return await unlink(temporary).catch(absent);
+    }
   } catch (error) {
-    if (isErrno(error, 'EEXIST') || (await lstatIfPresent(path)) !== undefined) throw new TargetExists(path);
-    // The file system has no hard links.
-    return rename(temporary, path);
+    if (isErrno(error, 'EEXIST')) throw new TargetExists(path);
   }
-  await rm(temporary, { force: true });
+  // The file system has no hard links.
+  if ((await lstatIfPresent(path)) !== undefined) throw new TargetExists(path);
+  await rename(temporary, path);
 }
 
 /** All steps, for content that does not come from a transfer. The directory must exist. A link at `path` is replaced. */

@@ -4,11 +4,11 @@ import { stat } from 'node:fs/promises';
 import { monotonicMs } from '../../../shared/base/index.js';
 import { resolve } from '../../../shared/platform/index.js';
 import { isS3Error, isTransient } from '../../../shared/client/index.js';
-import { EventStream } from '../events/listen.js';
+import { EventStream } from './listen.js';
 import type { LocalLocation, RemoteLocation } from '../transfer/location.js';
 import type { DirectoryFilter } from '../transfer/walk.js';
-import type { Changes } from '../events/changes.js';
-import { FolderWatch } from '../events/watch-local.js';
+import type { Changes } from './changes.js';
+import { FolderWatch } from './watch-local.js';
 
 const EVENTS = ['s3:ObjectCreated:*', 's3:ObjectRemoved:*'];
 /** A server that has not opened the notification stream by then is polled. */

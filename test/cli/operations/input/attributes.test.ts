@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { parseAttributes, parseTags } from '../../../../src/cli/operations/transfer/attributes.js';
+import { parseAttributes, parseTags } from '../../../../src/cli/operations/input/attributes.js';
 
 describe('--attr', () => {
   it.each([

@@ -4,7 +4,7 @@ import { ConnectionError } from '../../../../src/shared/client/index.js';
 import { EventStream } from '../../../../src/cli/operations/events/listen.js';
 import { Changes } from '../../../../src/cli/operations/events/changes.js';
 import { FolderWatch } from '../../../../src/cli/operations/events/watch-local.js';
-import { WatchedDirectory, WatchedServer } from '../../../../src/cli/operations/mirror/watch-source.js';
+import { WatchedDirectory, WatchedServer } from '../../../../src/cli/operations/events/watch-source.js';
 import { onBuiltin } from '../../../support/doubles/builtin-spy.js';
 import { s3Error } from '../../../support/doubles/memory-s3.js';
 import { Scene } from '../transfer/scene.js';

@@ -1,0 +1,51 @@
+/** Whether lifecycle rules can have removed the version that a key had at an earlier time. */
+import { getOrInsert } from '../../../shared/base/index.js';
+import type { LifecycleRule } from '../../../shared/bucket/index.js';
+import { isS3Error, type S3 } from '../../../shared/client/index.js';
+import { getLifecycle, type BucketRules } from './stored.js';
+
+const DAY_MS = 86_400_000;
+
+const known = new WeakMap<S3, Map<string, Promise<BucketRules | 'denied'>>>();
+
+/** Requests the rules of a bucket once for each client. A server without lifecycle support has none. */
+export function rulesOf(s3: S3, bucket: string): Promise<BucketRules | 'denied'> {
+  const ofServer = known.get(s3) ?? new Map<string, Promise<BucketRules | 'denied'>>();
+  known.set(s3, ofServer);
+  return getOrInsert(ofServer, bucket, () =>
+    getLifecycle(s3, bucket).catch((error: unknown) => {
+      if (!isS3Error(error) || ![403, 405, 501].includes(error.status)) throw error;
+      return error.status === 403 ? 'denied' : { rules: [], updatedAt: undefined };
+    }),
+  );
+}
+
+interface History {
+  readonly key: string;
+  /** The number of versions and delete markers that the key has now. */
+  readonly count: number;
+  /** One of them is from that time or before. */
+  readonly hasOlder: boolean;
+}
+
+/** Returns a rule that may have removed the version that was current at `atMs`. */
+export function expiringRule(
+  { rules, updatedAt }: BucketRules,
+  { key, count, hasOlder }: History,
+  atMs: number,
+  nowMs: number,
+): LifecycleRule | undefined {
+  // That version became noncurrent after `atMs`, and its days count from then.
+  const haveElapsed = (days = 0): boolean => nowMs - atMs >= days * DAY_MS;
+  const areUnchanged = Date.parse(updatedAt ?? '') + 1000 <= atMs;
+  return rules.find(({ isEnabled, filter, noncurrent, expiration, deleteMarkerDays }) => {
+    if ((!isEnabled && areUnchanged) || !key.startsWith(filter.prefix ?? '')) return false;
+    // Versions expire oldest first, unless the rule selects only some of them.
+    const isSelective = filter.tags.length > 0 || (filter.sizeAbove ?? filter.sizeBelow) !== undefined;
+    if (noncurrent !== undefined && (isSelective || !hasOlder))
+      if (haveElapsed(noncurrent.days) && count > (noncurrent.newerVersions || -1)) return true;
+    const removesAll =
+      expiration?.allVersions === true || (deleteMarkerDays !== undefined && haveElapsed(deleteMarkerDays));
+    return removesAll && !hasOlder;
+  });
+}

@@ -1,0 +1,120 @@
+/** What `mirror` and `diff` conclude about one name. The conclusion follows from facts alone, by the table below. */
+
+/**
+ * The state of a name on one side. `special` holds no data, as a pipe or a broken link. `covered` lies below an entry that
+ * is special or unreadable. `doubtful` may have existed at the time of `--rewind`, although nothing shows that it did.
+ */
+export type Kind = 'absent' | 'file' | 'folder' | 'special' | 'unreadable' | 'covered' | 'doubtful';
+
+export interface ListedFacts {
+  readonly source: Kind;
+  readonly target: Kind;
+  /** `state` stands for the age and the storage class, which do not exclude the same content under another name. */
+  readonly excludedBy: 'nothing' | 'name' | 'size' | 'state';
+  /** The folder is neither created nor removed by itself, as a bucket or a directory that its contents imply. */
+  readonly isImplied: boolean;
+  /** The target can have an entry of this name. */
+  readonly isValidName: boolean;
+  /** `initial` and `growing` are this watch's copies of the same file, from before and after the watch began. */
+  readonly origin: 'other' | 'initial' | 'growing';
+  /** `never` is `--no-overwrite`. `--update` is `yes`, with a condition that is checked at the time of the copy. */
+  readonly overwrite: 'no' | 'never' | 'yes';
+  readonly remove: boolean;
+  readonly keepsBackups: boolean;
+  readonly watchesFiles: boolean;
+}
+
+/** These facts cost a request or a read, so they are determined only if a decision depends on them. */
+export interface CostlyFacts {
+  /** The path is taken by an entry with another name: with `--links`, a file and a link share one. */
+  readonly isOccupied: boolean;
+  readonly isWritable: boolean;
+  readonly hasSameContent: boolean;
+  readonly hasSameProperties: boolean;
+  /** The target is the beginning of the source. */
+  readonly isFragment: boolean;
+}
+
+export type Facts = ListedFacts & CostlyFacts;
+
+export type Verdict =
+  /** Nothing is done or counted. After `postponed`, the target may lack the content of the source. */
+  | ('ignored' | 'postponed')
+  /** Nothing is done, because the target is equal, must be kept, or differs but may not be overwritten. */
+  | ('equal' | 'kept' | 'conflict')
+  /** The obstacle of that side is reported, or the reason why the name cannot be written. */
+  | ('source-obstacle' | 'target-obstacle' | 'refused')
+  /** `complete` replaces a fragment, which gets no backup. `update` changes only properties. */
+  | ('create' | 'replace' | 'complete' | 'update' | 'remove');
+
+type Condition = { readonly [Name in keyof Facts]?: Facts[Name] | readonly Facts[Name][] };
+
+const LISTED: readonly Kind[] = ['file', 'folder', 'special', 'unreadable'];
+
+/** The first row whose conditions all hold decides. */
+const TABLE: readonly (readonly [Condition, Verdict])[] = [
+  [{ excludedBy: 'name' }, 'ignored'],
+  [{ excludedBy: 'state' }, 'postponed'],
+  [{ excludedBy: 'size', origin: 'other' }, 'ignored'],
+  // A file that outgrows --max-size during a watch must not leave its beginning behind.
+  [{ excludedBy: 'size', isFragment: false }, 'ignored'],
+
+  [{ source: 'covered' }, 'ignored'],
+  [{ source: 'doubtful', target: 'absent' }, 'ignored'],
+  [{ source: ['special', 'unreadable', 'doubtful'] }, 'source-obstacle'],
+
+  [{ source: 'absent', target: ['special', 'unreadable'] }, 'target-obstacle'],
+  [{ source: 'absent', remove: true, isImplied: false }, 'remove'],
+  [{ source: 'absent' }, 'ignored'],
+
+  [{ source: 'folder', target: 'absent', isImplied: false }, 'create'],
+  [{ source: 'folder', target: ['file', 'folder'], hasSameProperties: false }, 'update'],
+  [{ source: 'folder' }, 'ignored'],
+
+  [{ isValidName: false }, 'refused'],
+  [{ target: 'absent', overwrite: 'yes' }, 'create'],
+  [{ target: 'absent', isOccupied: false }, 'create'],
+  [{ target: 'absent', overwrite: 'never' }, 'kept'],
+  [{ target: 'absent' }, 'conflict'],
+
+  [{ target: LISTED, overwrite: 'never', origin: 'other' }, 'kept'],
+  [{ isWritable: false }, 'refused'],
+  [{ hasSameContent: true, hasSameProperties: true }, 'equal'],
+  [{ hasSameContent: true }, 'update'],
+  [{ origin: 'growing', keepsBackups: true, isFragment: true }, 'complete'],
+  [{ overwrite: 'yes' }, 'replace'],
+  // A pause of the writer cannot be told from its end, so a watch replaces what may have been incomplete.
+  [{ origin: 'growing' }, 'replace'],
+  [{ watchesFiles: true, isFragment: true }, 'replace'],
+  [{ overwrite: 'never' }, 'kept'],
+];
+
+const ROWS = TABLE.map(([condition, verdict]) => ({
+  tests: Object.entries(condition).map(([name, values]) => ({
+    name: name as keyof Facts,
+    values: [values].flat() as unknown[],
+  })),
+  verdict,
+}));
+
+/** Returns the verdict, or the first missing fact on which it depends. */
+export function decide(facts: ListedFacts & Partial<CostlyFacts>): Verdict | { readonly needs: keyof CostlyFacts } {
+  for (const { tests, verdict } of ROWS) {
+    const unmet = tests.find(({ name, values }) => !values.includes(facts[name]));
+    if (unmet === undefined) return verdict;
+    if (facts[unmet.name] === undefined) return { needs: unmet.name as keyof CostlyFacts };
+  }
+  return 'conflict';
+}
+
+/** Decides, and adds to `facts` those that the decision depends on. */
+export async function decideWith(
+  facts: ListedFacts & Partial<CostlyFacts>,
+  find: (fact: keyof CostlyFacts) => Promise<boolean> | boolean,
+): Promise<Verdict> {
+  for (;;) {
+    const result = decide(facts);
+    if (typeof result === 'string') return result;
+    (facts as Record<keyof CostlyFacts, boolean>)[result.needs] = await find(result.needs);
+  }
+}

@@ -1,0 +1,110 @@
+/** The options of a mirror, and the names that they select. */
+import { UsageError } from '../../../shared/base/index.js';
+import { compilePattern, matchesAny, NameFilter, type NamePatterns } from '../filter/name-filter.js';
+import { passesAge, type AgeLimits } from '../transfer/copy-plan.js';
+import { locationName, type Location } from '../transfer/location.js';
+import { addressOf } from '../transfer/real-path.js';
+import type { RunOptions } from '../transfer/run.js';
+import { OtherFileSystem, walkSettings, type WalkOptions } from '../transfer/walk.js';
+import type { Facts } from './decide.js';
+import { isFolder, type ListingFilter, type MirrorEntry } from './listing.js';
+import type { Pair } from './side-by-side.js';
+
+export interface MirrorOptions extends NamePatterns, WalkOptions, AgeLimits {
+  readonly transfer: RunOptions;
+  readonly isOverwriting: boolean;
+  /** Existing entries are skipped without a comparison. */
+  readonly isKeepingExisting?: boolean | undefined;
+  readonly isRemoving: boolean;
+  /** Remove after failures too, except at or below the names that failed. */
+  readonly isIgnoringErrors?: boolean | undefined;
+  /** Continue even after a failure that will affect the remaining objects. */
+  readonly isSkippingErrors: boolean;
+  /** Nothing is removed if more files or objects than this would be. */
+  readonly deleteMax?: number | undefined;
+  /** The source as it was at this time. */
+  readonly rewindMs?: number | undefined;
+  /** The target is the source itself, and changes only by new versions and delete markers. */
+  readonly isRollback?: boolean | undefined;
+  /** Receives the target's entries before they are overwritten or removed. */
+  readonly backupDir?: Location | undefined;
+  readonly excludeBuckets: readonly string[];
+  readonly excludeStorageClasses: readonly string[];
+  /** Directory for the cache of equal pairs. */
+  readonly memoryDir?: string | undefined;
+  readonly signal: AbortSignal;
+}
+
+export interface Mirror {
+  readonly source: Location;
+  readonly target: Location;
+  readonly options: MirrorOptions;
+}
+
+export class MirrorFilter {
+  readonly #names: NameFilter;
+  readonly #buckets: readonly RegExp[];
+
+  constructor(private readonly mirror: Mirror) {
+    this.#names = new NameFilter(mirror.options);
+    this.#buckets = mirror.options.excludeBuckets.map(compilePattern);
+  }
+
+  /** The source's entry decides, and the target's only if there is none. */
+  excludedBy({ source: from, target: to }: Pair): Facts['excludedBy'] {
+    const { options } = this.mirror;
+    const [entry, side] = from === undefined ? [to as MirrorEntry, 'target' as const] : [from, 'source' as const];
+    const { name, obstacle } = entry;
+    // Folder objects have no versions on MinIO and mts, so a rollback of one could not be undone.
+    if (obstacle instanceof OtherFileSystem || (options.isRollback === true && name.endsWith('/'))) return 'name';
+    // The contents of an unreadable directory are unknown, so it takes an exclude pattern to ignore it.
+    if (obstacle !== undefined && name.endsWith('/'))
+      return this.#reaches(side, name) && !this.#names.excludes(name.slice(0, -1)) ? 'nothing' : 'name';
+    if (!this.#names.selects(name) || this.#excludesBucket(side, name)) return 'name';
+    // A directory that only the target has is removed once it is empty, whatever the size limits.
+    const hasSize = obstacle === undefined && (from !== undefined || !isFolder(entry));
+    if (hasSize && options.sizes !== undefined && !this.#names.selects(name, entry.sizeBytes)) return 'size';
+    if (from?.storageClass && options.excludeStorageClasses.includes(from.storageClass)) return 'state';
+    // A rollback selects the changes that it undoes, not the versions that it restores.
+    const timeMs = options.isRollback ? (entry.changedMs ?? entry.modifiedMs) : obstacle ? undefined : from?.modifiedMs;
+    return timeMs === undefined || passesAge(timeMs, options) ? 'nothing' : 'state';
+  }
+
+  /** True for the directories, prefixes and buckets in which nothing takes part on either side. */
+  readonly skipsDirectory = (name: string): boolean =>
+    this.#names.skipsDirectory(name) || (this.#excludesBucket('source', name) && this.#excludesBucket('target', name));
+
+  /** How the source is listed. */
+  async sourceSettings(): Promise<ListingFilter> {
+    const { source, target, options } = this.mirror;
+    const walk = await walkSettings(source, options, [target, options.backupDir]);
+    return { ...walk, skipsDirectory: this.skipsDirectory, rewindMs: options.rewindMs };
+  }
+
+  /** A target inside the source would be copied repeatedly; a source inside the target would be deleted by `--remove`. */
+  async refuseNesting(): Promise<void> {
+    const { source, target, options } = this.mirror;
+    const [from, to] = [await addressOf(source), await addressOf(target)];
+    const contains = (side: keyof Pair, outer: string, inner: string): boolean =>
+      inner !== outer && inner.startsWith(outer) && this.#reaches(side, inner.slice(outer.length));
+    if (contains('source', from, to) || (options.isRemoving && contains('target', to, from)))
+      throw new UsageError(
+        `The source ${locationName(source)} and destination ${locationName(target)} cannot be subdirectories of each other.`,
+        'Exclude the inner directory with --exclude "NAME/*".',
+      );
+  }
+
+  #reaches(side: keyof Pair, directory: string): boolean {
+    const names = this.#names;
+    return !names.excludes(directory) && !names.skipsDirectory(directory) && !this.#excludesBucket(side, directory);
+  }
+
+  /** The bucket is part of the name if a side is an entire alias. A local entry has the bucket of the other side. */
+  #excludesBucket(side: keyof Pair, name: string): boolean {
+    const { mirror } = this;
+    const folder = mirror[side].kind === 'remote' ? mirror[side] : mirror[side === 'source' ? 'target' : 'source'];
+    if (folder.kind === 'local' || this.#buckets.length === 0) return false;
+    const bucket = folder.bucket || name.slice(0, Math.max(0, name.indexOf('/')));
+    return bucket !== '' && matchesAny(this.#buckets, bucket);
+  }
+}

@@ -1,0 +1,53 @@
+/** The state of a key at the time of `--rewind`. Missing history makes it unknown, not absent. */
+import { UsageError } from '../../../shared/base/index.js';
+import type { VersionEntry, VersioningState } from '../../../shared/client/index.js';
+import type { RemoteLocation } from '../transfer/location.js';
+
+/** The version of that time may be missing from the listing. It says nothing about other keys. */
+export class MissingHistory extends Error {
+  override readonly name = 'MissingHistory';
+
+  /** @param isDoubtful nothing shows that a version is missing, but it cannot be ruled out */
+  constructor(
+    reason: string,
+    readonly isDoubtful = false,
+  ) {
+    super(`Its state at that time is unknown, so it is left as it is: ${reason}. Check it, and exclude or remove it.`);
+  }
+}
+
+/** Throws UsageError. */
+export async function requireVersioning({ s3, alias, bucket }: RemoteLocation, flag: string): Promise<VersioningState> {
+  const state = await s3.versioningState(bucket);
+  if (state.status === 'Enabled') return state;
+  throw new UsageError(
+    `${flag} requires that versioning is enabled on \`${alias}/${bucket}\`.`,
+    'See `mts version --help`.',
+  );
+}
+
+/**
+ * Returns the version that was current, undefined if the key did not exist, or the reason why that is unknown.
+ * @param versions all versions of the key, newest first
+ */
+export async function versionAt(
+  { s3, bucket, key }: RemoteLocation,
+  versions: readonly VersionEntry[],
+  atMs: number,
+): Promise<VersionEntry | Error | undefined> {
+  const version = versions.find(({ modifiedAt, versionId }) => modifiedAt.getTime() <= atMs || versionId === 'null');
+  const isLater = version !== undefined && version.modifiedAt.getTime() > atMs;
+  if (version !== undefined && !isLater && !version.isDeleteMarker) return version;
+  // MinIO and mts write every folder object as the null version.
+  if (key.endsWith('/')) return undefined;
+  if (isLater)
+    return new Error('It was written later without versioning, so its state at that time is unknown. Exclude it.');
+  const { rulesOf, expiringRule } = await import('../lifecycle/expired-history.js');
+  const rules = await rulesOf(s3, bucket);
+  if (rules === 'denied')
+    return version
+      ? undefined
+      : new MissingHistory('reading the lifecycle rules requires s3:GetLifecycleConfiguration', true);
+  const rule = expiringRule(rules, { key, count: versions.length, hasOlder: version !== undefined }, atMs, Date.now());
+  return rule && new MissingHistory(`the lifecycle rule \`${rule.id}\` may have expired its version`);
+}

@@ -1,0 +1,31 @@
+/** A server leaves the lock of an object out of its headers for a user who may not read it. */
+import { getOrInsert } from '../../../shared/base/index.js';
+import { isS3Error, type S3 } from '../../../shared/client/index.js';
+import { getLegalHold, getObjectLock, getRetention, type LockedObject } from './stored.js';
+
+/** With `unknown`, this user sees no locks, and cannot find out whether the bucket has object lock. */
+type Visibility = 'none' | 'visible' | 'hidden' | 'unknown';
+
+const known = new WeakMap<S3, Map<string, Promise<Visibility>>>();
+
+/** Whether the bucket of an object can have locks, and whether this user sees them. The first object stands for all. */
+export function lockVisibility(object: LockedObject): Promise<Visibility> {
+  const ofServer = known.get(object.s3) ?? new Map<string, Promise<Visibility>>();
+  known.set(object.s3, ofServer);
+  return getOrInsert(ofServer, object.bucket, () => findOut(object));
+}
+
+const isDenied = (error: unknown): boolean => isS3Error(error) && error.status === 403;
+
+async function findOut(object: LockedObject): Promise<Visibility> {
+  const { s3, bucket } = object;
+  const locks = await getObjectLock(s3, bucket).then(
+    (lock) => (lock === undefined ? 'none' : 'hidden'),
+    (error: unknown) => (isDenied(error) ? 'unknown' : 'none'),
+  );
+  if (locks === 'none') return locks;
+  const reads = await Promise.allSettled([getRetention(object), getLegalHold(object)]);
+  if (!reads.some((read) => read.status === 'rejected' && isDenied(read.reason))) return 'visible';
+  // Object lock requires versioning.
+  return (await s3.versioningOf(bucket).catch(() => 'Enabled')) === 'Enabled' ? locks : 'none';
+}

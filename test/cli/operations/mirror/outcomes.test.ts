@@ -1,0 +1,445 @@
+/** The names that a mirror does not make equal, and what that means for its removals and backups. */
+import { readFileSync, readlinkSync, rmSync, statSync, symlinkSync, utimesSync } from 'node:fs';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+
+import { NameList } from '../../../../src/cli/operations/filter/name-list.js';
+import { DryRun } from '../../../../src/cli/operations/transfer/dry-run.js';
+import { CopyRun } from '../../../../src/cli/operations/transfer/index.js';
+import { TransferTotals } from '../../../../src/cli/operations/transfer/totals.js';
+import { LinkTrail } from '../../../../src/cli/operations/transfer/walk.js';
+import { responseBody, s3Error } from '../../../support/doubles/memory-s3.js';
+import { matching, Scene } from '../transfer/scene.js';
+import { BOTH, mirror, OVERWRITE, REMOVE, signal, type Options } from './scene-runs.js';
+
+const COPY = { metadata: {}, isPreserving: false, isMove: false, itemParallel: 1 };
+const UPDATE = { ...OVERWRITE, transfer: { ...COPY, keepsNewer: true } };
+const TOO_OLD = { ...BOTH, afterMs: Infinity };
+const LARGE = '7'.repeat(131_073);
+
+/** Runs `change` between the decisions and the first copy. */
+function beforeCopies(scene: Scene, change: () => unknown): void {
+  const { put, get } = scene.x;
+  const once = vi.fn().mockImplementationOnce(change);
+  vi.spyOn(scene.x, 'put').mockImplementation((...call) => (once(), put(...call)));
+  vi.spyOn(scene.x, 'get').mockImplementation((...call) => (once(), get(...call)));
+}
+
+describe('an extra that may be the only copy of a skipped file', () => {
+  it.each<[string, string, Options, string | RegExp]>([
+    ['s/new=ab t/d/old=ab t/other=cd', 's t', TOO_OLD, /^!t\/d\/old\(.*only copy of `new`.*\) -t\/other$/],
+    ['s/new=ab x/b/d/ x/b/d/old=ab x/b/e/', 's x/b', TOO_OLD, /^!x\/b\/d\/old\([^!]*\) -x\/b\/e\/$/],
+    ['s/new=ab t/new=cd t/old=ab', 's t', TOO_OLD, /^!t\/old\(/],
+    ['s/new=ab t/new=ab t/old=ab', 's t', TOO_OLD, '-t/old'],
+    ['s/a s/new= t/old=', 's t', TOO_OLD, '-t/old'],
+    ['s/new=ab t/new=cd t/old=ab', 's t', REMOVE, /^!t\/old\(.* ~t\/new:content$/],
+    ['s/new=ab t/new t/old=ab', 's t', { ...REMOVE, isKeepingExisting: true }, /^!t\/old\(/],
+    ['s/new=ab t/old=ab', 's t', { ...TOO_OLD, isIgnoringErrors: true, backup: 'k' }, /^!t\/old\(/],
+    ['x/b/new=ab y/b/old=ab', 'x/b y/b', { ...BOTH, excludeStorageClasses: ['STANDARD'] }, /^!y\/b\/old\(/],
+    ['s/a s/new=ab t/a t/old=ab', 's t', { ...BOTH, exclude: ['new'] }, '-t/old'],
+  ])('with %s, mirroring %s with %j, is treated as the dry run says', async (entries, route, options, expected) => {
+    const scene = new Scene(entries);
+    for (const isDryRun of [true, false])
+      expect(await mirror(scene, route, { ...options, isDryRun })).toMatch(matching(expected));
+  });
+
+  it('is recognized by its ETag if it is large, and kept if it cannot be read', async () => {
+    const scene = new Scene(`s/new=${LARGE} x/b/old=${LARGE} x/b/other=${LARGE.replace('7', '8')} x/b/small=abc`);
+    const get = vi.spyOn(scene.x, 'get');
+    const head = vi.spyOn(scene.x, 'head');
+    const dry = { ...TOO_OLD, isDryRun: true };
+    expect([await mirror(scene, 's x/b', dry), get.mock.calls]).toEqual([
+      expect.stringMatching(/^!x\/b\/old\([^!]*\) -x\/b\/other -x\/b\/small$/),
+      [],
+    ]);
+    head.mockRejectedValue(s3Error(403, 'Denied'));
+    expect(await mirror(scene, 's x/b', dry)).toMatch(/^!x\/b\/old\(.* !x\/b\/other\(.* -x\/b\/small$/);
+  });
+
+  it('holds back none of many other removals', async () => {
+    const many = (name: string, first: number): string =>
+      Array.from({ length: 1200 }, (_, index) => `${name}${index}=${first + index}`).join(' ');
+    const [scene, totals] = [new Scene(`${many('x/b/skipped', 1000)} ${many('y/b/gone', 3000)}`), new TransferTotals()];
+    await mirror(scene, 'x/b y/b', TOO_OLD, totals);
+    expect([totals.removedCount, totals.failedCount, scene.y.contents]).toEqual([1200, 0, []]);
+  });
+});
+
+describe('a file that vanishes before its copy', () => {
+  it.each([
+    ['s/a s/tmp/b x/b/stale=22', 's x/b', (scene: Scene) => rmSync(scene.path('s/tmp'), { recursive: true })],
+    ['s/a s/tmp/b x/b/stale', 's x/b', (scene: Scene) => rmSync(scene.path('s/tmp/b'))],
+    ['x/b/a x/b/tmp y/b/stale=22', 'x/b y/b', (scene: Scene) => scene.x.objects.delete('b/tmp')],
+  ])('is no failure, and holds back no older extra (%s)', async (entries, route, vanish) => {
+    const [scene, totals] = [new Scene(entries), new TransferTotals()];
+    beforeCopies(scene, () => vanish(scene));
+    expect(await mirror(scene, route, BOTH, totals)).toMatch(/^[^!]*-.\/b\/stale$/);
+    expect(totals).toMatchObject({ itemCount: 1, doneCount: 1, skippedCount: 1, failedCount: 0, removedCount: 1 });
+  });
+
+  it('keeps an extra that may be its copy, because it may have been renamed again', async () => {
+    const scene = new Scene('s/a s/renamed=ab x/b/old=ab');
+    utimesSync(scene.path('s/renamed'), 1, 1);
+    beforeCopies(scene, () => rmSync(scene.path('s/renamed')));
+    expect(await mirror(scene, 's x/b', BOTH)).toMatch(/^!x\/b\/old\(.*only copy of `renamed`/);
+  });
+
+  it('is a failure if the whole source is gone', async () => {
+    const scene = new Scene('s/a s/b');
+    beforeCopies(scene, () => rmSync(scene.path('s'), { recursive: true }));
+    expect(await mirror(scene, 's x/b')).toMatch(/^!x\/b\/b\(ENOENT/);
+  });
+});
+
+describe('--ignore-errors', () => {
+  const IGNORING = { ...BOTH, isIgnoringErrors: true, followsLinks: true };
+
+  it('removes after a failed copy, except below its name, and counts only those for --max-delete', async () => {
+    const scene = new Scene('s/a s/b x/b/a/old x/b/a.rclonelink x/b/ab x/b/b');
+    vi.spyOn(scene.x, 'put').mockRejectedValue(s3Error(403, 'Denied'));
+    expect(await mirror(scene, 's x/b', BOTH)).toMatch(/^!x\/b\(A copy has failed.*--ignore-errors[^-]*$/);
+    expect(await mirror(scene, 's x/b', { ...IGNORING, deleteMax: 1 })).toBe('!x/b/a(Denied) +x/b/a -x/b/ab');
+  });
+
+  it('removes nothing below an unreadable directory or a broken link', async () => {
+    const scene = new Scene('s/a s/d/ s/m>none x/b/a x/b/d/old x/b/m/old x/b/z');
+    const enter = vi.spyOn(LinkTrail.prototype, 'enter').mockRejectedValue(new Error('EIO'));
+    onTestFinished(() => enter.mockRestore());
+    expect(await mirror(scene, 's x/b', IGNORING)).toBe('-x/b/z ?s/d/ ?s/m');
+  });
+
+  it('removes nothing after a failure that stops the run', async () => {
+    const scene = new Scene('s/a x/b/z');
+    vi.spyOn(scene.x, 'put').mockRejectedValue(s3Error(507, 'XMinioStorageFull'));
+    expect(await mirror(scene, 's x/b', IGNORING)).not.toContain('-x/b/z');
+  });
+});
+
+describe('filters and removals', () => {
+  const SMALL = { ...BOTH, sizes: { min: 0, max: 1 } };
+
+  it.each<[string, string, Options, string]>([
+    ['s/d t/d/a t/e/f/g', 's t', SMALL, '+t/d +t/d -t/d/ -t/d/a -t/e/ -t/e/f/ -t/e/f/g'],
+    ['s/a x/b/a x/b/d/ x/b/d/e/ x/b/d/large=22 x/b/d/small', 's x/b', SMALL, '-x/b/d/e/ -x/b/d/small'],
+  ])(
+    'with %s, a size limit keeps only the directories of the files that it excludes',
+    async (entries, route, own, events) => {
+      expect(await mirror(new Scene(entries), route, own)).toBe(events);
+    },
+  );
+
+  it('gives notice that an exclusion at the top does not protect a deeper name', async () => {
+    const [scene, warn] = [new Scene('s/a t/a t/top.db t/d/top.db t/d/x.log t/stop.db'), vi.fn()];
+    expect(await mirror(scene, 's t', { ...REMOVE, exclude: ['top.db', '*.log'], warn })).toBe(
+      '-t/d/top.db -t/stop.db',
+    );
+    expect(warn.mock.calls).toEqual([
+      [expect.stringMatching(/`d\/top.db`.*--exclude '\*\/top.db'/), '--exclude top.db'],
+    ]);
+  });
+
+  it.each([
+    ['etc/', ['etc/'], false],
+    ['var/ empty/', ['var/'], true],
+    ['etc/ etc/a var/ var/log/ var/log/b', [], true],
+  ])('the list "%s" leaves out the contents of %j', async (names, unmatched, hasMatch) => {
+    const rules = new NameList();
+    for (const name of names.split(' ')) rules.add(name);
+    await mirror(new Scene('s/etc/a s/etc/other s/var/log/b s/empty/'), 's t', { rules });
+    expect([rules.unmatched(), rules.hasMatch]).toEqual([unmatched, hasMatch]);
+  });
+});
+
+describe('a target that appears after the listing', () => {
+  it.each<[string, string, Options, RegExp, string]>([
+    ['s x/b', 'x/b/b=late', {}, /~x\/b\/b:content/, 'x/b/b=late'],
+    ['s x/b', 'x/b/b=late', { isKeepingExisting: true }, /^[^~!]*$/, 'x/b/b=late'],
+    ['s x/b', 'x/b/b', {}, /^[^~!]*$/, 'x/b/a x/b/b'],
+    ['s x/b', 'x/b/b=late', OVERWRITE, /^[^~!]*$/, 'x/b/a x/b/b x/c'],
+    ['x/c t', 't/b=late', {}, /~t\/b:content/, 't/b=late'],
+  ])('of %s, such as %s, is replaced only with --overwrite (%j)', async (route, late, options, events, state) => {
+    const scene = new Scene('s/a s/b x/c/a x/c/b');
+    beforeCopies(scene, () => scene.add(late));
+    expect([await mirror(scene, route, options), scene.state]).toEqual([
+      expect.stringMatching(events),
+      expect.stringContaining(state),
+    ]);
+  });
+
+  it('is not replaced with a link by cp --no-overwrite', async () => {
+    const scene = new Scene('x/b/l.rclonelink=elsewhere t/');
+    const target = { ...scene.at('t/'), keepsLinks: true };
+    const listener = { onStart: () => scene.add('t/l=late'), onFailed: () => expect.unreachable() };
+    const run = new CopyRun([scene.at('x/b/')], target, { isRecursive: true, signal });
+    await run.run({ ...COPY, keepsExisting: true }, scene.context(), listener, new TransferTotals());
+    expect(readFileSync(scene.path('t/l'), 'utf8')).toBe('late');
+  });
+
+  it('is not looked for on a server without conditional writes', async () => {
+    const scene = new Scene('s/a s/b');
+    const { put } = scene.x;
+    const spy = vi
+      .spyOn(scene.x, 'put')
+      .mockImplementation((...call) =>
+        call[3]?.headers?.['if-none-match'] ? Promise.reject(s3Error(501, 'No')) : put(...call),
+      );
+    expect([await mirror(scene, 's x/b'), spy.mock.calls.length]).toEqual(['+x/b/a +x/b/b', 3]);
+  });
+});
+
+describe('--update', () => {
+  const write = (scene: Scene, name: string, content: string, timeS: number): void => {
+    scene.add(`${name}=${content}`);
+    utimesSync(scene.path(name), timeS, timeS);
+  };
+
+  it.each(['t', 'x/b'])(
+    'compares with the time of the file that was copied to %s, not that of the copy',
+    async (target) => {
+      const scene = new Scene();
+      const events: string[] = [];
+      for (const [content, timeS] of [
+        ['a', 2],
+        ['b', 3],
+        ['c', 3],
+        ['d', 1],
+      ] as const) {
+        write(scene, 's/f', content, timeS);
+        events.push(await mirror(scene, `s ${target}`, UPDATE));
+      }
+      expect([events.map((each) => each[0]), scene.state]).toEqual([['+', '+', '+', undefined], `s/f=d ${target}/f=c`]);
+    },
+  );
+
+  it('gives a download the time of its object', async () => {
+    const scene = new Scene('x/b/f');
+    await mirror(scene, 'x/b t', UPDATE);
+    expect(statSync(scene.path('t/f')).mtimeMs).toBe(10_000);
+  });
+
+  it.each([
+    [10_200, 10_700, ''],
+    [10_700, 10_200, '+y/b/f'],
+  ])('tells uploads at %i and %i ms apart, although HEAD has whole seconds', async (fromMs, toMs, expected) => {
+    const scene = new Scene();
+    for (const [s3, timeMs] of [
+      [scene.x, fromMs],
+      [scene.y, toMs],
+    ] as const) {
+      const { head } = s3;
+      s3.set('b/f', s3.name, { modifiedAt: new Date(timeMs) });
+      vi.spyOn(s3, 'head').mockImplementation(async (...call) => ({
+        ...(await head(...call)),
+        modifiedAt: new Date(10_000),
+      }));
+    }
+    expect(await mirror(scene, 'x/b y/b', UPDATE)).toBe(expected);
+  });
+
+  it('keeps a later upload, and fails only if the file was replaced after it', async () => {
+    const scene = new Scene('x/b/old=ab');
+    write(scene, 's/f', 'ab', 1);
+    scene.x.set('b/f', 'cd');
+    expect(await mirror(scene, 's x/b', UPDATE)).toMatch(/^!x\/b\/f\(It is unknown whether/);
+    scene.x.set('b/f', 'cd', { modifiedAt: new Date(statSync(scene.path('s/f')).ctimeMs + 5000) });
+    expect(await mirror(scene, 's x/b', { ...UPDATE, ...REMOVE })).toMatch(/^!x\/b\/old\(.*only copy of `f`[^!]*$/);
+  });
+
+  it.each([
+    ['ab', 0],
+    ['cd', 1],
+  ])('makes cp compare the content %s of such an upload', async (content, failedCount) => {
+    const [scene, totals] = [new Scene(`x/b/f=${content}`), new TransferTotals()];
+    write(scene, 's/f', 'ab', 1);
+    const run = new CopyRun([scene.at('s/f')], scene.at('x/b/f'), { isRecursive: false, signal });
+    const options = { ...UPDATE.transfer, dryRun: new DryRun(signal) };
+    await run.run(options, scene.context(), { onStart: () => {}, onFailed: () => {} }, totals);
+    expect(totals).toMatchObject({ doneCount: 0, failedCount });
+  });
+});
+
+describe('a backup', () => {
+  const named = (state: string): string[] =>
+    state
+      .replace(/\.~\d{8}T\d{6}Z-\w{8}~/g, '.~')
+      .split(' ')
+      .sort();
+
+  it.each([
+    ['t', 'k'],
+    ['x/b', 'x/k'],
+  ])('of %s in %s never replaces an earlier one', async (target, backup) => {
+    const scene = new Scene(`s/a=2 s/z ${target}/a=first ${backup}/other`);
+    await mirror(scene, `s ${target}`, { ...BOTH, backup });
+    scene.add('s/a=3');
+    await mirror(scene, `s ${target}`, { ...BOTH, backup });
+    rmSync(scene.path('s/a'));
+    await mirror(scene, `s ${target}`, { ...BOTH, backup });
+    expect(named(scene.state).filter((each) => each.startsWith(`${backup}/a`))).toEqual(
+      ['a.~=2', 'a.~=3', 'a=first'].map((each) => `${backup}/${each}`),
+    );
+  });
+
+  it('is not repeated by each retry of a copy that fails', async () => {
+    const scene = new Scene('s/a=new x/b/a=old x/k/a=first');
+    vi.spyOn(scene.x, 'put').mockRejectedValue(s3Error(403, 'Denied'));
+    for (let count = 0; count < 3; count++) await mirror(scene, 's x/b', { ...OVERWRITE, backup: 'x/k' });
+    expect(named(scene.state)).toEqual(['s/a=new', 'x/b/a=old', 'x/k/a.~=old', 'x/k/a=first']);
+  });
+
+  it('neither replaces a link in the backup directory nor writes through it', async () => {
+    const scene = new Scene('s/a=2 t/a k/ out=kept');
+    symlinkSync('../out', scene.path('k/a'));
+    await mirror(scene, 's t', { ...OVERWRITE, backup: 'k' });
+    expect([readlinkSync(scene.path('k/a')), named(scene.state)]).toEqual([
+      '../out',
+      expect.arrayContaining(['k/a.~', 'out=kept']),
+    ]);
+  });
+
+  it('fails if another run takes its name meanwhile', async () => {
+    const scene = new Scene('s/a=new x/b/a=old x/k/z');
+    const { copy } = scene.x;
+    vi.spyOn(scene.x, 'copy').mockImplementation((...call) => (scene.add('x/k/a=other'), copy(...call)));
+    expect(await mirror(scene, 's x/b', { ...OVERWRITE, backup: 'x/k' })).toMatch(/^!x\/b\/a\(.*another run/);
+    expect(scene.x.contents).toEqual(['b/a=old', 'k/a=other', 'k/z=1']);
+  });
+});
+
+describe('--rewind', () => {
+  const rule = (action: string, more = '<Status>Enabled</Status>'): string =>
+    `<LifecycleConfiguration><Rule><ID>r</ID>${more}${action}</Rule></LifecycleConfiguration>`;
+  const noncurrent = (terms: string): string => `<NoncurrentVersionExpiration>${terms}</NoncurrentVersionExpiration>`;
+  const ONE_DAY = noncurrent('<NoncurrentDays>1</NoncurrentDays>');
+  const AT = { ...BOTH, rewindMs: 15_000 };
+  const ROLLBACK = { ...AT, isRollback: true };
+
+  /** The first entry is written before the time of the rewind. */
+  function versioned(entries: string, lifecycle: string | Error = s3Error(404, 'NoSuchLifecycleConfiguration')): Scene {
+    const scene = new Scene();
+    Object.assign(scene.x, {
+      isVersioned: true,
+      versioningState: () => Promise.resolve({ status: 'Enabled' }),
+      request: () =>
+        lifecycle instanceof Error
+          ? Promise.reject(lifecycle)
+          : Promise.resolve({ body: responseBody([Buffer.from(lifecycle)]), headers: {} }),
+    });
+    scene.add(entries);
+    return scene;
+  }
+
+  it.each<[string, string | Error | undefined, string]>([
+    ['no rule', undefined, '-x/b/new -x/b/p/twice'],
+    ['no lifecycle support', s3Error(501, 'NotImplemented'), '-x/b/new -x/b/p/twice'],
+    ['rules that it may not read', s3Error(403, 'AccessDenied'), '?x/b/new ?x/b/p/twice'],
+    ['a rule by days', rule(ONE_DAY), '?x/b/new ?x/b/p/twice'],
+    [
+      'a rule for a prefix',
+      rule(ONE_DAY, '<Status>Enabled</Status><Filter><Prefix>p/</Prefix></Filter>'),
+      '-x/b/new ?x/b/p/twice',
+    ],
+    [
+      'a rule by count',
+      rule(noncurrent('<NewerNoncurrentVersions>1</NewerNoncurrentVersions>')),
+      '-x/b/new ?x/b/p/twice',
+    ],
+    ['a rule for current versions', rule('<Expiration><Days>1</Days></Expiration>'), '-x/b/new -x/b/p/twice'],
+  ])('with %s, removes only the keys that provably did not exist', async (_, lifecycle, expected) => {
+    const scene = versioned('x/b/a x/b/new x/b/p/twice x/b/p/twice=2', lifecycle);
+    expect(await mirror(scene, 'x/b x/b', ROLLBACK)).toBe(expected);
+  });
+
+  it.each<[string | Error, string | RegExp]>([
+    [rule(ONE_DAY), /^!t\/gone\(.*lifecycle rule `r`.*\) \+t\/a \?x\/b\/new$/],
+    [s3Error(403, 'AccessDenied'), /^!t\/gone\(.*s3:GetLifecycleConfiguration.*\) \+t\/a$/],
+  ])('keeps a file whose whole history may have expired (%#)', async (lifecycle, expected) => {
+    expect(await mirror(versioned('x/b/a x/b/new t/gone', lifecycle), 'x/b t', AT)).toMatch(expected);
+  });
+
+  it('keeps a key that was written later without versioning, and then removes nothing', async () => {
+    const scene = versioned('x/b/a x/b/new');
+    scene.x.set('b/unversioned', '1', { versionId: 'null' });
+    expect(await mirror(scene, 'x/b x/b', ROLLBACK)).toMatch(
+      /^!x\/b\(The listing is incomplete.* \?x\/b\/unversioned$/,
+    );
+  });
+
+  it.each([
+    ['an object', { etag: 'e' }],
+    ['a delete marker', Object.assign(s3Error(404, 'NoSuchKey'), { isDeleteMarker: true })],
+  ])('keeps the copy of %s that the server does not list', async (_, head) => {
+    const scene = versioned('x/b/a t/a t/d/hidden');
+    vi.spyOn(scene.x, 'head').mockImplementation((_bucket, key) =>
+      key === 'd/'
+        ? Promise.reject(s3Error(404, 'NoSuchKey'))
+        : head instanceof Error
+          ? Promise.reject(head)
+          : Promise.resolve(head as never),
+    );
+    expect(await mirror(scene, 'x/b t', AT)).toMatch(/^!t\/d\/hidden\(.*does not list its versions[^!]*$/);
+  });
+
+  it('selects the changes that a rollback undoes by their own age', async () => {
+    const scene = versioned('x/b/early x/b/late x/b/deleted x/b/early=2 x/b/created x/b/late=2 x/b/new');
+    await scene.x.delete('b', 'deleted');
+    const options = { ...ROLLBACK, rewindMs: 35_000, afterMs: 55_000 };
+    expect(await mirror(scene, 'x/b x/b', options)).toBe('+x/b/deleted +x/b/late -x/b/new');
+  });
+});
+
+describe('a copy with --preserve', () => {
+  const PRESERVE = { transfer: { ...COPY, isPreserving: true } };
+  const HOLD = { 'x-amz-object-lock-legal-hold': 'ON' };
+  const SSE = { 'x-amz-server-side-encryption': 'AES256' };
+  const LOCKING = '<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled></ObjectLockConfiguration>';
+
+  /** Server `y` refuses the writes that have `headers`. */
+  function refusing(headers: Record<string, string>, message: string): Scene {
+    const scene = new Scene();
+    const { put } = scene.y;
+    for (const key of ['b/a', 'b/b']) scene.x.set(key, '1', { headers });
+    Object.assign(scene.y, {
+      encryptionOf: () => Promise.resolve({ algorithm: '' }),
+      request: () => Promise.reject(s3Error(400, message)),
+    });
+    vi.spyOn(scene.y, 'put').mockImplementation((...call) =>
+      Object.keys(headers)[0]! in call[3]!.headers! ? Promise.reject(s3Error(400, message)) : put(...call),
+    );
+    for (const s3 of [scene.x, scene.y]) s3.tagsOf = () => Promise.resolve({});
+    return scene;
+  }
+
+  it.each([
+    ['retention or legal hold', HOLD, 'ObjectLock'],
+    ['encryption', SSE, 'KMS'],
+  ])('that loses its %s is stored once, and fails in every run', async (property, headers, message) => {
+    const scene = refusing(headers, message);
+    for (const own of [{}, {}, OVERWRITE]) {
+      const events = await mirror(scene, 'x/b y/b', { ...PRESERVE, ...own, memoryDir: scene.config });
+      expect(events.match(new RegExp(`!y/b/.\\([^(]*does not keep the ${property}`, 'g'))).toHaveLength(2);
+      expect(scene.y.objects.get('b/b')![0]!.modifiedAt.getTime()).toBe(20_000);
+    }
+    expect(await mirror(scene, 'x/b y/b')).toBe('');
+  });
+
+  it('is encrypted by a later run with --overwrite', async () => {
+    const scene = refusing(SSE, 'KMS');
+    await mirror(scene, 'x/b y/b');
+    vi.mocked(scene.y.put).mockRestore();
+    expect(await mirror(scene, 'x/b y/b', { ...PRESERVE, ...OVERWRITE })).toBe('+y/b/a +y/b/b');
+    expect(scene.y.objects.get('b/a')![0]!.headers).toMatchObject(SSE);
+  });
+
+  it('fails if the bucket has object lock and hides it from this user', async () => {
+    const scene = new Scene('x/b/a');
+    Object.assign(scene.x, {
+      versioningOf: () => Promise.resolve('Enabled'),
+      request: ({ key }: { key: string }) =>
+        key
+          ? Promise.reject(s3Error(403, 'AccessDenied'))
+          : Promise.resolve({ body: responseBody([Buffer.from(LOCKING)]) }),
+    });
+    for (let count = 0; count < 2; count++)
+      expect(await mirror(scene, 'x/b y/b', PRESERVE)).toMatch(/^!y\/b\/a\(.*s3:GetObjectLegalHold/);
+  });
+});
