@@ -60,7 +60,8 @@ if (withRelease && process.env['NODE_EXTRA_CA_CERTS'])
   process.env['npm_config_cafile'] ??= process.env['NODE_EXTRA_CA_CERTS'];
 delete process.env['NODE_EXTRA_CA_CERTS'];
 
-// Each request worker takes as long to start as a server, so CI has them only in the tests that ask for them.
+// Each request worker takes as long to start as a server, so CI has them in clusters, in the transfer tests and
+// in the other tests that ask for them.
 process.env['MTS_REQUEST_WORKERS'] ??= IS_SOAK ? '2' : '1';
 
 // A command that is expected to fail would first wait for its server. Tests of outages set their own limit.

@@ -41,7 +41,7 @@ jobs:
             run: npm run test:release
             nightly: MTS_TEST_SOAK=1 MTS_TEST_RELEASE=1 npx vitest run --project release
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ github.event_name == 'schedule' && 350 || 30 }}
+    timeout-minutes: ${{ github.event_name == 'schedule' && 350 || 50 }}
     # The system tests install Debian packages, and create namespaces and mounts as root. Their overlay mounts need a /tmp
     # that is not itself on an overlay.
     container:

@@ -1,4 +1,3 @@
-// @module-tag soak
 /** Runs generated batch jobs on mts and on a real MinIO, and compares what they leave on both ends. */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';

@@ -1,4 +1,3 @@
-// @module-tag soak
 /** Exports and imports in both directions, and the migration check, with each supported release of MinIO. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 

@@ -267,7 +267,7 @@ async function follow(title: string, parity: number, diskMib: number): Promise<v
 
 for (const [title, parity, tags] of [
   ['One drive to four', 2, []],
-  ['Three machines to two', 4, ['soak']],
+  ['Three machines to two', 4, []],
   ['Four drives to six', 3, ['soak']],
   ['Six drives to four', 2, ['soak']],
   ['One machine to four', 2, ['soak']],

@@ -3,7 +3,6 @@
 import { expect, it } from 'vitest';
 import { Shell } from '../support/docs/transcripts.js';
 
-const SOAK = { tags: ['soak'] };
 const runsScripts = true;
 
 const waitFor = (condition: string): string => `until ${condition}; do sleep 1; done`;
@@ -25,18 +24,18 @@ it('the tutorials for one server have current transcripts', async () => {
   ).toBe('edited\nbeach\nbeach');
 });
 
-it('the cluster of the tutorial serves without a node, and rebuilds a drive', SOAK, async () => {
+it('the cluster of the tutorial serves without a node, and rebuilds a drive', async () => {
   await using shell = new Shell();
   const before = [statusShows('ealthy'), '', () => shell.follow('README.md')];
   await shell.follow('docs/tutorials/cluster.md', { runsScripts, before });
 });
 
-it('the cluster of the tutorial recovers from the loss of a node', SOAK, async () => {
+it('the cluster of the tutorial recovers from the loss of a node', async () => {
   await using shell = new Shell();
   await shell.follow('docs/tutorials/lost-node.md', { runsScripts });
 });
 
-it('the guides for incidents have current transcripts', SOAK, async () => {
+it('the guides for incidents have current transcripts', async () => {
   await using shell = new Shell();
   await shell.run(`for n in 1 2 3 4; do mkdir /mnt/drive$n; mount -t tmpfs -o size=10G tmpfs /mnt/drive$n; done
     export MINIO_ROOT_USER=operator MINIO_ROOT_PASSWORD=operator-secret MINIO_SCANNER_CYCLE=1h

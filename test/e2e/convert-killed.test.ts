@@ -1,4 +1,4 @@
-// @module-tag soak
+// @module-tag long
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, rmSync } from 'node:fs';

@@ -1,5 +1,4 @@
 // @module-tag long
-// @module-tag soak
 /** Programs that wait for changes of objects hear of them, whichever process did the work and whoever was away. */
 import { join } from 'node:path';
 import {

@@ -1,5 +1,4 @@
 // @module-tag system
-// @module-tag soak
 /** A directory that an administrator names while the server runs: its users are let in by every request worker after a restart. */
 import { buffer } from 'node:stream/consumers';
 import { ListBucketsCommand, S3Client } from '@aws-sdk/client-s3';

@@ -1,5 +1,4 @@
 // @module-tag system
-// @module-tag soak
 /** Acknowledged writes and deletes survive when all file systems lose everything that was not synced. */
 import { createHash, randomBytes } from 'node:crypto';
 import {

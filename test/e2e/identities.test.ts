@@ -1,4 +1,3 @@
-// @module-tag soak
 // @module-tag long
 /**
  * A deployment in full use, taken over from a MinIO: users, groups, access keys, temporary credentials and the policies of

@@ -1,4 +1,4 @@
-// @module-tag soak
+// @module-tag long
 /** mts as a client of an S3 server that is neither mts nor MinIO. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

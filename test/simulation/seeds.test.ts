@@ -6,7 +6,7 @@ import { beforeAll, expect, it } from 'vitest';
 import { lossDrill } from '../support/simulation/losses.js';
 import { resizeDrill } from '../support/simulation/resize.js';
 import { World } from '../support/simulation/world.js';
-import { IS_SOAK, sampled, scaled } from '../support/soak.js';
+import { IS_SOAK, scaled } from '../support/soak.js';
 import { drill, DRILL_SEEDS } from '../support/simulation/drill.js';
 import { LAYOUT_COUNT } from '../support/simulation/layouts.js';
 import { simulate } from '../support/simulation/simulation.js';
@@ -18,9 +18,9 @@ beforeAll(() => {
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 /** Seeds that once failed. */
-const FIXED = sampled([], [93, 654, 9151024, 33, 83, 124, 554, 149, 170, 7708833, 9022992]);
-const FIXED_DRILLS = sampled([], [3961902]);
-const FIXED_LOSS_DRILLS = IS_SOAK ? [52076, 52084, 52102] : [];
+const FIXED = [93, 654, 9151024, 33, 83, 124, 554, 149, 170, 7708833, 9022992];
+const FIXED_DRILLS = [3961902];
+const FIXED_LOSS_DRILLS = [52076, 52084, 52102];
 /** CI runs every second layout, which includes the one with two pools. */
 const GENERATED = Array.from({ length: scaled(1, 20) * LAYOUT_COUNT }, (_, index) => FIRST_SEED + index).filter(
   (seed) => IS_SOAK || seed % 2 === 0,

@@ -31,7 +31,7 @@ import {
   type ObjectVersion,
   type XlMeta,
 } from '../../../src/shared/format/index.js';
-import { ofFixture, unpackFixture, type Fixture, type FixtureVersion } from '../../support/fixtures/fixture.js';
+import { unpackFixture, type Fixture, type FixtureVersion } from '../../support/fixtures/fixture.js';
 import { randomOf, saveAll, sha256Of } from '../../support/drives/rescue-harness.js';
 
 type Random = (below: number) => number;
@@ -304,7 +304,7 @@ describe('after random damage', () => {
     ['2017-xl6', 5001, 2],
     ['life-xl6', 6001, 3],
   ] as const)
-    it(`${name} returns every version that has enough shards, and never wrong bytes`, ofFixture(name), async () => {
+    it(`${name} returns every version that has enough shards, and never wrong bytes`, async () => {
       const fixture = unpackFixture(name, join(root, name));
       const subjects = subjectsOf(fixture);
       const sums = { left: 0, lost: 0 };

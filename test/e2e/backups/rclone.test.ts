@@ -1,7 +1,6 @@
 /**
  * An ordinary user runs the same generated job twice with mts and with rclone, each on its own copy of the same trees.
  * @module-tag system
- * @module-tag soak
  */
 import { hash } from 'node:crypto';
 import { join } from 'node:path';

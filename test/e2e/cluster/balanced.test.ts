@@ -1,4 +1,3 @@
-// @module-tag soak
 // @module-tag system
 /**
  * nginx in front of three nodes, as deploy/nginx.conf sets it up, while nodes are killed and come back.

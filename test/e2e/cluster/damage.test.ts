@@ -2,7 +2,6 @@
  * What becomes of objects when their files, or whole drives, are damaged, lost or mixed up: on four machines with three
  * drives each, a set of twelve drives of which any four may be away, with TLS between everybody.
  * @module-tag long
- * @module-tag soak
  */
 import {
   chmodSync,

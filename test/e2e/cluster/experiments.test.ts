@@ -1,4 +1,3 @@
-// @module-tag soak
 /**
  * What an operator of 2017 did to three machines with two drives each, one after another, and wrote down. The same here,
  * in one run of one cluster.
@@ -99,39 +98,31 @@ describe('a cluster of three machines with two drives each', () => {
   ];
   const BUCKETS = ['test1', 'test2', 'test3', 'test4'];
 
-  it(
-    '4: keeps the drive marked for healing after a restart of its node, and loses nothing',
-    { tags: ['soak'] },
-    async () => {
-      await m1.stop();
-      m1.wipe(1);
-      await m1.start();
-      await until(() => isFormatted(m1.drive(1)), 'the drive is formatted again', { details: () => cluster.output });
-      await until(async () => (await m1.health('cluster')) === 200, 'all six drives count');
-      await m1.waitForOutput(/drives? online/);
-      for (const node of cluster.nodes) expect(await keys(node)).toEqual(OBJECTS);
-    },
-  );
+  it('4: keeps the drive marked for healing after a restart of its node, and loses nothing', async () => {
+    await m1.stop();
+    m1.wipe(1);
+    await m1.start();
+    await until(() => isFormatted(m1.drive(1)), 'the drive is formatted again', { details: () => cluster.output });
+    await until(async () => (await m1.health('cluster')) === 200, 'all six drives count');
+    await m1.waitForOutput(/drives? online/);
+    for (const node of cluster.nodes) expect(await keys(node)).toEqual(OBJECTS);
+  });
 
-  it(
-    '5: lists and serves everything when both drive directories of a node are removed',
-    { tags: ['soak'] },
-    async () => {
-      m1.wipe(1);
-      m1.wipe(2);
-      for (let round = 0; round < 5; round++) {
-        for (const node of [m2, m3, m1]) {
-          expect(await buckets(node)).toEqual(BUCKETS);
-          expect(await keys(node)).toEqual(OBJECTS);
-        }
+  it('5: lists and serves everything when both drive directories of a node are removed', async () => {
+    m1.wipe(1);
+    m1.wipe(2);
+    for (let round = 0; round < 5; round++) {
+      for (const node of [m2, m3, m1]) {
+        expect(await buckets(node)).toEqual(BUCKETS);
+        expect(await keys(node)).toEqual(OBJECTS);
       }
-      expect((await get(m1, 'first')).equals(LARGE)).toBe(true);
-      await put(m1, 'both-removed', LARGE);
-      expect((await get(m2, 'both-removed')).equals(LARGE)).toBe(true);
-    },
-  );
+    }
+    expect((await get(m1, 'first')).equals(LARGE)).toBe(true);
+    await put(m1, 'both-removed', LARGE);
+    expect((await get(m2, 'both-removed')).equals(LARGE)).toBe(true);
+  });
 
-  it('6: restores the identities of both drives after a restart', { tags: ['soak'] }, async () => {
+  it('6: restores the identities of both drives after a restart', async () => {
     await m1.kill();
     m1.wipe(1);
     m1.wipe(2);
@@ -142,7 +133,7 @@ describe('a cluster of three machines with two drives each', () => {
     expect((await get(m1, 'both-removed')).equals(LARGE)).toBe(true);
   });
 
-  it('7: accepts buckets and objects without a failure while a node is stopped', { tags: ['soak'] }, async () => {
+  it('7: accepts buckets and objects without a failure while a node is stopped', async () => {
     await until(
       () => [1, 2].every((drive) => [...OBJECTS, 'both-removed'].every((key) => m1.has(drive, `test1/${key}/xl.meta`))),
       'the first machine is healed',
@@ -159,35 +150,31 @@ describe('a cluster of three machines with two drives each', () => {
     await expectAll([...BUCKETS, 'test5', 'test6'], [...OBJECTS, 'both-removed', 'while-stopped']);
   });
 
-  it(
-    'recovery: a destroyed machine gets its identities from another, is healed, and serves everything with any other one',
-    { tags: ['soak'] },
-    async () => {
-      const everything = [...OBJECTS, 'both-removed', 'while-stopped'];
-      const before = m1.drives.map(formatOf);
-      // Until then the second machine is no help to the first: what was written without it would be on the third alone.
-      await until(
-        () => !cluster.nodes.flatMap(({ drives }) => drives).some(hasNotes),
-        'the second machine has what it missed',
-        { details: () => cluster.output },
-      );
-      await m1.kill();
-      for (const drive of [1, 2]) m1.empty(drive);
-      expect(await m3.mts('format', 'rebuild', ...m1.drives, '--from', 'local', '--yes')).toBeUndefined();
-      expect(m1.drives.map(formatOf)).toEqual(before);
+  it('recovery: a destroyed machine gets its identities from another, is healed, and serves everything with any other one', async () => {
+    const everything = [...OBJECTS, 'both-removed', 'while-stopped'];
+    const before = m1.drives.map(formatOf);
+    // Until then the second machine is no help to the first: what was written without it would be on the third alone.
+    await until(
+      () => !cluster.nodes.flatMap(({ drives }) => drives).some(hasNotes),
+      'the second machine has what it missed',
+      { details: () => cluster.output },
+    );
+    await m1.kill();
+    for (const drive of [1, 2]) m1.empty(drive);
+    expect(await m3.mts('format', 'rebuild', ...m1.drives, '--from', 'local', '--yes')).toBeUndefined();
+    expect(m1.drives.map(formatOf)).toEqual(before);
 
-      await m1.start();
-      for (const [other, stopped] of [
-        [m2, m3],
-        [m3, m2],
-      ] as const) {
-        await until(() => other.isHealthy(), 'all drives are healed', { details: () => cluster.output });
-        for (const drive of [1, 2])
-          expect(everything.filter((key) => !m1.has(drive, `test1/${key}/xl.meta`))).toEqual([]);
-        await stopped.stop();
-        await expectAll([...BUCKETS, 'test5', 'test6'], everything);
-        await stopped.start();
-      }
-    },
-  );
+    await m1.start();
+    for (const [other, stopped] of [
+      [m2, m3],
+      [m3, m2],
+    ] as const) {
+      await until(() => other.isHealthy(), 'all drives are healed', { details: () => cluster.output });
+      for (const drive of [1, 2])
+        expect(everything.filter((key) => !m1.has(drive, `test1/${key}/xl.meta`))).toEqual([]);
+      await stopped.stop();
+      await expectAll([...BUCKETS, 'test5', 'test6'], everything);
+      await stopped.start();
+    }
+  });
 });

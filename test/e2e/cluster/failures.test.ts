@@ -66,98 +66,86 @@ describe('a cluster of three machines with two drives each', () => {
   afterEach(healthy);
   afterAll(() => cluster[Symbol.asyncDispose]());
 
-  it(
-    'P3: refuses all requests when one node of three is left, and resumes when a second returns',
-    { tags: ['soak'] },
-    async () => {
-      await Promise.all([node(2).kill(), node(3).kill()]);
-      // The requests of the first moment too, all at once.
-      const first = await Promise.all([
-        outcomeOf(get(node(1), 'kept')),
-        outcomeOf(put(node(1), 'x', 'x')),
-        outcomeOf(keys(node(1))),
-        outcomeOf(buckets(node(1))),
-        outcomeOf(remove(node(1), 'small')),
-      ]);
-      for (const { status, code } of first) {
-        expect(status, code).toBe(503);
-      }
-      await expectRefusals(node(1), 'kept');
-      expect(await node(1).health('cluster')).toBe(503);
-      expect(await node(1).health('cluster/read')).toBe(503);
-      expect(await node(1).health('live')).toBe(200);
+  it('P3: refuses all requests when one node of three is left, and resumes when a second returns', async () => {
+    await Promise.all([node(2).kill(), node(3).kill()]);
+    // The requests of the first moment too, all at once.
+    const first = await Promise.all([
+      outcomeOf(get(node(1), 'kept')),
+      outcomeOf(put(node(1), 'x', 'x')),
+      outcomeOf(keys(node(1))),
+      outcomeOf(buckets(node(1))),
+      outcomeOf(remove(node(1), 'small')),
+    ]);
+    for (const { status, code } of first) {
+      expect(status, code).toBe(503);
+    }
+    await expectRefusals(node(1), 'kept');
+    expect(await node(1).health('cluster')).toBe(503);
+    expect(await node(1).health('cluster/read')).toBe(503);
+    expect(await node(1).health('live')).toBe(200);
+    await node(2).start();
+    await until(async () => (await outcomeOf(put(node(1), 'after', 'x'))).status === 200, 'a write succeeds', {
+      details: () => cluster.output,
+    });
+    expect((await get(node(1), 'kept')).equals(LARGE)).toBe(true);
+    expect(await text(node(2), 'small')).toBe('hello');
+  });
+
+  it('K4, K5: loses no acknowledged write of a node that is killed, also right after its start', async () => {
+    for (const isSettled of [false, true]) {
+      await node(2).kill();
       await node(2).start();
-      await until(async () => (await outcomeOf(put(node(1), 'after', 'x'))).status === 200, 'a write succeeds', {
-        details: () => cluster.output,
-      });
-      expect((await get(node(1), 'kept')).equals(LARGE)).toBe(true);
-      expect(await text(node(2), 'small')).toBe('hello');
-    },
-  );
-
-  it(
-    'K4, K5: loses no acknowledged write of a node that is killed, also right after its start',
-    { tags: ['soak'] },
-    async () => {
-      for (const isSettled of [false, true]) {
-        await node(2).kill();
-        await node(2).start();
-        if (isSettled) await node(2).seesOthers();
-        const acknowledged: string[] = [];
-        let isOver = false;
-        const writing = (async () => {
-          for (let i = 0; !isOver; i++) {
-            const key = `stream-${isSettled}-${i}`;
-            if ((await outcomeOf(put(node(2), key, LARGE.subarray(0, 300_000)))).status === 200) acknowledged.push(key);
-          }
-        })();
-        await until(() => acknowledged.length > 10, 'writes are acknowledged');
-        await node(2).kill();
-        isOver = true;
-        await writing;
-        for (const key of acknowledged) expect((await get(node(3), key)).length, key).toBe(300_000);
-        // The other two nodes have all of it: with another one away, half of the drives still decide.
-        await node(2).start();
-      }
-    },
-  );
-
-  it(
-    "all nodes killed at once under load: after the restart, every node has each key's last acknowledged state or a newer one",
-    { tags: ['soak'] },
-    async () => {
-      const sent = Array.from({ length: 9 }, () => 0);
-      const acknowledged = [...sent];
+      if (isSettled) await node(2).seesOthers();
+      const acknowledged: string[] = [];
       let isOver = false;
-      const bodyOf = (key: number, round: number): string =>
-        `${key} ${round} `.padEnd(key % 3 === 0 ? 400_000 : 500, 'x');
-      const writers = sent.map(async (_, key) => {
-        while (!isOver) {
-          const round = ++sent[key]!;
-          if ((await outcomeOf(put(node((key % 3) + 1), `power-${key}`, bodyOf(key, round)))).status === 200)
-            acknowledged[key] = round;
+      const writing = (async () => {
+        for (let i = 0; !isOver; i++) {
+          const key = `stream-${isSettled}-${i}`;
+          if ((await outcomeOf(put(node(2), key, LARGE.subarray(0, 300_000)))).status === 200) acknowledged.push(key);
         }
-      });
-      await until(() => acknowledged.every((round) => round > 2), 'all have written', {
-        details: () => cluster.output,
-      });
-      await Promise.all(cluster.nodes.map((one) => one.kill()));
+      })();
+      await until(() => acknowledged.length > 10, 'writes are acknowledged');
+      await node(2).kill();
       isOver = true;
-      await Promise.all(writers);
-      await cluster.startAll();
-      for (const one of cluster.nodes) {
-        for (const [key, round] of acknowledged.entries()) {
-          const found = await text(one, `power-${key}`);
-          const foundRound = Number(found.split(' ')[1]);
-          // What was under way may have come to its end.
-          expect(foundRound, `power-${key} through node ${one.machine}`).toBeGreaterThanOrEqual(round);
-          expect(found === bodyOf(key, foundRound), `power-${key} through node ${one.machine} is whole`).toBe(true);
-        }
-      }
-    },
-  );
+      await writing;
+      for (const key of acknowledged) expect((await get(node(3), key)).length, key).toBe(300_000);
+      // The other two nodes have all of it: with another one away, half of the drives still decide.
+      await node(2).start();
+    }
+  });
 
-  it('all nodes restart on a request to one, and each logs it', { tags: ['soak'] }, async () => {
+  it("all nodes killed at once under load: after the restart, every node has each key's last acknowledged state or a newer one", async () => {
+    const sent = Array.from({ length: 9 }, () => 0);
+    const acknowledged = [...sent];
+    let isOver = false;
+    const bodyOf = (key: number, round: number): string =>
+      `${key} ${round} `.padEnd(key % 3 === 0 ? 400_000 : 500, 'x');
+    const writers = sent.map(async (_, key) => {
+      while (!isOver) {
+        const round = ++sent[key]!;
+        if ((await outcomeOf(put(node((key % 3) + 1), `power-${key}`, bodyOf(key, round)))).status === 200)
+          acknowledged[key] = round;
+      }
+    });
+    await until(() => acknowledged.every((round) => round > 2), 'all have written', {
+      details: () => cluster.output,
+    });
+    await Promise.all(cluster.nodes.map((one) => one.kill()));
+    isOver = true;
+    await Promise.all(writers);
+    await cluster.startAll();
+    for (const one of cluster.nodes) {
+      for (const [key, round] of acknowledged.entries()) {
+        const found = await text(one, `power-${key}`);
+        const foundRound = Number(found.split(' ')[1]);
+        // What was under way may have come to its end.
+        expect(foundRound, `power-${key} through node ${one.machine}`).toBeGreaterThanOrEqual(round);
+        expect(found === bodyOf(key, foundRound), `power-${key} through node ${one.machine} is whole`).toBe(true);
+      }
+    }
+  });
+
+  it('all nodes restart on a request to one, and each logs it', async () => {
     const { stdout } = await promisify(execFile)(
       process.execPath,
       [MTS, 'admin', 'service', 'restart', '--json', 'local'],
@@ -192,25 +180,21 @@ describe('a cluster of three machines with two drives each', () => {
     expect((await get(node(2), 'read'))[0]).toBe(2);
   });
 
-  it(
-    'K1: an overwrite that is interrupted by a kill leaves the old object, and its temporary data is removed',
-    { tags: ['soak'] },
-    async () => {
-      await put(node(1), 'cut', LARGE);
-      const upload = unfinishedPut(node(2), 'cut');
-      const before = new Set([...tmpOf(node(1)), ...tmpOf(node(3))]);
-      const written = (): string[] => [...tmpOf(node(1)), ...tmpOf(node(3))].filter((name) => !before.has(name));
-      await until(() => written().length > 0, 'parts are being written');
-      await node(2).kill();
-      await upload;
-      expect((await get(node(1), 'cut')).equals(LARGE)).toBe(true);
-      // What was cut off while it was staged is recovered a minute later; see the tests of recovery.
-      await until(() => written().length === 0, 'the other nodes have dropped the parts', {
-        limitMs: 45_000,
-        details: () => JSON.stringify(written()),
-      });
-    },
-  );
+  it('K1: an overwrite that is interrupted by a kill leaves the old object, and its temporary data is removed', async () => {
+    await put(node(1), 'cut', LARGE);
+    const upload = unfinishedPut(node(2), 'cut');
+    const before = new Set([...tmpOf(node(1)), ...tmpOf(node(3))]);
+    const written = (): string[] => [...tmpOf(node(1)), ...tmpOf(node(3))].filter((name) => !before.has(name));
+    await until(() => written().length > 0, 'parts are being written');
+    await node(2).kill();
+    await upload;
+    expect((await get(node(1), 'cut')).equals(LARGE)).toBe(true);
+    // What was cut off while it was staged is recovered a minute later; see the tests of recovery.
+    await until(() => written().length === 0, 'the other nodes have dropped the parts', {
+      limitMs: 45_000,
+      details: () => JSON.stringify(written()),
+    });
+  });
 
   it('reads and writes succeed while a node hangs, and it serves them when it resumes', async () => {
     node(3).freeze();
@@ -234,7 +218,7 @@ describe('a cluster of three machines with two drives each', () => {
     });
   });
 
-  it('L2: the lock of a writer that was killed is released', { tags: ['soak'] }, async () => {
+  it('L2: the lock of a writer that was killed is released', async () => {
     await put(node(1), 'locked', 'old');
     // Many writers of one key keep its lock held by node 2 nearly all the time.
     let isOver = false;
@@ -251,7 +235,7 @@ describe('a cluster of three machines with two drives each', () => {
     expect(await text(node(3), 'locked')).toBe('new');
   });
 
-  it('a graceful shutdown lets a download run to its end', { tags: ['soak'] }, async () => {
+  it('a graceful shutdown lets a download run to its end', async () => {
     const bytes = Buffer.alloc(12_000_000, 7);
     await put(node(1), 'download', bytes);
     const { Body } = await node(2).client.send(new GetObjectCommand({ Bucket: 'test1', Key: 'download' }));
@@ -265,23 +249,19 @@ describe('a cluster of three machines with two drives each', () => {
     expect(await stopped).toBe(0);
   });
 
-  it(
-    'a graceful shutdown finishes requests in flight, and releases its locks immediately',
-    { tags: ['soak'] },
-    async () => {
-      const slow = outcomeOf(put(node(2), 'finished', LARGE));
-      await new Promise((resolve) => setTimeout(resolve, 5));
-      const stopped = node(2).stop();
-      const next = await outcomeOf(put(node(1), 'finished', 'new'));
-      expect(next.status, next.code).toBe(200);
-      expect((await slow).status ?? 0).toBeOneOf([200, 503, 0]);
-      expect(await stopped).toBe(0);
-      expect(node(2).output).not.toContain('    at ');
-    },
-  );
+  it('a graceful shutdown finishes requests in flight, and releases its locks immediately', async () => {
+    const slow = outcomeOf(put(node(2), 'finished', LARGE));
+    await new Promise((resolve) => setTimeout(resolve, 5));
+    const stopped = node(2).stop();
+    const next = await outcomeOf(put(node(1), 'finished', 'new'));
+    expect(next.status, next.code).toBe(200);
+    expect((await slow).status ?? 0).toBeOneOf([200, 503, 0]);
+    expect(await stopped).toBe(0);
+    expect(node(2).output).not.toContain('    at ');
+  });
 });
 
-describe('a cluster of four machines with one drive each', { tags: ['soak'] }, () => {
+describe('a cluster of four machines with one drive each', () => {
   beforeAll(async () => {
     cluster = await TestCluster.start({ nodes: 4, drivesPerNode: 1 });
     await makeBucket(node(1), 'test1');
@@ -340,37 +320,32 @@ describe('a cluster of four machines with one drive each', { tags: ['soak'] }, (
     expect(await keys(node(2))).toContain('k3');
   });
 
-  it(
-    'K6: a bulk delete that is interrupted by a kill leaves each key in the same state on all nodes',
-    { tags: ['soak'] },
-    async () => {
-      const names = Array.from({ length: 160 }, (_, index) => `bulk-${String(index).padStart(3, '0')}`);
-      for (let at = 0; at < names.length; at += 16)
-        await Promise.all(names.slice(at, at + 16).map((name, index) => put(node((index % 4) + 1), name, name)));
-      const left = async (one: TestNode): Promise<string[]> =>
-        (await keys(one)).filter((key) => key.startsWith('bulk-'));
-      const deletion = outcomeOf(removeAll(node(2), names));
-      await until(
-        () =>
-          readdirSync(join(node(1).drive(1), 'test1')).filter((name) => name.startsWith('bulk-')).length < names.length,
-        'it has begun',
-        { limitMs: 10_000 },
-      );
-      await node(2).kill();
-      await deletion;
-      const remaining = await left(node(1));
-      expect(await left(node(3))).toEqual(remaining);
-      for (const [index, name] of names.entries()) {
-        const read = await outcomeOf(text(node(index % 2 === 0 ? 3 : 4), name));
-        expect(read.value ?? read.status, name).toBe(remaining.includes(name) ? name : 404);
-      }
-      await node(2).start();
-      expect(await left(node(2))).toEqual(remaining);
-      // What is done again is done to its end.
-      expect((await removeAll(node(4), names)).Errors ?? []).toEqual([]);
-      for (const one of cluster.nodes) expect(await left(one)).toEqual([]);
-    },
-  );
+  it('K6: a bulk delete that is interrupted by a kill leaves each key in the same state on all nodes', async () => {
+    const names = Array.from({ length: 160 }, (_, index) => `bulk-${String(index).padStart(3, '0')}`);
+    for (let at = 0; at < names.length; at += 16)
+      await Promise.all(names.slice(at, at + 16).map((name, index) => put(node((index % 4) + 1), name, name)));
+    const left = async (one: TestNode): Promise<string[]> => (await keys(one)).filter((key) => key.startsWith('bulk-'));
+    const deletion = outcomeOf(removeAll(node(2), names));
+    await until(
+      () =>
+        readdirSync(join(node(1).drive(1), 'test1')).filter((name) => name.startsWith('bulk-')).length < names.length,
+      'it has begun',
+      { limitMs: 10_000 },
+    );
+    await node(2).kill();
+    await deletion;
+    const remaining = await left(node(1));
+    expect(await left(node(3))).toEqual(remaining);
+    for (const [index, name] of names.entries()) {
+      const read = await outcomeOf(text(node(index % 2 === 0 ? 3 : 4), name));
+      expect(read.value ?? read.status, name).toBe(remaining.includes(name) ? name : 404);
+    }
+    await node(2).start();
+    expect(await left(node(2))).toEqual(remaining);
+    // What is done again is done to its end.
+    expect((await removeAll(node(4), names)).Errors ?? []).toEqual([]);
+    for (const one of cluster.nodes) expect(await left(one)).toEqual([]);
+  });
 
   it('K7: an upload whose completion is interrupted by a kill is either complete or can be completed by another node', async () => {
     for (const delayMs of [0, 5, 25]) {

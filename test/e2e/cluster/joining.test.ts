@@ -53,22 +53,18 @@ describe('an incompatible node', () => {
     await node(3).stop();
   });
 
-  it(
-    'with a clock skew of a few seconds joins with a warning, and the last write wins',
-    { tags: ['soak'] },
-    async () => {
-      node(3).launch({ env: clockAhead(5000) });
-      await node(3).ready();
-      await node(1).waitForOutput(/the clock of node \S+ is \d\.\d s ahead of this node's/);
-      for (let round = 0; round < 3; round++) {
-        for (const machine of [3, 1, 2]) {
-          await put(node(machine), 'clocks', `${machine} in round ${round}`);
-          for (const reader of cluster.nodes) expect(await text(reader, 'clocks')).toBe(`${machine} in round ${round}`);
-        }
+  it('with a clock skew of a few seconds joins with a warning, and the last write wins', async () => {
+    node(3).launch({ env: clockAhead(5000) });
+    await node(3).ready();
+    await node(1).waitForOutput(/the clock of node \S+ is \d\.\d s ahead of this node's/);
+    for (let round = 0; round < 3; round++) {
+      for (const machine of [3, 1, 2]) {
+        await put(node(machine), 'clocks', `${machine} in round ${round}`);
+        for (const reader of cluster.nodes) expect(await text(reader, 'clocks')).toBe(`${machine} in round ${round}`);
       }
-      await node(3).stop();
-    },
-  );
+    }
+    await node(3).stop();
+  });
 
   it('joins once it is compatible', async () => {
     await node(3).start();
@@ -77,7 +73,7 @@ describe('an incompatible node', () => {
 });
 
 describe('a cluster started with other drives than its format has', () => {
-  it('is refused with both numbers', { tags: ['soak'] }, async () => {
+  it('is refused with both numbers', async () => {
     for (const one of cluster.nodes) await one.stop();
     const more = [1, 2].map((machine) => `http://${node(machine).host}:${cluster.port}${cluster.root}/m${machine}/e3`);
     for (const one of cluster.nodes) one.launch({ args: [...cluster.args, ...more] });
@@ -87,7 +83,7 @@ describe('a cluster started with other drives than its format has', () => {
 });
 
 describe('a node without its peers', () => {
-  it('waits for the others, logs their names, and stops on a signal', { tags: ['soak'] }, async () => {
+  it('waits for the others, logs their names, and stops on a signal', async () => {
     const before = node(1).output.length;
     node(1).launch();
     // One after the other where the first is found missing before the second was asked.

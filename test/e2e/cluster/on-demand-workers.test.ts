@@ -1,7 +1,6 @@
 /**
  * By default, request workers run only under load.
  * @module-tag long
- * @module-tag soak
  */
 import { randomBytes } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';

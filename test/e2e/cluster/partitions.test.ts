@@ -2,7 +2,6 @@
 /**
  * Networks that break between machines: each machine is a network namespace, so this needs root.
  * @module-tag long
- * @module-tag soak
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';

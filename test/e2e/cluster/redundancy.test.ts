@@ -69,82 +69,74 @@ function hasShard(drive: string, key: string): boolean {
   );
 }
 
-it(
-  'a write has a spare shard when it is acknowledged, although a worker of another node was killed',
-  { tags: ['soak'] },
-  async () => {
-    await using cluster = await TestCluster.start({
-      nodes: 3,
-      drivesPerNode: 2,
-      env: { MTS_REQUEST_WORKERS: '2', MINIO_STORAGE_CLASS_STANDARD: 'EC:2' },
-    });
-    for (const node of cluster.nodes) await node.seesOthers();
-    await makeBucket(cluster.node(1), Bucket);
-    const drives = cluster.nodes.flatMap((node) => node.drives);
-    const cases = fc.record({
-      order: fc.shuffledSubarray([...cluster.nodes], { minLength: 2, maxLength: 2 }),
-      sentBytes: fc.integer({ min: 3 * MIB, max: 4 * MIB }),
-      restBytes: fc.integer({ min: 1, max: 2 * MIB }),
-    });
-    let count = 0;
-    for (const { order, sentBytes, restBytes } of fc.sample(cases, { seed: 1, numRuns: scaled(1, 12) })) {
-      const [entry, victim] = order as [TestNode, TestNode];
-      const s3 = clientOf(entry);
-      for (const [name, write] of Object.entries(WRITES)) {
-        // Until a worker has its own connection, its shards pass through the main processes.
-        await until(async () => {
-          const [key, bytes, body] = [`key-${count++}`, randomBytes(sentBytes + restBytes), new PassThrough()];
-          const written = write(s3, key, body, bytes.length);
-          body.write(bytes.subarray(0, sentBytes));
-          const writer = await until(
-            () => [victim.pid, ...workersOf(victim)].find(writesPartFile),
-            'the other node writes shards',
-          );
-          if (writer !== victim.pid) process.kill(writer, 'SIGKILL');
-          body.end(bytes.subarray(sentBytes));
-          await written;
-          expect(drives.filter((drive) => hasShard(drive, key)).length, name).toBeGreaterThan(DATA_SHARDS);
-          expect((await get(victim, key)).equals(bytes)).toBe(true);
-          return writer !== victim.pid;
-        }, `the shards of ${name} go to a worker`);
-      }
+it('a write has a spare shard when it is acknowledged, although a worker of another node was killed', async () => {
+  await using cluster = await TestCluster.start({
+    nodes: 3,
+    drivesPerNode: 2,
+    env: { MTS_REQUEST_WORKERS: '2', MINIO_STORAGE_CLASS_STANDARD: 'EC:2' },
+  });
+  for (const node of cluster.nodes) await node.seesOthers();
+  await makeBucket(cluster.node(1), Bucket);
+  const drives = cluster.nodes.flatMap((node) => node.drives);
+  const cases = fc.record({
+    order: fc.shuffledSubarray([...cluster.nodes], { minLength: 2, maxLength: 2 }),
+    sentBytes: fc.integer({ min: 3 * MIB, max: 4 * MIB }),
+    restBytes: fc.integer({ min: 1, max: 2 * MIB }),
+  });
+  let count = 0;
+  for (const { order, sentBytes, restBytes } of fc.sample(cases, { seed: 1, numRuns: scaled(1, 12) })) {
+    const [entry, victim] = order as [TestNode, TestNode];
+    const s3 = clientOf(entry);
+    for (const [name, write] of Object.entries(WRITES)) {
+      // Until a worker has its own connection, its shards pass through the main processes.
+      await until(async () => {
+        const [key, bytes, body] = [`key-${count++}`, randomBytes(sentBytes + restBytes), new PassThrough()];
+        const written = write(s3, key, body, bytes.length);
+        body.write(bytes.subarray(0, sentBytes));
+        const writer = await until(
+          () => [victim.pid, ...workersOf(victim)].find(writesPartFile),
+          'the other node writes shards',
+        );
+        if (writer !== victim.pid) process.kill(writer, 'SIGKILL');
+        body.end(bytes.subarray(sentBytes));
+        await written;
+        expect(drives.filter((drive) => hasShard(drive, key)).length, name).toBeGreaterThan(DATA_SHARDS);
+        expect((await get(victim, key)).equals(bytes)).toBe(true);
+        return writer !== victim.pid;
+      }, `the shards of ${name} go to a worker`);
     }
-  },
-);
+  }
+});
 
-it(
-  'a node cannot be stopped while an upload that began without another node needs its drives',
-  { tags: ['soak'] },
-  async () => {
-    await using cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2, env: { MTS_REQUEST_WORKERS: '2' } });
-    const [restarted, next, entry] = cluster.nodes as [TestNode, TestNode, TestNode];
-    await entry.seesOthers();
-    await makeBucket(entry, Bucket);
-    for (const [key, write] of Object.entries(WRITES)) {
-      await restarted.seesOthers();
-      await restarted.end('SIGTERM');
-      const [bytes, body] = [randomBytes(4 * MIB), new PassThrough()];
-      const written = write(clientOf(entry), key, body, bytes.length);
-      body.write(bytes.subarray(0, 3 * MIB));
-      await until(() => workersOf(entry).some(writesPartFile), 'a worker writes shards');
-      await restarted.start();
-      // A node finishes its own uploads before it stops, and this one does not need the restarted node.
-      for (const node of [entry, restarted]) await node.seesOthers();
-      expect(await next.health('cluster?maintenance=true'), key).toBe(412);
-      await expect.poll(() => statusOf(entry)).toMatch(/is missing an upload that \S+ is still receiving/);
+it('a node cannot be stopped while an upload that began without another node needs its drives', async () => {
+  await using cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2, env: { MTS_REQUEST_WORKERS: '2' } });
+  const [restarted, next, entry] = cluster.nodes as [TestNode, TestNode, TestNode];
+  await entry.seesOthers();
+  await makeBucket(entry, Bucket);
+  for (const [key, write] of Object.entries(WRITES)) {
+    await restarted.seesOthers();
+    await restarted.end('SIGTERM');
+    const [bytes, body] = [randomBytes(4 * MIB), new PassThrough()];
+    const written = write(clientOf(entry), key, body, bytes.length);
+    body.write(bytes.subarray(0, 3 * MIB));
+    await until(() => workersOf(entry).some(writesPartFile), 'a worker writes shards');
+    await restarted.start();
+    // A node finishes its own uploads before it stops, and this one does not need the restarted node.
+    for (const node of [entry, restarted]) await node.seesOthers();
+    expect(await next.health('cluster?maintenance=true'), key).toBe(412);
+    await expect.poll(() => statusOf(entry)).toMatch(/is missing an upload that \S+ is still receiving/);
 
-      body.end(bytes.subarray(3 * MIB));
-      await written;
-      await next.seesOthers();
-      expect(restarted.drives.filter((drive) => hasShard(drive, key))).toHaveLength(2);
-    }
-
-    // The uploads of an unresponsive worker are unknown.
-    const [worker] = workersOf(entry) as [number];
-    process.kill(worker, 'SIGSTOP');
-    const status = await next.health('cluster?maintenance=true');
-    process.kill(worker, 'SIGCONT');
-    expect(status).not.toBe(200);
+    body.end(bytes.subarray(3 * MIB));
+    await written;
     await next.seesOthers();
-  },
-);
+    expect(restarted.drives.filter((drive) => hasShard(drive, key))).toHaveLength(2);
+  }
+
+  // The uploads of an unresponsive worker are unknown.
+  const [worker] = workersOf(entry) as [number];
+  process.kill(worker, 'SIGSTOP');
+  const status = await next.health('cluster?maintenance=true');
+  process.kill(worker, 'SIGCONT');
+  expect(status).not.toBe(200);
+  await next.seesOthers();
+});

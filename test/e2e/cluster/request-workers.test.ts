@@ -1,4 +1,3 @@
-// @module-tag soak
 /**
  * Nodes whose requests are served by several processes each.
  * @module-tag long

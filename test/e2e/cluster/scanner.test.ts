@@ -1,5 +1,4 @@
 // @module-tag system
-// @module-tag soak
 /** Three nodes with two erasure sets, each of which has a drive on every node. */
 import { expect, it } from 'vitest';
 

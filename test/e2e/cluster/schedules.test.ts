@@ -1,4 +1,3 @@
-// @module-tag soak
 /**
  * The first of the schedules that `schedules.ts` runs by the hundred.
  * @module-tag long

@@ -1,4 +1,4 @@
-// @module-tag soak
+// @module-tag long
 /** What an administrator sets on one node counts on all, in each of their processes, from the moment that it is answered. */
 import { Agent, get } from 'node:http';
 import { expect, it } from 'vitest';

@@ -1,4 +1,3 @@
-// @module-tag soak
 // @module-tag long
 /**
  * Concurrent uploads and downloads of many blocks, with pausing clients, scarce memory and one unreliable drive. Two of

@@ -1,5 +1,4 @@
 // @module-tag system
-// @module-tag soak
 /**
  * Replication rules and lag in the console.
  * @module-tag long

@@ -1,4 +1,4 @@
-// @module-tag soak
+// @module-tag long
 /** Two servers that replicate to each other, under seeded writes on both sides, outages, lost responses and kills. */
 import { join } from 'node:path';
 import fc from 'fast-check';

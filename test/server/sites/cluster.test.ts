@@ -1,4 +1,4 @@
-// @module-tag soak
+// @module-tag long
 /** Epochs on a site of two nodes with request workers, where no process sees all changes. */
 import { cpSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';

@@ -1,4 +1,4 @@
-// @module-tag soak
+// @module-tag long
 /**
  * Three mts sites under seeded outages, partitions, clock skew, restores and changes of membership. test/beside-minio runs
  * it with MinIO. MTS_TEST_MINUTES runs fresh seeds for that long, and MTS_TEST_WARNINGS=1 adds the logs to a failure.

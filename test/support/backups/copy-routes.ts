@@ -162,7 +162,7 @@ export function testCopyRoutes(minio?: string): void {
   beforeAll(async () => {
     folder = temporaryFolder('routes');
     for (const name of ['a', 'b'] as const) {
-      const env = { MINIO_KMS_SECRET_KEY: KMS_KEY, MINIO_CI_CD: '1', MINIO_BROWSER: 'off' };
+      const env = { MINIO_KMS_SECRET_KEY: KMS_KEY, MINIO_CI_CD: '1', MINIO_BROWSER: 'off', MTS_REQUEST_WORKERS: '2' };
       const process = await ServerProcess.start(
         [join(String(folder), name)],
         env,

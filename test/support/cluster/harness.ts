@@ -199,6 +199,8 @@ export class TestNode {
         MINIO_ROOT_USER: ACCESS_KEY,
         MINIO_ROOT_PASSWORD: SECRET_KEY,
         MINIO_CI_CD: '1',
+        // Every machine with four cores has request workers, and they change the path of each request.
+        MTS_REQUEST_WORKERS: '2',
         ...(minio !== undefined && NO_MINIO_CONSOLE),
         ...(this.cluster.options.setsClocks === true && { NODE_OPTIONS: clockOption(this.#clockFile) }),
         ...this.cluster.options.env,

@@ -20,8 +20,10 @@ export const FIXTURES = [
   '2025-pools',
 ];
 
-/** For ways on which a format.json comes: which one it is matters little to them. */
-export const tagsOf = (name: string): { readonly tags: string[] } => ({ tags: name === '2017-xl4' ? [] : ['soak'] });
+/** CI rebuilds by admin API and SSH with the oldest format, with today's, and with several erasure sets. */
+export const tagsOf = (name: string): { readonly tags: string[] } => ({
+  tags: ['2017-xl4', '2021-xl4', '2025-xl4', '2025-sets'].includes(name) ? [] : ['soak'],
+});
 
 export interface RebuildRequest {
   readonly drives: readonly string[];

@@ -9,7 +9,7 @@ import { runCase, type Result } from './run-case.js';
 export const CONCURRENCY = 8;
 
 const SERVER_ENV = {
-  MTS_REQUEST_WORKERS: '1',
+  MTS_REQUEST_WORKERS: '2',
   MINIO_KMS_SECRET_KEY: `test:${Buffer.alloc(32, 1).toString('base64')}`,
 };
 
