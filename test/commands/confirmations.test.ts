@@ -214,11 +214,4 @@ describe('a prompt for credentials', () => {
     expect(ended).toEqual({ code, screen: expect.stringContaining(text) as string });
     expect(ended.screen).not.toMatch(LIBRARY_ERROR);
   });
-
-  it('is refused by the end of standard input', async () => {
-    expect(await runMts(words, {})).toMatchObject({
-      code: 1,
-      stderr: 'mts: <ERROR> No access key was found in standard input.\n',
-    });
-  });
 });

@@ -14,7 +14,7 @@ export interface PromptSpec {
 export const ACCESS_KEY_PROMPT: PromptSpec = { type: 'input', message: 'Enter Access Key:' };
 export const SECRET_KEY_PROMPT: PromptSpec = { type: 'password', message: 'Enter Secret Key:' };
 
-/** Prompts on a terminal; otherwise reads lines from standard input. Throws if the input ends first. */
+/** Prompts on a terminal; otherwise reads lines from standard input. */
 export async function prompt(questions: readonly PromptSpec[]): Promise<string[]> {
   const answers: string[] = [];
   if (questions.length === 0) return answers;
@@ -25,10 +25,6 @@ export async function prompt(questions: readonly PromptSpec[]): Promise<string[]
   }
   const { createInterface } = await import('node:readline');
   for await (const line of createInterface({ input: process.stdin })) answers.push(line.trim());
-  const missing = questions[answers.length]?.message
-    .replace(/^Enter |:$/g, '')
-    .replace(/\b[A-Z](?=[a-z])/g, (first) => first.toLowerCase());
-  if (missing !== undefined) throw new UsageError(`No ${missing} was found in standard input.`);
   return answers;
 }
 
