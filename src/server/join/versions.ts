@@ -1,6 +1,6 @@
 /** Leaves a joining site with only such versions as can be added to the members' without deleting or hiding one. */
 import type { VersionInfo } from '../../engine/store/index.js';
-import { compareKeys, mapInOrder } from '../../shared/base/index.js';
+import { mapInOrder, mergeByKey } from '../../shared/base/index.js';
 import { isBelowAny, isLocked, isReplica, lockOf, lockText, targetStatuses } from '../../shared/bucket/index.js';
 import {
   INSPECTION_HEADERS,
@@ -9,7 +9,6 @@ import {
   loadVerify,
   type InspectedSite,
   type JoinEffect,
-  type ListedKey,
   type ListedVersion,
   type S3,
 } from '../../shared/client/index.js';
@@ -60,19 +59,15 @@ async function* comparedKeys(
   member: InspectedSite | undefined,
 ): AsyncGenerator<ComparedKey, void> {
   const { s3Side } = await loadVerify();
-  const listing =
-    member && s3Side(member.s3, bucket, { prefix: '', withBytes: false, signal }).keys()[Symbol.asyncIterator]();
-  const next = async (): Promise<ListedKey | undefined> => (await listing?.next())?.value as ListedKey | undefined;
-  let there = await next();
-  for await (const page of keyPages(context.store, bucket, { signal }))
-    for (const { key, versions } of page) {
-      for (; there !== undefined && compareKeys(there.key, key) < 0; there = await next())
-        yield { bucket, key: there.key, own: [], theirs: there.versions };
-      const own = versions.filter(({ header }) => !header.isFreeVersion).map((entry) => decodeVersion(entry));
-      yield { bucket, key, own, theirs: there?.key === key ? there.versions : [] };
-      if (there?.key === key) there = await next();
-    }
-  for (; there !== undefined; there = await next()) yield { bucket, key: there.key, own: [], theirs: there.versions };
+  const listing = member ? s3Side(member.s3, bucket, { prefix: '', withBytes: false, signal }).keys() : [];
+  const ownKeys = (async function* () {
+    for await (const page of keyPages(context.store, bucket, { signal })) yield* page;
+  })();
+  const merged = mergeByKey([`The listing of ${bucket}`, ownKeys], [`The members' listing of ${bucket}`, listing]);
+  for await (const [key, here, there] of merged) {
+    const own = here?.versions.filter(({ header }) => !header.isFreeVersion).map((entry) => decodeVersion(entry));
+    yield { bucket, key, own: own ?? [], theirs: there?.versions ?? [] };
+  }
 }
 
 /** A listing can lack a version: one member lags behind another, and MinIO omits `a/b` if `a` is an object. */

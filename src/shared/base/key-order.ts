@@ -29,3 +29,39 @@ export function keyAfter(key: string): string {
 export function keyAfterPrefix(prefix: string): string {
   return prefix + '\u{10FFFF}'.repeat(2);
 }
+
+type Keyed = { readonly key: string };
+
+/** A listing whose keys must ascend. Its name is the subject of the error: `The listing of the source`. */
+type NamedListing<T> = readonly [name: string, entries: AsyncIterable<T> | Iterable<T>];
+
+async function* ascending<T extends Keyed>([name, entries]: NamedListing<T>): AsyncGenerator<T, undefined> {
+  let last: string | undefined;
+  for await (const entry of entries) {
+    if (last !== undefined && compareKeys(last, entry.key) >= 0)
+      throw new Error(
+        `${name} is not sorted by key (\`${entry.key}\` came after \`${last}\`), so missing keys cannot be determined.`,
+      );
+    last = entry.key;
+    yield entry;
+  }
+}
+
+/** Pairs two listings by key. Throws at a key that is out of order, because existing keys would appear to be missing. */
+export async function* mergeByKey<A extends Keyed, B extends Keyed>(
+  left: NamedListing<A>,
+  right: NamedListing<B>,
+): AsyncGenerator<readonly [key: string, left: A | undefined, right: B | undefined], void> {
+  const [lefts, rights] = [ascending(left), ascending(right)];
+  try {
+    let [a, b] = [(await lefts.next()).value, (await rights.next()).value];
+    for (let first = a ?? b; first !== undefined; first = a ?? b) {
+      const { key } = b !== undefined && compareKeys(b.key, first.key) < 0 ? b : first;
+      yield [key, a?.key === key ? a : undefined, b?.key === key ? b : undefined];
+      if (a?.key === key) a = (await lefts.next()).value;
+      if (b?.key === key) b = (await rights.next()).value;
+    }
+  } finally {
+    await Promise.all([lefts.return(undefined), rights.return(undefined)]);
+  }
+}

@@ -1,5 +1,5 @@
 /** Merges the listings of two buckets and compares each version that both have. Memory does not grow with the buckets. */
-import { compareKeys, errorMessage, mapInOrder } from '../../base/index.js';
+import { errorMessage, mapInOrder, mergeByKey } from '../../base/index.js';
 import { ConnectionError } from '../errors.js';
 import { CAUSES, unreadable } from './causes.js';
 import { differingFields } from '../versions/fields.js';
@@ -8,7 +8,6 @@ import type {
   CompareFields,
   Described,
   Difference,
-  ListedKey,
   ListedVersion,
   Pair,
   RepairPlanner,
@@ -76,15 +75,9 @@ async function* differences(
 }
 
 async function* pairs({ source, target, matchesMarkersByPosition }: Comparison): AsyncGenerator<Pair, void> {
-  const [sourceKeys, targetKeys] = [source.keys()[Symbol.asyncIterator](), target.keys()[Symbol.asyncIterator]()];
-  const next = async (keys: AsyncIterator<ListedKey>): Promise<ListedKey | undefined> =>
-    (await keys.next()).value as ListedKey | undefined;
-  let [here, there] = [await next(sourceKeys), await next(targetKeys)];
-  while (here !== undefined || there !== undefined) {
-    const order = here === undefined ? 1 : there === undefined ? -1 : compareKeys(here.key, there.key);
-    const { key = '' } = (order <= 0 ? here : there) ?? {};
-    const owns = (order <= 0 ? here?.versions : undefined) ?? [];
-    const listed = (order >= 0 ? there?.versions : undefined) ?? [];
+  const merged = mergeByKey(["The source's listing", source.keys()], ["The target's listing", target.keys()]);
+  for await (const [key, here, there] of merged) {
+    const [owns, listed] = [here?.versions ?? [], there?.versions ?? []];
     const matched = matchesMarkersByPosition === true ? withMatchedMarkers(owns, listed) : listed;
     const copies = new Map(matched.map((copy) => [copy.versionId, copy]));
     const redundant = new Set([
@@ -99,8 +92,6 @@ async function* pairs({ source, target, matchesMarkersByPosition }: Comparison):
       copies.delete(id);
     }
     for (const copy of copies.values()) yield { key, own: undefined, copy, isRedundant: redundant.has(copy) };
-    if (order <= 0) here = await next(sourceKeys);
-    if (order >= 0) there = await next(targetKeys);
   }
 }
 
