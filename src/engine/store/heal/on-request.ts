@@ -66,7 +66,7 @@ export class RequestedHeals {
     isMeant: (key: string) => boolean = () => true,
   ): AsyncGenerator<HealItem, void> {
     for (const set of sets) {
-      const keys = keysOfSet(set, volume, { prefix, from: '', signal: options.signal });
+      const keys = keysOfSet(set, volume, { prefix, from: '', drivesMin: 1, signal: options.signal });
       const heals = mapInOrder(keys, OBJECT_CONCURRENCY, async ({ key }) =>
         isMeant(key) && !isListingCache(volume, key) ? this.healer.onRequest(set, volume, key, options) : [],
       );

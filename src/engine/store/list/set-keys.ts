@@ -3,7 +3,7 @@
  * (set-listing.ts) query half of the drives and hide what has no quorum; healing must see the rest.
  */
 import { StorageError, isStorageError } from '../../../shared/base/index.js';
-import type { ErasureSet } from '../../cluster/index.js';
+import { halfOf, type ErasureSet } from '../../cluster/index.js';
 import type { Drive, WalkOptions } from '../../drive/index.js';
 import type { XlVersionEntry } from '../../../shared/format/index.js';
 import { WalkCursor, parseOrUndefined, sameHeaders, smallestKey } from './set-listing.js';
@@ -22,7 +22,7 @@ export interface SetKeysOptions {
   readonly from: string;
   /** The drives to list; by default all that are online. */
   readonly drives?: readonly Drive[] | undefined;
-  /** Throws read-quorum once fewer drives than this are left. */
+  /** Throws read-quorum once fewer drives are left. The default is half of the set, which has every committed key. */
   readonly drivesMin?: number;
   /** A drive whose failure ends the walk with its error. */
   readonly required?: Drive | undefined;
@@ -31,13 +31,13 @@ export interface SetKeysOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A drive that fails is dropped from the rest of the walk. Yields nothing without drives. Throws aborted. */
+/** A drive that fails is dropped from the rest of the walk. Throws read-quorum, aborted. */
 export async function* keysOfSet(
   set: ErasureSet,
   volume: string,
   options: SetKeysOptions,
 ): AsyncGenerator<SetKey, void> {
-  const { prefix, from, drivesMin = 0, signal } = options;
+  const { prefix, from, drivesMin = halfOf(set.size), signal } = options;
   const drives = options.drives ?? set.drives.filter((drive): drive is Drive => drive?.state === 'online');
   const walk = { prefix, from, recursive: true, ...(signal && { signal }) };
   let cursors = drives.map(

@@ -104,15 +104,7 @@ export async function walkRange<Result>(
   { concurrency, weightOf, work, commit, required, measuring, drives = listableDrives(task) }: RangeWalk<Result>,
 ): Promise<void> {
   const { set, signal } = task;
-  const keys = keysOfSet(set, bucket, {
-    prefix,
-    from,
-    drives,
-    required,
-    measuring,
-    drivesMin: halfOf(set.size),
-    signal,
-  });
+  const keys = keysOfSet(set, bucket, { prefix, from, drives, required, measuring, signal });
   const visit = async (key: SetKey) => ({ key, result: await task.paced(() => work(key)) });
   const results = mapInOrder(keys, concurrency, visit, weightOf);
   for await (const { key, result } of results) {

@@ -6,7 +6,7 @@ import { keyAfter, orUndefined } from '../../../shared/base/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { LostVersion } from '../../../shared/health/index.js';
-import { unshared, allSets, halfOf } from '../../cluster/index.js';
+import { unshared, allSets } from '../../cluster/index.js';
 import { inUse, isComplete, type StoreContext } from '../context.js';
 import { keysOfSet } from '../list/set-keys.js';
 import type { Documents } from '../documents.js';
@@ -72,7 +72,7 @@ export class LossRecords {
   async *ids(state: RecordState, after = ''): AsyncGenerator<string, void> {
     const prefix = pathOf(state, '');
     const walks = allSets(inUse(this.context)).map((set) =>
-      keysOfSet(set, SYSTEM_VOLUME, { prefix, from: keyAfter(prefix + after), drivesMin: halfOf(set.size) }),
+      keysOfSet(set, SYSTEM_VOLUME, { prefix, from: keyAfter(prefix + after) }),
     );
     try {
       const heads = await Promise.all(walks.map(async (walk) => (await walk.next()).value?.key));

@@ -1,6 +1,6 @@
 /** Everything in an erasure set that a decommission has to move. */
 import { sum, unlessStorageError } from '../../../shared/base/index.js';
-import { halfOf, type ErasureSet } from '../../cluster/index.js';
+import type { ErasureSet } from '../../cluster/index.js';
 import { SYSTEM_VOLUME, decodeVersion, type Version, type XlVersionEntry } from '../../../shared/format/index.js';
 import type { StoreContext } from '../context.js';
 import { WITHOUT_OBJECTS, isListingCache } from '../repair/system-prefixes.js';
@@ -41,7 +41,7 @@ export async function* keysToMove(
 ): AsyncGenerator<SetKey & { readonly bucket: string }, void> {
   for (const { bucket, prefix = '' } of ranges) {
     const drives = set.drives.flatMap((drive) => (drive?.state === 'online' && !set.isHealing(drive) ? [drive] : []));
-    const options = { prefix, from: '', drives, drivesMin: halfOf(set.size) };
+    const options = { prefix, from: '', drives };
     for await (const key of keysOfSet(set, bucket, options)) if (isToBeMoved(bucket, key.key)) yield { ...key, bucket };
   }
 }

@@ -1,6 +1,6 @@
 /** The job that rewrites the versions whose parity is below that of the STANDARD storage class. */
 import { StorageError, isStorageError, unlessStorageError } from '../../../shared/base/index.js';
-import { allSets, halfOf, type ErasureSet } from '../../cluster/index.js';
+import { allSets, type ErasureSet } from '../../cluster/index.js';
 import { SYSTEM_VOLUME, decodeVersion, encodeObjectPath } from '../../../shared/format/index.js';
 import type { JobKind, JobStatus, Task } from '../../jobs/index.js';
 import { inUse } from '../context.js';
@@ -99,7 +99,7 @@ function requireAllDrives(set: ErasureSet): void {
 
 async function settleSafetyCopies(context: MoveContext, set: ErasureSet): Promise<Failure[]> {
   const failures: Failure[] = [];
-  const range = { prefix: SAFETY_COPIES, from: '', drivesMin: halfOf(set.size) };
+  const range = { prefix: SAFETY_COPIES, from: '' };
   for await (const { key } of keysOfSet(set, SYSTEM_VOLUME, range)) {
     const settle = (): Promise<Failure[]> =>
       failuresOf({ bucket: SYSTEM_VOLUME, key, bytes: 0 }, () => settleSafetyCopy(context, set, key));

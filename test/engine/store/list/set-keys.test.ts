@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
 
+import { StorageError } from '../../../../src/shared/base/index.js';
+import type { ErasureSet } from '../../../../src/engine/cluster/index.js';
 import type { Drive, WalkOptions } from '../../../../src/engine/drive/index.js';
 import { keysOfSet } from '../../../../src/engine/store/list/set-keys.js';
 
@@ -31,4 +33,25 @@ it('lists the keys of sixteen remote drives without a Node.js warning about leak
   await new Promise(setImmediate);
   process.off('warning', listen);
   expect(warnings).toEqual([]);
+});
+
+it.each([
+  ['empty empty faulty offline', 'listed'],
+  ['empty faulty faulty offline', 'read-quorum'],
+  ['offline offline offline offline', 'read-quorum'],
+])('a bucket on the drives %s is %s, and never empty for lack of responses', async (states, expected) => {
+  const drives = states.split(' ').map((state) => ({
+    state: state === 'offline' ? state : 'online',
+    async *walk() {
+      yield await (state === 'empty' ? Promise.resolve([]) : Promise.reject(new StorageError('drive-faulty', 'EIO')));
+    },
+  }));
+  const set = { setIndex: 0, size: 4, drives } as unknown as ErasureSet;
+  const outcome = await keysOfSet(set, 'bucket', { prefix: '', from: '' })
+    .next()
+    .then(
+      () => 'listed',
+      (error: StorageError) => error.code,
+    );
+  expect(outcome).toBe(expected);
 });
