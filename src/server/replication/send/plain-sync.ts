@@ -50,8 +50,9 @@ export async function syncPlainCopy(
 /** A folder object has no history here, but the target keeps a version for each write. */
 async function removeFolderCopies({ destination, key }: VersionTask, kept: ReadonlySet<string>): Promise<void> {
   const outdated: string[] = [];
-  for await (const { versionId, sizeBytes, isDeleteMarker } of listedVersions(destination, key))
-    if (sizeBytes === 0 && !isDeleteMarker && !kept.has(versionId)) outdated.push(versionId);
+  for await (const one of listedVersions(destination, key))
+    if (one !== 'unknown' && one.sizeBytes === 0 && !one.isDeleteMarker && !kept.has(one.versionId))
+      outdated.push(one.versionId);
   for (const versionId of outdated)
     await deleteVersion(destination, key, versionId).catch((error: unknown) => {
       // A locked copy stays.
@@ -72,7 +73,10 @@ async function existingCopy(
   if (isFirstAttempt) return undefined;
   const former = allRemoteVersions(version).filter((id) => id !== NULL_VERSION_ID);
   let latest: string | undefined;
-  for await (const { versionId, isLatest, isDeleteMarker, etag, sizeBytes } of listedVersions(destination, key)) {
+  for await (const one of listedVersions(destination, key)) {
+    // Sending the version again can only add a second copy.
+    if (one === 'unknown') break;
+    const { versionId, isLatest, isDeleteMarker, etag, sizeBytes } = one;
     const fits = !claimed.has(versionId) && isDeleteMarker === (object === undefined);
     if (fits && former.includes(versionId) && (object === undefined || sizeBytes === object.size)) return versionId;
     if (fits && isLatest && (object === undefined || etag === object.etag)) latest = versionId;

@@ -10,8 +10,13 @@ import {
 } from '../../../shared/bucket/index.js';
 import { isS3Error, knownTime, type Destination, type ObjectHead, type Outcome } from '../../../shared/client/index.js';
 import { isPurged, nsToMs, NULL_VERSION_ID, type ObjectVersion, type Version } from '../../../shared/format/index.js';
-import { inspectVersion, isMts, type Found } from '../transfer/inspect.js';
-import { compareNullVersion, deleteNullVersion, replaceNullVersion } from '../transfer/null-version.js';
+import { inspectVersion, isMts, type Lookup } from '../transfer/inspect.js';
+import {
+  compareNullVersion,
+  deleteNullVersion,
+  mayDeleteNullVersion,
+  replaceNullVersion,
+} from '../transfer/null-version.js';
 import type { OutgoingObject } from '../transfer/outgoing.js';
 import { deleteVersion, sendDeleteMarker } from '../transfer/send-deletion.js';
 import { updateOnMinio, type MinioUpdate } from '../transfer/send-metadata-minio.js';
@@ -55,7 +60,7 @@ export async function syncReplica(task: VersionTask): Promise<SyncOutcome> {
   const timeMs = nsToMs(version.modTimeNs);
   if (object === undefined) {
     if (version.kind === 'object') return KEPT;
-    if (isNull && (await compareNullVersion(task, await inspectIfAllowed(task), timeMs)) === 'later') return KEPT;
+    if (isNull && !(await mayDeleteNullVersion(task, await inspectIfAllowed(task), timeMs))) return KEPT;
     return sendDeleteMarker(destination, key, version, confirm);
   }
   const hasChanges = changedProperties(version).length > 0;
@@ -86,9 +91,9 @@ export async function syncReplica(task: VersionTask): Promise<SyncOutcome> {
   return KEPT;
 }
 
-async function syncProperties(task: VersionTask, object: OutgoingObject, before: Found): Promise<void> {
+async function syncProperties(task: VersionTask, object: OutgoingObject, before: Lookup): Promise<void> {
   const { destination, version } = task;
-  const found = before === 'absent' ? await inspectIfAllowed(task) : before;
+  const found = before === 'absent' || before === 'unknown' ? await inspectIfAllowed(task) : before;
   if ((typeof found === 'object' || found === 'sealed') && isMts(destination))
     return copyOntoItself(destination, object);
   const reload = async (): Promise<ObjectVersion> => {
@@ -98,7 +103,7 @@ async function syncProperties(task: VersionTask, object: OutgoingObject, before:
   if (typeof found === 'object') return updateOnMinio({ ...task, object, reload }, found);
   if (found === 'sealed') return putProperties(destination, object, version.versionId, unsentChanges(version));
   // Credentials that may only write.
-  if (found === 'absent')
+  if (found === 'absent' || found === 'unknown')
     await (object.encryption === undefined
       ? copyOntoItself(destination, object)
       : putProperties(destination, object, version.versionId, unsentChanges(version)));
@@ -116,13 +121,13 @@ async function syncDeletion(task: VersionTask): Promise<SyncOutcome> {
 }
 
 /** Credentials that may only write still work: the target refuses a version that it has. */
-async function inspectIfAllowed({ destination, key, version }: VersionTask): Promise<Found> {
-  try {
-    return await inspectVersion(destination, key, version.versionId);
-  } catch (error) {
-    if (isS3Error(error) && error.status === 403) return 'absent';
+async function inspectIfAllowed({ destination, key, version }: VersionTask): Promise<Lookup> {
+  const found = await inspectVersion(destination, key, version.versionId).catch((error: unknown): Lookup => {
+    if (isS3Error(error) && error.status === 403) return 'unknown';
     throw error;
-  }
+  });
+  await destination.s3.identify(destination.signal);
+  return found;
 }
 
 const seconds = (ms: number): number => Math.floor(ms / 1000);

@@ -1,6 +1,7 @@
 /** What a destination has under a version ID. */
 import { randomUUID } from 'node:crypto';
 import {
+  INSPECTION_HEADERS,
   isS3Error,
   type Destination,
   type Marker,
@@ -14,29 +15,30 @@ import {
  */
 export type Found = ObjectHead | 'absent' | 'marker' | 'sealed';
 
+/** `unknown`: the credentials may not read the version. */
+export type Lookup = Found | 'unknown';
+
 /** Most keys have few versions, and other keys with the same prefix follow them. */
 const FIRST_PAGE_KEYS = 10;
 
-/** Valid after `inspectVersion`. A destination that stays unknown gets the workarounds for MinIO, which mts accepts too. */
+/** A destination whose software is unknown gets the workarounds for MinIO, which mts accepts too. */
 export const isMts = ({ s3 }: Destination): boolean => s3.product === 'mts';
 
 /** Throws S3Error, ConnectionError. */
 export async function inspectVersion(destination: Destination, key: string, versionId: string): Promise<Found> {
   const { found, error } = await head(destination, key, versionId);
-  if (destination.protocol === 'plain') return found;
-  await destination.s3.identify(destination.signal);
-  if (error === undefined) return found;
+  if (error === undefined || destination.protocol === 'plain') return found;
   // A proxy or an expired token causes the same statuses, but also for a version that does not exist.
   if ((await head(destination, key, randomUUID())).found !== 'absent') throw error;
   // 400 is also the response to a request that was signed before the client knew the region.
   return found === 'marker' ? found : (await head(destination, key, versionId)).found;
 }
 
-/** The versions of one key; none if the credentials may not list them. Throws S3Error, ConnectionError. */
+/** The versions of one key, or `unknown` if the credentials may not list them. Throws S3Error, ConnectionError. */
 export async function* listedVersions(
   { s3, bucket, signal }: Destination,
   key: string,
-): AsyncGenerator<VersionEntry, void> {
+): AsyncGenerator<VersionEntry | 'unknown', void> {
   let marker: Marker | undefined;
   do {
     const range = marker === undefined ? { maxKeys: FIRST_PAGE_KEYS } : { marker };
@@ -44,8 +46,9 @@ export async function* listedVersions(
       if (isS3Error(error, 'AccessDenied')) return undefined;
       throw error;
     });
-    yield* page?.entries.filter((entry) => entry.key === key) ?? [];
-    marker = page?.entries.every((entry) => entry.key === key) === true ? page.next : undefined;
+    if (page === undefined) return yield 'unknown';
+    yield* page.entries.filter((entry) => entry.key === key);
+    marker = page.entries.every((entry) => entry.key === key) ? page.next : undefined;
   } while (marker !== undefined);
 }
 
@@ -56,10 +59,9 @@ async function head(
   versionId: string,
 ): Promise<{ found: Found; error?: Error }> {
   const { s3, bucket, key = ownKey, protocol, signal } = destination;
-  // Without the first, a destination that replicates back would answer with this server's own copy.
-  const headers = { 'x-minio-source-proxy-request': 'false', 'x-amz-tagging-directive': 'ACCESS' };
+  const headers = protocol === 'plain' ? {} : INSPECTION_HEADERS;
   try {
-    return { found: await s3.head(bucket, key, { versionId, signal, headers: protocol === 'plain' ? {} : headers }) };
+    return { found: await s3.head(bucket, key, { versionId, signal, headers }) };
   } catch (error) {
     if (!isS3Error(error)) throw error;
     if (error.status === 404) return { found: 'absent' };

@@ -9,7 +9,7 @@ import {
   type Outcome,
 } from '../../../shared/client/index.js';
 import { nsToMs, NULL_VERSION_ID } from '../../../shared/format/index.js';
-import { inspectVersion, isMts, listedVersions, type Found } from './inspect.js';
+import { inspectVersion, isMts, listedVersions, type Lookup } from './inspect.js';
 import type { OutgoingObject } from './outgoing.js';
 import { deleteVersion } from './send-deletion.js';
 import { sendObject } from './send-object.js';
@@ -23,26 +23,38 @@ interface NullVersion {
 
 const seconds = (ms: number): number => Math.floor(ms / 1000);
 
-/** How the destination's null version relates to a time. A `later` one must stay. Undefined: equal, absent or unknown. */
-export async function compareNullVersion(
-  { destination, key, isSite }: NullVersion,
-  found: Found,
-  thanMs: number,
-): Promise<'earlier' | 'later' | undefined> {
-  const head = typeof found === 'object' ? found : undefined;
-  if (found === 'absent' || (head === undefined && !isSite)) return undefined;
-  const shownMs = head && knownTime(head).getTime();
-  const isDecided = shownMs !== undefined && seconds(shownMs) !== seconds(thanMs);
-  const thereMs = isDecided ? shownMs : await listedTimeMs(destination, key);
-  if (thereMs === undefined || thereMs === thanMs) return undefined;
-  return thereMs > thanMs && (isSite || head?.headers['x-amz-replication-status'] !== 'REPLICA') ? 'later' : 'earlier';
+type Order = 'absent' | 'earlier' | 'same' | 'later' | 'unknown';
+
+/** Outside site replication, a replica has come from this server, and a marker holds no data. Their times do not count. */
+const isReplaceable = ({ isSite }: NullVersion, found: Lookup): boolean =>
+  !isSite && (typeof found === 'object' ? found.headers['x-amz-replication-status'] === 'REPLICA' : found === 'marker');
+
+/** How the destination's null version relates to a time. A `later` one must stay. */
+export async function compareNullVersion(subject: NullVersion, found: Lookup, thanMs: number): Promise<Order> {
+  if (found === 'absent' || found === 'unknown') return found;
+  if (found === 'marker' && !subject.isSite) return 'earlier';
+  const shownMs = typeof found === 'object' ? knownTime(found).getTime() : undefined;
+  const thereMs = shownMs !== undefined && seconds(shownMs) !== seconds(thanMs) ? shownMs : await listedTimeMs(subject);
+  if (thereMs === 'unknown') return thereMs;
+  if (thereMs === thanMs) return 'same';
+  return thereMs > thanMs && !isReplaceable(subject, found) ? 'later' : 'earlier';
 }
 
-/** Only a listing has milliseconds, and the times of markers and SSE-C objects. */
-async function listedTimeMs(destination: Destination, key: string): Promise<number | undefined> {
-  for await (const { versionId, modifiedAt } of listedVersions(destination, key))
-    if (versionId === NULL_VERSION_ID) return modifiedAt.getTime();
-  return undefined;
+/** Only a listing has milliseconds, and the times of markers and SSE-C objects. MinIO's omits `a/b` beside `a`. */
+async function listedTimeMs({ destination, key }: NullVersion): Promise<number | 'unknown'> {
+  for await (const one of listedVersions(destination, key))
+    if (one !== 'unknown' && one.versionId === NULL_VERSION_ID) return one.modifiedAt.getTime();
+  return 'unknown';
+}
+
+/** False if the null version was written after the deletion. Throws if that is unknown, unless mts decides it there. */
+export async function mayDeleteNullVersion(subject: NullVersion, found: Lookup, deletedMs: number): Promise<boolean> {
+  const order = await compareNullVersion(subject, found, deletedMs);
+  if (order !== 'unknown' || isReplaceable(subject, found) || isMts(subject.destination)) return order !== 'later';
+  throw new TransferRefusal(
+    'the null version on the target may be later than this deletion; allow s3:GetObject and s3:ListBucketVersions, ' +
+      'or delete it there',
+  );
 }
 
 /** Throws if the destination keeps its earlier null version. */
@@ -59,14 +71,14 @@ export async function replaceNullVersion(
   const after = await inspectVersion(destination, key, NULL_VERSION_ID);
   const order = await compareNullVersion({ destination, key, isSite: true }, after, nsToMs(version.modTimeNs));
   if (order === 'earlier') throw new TransferRefusal('the target kept its earlier null version');
-  const hasOwnEtag = omitsEtag && order === undefined && typeof after === 'object' && after.etag !== etag;
+  const hasOwnEtag = omitsEtag && order !== 'later' && typeof after === 'object' && after.etag !== etag;
   return hasOwnEtag && object.size > 0 ? sendObject(destination, object) : outcome;
 }
 
 /** False if the destination has a later null version, which stays. Throws if it keeps an earlier one. */
-export async function deleteNullVersion(subject: NullVersion, found: Found, deletedNs: bigint): Promise<boolean> {
+export async function deleteNullVersion(subject: NullVersion, found: Lookup, deletedNs: bigint): Promise<boolean> {
   const { destination, key } = subject;
-  if ((await compareNullVersion(subject, found, nsToMs(deletedNs))) === 'later') return false;
+  if (!(await mayDeleteNullVersion(subject, found, nsToMs(deletedNs)))) return false;
   // MinIO writes a null marker again instead of deleting it. It does delete an object that has replaced the marker.
   if (
     found === 'marker' &&
