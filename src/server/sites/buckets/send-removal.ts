@@ -1,6 +1,8 @@
-/** Sends the deletion of a bucket to one peer. It is forced there only if the client forced it. */
+/** Sends the deletion of a bucket to one peer. It is forced only on mts, and only if the client forced it. */
+import { mapInOrder } from '../../../shared/base/index.js';
 import { bucketSiteState, replaces } from '../../../shared/bucket/index.js';
-import { isS3Error, type Marker, type VersionEntry } from '../../../shared/client/index.js';
+import { INSPECTION_HEADERS, isS3Error, loadVerify, type ListedKey } from '../../../shared/client/index.js';
+import { msToNs, NULL_VERSION_ID } from '../../../shared/format/index.js';
 import { loadTransfer } from '../../replication/index.js';
 import type { SiteContext } from '../context.js';
 import type { BucketInfo } from '../messages.js';
@@ -27,8 +29,8 @@ export async function sendRemoval(context: SiteContext, state: SiteState, peer: 
   }
   const removal = removals.find(({ atMs }) => timeMs(remote.bucketTimestamp) <= atMs);
   if (removal === undefined) return;
-  const mayForce = removal.isForced && (peer.isMts || !(await deleteReplicated(peer, name)));
-  const isDeleted = await deleteOnPeer(peer, name, { ...removal, isForced: mayForce });
+  if (removal.isForced && !peer.isMts) await deleteReplicated(peer, name);
+  const isDeleted = await deleteOnPeer(peer, name, { ...removal, isForced: removal.isForced && peer.isMts });
   if (peer.takesTombstones && last !== undefined && last !== removal && isDeleted) await deleteOnPeer(peer, name, last);
   // An mts peer that keeps the bucket restores it by itself.
   if (!isDeleted && !peer.isMts)
@@ -49,55 +51,37 @@ async function deleteOnPeer({ client }: Peer, bucket: string, removal: BucketRem
 }
 
 /**
- * MinIO's forced deletion would also take the versions that it never sent. If it has any, only the others are deleted,
- * and the result is true.
+ * MinIO's forced deletion would also take the versions that it never sent, and no listing rules those out, because it
+ * omits `a/b` while `a` exists. So the other versions are deleted one by one, until a listing shows no more of them.
  */
-async function deleteReplicated(peer: Peer, bucket: string): Promise<boolean> {
-  const { s3, signal } = peer.client;
-  let hasUnreplicated = false;
-  for await (const versions of classified(peer, bucket)) {
-    hasUnreplicated = versions.some(({ isReplicated }) => !isReplicated);
-    if (hasUnreplicated) break;
-  }
-  if (!hasUnreplicated) return false;
-  const { deleteVersion } = await loadTransfer();
+async function deleteReplicated({ client: { s3, signal } }: Peer, bucket: string): Promise<void> {
+  const [{ s3Side }, { deleteNullVersion, deleteVersion }] = await Promise.all([loadVerify(), loadTransfer()]);
   const destination = { s3, bucket, protocol: 'replica', signal } as const;
-  for await (const versions of classified(peer, bucket))
-    await Promise.all(
-      versions.flatMap(({ key, versionId, isReplicated }) =>
-        isReplicated ? [deleteVersion(destination, key, versionId)] : [],
-      ),
-    );
-  return true;
-}
-
-/** The object versions of a bucket on MinIO, a few at a time. */
-async function* classified(
-  { client: { s3, signal } }: Peer,
-  bucket: string,
-): AsyncGenerator<(VersionEntry & { readonly isReplicated: boolean })[], void> {
-  const isReplicated = async ({ key, versionId }: VersionEntry): Promise<boolean> => {
-    const headers = { 'x-minio-source-proxy-request': 'false' };
+  const isReplicated = async (key: string, versionId: string): Promise<boolean> => {
     try {
-      const status = (await s3.head(bucket, key, { versionId, headers, signal })).headers['x-amz-replication-status'];
-      return status === 'REPLICA' || status === 'COMPLETED';
+      const { headers } = await s3.head(bucket, key, { versionId, headers: INSPECTION_HEADERS, signal });
+      return ['REPLICA', 'COMPLETED'].includes(String(headers['x-amz-replication-status']));
     } catch (error) {
       // 404 and 405: deleted meanwhile. 400: SSE-C, whose status cannot be read without its key.
       if (isS3Error(error) && [400, 404, 405].includes(error.status)) return error.status !== 400;
       throw error;
     }
   };
-  const list = (marker?: Marker): ReturnType<typeof s3.listVersions> => s3.listVersions(bucket, { marker, signal });
-  for (let page: Awaited<ReturnType<typeof list>> | undefined = await list(); page !== undefined;) {
-    const versions = page.entries.filter(({ isDeleteMarker }) => !isDeleteMarker);
-    // The next page is read first, because its marker is a version of this one.
-    page = page.next && (await list(page.next));
-    for (let at = 0; at < versions.length; at += CONCURRENT_REQUESTS)
-      yield Promise.all(
-        versions
-          .slice(at, at + CONCURRENT_REQUESTS)
-          .map(async (one) => ({ ...one, isReplicated: await isReplicated(one) })),
-      );
+  const deleteKey = async ({ key, versions }: ListedKey): Promise<string> => {
+    let keepsObject = false;
+    // The oldest is first, so that a marker stays above the objects that it hides.
+    for (const { versionId, isDeleteMarker, modifiedMs } of versions.toReversed()) {
+      if (isDeleteMarker ? keepsObject : !(await isReplicated(key, versionId))) keepsObject = true;
+      else if (!isDeleteMarker || versionId !== NULL_VERSION_ID) await deleteVersion(destination, key, versionId);
+      else await deleteNullVersion({ destination, key, isSite: false }, 'marker', msToNs(modifiedMs));
+    }
+    return keepsObject ? '' : key;
+  };
+  const side = s3Side(s3, bucket, { prefix: '', withBytes: false, signal });
+  // A pass that ends with the same key as the one before it has met a version that MinIO does not delete.
+  for (let [before, emptied] = ['', '']; ; [before, emptied] = [emptied, '']) {
+    for await (const key of mapInOrder(side.keys(), CONCURRENT_REQUESTS, deleteKey)) emptied = key || emptied;
+    if (emptied === '' || emptied === before) return;
   }
 }
 

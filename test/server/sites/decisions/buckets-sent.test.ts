@@ -189,7 +189,7 @@ describe('a delivery', () => {
     ['mts', true, [removal(100, true)], undefined, 'force-delete'],
     ['mts', true, [removal(100, true), removal(300)], undefined, 'force-delete delete'],
     ['mts', true, [removal(100, true), removal(300)], 'BucketNotEmpty', 'force-delete'],
-    ['minio', true, [removal(100, true), removal(300)], undefined, 'force-delete'],
+    ['minio', true, [removal(100, true), removal(300)], undefined, 'delete'],
     ['mts', true, undefined, 'AccessDenied', 'delete'],
   ])(
     'of a deletion to %s (has the bucket: %s) with %j and the response %s is "%s"',
@@ -205,37 +205,46 @@ describe('a delivery', () => {
   );
 
   it.each([
-    ['REPLICA COMPLETED 404', false, 'force-delete', ''],
-    ['PENDING REPLICA 405', false, 'delete make', 'version-config@0'],
-    ['COMPLETED 400', true, 'delete make', 'policy@0'],
+    ['REPLICA COMPLETED 404 marker REPLICA/marker REPLICA/marker/COMPLETED', '', false, 'delete', ''],
+    ['PENDING REPLICA 405', 'PENDING', false, 'delete make', 'version-config@0'],
+    ['COMPLETED 400', '400', true, 'delete make', 'policy@0'],
+    ['REPLICA REPLICA/PENDING', 'REPLICA/PENDING', false, 'delete make', 'version-config@0'],
+    ['marker marker/FAILED', 'marker/FAILED', false, 'delete make', 'version-config@0'],
+    ['stuck', 'stuck', false, 'delete make', 'version-config@0'],
   ])(
-    'of a forced deletion to a MinIO with the versions %s keeps those that it never sent',
-    async (statuses, isReplaced, operations, settings) => {
+    'of a forced deletion to a MinIO with the keys %s keeps those that it never sent, listed or not',
+    async (names, kept, isReplaced, operations, settings) => {
       const site = onPeer(new Scripted('minio'), listed('policy-config', [PUBLIC, 150]));
       if (isReplaced) site.withBucket({ originMs: 300, replacedMs: 200 });
       const { s3, bucketOperation } = site.client;
-      const [first, ...rest] = statuses.split(' ').map((key) => ({ key, versionId: key }));
-      s3.listVersions.mockImplementation((_, { marker }) =>
-        Promise.resolve(
-          marker ? { entries: rest } : { entries: [first, { key: 'marker', isDeleteMarker: true }], next: {} },
-        ),
-      );
+      // The last segment of a key is its replication status, or the response to a HEAD request.
+      const keys = new Set(names.split(' '));
+      s3.listVersions.mockImplementation(() => {
+        const shown = [...keys].filter((key) => ![...keys].some((other) => key.startsWith(`${other}/`)));
+        const entry = (key: string) => ({ key, versionId: key, isDeleteMarker: key.endsWith('marker') });
+        return Promise.resolve({ entries: shown.map((key) => ({ ...entry(key), modifiedAt: new Date(0) })) });
+      });
       s3.head.mockImplementation((_, key) =>
         Number(key)
           ? Promise.reject(s3Error(Number(key), ''))
-          : Promise.resolve({ headers: { 'x-amz-replication-status': key } }),
+          : Promise.resolve({
+              headers: { 'x-amz-replication-status': key === 'stuck' ? 'REPLICA' : key.split('/').at(-1) },
+            }),
       );
+      s3.request.mockImplementation(({ key }) => {
+        if (key !== 'stuck') keys.delete(key as string);
+        return Promise.resolve({ body: Readable.from([]) });
+      });
       bucketOperation.mockImplementation((_, name) =>
-        name === 'delete-bucket' ? Promise.reject(s3Error(409, 'BucketNotEmpty')) : Promise.resolve(),
+        name === 'delete-bucket' && keys.size > 0 ? Promise.reject(s3Error(409, 'BucketNotEmpty')) : Promise.resolve(),
       );
       expect([
         await send(site, 'bucket-removal', { removals: [removal(200, true)] }),
         operationsOf(site),
         settingsSent(site),
       ]).toEqual(['', operations, settings]);
-      const requests = s3.request.mock.calls.map(([{ key }]) => key);
-      const isKept = settings !== '';
-      expect(requests).toEqual(isKept ? statuses.split(' ').filter((key) => !/PENDING|400/.test(key)) : []);
+      expect([...keys].join(' ')).toBe(kept);
+      const isKept = kept !== '';
       expect([site.siteState?.liveMs, site.queued, site.bucket?.objectLockEnabled]).toEqual(
         isKept ? [isReplaced ? 300 : 201, `p bucket/b@${NOW_MS} restored`, false] : [undefined, '', undefined],
       );
