@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { temporaryFolder } from '../folders.js';
 import { Site, type Address } from '../servers/replication-site.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../servers/server-process.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, type ReverseProxy } from '../servers/server-process.js';
 import { IS_SOAK } from '../soak.js';
 import { Random } from '../transfers/random.js';
 import { until } from '../wait.js';
@@ -154,7 +154,7 @@ const IN_SOAK = [
 ];
 
 /** @param minio the program of the second server, which is otherwise mts too */
-export function testCopyRoutes(minio?: string): void {
+export function testCopyRoutes(minio?: string, proxy?: ReverseProxy): void {
   const servers = {} as Record<'a' | 'b', { process: ServerProcess; address: Address; s3: S3; site: Site }>;
   let folder: ReturnType<typeof temporaryFolder>;
   let programs: Programs;
@@ -163,11 +163,10 @@ export function testCopyRoutes(minio?: string): void {
     folder = temporaryFolder('routes');
     for (const name of ['a', 'b'] as const) {
       const env = { MINIO_KMS_SECRET_KEY: KMS_KEY, MINIO_CI_CD: '1', MINIO_BROWSER: 'off', MTS_REQUEST_WORKERS: '2' };
-      const process = await ServerProcess.start(
-        [join(String(folder), name)],
-        env,
-        name === 'b' && minio ? { program: minio } : {},
-      );
+      const process = await ServerProcess.start([join(String(folder), name)], env, {
+        proxy,
+        ...(name === 'b' && minio && { program: minio }),
+      });
       const address = { url: process.url, accessKey: ACCESS_KEY, secretKey: SECRET_KEY };
       servers[name] = { process, address, s3: sdkOf(address), site: new Site(address) };
     }
@@ -185,7 +184,7 @@ export function testCopyRoutes(minio?: string): void {
     await programs.ok(`cp -a ${join(String(folder), 'a')} drive`);
   });
   afterAll(async () => {
-    for (const { process } of Object.values(servers)) await process.end();
+    for (const { process } of Object.values(servers)) await process[Symbol.asyncDispose]();
     programs[Symbol.dispose]();
     folder[Symbol.dispose]();
   });

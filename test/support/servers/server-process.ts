@@ -49,12 +49,17 @@ interface Launch {
   readonly certificates?: string;
   /** Further ones, as typed. */
   readonly flags?: readonly string[];
+  /** Starts a reverse proxy for the server's port. `url` is then that of the proxy. */
+  readonly proxy?: ReverseProxy | undefined;
 }
+
+export type ReverseProxy = (port: number) => Promise<AsyncDisposable & { readonly port: number }>;
 
 /** `mts server` as a process of its own, on drives that outlive it. */
 export class ServerProcess implements AsyncDisposable {
   #child: ChildProcess | undefined;
   #output = '';
+  #proxy: Awaited<ReturnType<ReverseProxy>> | undefined;
 
   private constructor(
     readonly drives: readonly string[],
@@ -68,7 +73,7 @@ export class ServerProcess implements AsyncDisposable {
   static async start(
     drives: readonly string[],
     env: Readonly<Record<string, string>> = {},
-    { port, program, certificates, flags = [] }: Launch = {},
+    { port, program, certificates, flags = [], proxy }: Launch = {},
   ): Promise<ServerProcess> {
     const server = new ServerProcess(
       drives,
@@ -79,11 +84,12 @@ export class ServerProcess implements AsyncDisposable {
       flags,
     );
     await server.start();
+    server.#proxy = await proxy?.(server.port);
     return server;
   }
 
   get url(): string {
-    return `${this.certificates === undefined ? 'http' : 'https'}://127.0.0.1:${this.port}`;
+    return `${this.certificates === undefined ? 'http' : 'https'}://127.0.0.1:${(this.#proxy ?? this).port}`;
   }
 
   get pid(): number {
@@ -147,5 +153,6 @@ export class ServerProcess implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.end('SIGKILL');
+    await this.#proxy?.[Symbol.asyncDispose]();
   }
 }

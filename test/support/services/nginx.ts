@@ -1,8 +1,9 @@
 /** Real nginx with a given site. `/etc/nginx/tls` stands for a directory with a certificate for 127.0.0.1. */
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { ServiceProcess, type ServiceCommand } from './service-process.js';
+import { reservePort } from '../ports.js';
 import { one } from '../fixtures/test-certificates.js';
 
 export class Nginx extends ServiceProcess {
@@ -23,4 +24,11 @@ export class Nginx extends ServiceProcess {
     await nginx.listen();
     return nginx;
   }
+}
+
+/** deploy/nginx-tls.conf without TLS. It replaces the Server header. */
+export async function behindNginx(upstream: number): Promise<Nginx> {
+  const port = await reservePort();
+  const site = readFileSync(join(import.meta.dirname, '../../../deploy/nginx-tls.conf'), 'utf8');
+  return Nginx.start(port, site.replace('443 ssl', `127.0.0.1:${port}`).replace(':9000', `:${upstream}`));
 }

@@ -33,7 +33,7 @@ export async function replicateCommands(source: TestSite, target: TestSite): Pro
   expect(added.objects).toEqual([{ op: 'add', status: 'success', url, id: 'all' }]);
   await source.put('one');
   await expectSameVersions(source, target, 1);
-  expect((await mts('replicate', 'status', url)).stdout).toContain(`127.0.0.1:${target.server.port}/${BUCKET}`);
+  expect((await mts('replicate', 'status', url)).stdout).toContain(`${new URL(target.server.url).host}/${BUCKET}`);
   expect((await mts('replicate', 'resync', 'start', url)).stdout).toMatch(/started for .* with ID \S+/);
   await expect.poll(async () => (await mts('replicate', 'resync', 'status', url)).stdout, WAIT).toContain('Resync ID');
 

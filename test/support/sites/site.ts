@@ -10,7 +10,7 @@ import { ReplicationAdmin } from '../../../src/shared/client/replication/index.j
 import { sealPayload } from '../../../src/shared/encoding/index.js';
 import { temporaryFolder } from '../folders.js';
 import { reservePort } from '../ports.js';
-import { ServerProcess } from '../servers/server-process.js';
+import { ServerProcess, type ReverseProxy } from '../servers/server-process.js';
 import { WAIT_MS } from '../wait.js';
 
 export const WAIT = { timeout: WAIT_MS, interval: 200 };
@@ -27,6 +27,7 @@ interface SiteOptions {
   readonly program?: string | undefined;
   readonly env?: Readonly<Record<string, string>>;
   readonly root?: Key;
+  readonly proxy?: ReverseProxy;
   /** Each node of a cluster has two drives. Clients and peers use the first node. */
   readonly nodeCount?: number;
   /** MinIO's nodes reach each other at this address, and then listen on all addresses. */
@@ -80,7 +81,7 @@ export class TestSite implements AsyncDisposable {
   }
 
   static async start(name: string, options: SiteOptions = {}): Promise<TestSite> {
-    const { program, env, root = keyOf(`root-of-${name}`), nodeCount = 1, nodeHost } = options;
+    const { program, env, root = keyOf(`root-of-${name}`), nodeCount = 1, nodeHost, proxy } = options;
     const folder = temporaryFolder('site');
     const { accessKey, secretKey } = root;
     const settings = {
@@ -102,6 +103,7 @@ export class TestSite implements AsyncDisposable {
           { ...settings, ...env },
           {
             port,
+            proxy,
             flags: nodeHost === undefined ? [] : ['--address', `:${port}`],
             ...(program !== undefined && { program }),
           },
@@ -230,6 +232,7 @@ export class TestSite implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     for (const client of this.#clients) client.transport.close();
     await this.kill();
+    await this.server[Symbol.asyncDispose]();
     this.folder[Symbol.dispose]();
   }
 }
