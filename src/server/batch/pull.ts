@@ -1,5 +1,5 @@
 /** A replicate job whose source is another server. Each version is written through this server's own S3 API. */
-import { isS3Error, type Marker, type Page, type VersionEntry } from '../../shared/client/index.js';
+import { entriesOf, isS3Error, type Marker, type Page, type VersionEntry } from '../../shared/client/index.js';
 import { msToNs, NULL_VERSION_ID, type DeleteMarker } from '../../shared/format/index.js';
 import { Copier } from './copy.js';
 import type { ReplicateDefinition } from './definition/definition.js';
@@ -59,14 +59,7 @@ function remoteLister(
     const page = await s3.listObjects(bucket, options);
     return { ...page, entries: page.entries.map((entry) => ({ ...entry, ...latest })) };
   };
-  return async function* (prefix, after) {
-    let marker: Marker | undefined;
-    do {
-      const page = await pageOf(prefix, after, marker);
-      yield* page.entries;
-      marker = page.next;
-    } while (marker !== undefined);
-  };
+  return (prefix, after) => entriesOf((marker) => pageOf(prefix, after, marker));
 }
 
 async function copy(pulling: Pull, entry: VersionEntry, modTimeNs: bigint): Promise<'done' | 'skipped'> {

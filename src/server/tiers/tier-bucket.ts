@@ -3,12 +3,12 @@ import { createHash, randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { isolatedError } from '../../shared/base/index.js';
 import {
+  entriesOf,
   isS3Error,
   knownSize,
   readText,
   S3,
   type CompletedPart,
-  type Marker,
   type S3Body,
 } from '../../shared/client/index.js';
 import type { Tier } from '../../shared/format/index.js';
@@ -130,13 +130,10 @@ export class TierBucket {
   }
 
   async #abortUploads(key: string, signal: AbortSignal): Promise<void> {
-    let marker: Marker | undefined;
-    do {
-      const page = await this.#s3.listUploads(this.#bucket, { prefix: key, marker, signal });
-      for (const upload of page.entries)
-        if (upload.key === key) await this.#deleting(this.#s3.abortUpload(this.#bucket, key, upload.uploadId, signal));
-      marker = page.next;
-    } while (marker !== undefined);
+    for await (const upload of entriesOf((marker) =>
+      this.#s3.listUploads(this.#bucket, { prefix: key, marker, signal }),
+    ))
+      if (upload.key === key) await this.#deleting(this.#s3.abortUpload(this.#bucket, key, upload.uploadId, signal));
   }
 
   async #deleting(request: Promise<unknown>): Promise<void> {

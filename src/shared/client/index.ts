@@ -13,6 +13,7 @@ export { ConnectionError, isS3Error, isUnknownAdminCall, isUnsupported, S3Error 
 export { compositeEtag, isEtagMd5, md5OfEtag } from './etag.js';
 export { knownSize, knownTime } from './object-response.js';
 export { md5Header, S3 } from './s3.js';
+export { entriesOf, pages, versionsOfKey } from './pages.js';
 export { RateLimit } from './rate-limit.js';
 export { isTransient, RETRY_DEFAULT, withRetry, type RetryPolicy } from './retry.js';
 export type { S3Options } from './s3-connection.js';

@@ -3,8 +3,8 @@
  * well. They are found by a search of its drives through the admin API.
  */
 import { mapInOrder } from '../../../shared/base/index.js';
-import { literalPattern, loadAdmin, loadVerify } from '../../../shared/client/index.js';
-import type { Admin, ListedKey, ListedVersion, Marker, S3, VerifyOptions } from '../../../shared/client/index.js';
+import { literalPattern, loadAdmin, loadVerify, pages } from '../../../shared/client/index.js';
+import type { Admin, ListedKey, ListedVersion, S3, VerifyOptions } from '../../../shared/client/index.js';
 import { decodeObjectPath, isHidden, parseXlMetaIndex } from '../../../shared/format/index.js';
 
 /** A larger directory is searched key by key, so that no request keeps the server busy for long. */
@@ -30,9 +30,7 @@ async function* searchPatterns(s3: S3, bucket: string, options: VerifyOptions): 
   const keys = new Set<string>();
   let isFlat = (prefix === '' || prefix.endsWith('/')) && prefix.search(WILDCARD) < 0;
   let isEmpty = true;
-  let marker: Marker | undefined;
-  do {
-    const page = await s3.listVersions(bucket, { prefix, delimiter: '/', marker, signal });
+  for await (const page of pages((marker) => s3.listVersions(bucket, { prefix, delimiter: '/', marker, signal }))) {
     for (const { key } of page.entries) if (!key.endsWith('/')) keys.add(key);
     const directories = page.prefixes.filter((one) => one !== prefix);
     isEmpty &&= keys.size + directories.length === 0;
@@ -43,8 +41,7 @@ async function* searchPatterns(s3: S3, bucket: string, options: VerifyOptions): 
       keys.clear();
     }
     for (const directory of directories) yield* searchPatterns(s3, bucket, { ...options, prefix: directory });
-    marker = page.next;
-  } while (marker !== undefined);
+  }
   // The prefix itself may lead into an object.
   if (isEmpty && prefix.includes('/')) yield* patternsBelow(prefix.slice(0, prefix.lastIndexOf('/')));
   else if (keys.size > 0) yield `${prefix}**/*/*/xl.meta`;

@@ -17,7 +17,7 @@ import {
   isS3Error,
   knownTime,
   tagsOfHead,
-  type Marker,
+  versionsOfKey,
   type S3,
   type VersionEntry,
 } from '../../../shared/client/index.js';
@@ -140,13 +140,7 @@ class OrderedVersions implements KeyTarget {
 /** Oldest first. */
 async function versionsThere(s3: S3, bucket: string, key: string): Promise<VersionEntry[]> {
   const found: VersionEntry[] = [];
-  let marker: Marker | undefined;
-  do {
-    const page = await s3.listVersions(bucket, { prefix: key, marker });
-    const own = page.entries.filter((entry) => entry.key === key);
-    found.push(...own);
-    marker = own.length === page.entries.length ? page.next : undefined;
-  } while (marker !== undefined);
+  for await (const version of versionsOfKey(s3, bucket, key)) found.push(version);
   return found.reverse();
 }
 

@@ -6,7 +6,7 @@
 import fs from 'node:fs';
 import { basename, dirname, join, resolve } from '../../../shared/platform/index.js';
 import { isErrno } from '../../../shared/base/index.js';
-import { isS3Error, type Marker, type Page, type S3, type VersionEntry } from '../../../shared/client/index.js';
+import { isS3Error, pages, type Page, type S3, type VersionEntry } from '../../../shared/client/index.js';
 import type { Selection } from '../filter/name-filter.js';
 import { METADATA_DIRECTORY, type Location, type RemoteLocation } from '../transfer/location.js';
 import { pagesAhead } from './pages-ahead.js';
@@ -130,15 +130,7 @@ async function* listBucket(
   }
 }
 
-/** All pages of a listing. */
-export async function* pages<T>(fetch: (marker: Marker | undefined) => Promise<Page<T>>): AsyncGenerator<Page<T>> {
-  let marker: Marker | undefined;
-  do {
-    const page = await fetch(marker);
-    yield page;
-    marker = page.next;
-  } while (marker !== undefined);
-}
+export { pages };
 
 const folder = (bucket: string, key: string, name: string): Listed => ({
   type: 'folder',

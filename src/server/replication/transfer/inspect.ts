@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto';
 import {
   INSPECTION_HEADERS,
   isS3Error,
+  versionsOfKey,
   type Destination,
-  type Marker,
   type ObjectHead,
   type VersionEntry,
 } from '../../../shared/client/index.js';
@@ -17,9 +17,6 @@ export type Found = ObjectHead | 'absent' | 'marker' | 'sealed';
 
 /** `unknown`: the credentials may not read the version. */
 export type Lookup = Found | 'unknown';
-
-/** Most keys have few versions, and other keys with the same prefix follow them. */
-const FIRST_PAGE_KEYS = 10;
 
 /** A destination whose software is unknown gets the workarounds for MinIO, which mts accepts too. */
 export const isMts = ({ s3 }: Destination): boolean => s3.product === 'mts';
@@ -39,17 +36,12 @@ export async function* listedVersions(
   { s3, bucket, signal }: Destination,
   key: string,
 ): AsyncGenerator<VersionEntry | 'unknown', void> {
-  let marker: Marker | undefined;
-  do {
-    const range = marker === undefined ? { maxKeys: FIRST_PAGE_KEYS } : { marker };
-    const page = await s3.listVersions(bucket, { prefix: key, ...range, signal }).catch((error: unknown) => {
-      if (isS3Error(error, 'AccessDenied')) return undefined;
-      throw error;
-    });
-    if (page === undefined) return yield 'unknown';
-    yield* page.entries.filter((entry) => entry.key === key);
-    marker = page.entries.every((entry) => entry.key === key) ? page.next : undefined;
-  } while (marker !== undefined);
+  try {
+    yield* versionsOfKey(s3, bucket, key, signal);
+  } catch (error) {
+    if (!isS3Error(error, 'AccessDenied')) throw error;
+    yield 'unknown';
+  }
 }
 
 /** With the error whose status suggests that the version exists. */

@@ -1,8 +1,9 @@
 /** A bucket on an S3 server as one side of a comparison. */
-import { digestOf } from '../../base/index.js';
+import { digestOf, groupByKey } from '../../base/index.js';
 import { isS3Error } from '../errors.js';
+import { entriesOf } from '../pages.js';
 import type { S3 } from '../s3.js';
-import type { Marker, ObjectHead } from '../s3-types.js';
+import type { ObjectHead, VersionEntry } from '../s3-types.js';
 import { INSPECTION_HEADERS, tagsOfHead } from '../versions/description.js';
 import { compareFieldsOfHead } from '../versions/fields.js';
 import type { ListedKey, ListedVersion, Side, VerifyOptions } from './types.js';
@@ -18,18 +19,8 @@ export function s3Side(s3: S3, bucket: string, verifyOptions: VerifyOptions): Si
       )),
 
     async *keys(): AsyncGenerator<ListedKey, void> {
-      let current: { key: string; versions: ListedVersion[] } | undefined;
-      let marker: Marker | undefined;
-      do {
-        const page = await s3.listVersions(bucket, { prefix, marker, signal });
-        for (const { key, versionId, isDeleteMarker, sizeBytes, modifiedAt } of page.entries) {
-          if (current !== undefined && current.key !== key) yield current;
-          if (current?.key !== key) current = { key, versions: [] };
-          current.versions.push({ versionId, isDeleteMarker, size: sizeBytes, modifiedMs: modifiedAt.getTime() });
-        }
-        marker = page.next;
-      } while (marker !== undefined);
-      if (current !== undefined) yield current;
+      for await (const all of groupByKey(entriesOf((marker) => s3.listVersions(bucket, { prefix, marker, signal }))))
+        yield { key: all[0].key, versions: all.map(listed) };
     },
 
     async *unlistedKeys() {
@@ -50,6 +41,10 @@ export function s3Side(s3: S3, bucket: string, verifyOptions: VerifyOptions): Si
       return withBytes ? { ...fields, bytes: await digestOf((await s3.get(bucket, key, options)).body) } : fields;
     },
   };
+}
+
+function listed({ versionId, isDeleteMarker, sizeBytes, modifiedAt }: VersionEntry): ListedVersion {
+  return { versionId, isDeleteMarker, size: sizeBytes, modifiedMs: modifiedAt.getTime() };
 }
 
 const BY_STATUS: Readonly<Record<number, 'absent' | 'marker' | 'sealed'>> = {

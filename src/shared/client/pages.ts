@@ -1,0 +1,28 @@
+/** Follows the markers of a listing. */
+import type { S3 } from './s3.js';
+import type { Marker, Page, VersionEntry } from './s3-types.js';
+
+export async function* pages<T>(fetch: (marker: Marker | undefined) => Promise<Page<T>>): AsyncGenerator<Page<T>> {
+  for (let page = await fetch(undefined); ; page = await fetch(page.next)) {
+    yield page;
+    if (page.next === undefined) return;
+  }
+}
+
+export async function* entriesOf<T>(fetch: (marker: Marker | undefined) => Promise<Page<T>>): AsyncGenerator<T> {
+  for await (const page of pages(fetch)) yield* page.entries;
+}
+
+/** Newest first. Most keys have few versions and other keys follow them, so the first page is small. */
+export async function* versionsOfKey(
+  s3: S3,
+  bucket: string,
+  key: string,
+  signal?: AbortSignal,
+): AsyncGenerator<VersionEntry> {
+  const range = (marker: Marker | undefined) => (marker === undefined ? { maxKeys: 10 } : { marker });
+  for await (const page of pages((marker) => s3.listVersions(bucket, { prefix: key, ...range(marker), signal }))) {
+    yield* page.entries.filter((entry) => entry.key === key);
+    if (page.entries.some((entry) => entry.key !== key)) return;
+  }
+}
