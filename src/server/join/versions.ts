@@ -4,9 +4,9 @@ import { mapInOrder, mergeByKey } from '../../shared/base/index.js';
 import { isBelowAny, isLocked, isReplica, lockOf, lockText, targetStatuses } from '../../shared/bucket/index.js';
 import {
   INSPECTION_HEADERS,
-  isS3Error,
   knownTime,
   loadVerify,
+  shownByError,
   type InspectedSite,
   type JoinEffect,
   type ListedVersion,
@@ -103,21 +103,14 @@ async function copyOn(
   // Only its time identifies a null version, and a response shows that in whole seconds, if at all.
   const isNull = versionId === NULL_VERSION_ID;
   const copy = { versionId, isDeleteMarker: false, size: 0, modifiedMs: isNull ? 0 : nsToMs(modTimeNs) };
-  try {
-    const head = await s3.head(bucket, key, {
-      versionId: own?.versionId,
-      headers: INSPECTION_HEADERS,
-      signal: alignment.signal,
-    });
-    const [shownMs, ownMs] = [knownTime(head).getTime(), nsToMs(modTimeNs)];
-    const isSame = own !== undefined && ownMs - (ownMs % 1000) === shownMs && (!isNull || wasShared(alignment, own));
-    return { ...copy, modifiedMs: isSame ? ownMs : shownMs };
-  } catch (error) {
-    // 400 is the response for an SSE-C object, and 405 for a delete marker or a pending deletion.
-    if (!isS3Error(error) || ![400, 404, 405].includes(error.status)) throw error;
-    if (error.status === 400) return copy;
-    return error.status === 405 && (isNull || own?.kind !== 'object') ? { ...copy, isDeleteMarker: true } : undefined;
-  }
+  const options = { versionId: own?.versionId, headers: INSPECTION_HEADERS, signal: alignment.signal };
+  const head = await s3.head(bucket, key, options).catch(shownByError);
+  if (head === 'sealed') return copy;
+  if (typeof head === 'string')
+    return head === 'marker' && (isNull || own?.kind !== 'object') ? { ...copy, isDeleteMarker: true } : undefined;
+  const [shownMs, ownMs] = [knownTime(head).getTime(), nsToMs(modTimeNs)];
+  const isSame = own !== undefined && ownMs - (ownMs % 1000) === shownMs && (!isNull || wasShared(alignment, own));
+  return { ...copy, modifiedMs: isSame ? ownMs : shownMs };
 }
 
 function wasShared({ joiner, members }: Alignment, version: Version): boolean {

@@ -153,6 +153,9 @@ const IN_SOAK = [
   'a batch pull',
 ];
 
+/** These routes decide for themselves what the target's software supports. */
+const BY_PRODUCT = ['a batch push', 'replication', 'convert'];
+
 /** @param minio the program of the second server, which is otherwise mts too */
 export function testCopyRoutes(minio?: string, proxy?: ReverseProxy): void {
   const servers = {} as Record<'a' | 'b', { process: ServerProcess; address: Address; s3: S3; site: Site }>;
@@ -205,7 +208,7 @@ export function testCopyRoutes(minio?: string, proxy?: ReverseProxy): void {
   }
 
   const routes = Object.entries(ROUTES).filter(([name, { isOnlyForMts }]) =>
-    minio ? !isOnlyForMts : IS_SOAK || !IN_SOAK.includes(name),
+    minio ? !isOnlyForMts : IS_SOAK || !IN_SOAK.includes(name) || (proxy !== undefined && BY_PRODUCT.includes(name)),
   );
   it.each(routes)(
     '%s keeps the properties of an object',

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import {
   INSPECTION_HEADERS,
   isS3Error,
+  shownByError,
   versionsOfKey,
   type Destination,
   type ObjectHead,
@@ -55,10 +56,8 @@ async function head(
   try {
     return { found: await s3.head(bucket, key, { versionId, signal, headers }) };
   } catch (error) {
-    if (!isS3Error(error)) throw error;
-    if (error.status === 404) return { found: 'absent' };
-    if (error.status === 405) return { found: 'marker', error };
-    if (error.status === 400 && protocol !== 'plain') return { found: 'sealed', error };
-    throw error;
+    const found = shownByError(error);
+    if (found === 'sealed' && protocol === 'plain') throw error;
+    return found === 'absent' ? { found } : { found, error: error as Error };
   }
 }

@@ -1,7 +1,13 @@
 /** Sends the deletion of a bucket to one peer. It is forced only on mts, and only if the client forced it. */
 import { mapInOrder } from '../../../shared/base/index.js';
 import { bucketSiteState, replaces } from '../../../shared/bucket/index.js';
-import { INSPECTION_HEADERS, isS3Error, loadVerify, type ListedKey } from '../../../shared/client/index.js';
+import {
+  INSPECTION_HEADERS,
+  isS3Error,
+  loadVerify,
+  shownByError,
+  type ListedKey,
+} from '../../../shared/client/index.js';
 import { msToNs, NULL_VERSION_ID } from '../../../shared/format/index.js';
 import { loadTransfer } from '../../replication/index.js';
 import type { SiteContext } from '../context.js';
@@ -58,14 +64,10 @@ async function deleteReplicated({ client: { s3, signal } }: Peer, bucket: string
   const [{ s3Side }, { deleteNullVersion, deleteVersion }] = await Promise.all([loadVerify(), loadTransfer()]);
   const destination = { s3, bucket, protocol: 'replica', signal } as const;
   const isReplicated = async (key: string, versionId: string): Promise<boolean> => {
-    try {
-      const { headers } = await s3.head(bucket, key, { versionId, headers: INSPECTION_HEADERS, signal });
-      return ['REPLICA', 'COMPLETED'].includes(String(headers['x-amz-replication-status']));
-    } catch (error) {
-      // 404 and 405: deleted meanwhile. 400: SSE-C, whose status cannot be read without its key.
-      if (isS3Error(error) && [400, 404, 405].includes(error.status)) return error.status !== 400;
-      throw error;
-    }
+    const head = await s3.head(bucket, key, { versionId, headers: INSPECTION_HEADERS, signal }).catch(shownByError);
+    // The status of an SSE-C object cannot be read without its key. The others were deleted meanwhile.
+    if (typeof head === 'string') return head !== 'sealed';
+    return ['REPLICA', 'COMPLETED'].includes(String(head.headers['x-amz-replication-status']));
   };
   const deleteKey = async ({ key, versions }: ListedKey): Promise<string> => {
     let keepsObject = false;

@@ -1,10 +1,9 @@
 /** A bucket on an S3 server as one side of a comparison. */
 import { digestOf, groupByKey } from '../../base/index.js';
-import { isS3Error } from '../errors.js';
 import { entriesOf } from '../pages.js';
 import type { S3 } from '../s3.js';
-import type { ObjectHead, VersionEntry } from '../s3-types.js';
-import { INSPECTION_HEADERS, tagsOfHead } from '../versions/description.js';
+import type { VersionEntry } from '../s3-types.js';
+import { INSPECTION_HEADERS, shownByError, tagsOfHead } from '../versions/description.js';
 import { compareFieldsOfHead } from '../versions/fields.js';
 import type { ListedKey, ListedVersion, Side, VerifyOptions } from './types.js';
 
@@ -29,14 +28,8 @@ export function s3Side(s3: S3, bucket: string, verifyOptions: VerifyOptions): Si
 
     async describe(key, versionId, withBytes) {
       const options = { versionId, signal, headers: INSPECTION_HEADERS };
-      let head: ObjectHead;
-      try {
-        head = await s3.head(bucket, key, options);
-      } catch (error) {
-        const found = isS3Error(error) ? BY_STATUS[error.status] : undefined;
-        if (found === undefined) throw error;
-        return found;
-      }
+      const head = await s3.head(bucket, key, options).catch(shownByError);
+      if (typeof head === 'string') return head;
       const fields = compareFieldsOfHead(head, await tagsOfHead(s3, bucket, head, versionId));
       return withBytes ? { ...fields, bytes: await digestOf((await s3.get(bucket, key, options)).body) } : fields;
     },
@@ -46,9 +39,3 @@ export function s3Side(s3: S3, bucket: string, verifyOptions: VerifyOptions): Si
 function listed({ versionId, isDeleteMarker, sizeBytes, modifiedAt }: VersionEntry): ListedVersion {
   return { versionId, isDeleteMarker, size: sizeBytes, modifiedMs: modifiedAt.getTime() };
 }
-
-const BY_STATUS: Readonly<Record<number, 'absent' | 'marker' | 'sealed'>> = {
-  404: 'absent',
-  405: 'marker',
-  400: 'sealed',
-};

@@ -1,6 +1,7 @@
 /** The properties of an object version. Every copy between servers writes these, and every comparison reads them. */
 import type { VersionLock } from '../../bucket/index.js';
 import type { ChecksumRecord } from '../../format/index.js';
+import { isS3Error } from '../errors.js';
 import type { S3 } from '../s3.js';
 import type { ObjectHead } from '../s3-types.js';
 
@@ -126,6 +127,16 @@ export function encodeTags(tags: Readonly<Record<string, string>>): string {
 
 /** The headers of a HEAD that inspects a copy. Without the first, a server may answer for its replication target. */
 export const INSPECTION_HEADERS = { 'x-minio-source-proxy-request': 'false', 'x-amz-tagging-directive': 'ACCESS' };
+
+type Shown = 'absent' | 'marker' | 'sealed';
+const BY_STATUS: Partial<Record<number, Shown>> = { 400: 'sealed', 404: 'absent', 405: 'marker' };
+
+/** What a failed HEAD shows: `sealed` is an SSE-C object, and `marker` also a pending deletion. Throws any other error. */
+export function shownByError(error: unknown): Shown {
+  const shown = isS3Error(error) ? BY_STATUS[error.status] : undefined;
+  if (shown === undefined) throw error;
+  return shown;
+}
 
 /** Requests the tags unless the response shows them. Only MinIO and mts always count them in a HEAD response. */
 export async function tagsOfHead(s3: S3, bucket: string, head: ObjectHead, versionId?: string): Promise<string> {
