@@ -5,7 +5,6 @@
 export * from './heal/types.js';
 export * from './repair/types.js';
 export * from './scan/types.js';
-export type { Losses } from './losses/loss-list.js';
 export { Documents } from './documents.js';
 export { FsStore } from './fs/fs-store.js';
 export { findFsDrive, fsFormatOf, openFsStore, type FsDrive } from './fs/open.js';
