@@ -4,7 +4,14 @@
  * from the version's name and mod time, so that a retry after a crash resumes. MinIO ignores this directory.
  */
 
-import { errorMessage, isStorageError, orUndefined, StorageError, toError } from '../../../shared/base/index.js';
+import {
+  getOrInsert,
+  errorMessage,
+  isStorageError,
+  orUndefined,
+  StorageError,
+  toError,
+} from '../../../shared/base/index.js';
 import { allSets, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
@@ -331,15 +338,11 @@ function sizeOf(entry: XlVersionEntry): number {
 /** Entries of a set's drives: id -> the drives that have it. */
 async function entriesOf(set: ErasureSet): Promise<Map<string, Drive[]>> {
   const entries = new Map<string, Drive[]>();
-  await Promise.all(
-    set.drives.map(async (drive) => {
-      if (drive?.state !== 'online') return;
-      const names = await outcomeOf(drive.listDir(SYSTEM_VOLUME, DIRECTORY));
-      if (!names.ok) return;
-      for (const name of names.value)
-        entries.set(name.replace(/\/$/, ''), [...(entries.get(name.replace(/\/$/, '')) ?? []), drive]);
-    }),
-  );
+  const drives = set.drives.flatMap((drive) => (drive?.state === 'online' ? drive : []));
+  const listings = await Promise.all(drives.map((drive) => outcomeOf(drive.listDir(SYSTEM_VOLUME, DIRECTORY))));
+  for (const [index, names] of listings.entries())
+    for (const name of names.ok ? names.value : [])
+      getOrInsert(entries, name.replace(/\/$/, ''), () => []).push(drives[index] as Drive);
   return entries;
 }
 
