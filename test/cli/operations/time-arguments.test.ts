@@ -54,7 +54,7 @@ describe('a time', () => {
       expect(parseRewind(text, 0)).toEqual(new Date(2026, 10, 22, 18, 1));
     expect(parseRewind('2026.11.22T18:01:02', 0)).toEqual(new Date(2026, 10, 22, 18, 1, 2));
     expect(parseRewind('2026-11-22T18:01:02+01:00', 0).toISOString()).toBe('2026-11-22T17:01:02.000Z');
-    expect(parseRewind('2026-11-22 18:55:35 UTC', 0).toISOString()).toBe('2026-11-22T18:55:35.000Z');
+    expect(parseRewind('2026-11-22 18:55:35 UTC', 0).toISOString()).toBe('2026-11-22T18:55:35.999Z');
   });
 
   test.each(['UTC', 'Europe/Berlin', 'America/New_York', 'Asia/Kolkata', 'Asia/Shanghai', 'Australia/Lord_Howe'])(
@@ -64,7 +64,8 @@ describe('a time', () => {
       const shown = fc.date({ min: new Date('2000-01-01'), max: new Date('2100-01-01'), noInvalidDate: true });
       fc.assert(
         fc.property(shown, (date) => {
-          const time = new Date(Math.floor(date.getTime() / 1000) * 1000);
+          // A listing omits milliseconds, so its time stands for the end of that second.
+          const time = new Date(Math.floor(date.getTime() / 1000) * 1000 + 999);
           expect(parseRewind(formatTime(time), 0)).toEqual(time);
           expect(parseRewind(`[${formatTime(time)}]`, 0)).toEqual(time);
           expect(parseRewind(formatJsonTime(date), 0)).toEqual(date);

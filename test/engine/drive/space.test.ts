@@ -86,7 +86,7 @@ describe('a sweep', () => {
     );
   });
 
-  it('keeps recent files with their directories, and judges other directories by their contents', async () => {
+  it('keeps recent files with their directories, and classifies other directories by their contents', async () => {
     create('.minio.sys/tmp-old/mixed/old', '.minio.sys/tmp-old/mixed/new', '.minio.sys/tmp-old/touched/old');
     age([at('.minio.sys/tmp-old/mixed/old'), at('.minio.sys/tmp-old/touched/old')]);
     for (const kind of ['preview', 'remove'] as const)
@@ -159,7 +159,7 @@ describe('a sweep', () => {
   });
 });
 
-it('removes and moves nothing once another drive is mounted in its place', async () => {
+it('removes and moves nothing once another drive is mounted at its path', async () => {
   const formatAs = (id: string): void =>
     writeFileSync(
       at('.minio.sys/format.json'),

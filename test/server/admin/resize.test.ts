@@ -160,7 +160,7 @@ describe('a step', () => {
     expect(status).toMatchObject({ problems: [], warnings: [], to: { args: ['/new{1...8}'] } });
   });
 
-  it('has each drive examined by its own node, and tells the nodes apart', async () => {
+  it('examines each drive on its own node, and distinguishes the nodes', async () => {
     const drives = [`http://${SELF}/new`, `http://${PEER}/new2`];
     const { asked, queries } = await step('plan', drives.join(' '), { query: 'allow-lower-tolerance=true' });
     expect(queries[0]!.drives.map(({ node }) => node)).toEqual([SELF, PEER]);

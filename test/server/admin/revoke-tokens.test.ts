@@ -4,10 +4,11 @@ import { expect, it } from 'vitest';
 import { revokeTokens } from '../../../src/server/admin/calls/access-keys.js';
 import type { AdminContext, AdminRequest } from '../../../src/server/admin/context.js';
 import { silentLog } from '../../../src/shared/base/index.js';
-import { LocalLocker } from '../../../src/engine/cluster/index.js';
+import type { Held } from '../../../src/engine/cluster/index.js';
 import { Authority, Identities } from '../../../src/server/iam/index.js';
 import { shareIdentities } from '../../../src/server/main/node/shared-identities.js';
 import { FailingDocuments } from '../../support/doubles/failing-documents.js';
+import { heldLock } from '../../support/doubles/held-lock.js';
 import { NO_SOURCES } from '../../support/doubles/no-sources.js';
 
 const ROOT = { accessKey: 'root', secretKey: 'root-secret' };
@@ -24,10 +25,9 @@ async function openProcesses(): Promise<Fixture> {
   const documents = new FailingDocuments();
   const identities = new Identities(documents, silentLog);
   const { changes } = shareIdentities({
-    open: { identities, documents },
+    open: { identities, documents, exclusively: (work: (lock: Held) => Promise<unknown>) => work(heldLock()) },
     caches: { follow: () => undefined, record: () => Promise.resolve() },
     root: ROOT.accessKey,
-    locker: new LocalLocker(),
     clock,
     log: silentLog,
   } as unknown as Parameters<typeof shareIdentities>[0]);

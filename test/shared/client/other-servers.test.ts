@@ -4,7 +4,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, test } from 'vitest';
 import { compositeEtag, md5OfEtag } from '../../../src/shared/client/etag.js';
-import { pages } from '../../../src/cli/operations/objects/list.js';
+import { pages } from '../../../src/shared/client/index.js';
 import { S3 } from '../../../src/shared/client/s3.js';
 import type { Marker, Page } from '../../../src/shared/client/s3-types.js';
 import { objectsInOrder } from '../../../src/cli/operations/objects/key-order.js';

@@ -1,10 +1,10 @@
 /** Empties a bucket so that it can be removed. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { pages } from '../objects/list.js';
 import {
   isS3Error,
   isUnsupported,
   loadReplicationAdmin,
+  pages,
   type DeleteItem,
   type S3,
 } from '../../../shared/client/index.js';

@@ -1,4 +1,4 @@
-/** The copy stage of a mirror: turns each verdict into a copy or an outcome, and each result of a copy into an outcome. */
+/** The copy stage of a mirror: turns each decision into a copy or an outcome, and each result of a copy into an outcome. */
 import { Readable } from 'node:stream';
 import { errorCode, isErrno } from '../../../shared/base/index.js';
 import { ConnectionError, isS3Error } from '../../../shared/client/index.js';
@@ -39,20 +39,20 @@ export async function copySteps(
 
   /** Returns the copy that a step needs, or else records its outcome. An extra gets its outcome when it is removed. */
   function follow(step: Step): Copy | undefined {
-    const { name, verdict, facts, update, source: from, target: to } = step;
+    const { name, decision, facts, update, source: from, target: to } = step;
     if (facts.excludedBy === 'nothing' && facts.isValidName && from && !from.obstacle && !to?.obstacle) tree.use(name);
     // The tree stores the attributes of a local directory, unless its folder object has them.
-    if (verdict === 'ignored' || (verdict === 'update' && isFolder(from) && source.kind === 'local')) {
+    if (decision === 'ignored' || (decision === 'update' && isFolder(from) && source.kind === 'local')) {
       if (to?.etag && facts.hasSameProperties) tree.skip(name);
-    } else if (verdict === 'remove') {
+    } else if (decision === 'remove') {
       // With --copy-links, a broken link may stand for a directory that is not mounted.
       for (const path of brokenLinks.size > 0 ? pathsTo(name) : [])
         if (brokenLinks.has(path)) outcomes.recordGap(path, brokenLinks.get(path) as Error);
-    } else if (verdict === 'equal') outcomes.record({ kind: verdict });
-    else if (verdict === 'postponed' || verdict === 'kept') outcomes.record({ kind: verdict, pair: step });
-    else if (verdict === 'conflict')
-      outcomes.record({ kind: verdict, location: childLocation(target, name), pair: step });
-    else if (verdict === 'source-obstacle' || verdict === 'target-obstacle') {
+    } else if (decision === 'equal') outcomes.record({ kind: decision });
+    else if (decision === 'postponed' || decision === 'kept') outcomes.record({ kind: decision, pair: step });
+    else if (decision === 'conflict')
+      outcomes.record({ kind: decision, location: childLocation(target, name), pair: step });
+    else if (decision === 'source-obstacle' || decision === 'target-obstacle') {
       const [location, reason] = [childLocation(from ? source : target, name), (from ?? to)?.obstacle as Error];
       outcomes.record({ kind: reason instanceof NoFile ? 'special' : 'unreadable', location, reason, name });
     } else
@@ -64,7 +64,13 @@ export async function copySteps(
         ages: isRollback ? undefined : agesOf(options),
         place: { tree, name },
         finding:
-          verdict === 'create' ? (isOverwriting ? undefined : 'missing') : facts.hasSameContent ? 'equal' : 'different',
+          decision === 'create'
+            ? isOverwriting
+              ? undefined
+              : 'missing'
+            : facts.hasSameContent
+              ? 'equal'
+              : 'different',
         step,
       };
     if (options.followsLinks && from?.obstacle instanceof BrokenLink) brokenLinks.set(name, from.obstacle);
@@ -74,7 +80,7 @@ export async function copySteps(
   async function* copies(): AsyncGenerator<Copy> {
     for await (const step of steps) {
       if (state.isStopped) return;
-      const copy = 'verdict' in step ? follow(step) : void (state.listing = step);
+      const copy = 'decision' in step ? follow(step) : void (state.listing = step);
       if (copy !== undefined) yield copy;
     }
   }
@@ -105,7 +111,7 @@ export async function copySteps(
 
   async function prepare({ step, update }: Copy): Promise<void> {
     // A new mode or time of a file is no reason to keep its content twice.
-    if (step.verdict === 'complete' || (update !== undefined && source.kind === 'local')) return;
+    if (step.decision === 'complete' || (update !== undefined && source.kind === 'local')) return;
     // A link in the path must be found before the backup reads through it.
     if (transfer.dryRun === undefined) await tree.prepare(step.name);
     await backup?.keep(step.name, 'copy');

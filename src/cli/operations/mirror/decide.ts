@@ -37,7 +37,7 @@ export interface CostlyFacts {
 
 export type Facts = ListedFacts & CostlyFacts;
 
-export type Verdict =
+export type Decision =
   /** Nothing is done or counted. After `postponed`, the target may lack the content of the source. */
   | ('ignored' | 'postponed')
   /** Nothing is done, because the target is equal, must be kept, or differs but may not be overwritten. */
@@ -52,7 +52,7 @@ type Condition = { readonly [Name in keyof Facts]?: Facts[Name] | readonly Facts
 const LISTED: readonly Kind[] = ['file', 'folder', 'special', 'unreadable'];
 
 /** The first row whose conditions all hold decides. */
-const TABLE: readonly (readonly [Condition, Verdict])[] = [
+const TABLE: readonly (readonly [Condition, Decision])[] = [
   [{ excludedBy: 'name' }, 'ignored'],
   [{ excludedBy: 'state' }, 'postponed'],
   [{ excludedBy: 'size', origin: 'other' }, 'ignored'],
@@ -89,19 +89,19 @@ const TABLE: readonly (readonly [Condition, Verdict])[] = [
   [{ overwrite: 'never' }, 'kept'],
 ];
 
-const ROWS = TABLE.map(([condition, verdict]) => ({
+const ROWS = TABLE.map(([condition, decision]) => ({
   tests: Object.entries(condition).map(([name, values]) => ({
     name: name as keyof Facts,
     values: [values].flat() as unknown[],
   })),
-  verdict,
+  decision,
 }));
 
-/** Returns the verdict, or the first missing fact on which it depends. */
-export function decide(facts: ListedFacts & Partial<CostlyFacts>): Verdict | { readonly needs: keyof CostlyFacts } {
-  for (const { tests, verdict } of ROWS) {
+/** Returns the decision, or the first missing fact on which it depends. */
+export function decide(facts: ListedFacts & Partial<CostlyFacts>): Decision | { readonly needs: keyof CostlyFacts } {
+  for (const { tests, decision } of ROWS) {
     const unmet = tests.find(({ name, values }) => !values.includes(facts[name]));
-    if (unmet === undefined) return verdict;
+    if (unmet === undefined) return decision;
     if (facts[unmet.name] === undefined) return { needs: unmet.name as keyof CostlyFacts };
   }
   return 'conflict';
@@ -111,7 +111,7 @@ export function decide(facts: ListedFacts & Partial<CostlyFacts>): Verdict | { r
 export async function decideWith(
   facts: ListedFacts & Partial<CostlyFacts>,
   find: (fact: keyof CostlyFacts) => Promise<boolean> | boolean,
-): Promise<Verdict> {
+): Promise<Decision> {
   for (;;) {
     const result = decide(facts);
     if (typeof result === 'string') return result;

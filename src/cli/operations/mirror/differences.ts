@@ -88,11 +88,13 @@ export async function* compareFolders(
     };
     const areEqual = (): Promise<boolean> =>
       comparison[isDownloading ? 'haveSameBytes' : 'areEqual'](from as MirrorEntry, to as MirrorEntry);
-    const verdict = await decideWith(facts, areEqual).catch((cause: unknown) => {
+    const decision = await decideWith(facts, areEqual).catch((cause: unknown) => {
       if (!isStrict || signal.aborted || cause instanceof ConnectionError) throw cause;
       onUnreadable(new Error(`\`${name}\` cannot be read: ${errorMessage(cause)}`));
     });
-    return verdict === 'create' || verdict === 'replace' || verdict === 'remove' ? differenceOf(from, to) : undefined;
+    return decision === 'create' || decision === 'replace' || decision === 'remove'
+      ? differenceOf(from, to)
+      : undefined;
   };
   const list = async (side: Location): Promise<AsyncIterable<MirrorEntry>> =>
     listFolder(side, signal, {

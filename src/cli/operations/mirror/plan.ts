@@ -1,4 +1,4 @@
-/** Lists both sides of a mirror, collects the facts about each name, and yields its verdict. It changes nothing. */
+/** Lists both sides of a mirror, collects the facts about each name, and yields its decision. It changes nothing. */
 import { realpath } from 'node:fs/promises';
 import { join, resolve, Spool, withSlashes } from '../../../shared/platform/index.js';
 import { compareKeys, mapInOrder } from '../../../shared/base/index.js';
@@ -6,7 +6,7 @@ import { refusalOf } from '../transfer/copy-plan.js';
 import { childLocation, LINK_SUFFIX, locationName, pathOf, type Location } from '../transfer/location.js';
 import { lstatOf } from '../transfer/quick-files.js';
 import { LOST_AND_FOUND, NoFile, walkSettings } from '../transfer/walk.js';
-import { decideWith, type CostlyFacts, type Facts, type Verdict } from './decide.js';
+import { decideWith, type CostlyFacts, type Facts, type Decision } from './decide.js';
 import { hidesEntries, isFolder, listFolder, listNames, type ListingFilter, type MirrorEntry } from './listing.js';
 import { MirrorFilter, type Mirror } from './options.js';
 import type { ContentComparison } from './same-content.js';
@@ -25,7 +25,7 @@ export interface PlanScope {
 
 export interface Step extends Pair {
   readonly name: string;
-  readonly verdict: Verdict;
+  readonly decision: Decision;
   readonly facts: Partial<Facts>;
   /** The change of properties, or the reason why nothing can be written. */
   readonly update: Update;
@@ -84,11 +84,11 @@ export async function* planMirror(
     while (folders[0] !== undefined && !next.startsWith(folders[0].name)) extras.push(folders.shift() as MirrorEntry);
   };
   for await (const step of mapInOrder(pairs, COMPARE_PARALLEL, (pair) =>
-    judge(pair, mirror, filter, comparison, scope),
+    examine(pair, mirror, filter, comparison, scope),
   )) {
-    const { name, verdict, target: to } = step;
+    const { name, decision, target: to } = step;
     leaveFolders(name);
-    if (to !== undefined && verdict === 'remove') void (isFolder(to) ? folders.unshift(to) : extras.push(to));
+    if (to !== undefined && decision === 'remove') void (isFolder(to) ? folders.unshift(to) : extras.push(to));
     else if (to !== undefined && step.facts.excludedBy !== 'nothing') folders = [];
     yield step;
   }
@@ -96,7 +96,7 @@ export async function* planMirror(
   yield new CompleteListing(extras, temporaries);
 }
 
-async function judge(
+async function examine(
   listed: Pair,
   { source, target, options }: Mirror,
   filter: MirrorFilter,
@@ -133,7 +133,7 @@ async function judge(
     else update = isDirectory ? undefined : await properties?.updateFor(from, to);
     return update === undefined;
   };
-  return { source: from, target: to, name, facts, verdict: await decideWith(facts, find), update };
+  return { source: from, target: to, name, facts, decision: await decideWith(facts, find), update };
 }
 
 /** Estimates the copies after the name `last` without reading any content. */
@@ -144,7 +144,7 @@ export async function* estimateCopies(mirror: Mirror, last: string): AsyncGenera
   };
   const options = { ...mirror.options, isRemoving: false };
   for await (const step of planMirror({ ...mirror, options }, { content }, new Spool()))
-    if ('verdict' in step && ['create', 'replace'].includes(step.verdict) && compareKeys(step.name, last) > 0)
+    if ('decision' in step && ['create', 'replace'].includes(step.decision) && compareKeys(step.name, last) > 0)
       yield step.source as MirrorEntry;
 }
 

@@ -1,7 +1,6 @@
 /** Lists a folder and counts what is below each of its entries, with S3 listings only. */
 import { errorMessage, forEachParallel, sum } from '../../../shared/base/index.js';
-import type { S3 } from '../../../shared/client/index.js';
-import { pages } from './list.js';
+import { pages, type S3 } from '../../../shared/client/index.js';
 
 export interface Tally {
   readonly bytes: number;

@@ -1,8 +1,7 @@
 /** Listings in the byte order that S3 documents, also from servers that sort differently. A comparison depends on it. */
 import { compareKeys, groupByKey, LIST_KEYS_MAX, UsageError } from '../../../shared/base/index.js';
-import { isAscending, type Marker, type ObjectEntry, type Page } from '../../../shared/client/index.js';
+import { isAscending, pages, type Marker, type ObjectEntry, type Page } from '../../../shared/client/index.js';
 import type { S3, VersionEntry } from '../../../shared/client/index.js';
-import { pages } from './list.js';
 import { pagesAhead } from './pages-ahead.js';
 
 interface Listing {

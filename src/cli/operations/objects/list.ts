@@ -130,8 +130,6 @@ async function* listBucket(
   }
 }
 
-export { pages };
-
 const folder = (bucket: string, key: string, name: string): Listed => ({
   type: 'folder',
   name,

@@ -5,9 +5,9 @@
 import { access, constants, lstat, rm, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from '../../../shared/platform/index.js';
 import { LIST_KEYS_MAX, UsageError } from '../../../shared/base/index.js';
-import { isS3Error, knownTime, type VersionEntry } from '../../../shared/client/index.js';
+import { isS3Error, knownTime, pages, type VersionEntry } from '../../../shared/client/index.js';
 import { BackupTimes } from '../objects/backup-times.js';
-import { isFolderObject, pages } from '../objects/list.js';
+import { isFolderObject } from '../objects/list.js';
 import { passesAge } from './copy-plan.js';
 import type { Selection } from '../filter/name-filter.js';
 import {

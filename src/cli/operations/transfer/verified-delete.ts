@@ -4,15 +4,15 @@
  * request for a batch and no permission to read objects.
  */
 import { LIST_KEYS_MAX } from '../../../shared/base/index.js';
-import type {
-  DeleteItem,
-  DeleteOutcome,
-  ObjectEntry,
-  Stated,
-  VersionEntry,
-  WriteOptions,
+import {
+  pages,
+  type DeleteItem,
+  type DeleteOutcome,
+  type ObjectEntry,
+  type Stated,
+  type VersionEntry,
+  type WriteOptions,
 } from '../../../shared/client/index.js';
-import { pages } from '../objects/list.js';
 import type { RemoteLocation } from './location.js';
 
 export interface SeenItem extends DeleteItem {

@@ -1,7 +1,7 @@
 /** The decision table of `mirror` and `diff`. */
 import { expect, it } from 'vitest';
 
-import { decide, decideWith, type Facts, type Verdict } from '../../../../src/cli/operations/mirror/decide.js';
+import { decide, decideWith, type Facts, type Decision } from '../../../../src/cli/operations/mirror/decide.js';
 
 /** Two files that differ, without any flag. */
 const LISTED = {
@@ -17,7 +17,7 @@ const COSTLY = {
 };
 const ALL = { overwrite: 'yes', remove: true } as const;
 
-it.each<[Partial<Facts>, Verdict]>([
+it.each<[Partial<Facts>, Decision]>([
   [{}, 'conflict'],
   [{ ...ALL, excludedBy: 'name' }, 'ignored'],
   [{ ...ALL, excludedBy: 'name', source: 'absent' }, 'ignored'],
@@ -65,8 +65,8 @@ it.each<[Partial<Facts>, Verdict]>([
   [{ origin: 'initial', watchesFiles: true, overwrite: 'never', isFragment: true }, 'replace'],
   [{ watchesFiles: true, isFragment: true }, 'replace'],
   [{ isFragment: true }, 'conflict'],
-])('with %j, the verdict is %s', (facts, verdict) => {
-  expect(decide({ ...LISTED, ...COSTLY, ...facts })).toBe(verdict);
+])('with %j, the decision is %s', (facts, decision) => {
+  expect(decide({ ...LISTED, ...COSTLY, ...facts })).toBe(decision);
 });
 
 it.each<[Partial<Facts>, string]>([

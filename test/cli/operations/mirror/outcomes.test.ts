@@ -219,7 +219,7 @@ describe('--update', () => {
   it.each([
     [10_200, 10_700, ''],
     [10_700, 10_200, '+y/b/f'],
-  ])('tells uploads at %i and %i ms apart, although HEAD has whole seconds', async (fromMs, toMs, expected) => {
+  ])('distinguishes uploads at %i and %i ms, although HEAD has whole seconds', async (fromMs, toMs, expected) => {
     const scene = new Scene();
     for (const [s3, timeMs] of [
       [scene.x, fromMs],

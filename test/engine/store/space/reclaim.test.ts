@@ -89,7 +89,7 @@ it('keeps an orphan on all drives while one copy is recent, and ignores the driv
   expect(scene.kept()).toEqual(['orphan']);
 });
 
-it('judges the age at the start of the run, however long the run takes', async () => {
+it('takes the age at the start of the run, however long the run takes', async () => {
   await using scene = await begin();
   const drive = scene.testSet.faulty[0]!;
   const listDir = drive.listDir.bind(drive);

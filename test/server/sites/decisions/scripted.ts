@@ -81,6 +81,7 @@ export class Scripted {
     bucketOperation: vi.fn((_bucket: string, _operation: string, _query?: Record<string, string>) => done<void>()),
     s3: {
       alias: { name: 'p' },
+      identify: () => done(this.peer.isMts ? 'mts' : 'minio'),
       listBuckets: () => done([{ name: 'b' }]),
       listVersions: vi.fn((_bucket: string, _options: Message) => done<Message>({ entries: [] })),
       head: vi.fn((_bucket: string, _key: string) => done<Message>({ headers: {} })),
