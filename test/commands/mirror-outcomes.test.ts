@@ -26,9 +26,9 @@ const mts = (line: string): Promise<Ended> => h.run(...line.split(' '));
 const versionsOf = async (bucket: string): Promise<string[]> =>
   (await h.s3.listVersions(bucket)).entries.map(({ key, isDeleteMarker }) => key + (isDeleteMarker ? '-' : ''));
 
-async function versioned(bucket: string, excludedPrefixes: string[] = []): Promise<void> {
+async function versioned(bucket: string): Promise<void> {
   await h.s3.createBucket(bucket);
-  await h.s3.setVersioning(bucket, 'Enabled', { excludedPrefixes });
+  await h.s3.setVersioning(bucket, 'Enabled');
 }
 
 /** Runs a command whose alias `far` leads through a proxy. */
@@ -68,15 +68,6 @@ it('a rollback to the time that a listing shows for a version keeps that version
   const [time] = /\[.*?\]/.exec((await mts('ls --versions loc/shown')).stdout)!;
   const { code } = await h.run('mirror', '--rewind', time, 'loc/shown', 'loc/shown');
   expect([code, await versionsOf('shown')]).toEqual([0, ['a']]);
-});
-
-it('--versions refuses the keys that the target excludes from versioning, by their whole name there', async () => {
-  await versioned('excluding', ['copy/']);
-  expect(await mts('mirror --versions loc/history far/excluding/copy')).toMatchObject({
-    code: 1,
-    stderr: expect.stringContaining('excludes it from versioning') as string,
-  });
-  expect(await versionsOf('excluding')).toEqual([]);
 });
 
 it('--versions copies all versions of a key whose lock the target refuses, and fails in every run', async () => {

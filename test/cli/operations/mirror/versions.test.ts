@@ -141,6 +141,26 @@ describe('mirror --versions', () => {
     expect([await run(), await diff()]).toEqual(['?a 0/0/1', 'a:2']);
   });
 
+  it('refuses the keys that the target excludes from versioning, by their whole name there', async () => {
+    await buckets('', '', false);
+    for (const side of ['from', 'into'])
+      await s3.setVersioning(bucketOf(side), 'Enabled', { excludedPrefixes: ['p/x'] });
+    await write('from', 'a=1 x=1 x=2');
+    const listener = listenerOf(scene);
+    const target = { ...at('into'), key: 'p/' };
+    await mirrorVersions(at('from'), target, optionsOf(scene, {}), context(), listener, new TransferTotals());
+    expect(listener.take()).toMatch(/^\+\S*p\/a \?\S*\/x$/);
+  });
+
+  it('refuses to copy a history into a bucket without versioning', async () => {
+    await buckets('a=1', '', false);
+    const [entry] = (await s3.listVersions(bucketOf('from'))).entries;
+    vi.spyOn(s3, 'listVersions').mockImplementation((bucket) =>
+      Promise.resolve({ entries: bucket === bucketOf('from') ? [entry!, entry!] : [], prefixes: [], next: undefined }),
+    );
+    expect(await run()).toBe('?a 0/0/1');
+  });
+
   it('copies unversioned buckets with their times, and replaces an object only with --overwrite', async () => {
     await buckets('a=1 b=1 c=1', 'b=2 c=1', false);
     expect([await run(), await run(OVERWRITE), await run(OVERWRITE)]).toEqual([
