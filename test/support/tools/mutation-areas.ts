@@ -62,7 +62,7 @@ export const AREAS: Readonly<Record<string, Area>> = {
   mirror: {
     sources: /^src\/cli\/operations\/mirror\//,
     quick:
-      'cli/operations/mirror/decide cli/operations/mirror/outcomes cli/operations/mirror/decisions cli/operations/mirror/comparison cli/operations/mirror/watch.test cli/operations/mirror/versions',
+      'cli/operations/mirror/decide cli/operations/mirror/outcomes cli/operations/mirror/decisions cli/operations/mirror/comparison cli/operations/mirror/properties cli/operations/mirror/watch.test cli/operations/mirror/versions',
     slow: 'cli/operations/mirror/',
     processes: 'commands/mirror commands/safe-backups e2e/backups/ e2e/transfers/flags/',
   },

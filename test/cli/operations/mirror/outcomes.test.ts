@@ -127,6 +127,13 @@ describe('filters and removals', () => {
     },
   );
 
+  it('removes the other extras only if the copy that had to wait for a removal succeeds', async () => {
+    const cleared = new Scene('s/d t/d/a t/z');
+    expect(await mirror(cleared, 's t', BOTH)).toBe('+t/d +t/d -t/d/ -t/d/a -t/z');
+    const blocked = new Scene('s/d t/d/a.log t/z');
+    expect(await mirror(blocked, 's t', { ...BOTH, exclude: ['*.log'] })).toMatch(/^!t\(A copy has failed.* !t\/d\(/);
+  });
+
   it('gives notice that an exclusion at the top does not protect a deeper name', async () => {
     const [scene, warn] = [new Scene('s/a t/a t/top.db t/d/top.db t/d/x.log t/stop.db'), vi.fn()];
     expect(await mirror(scene, 's t', { ...REMOVE, exclude: ['top.db', '*.log'], warn })).toBe(

@@ -146,10 +146,13 @@ describe('mirror --versions', () => {
     for (const side of ['from', 'into'])
       await s3.setVersioning(bucketOf(side), 'Enabled', { excludedPrefixes: ['p/x'] });
     await write('from', 'a=1 x=1 x=2');
-    const listener = listenerOf(scene);
+    const listener = { ...listenerOf(scene), onObstacle: vi.fn() };
     const target = { ...at('into'), key: 'p/' };
     await mirrorVersions(at('from'), target, optionsOf(scene, {}), context(), listener, new TransferTotals());
-    expect(listener.take()).toMatch(/^\+\S*p\/a \?\S*\/x$/);
+    expect([listener.take(), listener.onObstacle.mock.calls]).toMatchObject([
+      expect.stringMatching(/^\+\S*p\/a$/),
+      [[{ key: 'x' }, { message: expect.stringContaining('excludes it from versioning') as string }]],
+    ]);
   });
 
   it('refuses to copy a history into a bucket without versioning', async () => {
@@ -196,6 +199,64 @@ describe('mirror --versions', () => {
       '',
     ]);
     expect(await historyOf('into')).toHaveLength(1);
+  });
+
+  it.each([
+    ['HEAD', false],
+    ['the listing', true],
+  ])('sends a delete marker until %s shows it', async (_, isDenied) => {
+    await buckets('a=1 a-');
+    const [request, head] = [s3.request.bind(s3), s3.head.bind(s3)];
+    let sentCount = 0;
+    // The first request has no effect, as if another run had undone it.
+    vi.spyOn(s3, 'request').mockImplementation((call) =>
+      request(call.method === 'DELETE' && ++sentCount === 1 ? { method: 'HEAD', bucket: call.bucket } : call),
+    );
+    vi.spyOn(s3, 'head').mockImplementation((bucket, ...rest) =>
+      isDenied && bucket === bucketOf('into') ? Promise.reject(s3Error(403, 'Denied')) : head(bucket, ...rest),
+    );
+    expect([await run(), sentCount, await historyOf('into')]).toEqual(['+a +a 2/0/0', 2, await historyOf('from')]);
+  });
+
+  it('covers the selected buckets of two servers, and goes on after one that fails', async () => {
+    const other = await startServer({ drives: 1 });
+    const far = new S3({ ...s3.alias, url: other.url, accessKey: other.accessKey, secretKey: other.secretKey });
+    onTestFinished(() => (far.transport.close(), other.close()));
+    const names = ['absent', 'excluded', 'same'].map(bucketOf);
+    for (const name of names) {
+      await s3.createBucket(name, { withLock: true });
+      await s3.put(name, 'a', Buffer.from('1'));
+    }
+    for (const name of [...names.slice(1), bucketOf('extra')]) await far.createBucket(name, { withLock: true });
+    const sides = [s3, far].map((each, index) => ({ ...at('from'), alias: `s${index}`, s3: each, bucket: '' })) as [
+      Location,
+      Location,
+    ];
+    const selection = { include: [...names, bucketOf('extra')].map((name) => `${name}/*`), exclude: ['excluded*'] };
+    const events = async (isDryRun: boolean): Promise<string> => {
+      const listener = listenerOf(scene);
+      await mirrorVersions(
+        ...sides,
+        optionsOf(scene, { ...selection, isDryRun }),
+        context(),
+        listener,
+        new TransferTotals(),
+      );
+      return listener.take().replace(/\d/g, '');
+    };
+    const differences = async (): Promise<string> => {
+      const found = compareVersions(...sides, scene.config, context(), () => {}, { filter: new NameFilter(selection) });
+      return (await scene.list(found, ({ first, second, code }) => `${(first ?? second)!.name}:${code}`)).replace(
+        /\d+\//g,
+        '/',
+      );
+    };
+    expect([await differences(), await events(true), await events(false), await differences()]).toEqual([
+      'absent/:5 extra/:6 same/a:5',
+      '+s/same/a',
+      '+s/same/a ?s/absent/',
+      'absent/:5 extra/:6',
+    ]);
   });
 
   it('diff reports a version that it cannot read', async () => {

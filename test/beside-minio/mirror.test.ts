@@ -1,0 +1,45 @@
+/** `mirror` with the peculiarities of MinIO. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+
+import { Programs, sdkOf } from '../support/backups/programs.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, NO_MINIO_CONSOLE, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
+import { MINIO } from './servers.js';
+
+let folder: ReturnType<typeof temporaryFolder>;
+let server: ServerProcess;
+
+beforeAll(async () => {
+  folder = temporaryFolder('mirror');
+  server = await ServerProcess.start([String(folder)], { ...NO_MINIO_CONSOLE, MINIO_CI_CD: '1' }, { program: MINIO });
+});
+afterAll(() => server.end().finally(() => folder[Symbol.dispose]()));
+
+const address = () => ({ url: server.url, accessKey: ACCESS_KEY, secretKey: SECRET_KEY });
+
+it('--rewind names the keys that a deleted key hides, and keeps their copies', async () => {
+  using programs = new Programs({ m: address() });
+  const [s3, Bucket] = [sdkOf(address()), 'hiding'];
+  await s3.createBucket({ Bucket, ObjectLockEnabledForBucket: true });
+  await s3.putObject({ Bucket, Key: 'a', Body: 'x' });
+  await s3.deleteObject({ Bucket, Key: 'a' });
+  for (const Key of ['a/b', 'a/deleted', 'other']) await s3.putObject({ Bucket, Key, Body: 'x' });
+  await s3.deleteObject({ Bucket, Key: 'a/deleted' });
+  await programs.shell('mkdir -p copy/a; echo x | tee copy/a/b copy/a/deleted copy/stale');
+  for (const words of [['m/hiding'], ['./copy', '--remove']])
+    expect(await programs.run('mts', 'mirror', '--rewind', '0s', 'm/hiding', ...words)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('Unable to mirror `m/hiding/a/b`') as string,
+    });
+  expect(await programs.shell('find copy -type f | sort | xargs')).toBe('copy/a/b copy/a/deleted copy/other\n');
+  expect((await programs.ok('mts mirror --rewind 0s --exclude a/* m/hiding m/hiding')).stderr).toBe('');
+});
+
+it('creates objects of every kind with a condition, also over a delete marker', async () => {
+  using programs = new Programs({ m: address() });
+  await programs.shell('mkdir -p data/empty; echo x > data/small; head -c 17M /dev/zero > data/large');
+  await programs.ok('mts mb --with-versioning m/new');
+  for (const line of ['mirror data m/new/a', 'mirror m/new/a m/new/b', 'rm -r --force m/new/a', 'mirror data m/new/a'])
+    expect((await programs.ok(`mts ${line}`)).stderr).toBe('');
+  for (const prefix of ['a', 'b']) await programs.ok(`mts diff --exit-code data m/new/${prefix}`);
+});
