@@ -6,6 +6,7 @@ import { expect, it, vi } from 'vitest';
 
 import { reportingUnreadable } from '../../../../src/engine/store/losses/failed-reads.js';
 import { isLossSettled, type LossList } from '../../../../src/engine/store/losses/loss-list.js';
+import { survey } from '../../../../src/engine/store/repair/survey.js';
 import { StorageError } from '../../../../src/shared/base/index.js';
 import { parseXlMetaIndex } from '../../../../src/shared/format/index.js';
 import { content, TestSet } from '../../../support/drives/test-set.js';
@@ -190,22 +191,25 @@ it.each([
   expect([await scene.listed(), scene.records('closed')]).toMatchObject([isDerived ? [] : [{ bucket, key: path }], []]);
 });
 
-it('marks lost bucket settings on the drives until the loss is acknowledged, but not in a dry run', async () => {
+it.each([
+  ['that are lost, until that is acknowledged', false, false, 1],
+  ['never in a dry run', true, false, 0],
+  ['never if their remains are harmless', false, true, 0],
+])('marks the settings of a bucket on the drives: %s', async (_, isDryRun, isRebuilding, count) => {
   await using scene = await lossScene();
+  const { context, paths } = scene.testSet;
   const marks = (): number[] =>
-    scene.testSet.paths
+    paths
       .map((drive) => join(drive, SYSTEM, 'mts/unreadable'))
       .map((directory) => (existsSync(directory) ? readdirSync(directory).length : 0));
   await scene.store.idle();
   scene.destroy('buckets/data', SYSTEM);
-  await scene.heal({ isDryRun: true });
-  expect(marks()).toEqual([0, 0, 0, 0]);
-  await scene.store.reported.healNow(
-    scene.testSet.context.deployment.pools[0]!.sets[0]!,
-    SYSTEM,
-    'buckets/data/.metadata.bin',
-  );
-  expect(marks()).toEqual([1, 1, 1, 1]);
+  const set = context.deployment.pools[0]!.sets[0]!;
+  set.setHealing(set.drives[0]!, isRebuilding);
+  const subject = { context, set, volume: SYSTEM, path: 'buckets/data/.metadata.bin' };
+  const look = await survey(subject, 'normal');
+  const { lost } = await (scene.losses as LossList).assess(subject, look, { scan: 'normal', isDryRun });
+  expect([lost.size, marks()]).toEqual([isRebuilding ? 0 : 1, Array(4).fill(count)]);
   await scene.losses.acknowledge((await scene.listed()).map(({ id }) => id));
   expect(marks()).toEqual([0, 0, 0, 0]);
 });

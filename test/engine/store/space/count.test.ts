@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
 import type { Task } from '../../../../src/engine/jobs/index.js';
-import { createStore } from '../../../../src/engine/store/index.js';
+import { createStore, exportVersion } from '../../../../src/engine/store/index.js';
 import type { BucketCount } from '../../../../src/engine/store/scan/bucket-count.js';
 import { countSpace, measuring } from '../../../../src/engine/store/scan/set-space.js';
 import { divided } from '../../../../src/engine/store/scan/space-count.js';
@@ -54,6 +54,22 @@ describe('a drive without a server', () => {
       buckets: [{ tally: { current: use(200_000, 6), noncurrent: use(101_100, 4), parity: use(301_100) } }],
       rest: { foreign: { inodes: 1 } },
     });
+  });
+
+  it('has no share of a version whose data is only on a tier', async () => {
+    await using testSet = await TestSet.begin(4);
+    const store = storeOver(testSet.context);
+    const written = await testSet.put('key', content(400));
+    const fields = { 'transition-status': 'complete', 'transition-tier': 'COLD', 'transitioned-object': 'remote' };
+    const entries = Object.entries(fields).map(
+      ([name, value]) => [`x-minio-internal-${name}`, Buffer.from(value)] as const,
+    );
+    const onTier = { ...written, metaSys: new Map(entries) };
+    await testSet.idle();
+    await store.importVersion(exportVersion(store, BUCKET, onTier), { inPlace: () => onTier });
+    await store.idle();
+    const { buckets } = await countDrive(testSet.drives[0]!, RUNNING);
+    expect(buckets).toMatchObject([{ tally: { current: use(0, 2), parity: use(0) } }]);
   });
 
   it('is listed as uncounted if it fails, unless the count was aborted or the failure is a bug', async () => {

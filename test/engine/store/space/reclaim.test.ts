@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 
 import type { Drive } from '../../../../src/engine/drive/index.js';
+import { StorageError } from '../../../../src/shared/base/index.js';
 import type { ReclaimOptions } from '../../../../src/shared/space/index.js';
 import { ManualClock } from '../../../support/doubles/manual-clock.js';
 import { storeOver } from '../../../support/drives/deployment.js';
@@ -204,6 +205,24 @@ it('counts every orphan, and lists the first hundred', async () => {
   age(scene.on('bucket'));
   const { orphans } = await scene.reclaim({ isDryRun: true });
   expect([orphans.count, orphans.examples.length]).toEqual([101, 100]);
+});
+
+it('ends a run after 10,000 orphans, and says that there may be more', async () => {
+  await using testSet = await TestSet.begin(1);
+  const drive = testSet.faulty[0]!;
+  const orphans = Array.from({ length: 10_001 }, (_, index) => ({ path: `key-${index}`, dataDir: randomUUID() }));
+  drive.walk = async function* (_, { onMeasured }) {
+    onMeasured?.({ tally: {}, orphans, through: '', isLast: false });
+    yield await Promise.resolve([]);
+  };
+  drive.handleOrphan = () => Promise.resolve({ bytes: 1, inodes: 1, ageMs: HOUR_MS });
+  const missing = new StorageError('file-not-found', 'the key has no metadata');
+  drive.readXlMeta = () => Promise.reject(missing);
+  const options = { isDryRun: true, olderThanMs: 0, withOrphans: true };
+  expect(await storeOver(testSet.context).healing.space.reclaim(options, new AbortController().signal)).toMatchObject({
+    orphans: { count: 10_000 },
+    failures: { examples: [expect.stringContaining('A run ends after 10000')] },
+  });
 });
 
 it('ends with the error if it is aborted, or if a failure is not that of a drive', async () => {
