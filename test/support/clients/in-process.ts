@@ -26,6 +26,13 @@ export interface CommandOutput {
   readonly stderr: string;
 }
 
+interface Settings {
+  readonly home: string;
+  readonly cwd?: string;
+  /** The test uses no directory for two scenarios, and has a process of its own, whose heap a transfer may limit. */
+  readonly runsTransfers?: boolean;
+}
+
 let modules: CommandModules | undefined;
 let isRunning = false;
 
@@ -53,14 +60,14 @@ const collector = (chunks: Buffer[]): Writable =>
 export async function runInProcess(
   words: readonly string[],
   environment: Readonly<Record<string, string>>,
-  { home, cwd = process.cwd() }: { readonly home: string; readonly cwd?: string },
+  { home, cwd = process.cwd(), runsTransfers = false }: Settings,
 ): Promise<CommandOutput | undefined> {
   const hasOnlyAliases = Object.keys(environment).every((name) => /^(?:MC_HOST_|MTS_CONFIG_DIR$)/.test(name));
   if (IS_SOAK || isRunning || !hasOnlyAliases) return undefined;
   const args = needsNormalizing(words)
     ? normalizeArguments(words, createRequire(import.meta.url)('../../../oclif.manifest.json') as CommandTable)
     : words;
-  if (NEEDS_PROCESS.includes(args[0] ?? '') || args.includes('--exec')) return undefined;
+  if ((NEEDS_PROCESS.includes(args[0] ?? '') && !runsTransfers) || args.includes('--exec')) return undefined;
   const run = findCommand(ROOT, (modules ??= listCommands()), args);
   if (run === undefined) return undefined;
 
