@@ -153,6 +153,11 @@ it.each([
   expectRefusal('deploy', { ...BASE, ...file }, 'would lock out deploy', '--prune', '--yes'),
 );
 
+it('lets the root user deny everything in a bucket, because that does not apply to them', async () => {
+  const file = { buckets: [{ name: 'plain', policy: policyOf('Deny', 's3:*', { Principal: '*' }) }] };
+  expect(await apply('root', file, '--dry-run')).toMatchObject({ code: 0, stderr: '' });
+});
+
 it('lets the caller extend its own permissions', async () => {
   const file = {
     users: [{ accessKey: 'admin', policies: ['readwrite', 'diagnostics'] }],

@@ -304,6 +304,15 @@ describe('a confirmation', () => {
     ]);
   });
 
+  it.each([
+    ['enabled', '1', 'Status must be Enabled or Disabled'],
+    ['Enabled', '1.5', 'must be a whole number'],
+  ])('is not decided beside a stored rule with the status %s and %s days', async (status, count, message) => {
+    const rule = `<Rule><Status>${status}</Status><Expiration><Days>${count}</Days></Expiration></Rule>`;
+    const lifecycleXml = `<LifecycleConfiguration>${rule}</LifecycleConfiguration>`;
+    await expect(apply(SUSPENDED, { before: VERSIONED, lifecycleXml })).rejects.toThrow(message);
+  });
+
   it('is not needed for an empty bucket, but a failed listing does not prove that', async () => {
     expect((await apply(rules(days(1)), { before: {}, isEmpty: true })).changes).toMatchObject([
       { confirmation: undefined },

@@ -36,6 +36,7 @@ it.each<[string, object, Record<string, string>?]>([
   ['policies[0].name', { policies: [{ name: 'a,b', policy: policyOf(READ) }] }],
   ['this name is reserved', user({ policies: [HOLD_POLICY] })],
   ['groups[0].name', { groups: [{ name: 'cn=staff' }] }],
+  ['must not exceed 255 bytes', user({ accessKey: 'x'.repeat(256) })],
   ['control character', user({ secretKey: 'long secret\n' })],
   ['longer than 4096 characters', key({ policy: policyOf({ ...READ, Resource: resources(200) }) })],
   ['accessKeys[0].accessKey', key({ accessKey: 'K' })],

@@ -1,8 +1,16 @@
 /** A move to or from the quarantine that cannot be completed leaves every shard where it can be found. */
+import { randomUUID } from 'node:crypto';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
+import {
+  decodeVersion,
+  encodeVersion,
+  entryShardIndex,
+  parseXlMetaIndex,
+} from '../../../../src/shared/format/index.js';
+import { change } from '../../../support/contracts/drive-samples.js';
 import { storeOver } from '../../../support/drives/deployment.js';
 import { BUCKET, content, TestSet } from '../../../support/drives/test-set.js';
 import { lossScene } from '../losses/scene.js';
@@ -42,4 +50,19 @@ it('a dropped version keeps its entry until enough drives can restore it', async
   for (const drive of testSet.faulty) drive.behave();
   await quarantine.restore(id);
   expect([await testSet.get('key'), await quarantine.list()]).toEqual([content(300_000), []]);
+});
+
+it('a version is not dropped into the quarantine while another shares its data', async () => {
+  await using testSet = await TestSet.begin(4);
+  await testSet.put('key', content(300_000));
+  await testSet.idle();
+  const versionId = randomUUID();
+  for (const drive of testSet.drives) {
+    const [entry] = parseXlMetaIndex(await drive.readXlMeta(BUCKET, 'key', { inline: false })).versions;
+    const twin = encodeVersion({ ...decodeVersion(entry!), versionId }, { shardIndex: entryShardIndex(entry!) });
+    await change(drive, BUCKET, 'key', { kind: 'put', entry: twin });
+  }
+  const dropping = storeOver(testSet.context).delete(BUCKET, 'key', { versionId: 'null', quarantineReason: 'a test' });
+  await expect(dropping).rejects.toThrow('it shares its data with another version');
+  for (const id of ['null', versionId]) expect(await testSet.get('key', { versionId: id })).toEqual(content(300_000));
 });
