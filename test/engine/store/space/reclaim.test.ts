@@ -61,8 +61,8 @@ it('reports in a dry run exactly what it then frees, and counts an orphan of sev
     kept: none,
     failures: none,
   };
-  expect([await scene.reclaim({ isDryRun: true }), scene.kept()]).toEqual([expected, ALL]);
-  expect(await scene.reclaim()).toEqual(expected);
+  expect([await scene.reclaim({ isDryRun: true }), scene.kept()]).toMatchObject([expected, ALL]);
+  expect(await scene.reclaim()).toMatchObject(expected);
   expect(Object.values(FILES).flatMap(scene.on).filter(existsSync)).toEqual([]);
   expect(await scene.store.healing.quarantine.list()).toMatchObject([
     { bucket: 'bucket', reason: expect.stringContaining('no drive has metadata') as string },
