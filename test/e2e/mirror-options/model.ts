@@ -100,7 +100,7 @@ export function expectation(spec: Case, setting: Setting, { source, target, fold
   const keep = (name: string, reason: string): void => rule(name, reason, idAt(name), idAt(name));
   /** The content of the files that the run skips, and of those that it may skip. */
   const [skipped, doubtful] = [new Set<string>(), new Set<string>()];
-  const copies: string[] = [];
+  const [copies, failing] = [[] as string[], new Set<string>()];
   let activeCount = 0;
 
   for (const [name, from] of source) {
@@ -116,8 +116,8 @@ export function expectation(spec: Case, setting: Setting, { source, target, fold
       activeCount += 1;
       const order = to && has('update') ? compareTimes(from, to, setting.originMs(name, to.id)) : undefined;
       // An object that another program uploaded does not show how old its content is.
-      if (to && has('update') && to.fileMs === undefined && spec.route === 'upload' && order !== 'newer')
-        if (setting.originMs(name, to.id) === undefined) excuses.push(`the age of ${name} is unknown`);
+      if (to && has('update') && to.fileMs === undefined && from.fileMs !== undefined && order !== 'newer')
+        if (setting.originMs(name, to.id) === undefined) failing.add(name);
       if (to?.id === from.id) keep(name, 'equal');
       else if (order === 'older' || (to && order === undefined && !overwrites)) skip('not to be overwritten');
       else if (order === 'close') {
@@ -150,7 +150,7 @@ export function expectation(spec: Case, setting: Setting, { source, target, fold
   /** In a directory, a file and a directory cannot have the same name. */
   const blockers = (name: string): string[] =>
     isLocal ? [...target.keys()].filter((other) => isBelow(other, name) || isBelow(name, other)) : [];
-  const [inTheWay, failing] = [new Set<string>(), new Set<string>()];
+  const inTheWay = new Set<string>();
   for (const name of copies) {
     const own = blockers(name);
     for (const each of own) inTheWay.add(each);
