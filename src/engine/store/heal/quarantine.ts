@@ -145,8 +145,10 @@ export class DriveQuarantine implements Quarantine {
     const found: QuarantinedObject[] = [];
     for (const set of allSets(this.context.deployment)) {
       for (const [id, drives] of await entriesOf(set)) {
-        const info = await readEntryInfo(drives, id);
-        if (info === undefined) continue;
+        const info = (await readEntryInfo(drives, id)) ?? {
+          ...UNKNOWN,
+          reason: 'the entry has no record of its object',
+        };
         found.push({
           ...(info instanceof Error ? { ...UNKNOWN, reason: info.message } : info),
           id,

@@ -1,6 +1,6 @@
 /** A move to or from the quarantine that cannot be completed leaves every shard where it can be found. */
 import { randomUUID } from 'node:crypto';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
@@ -65,4 +65,14 @@ it('a version is not dropped into the quarantine while another shares its data',
   const dropping = storeOver(testSet.context).delete(BUCKET, 'key', { versionId: 'null', quarantineReason: 'a test' });
   await expect(dropping).rejects.toThrow('it shares its data with another version');
   for (const id of ['null', versionId]) expect(await testSet.get('key', { versionId: id })).toEqual(content(300_000));
+});
+
+it('lists an entry without a record, so that it can be deleted by its ID', async () => {
+  await using testSet = await TestSet.begin(1);
+  const entry = join(testSet.paths[0]!, '.minio.sys/mts/quarantine/abc');
+  mkdirSync(entry, { recursive: true });
+  writeFileSync(join(entry, 'part.1'), 'data');
+  const { quarantine } = storeOver(testSet.context).healing;
+  expect(await quarantine.list()).toMatchObject([{ id: 'abc', reason: 'the entry has no record of its object' }]);
+  expect([await quarantine.empty({ ids: new Set(['abc']) }), await quarantine.list()]).toEqual([1, []]);
 });
