@@ -43,3 +43,22 @@ it.each([
     expect([outcome, asked.some(({ method }) => method === 'DELETE')]).toEqual([expected, expected === 'deleted']);
   });
 });
+
+it.each([
+  ['its own, written after the deleted one', {}, -5000, false],
+  ['its own, written before the deleted one', {}, 0, true],
+  ['a replica', { 'x-amz-replication-status': 'REPLICA' }, -5000, true],
+])("decides by time and origin if the target's null version is %s", async (_, headers, writtenMs, isDeleted) => {
+  const reply: Reply = (asked, response) => {
+    const status = asked.url.includes('versionId') && asked.method === 'HEAD' ? 404 : 200;
+    const shown = { server: 'MinIO', 'last-modified': new Date(DELETED_MS - 2000).toUTCString() };
+    answer(status, '', shown)(asked, response);
+  };
+  await withServer([reply], async (s3, asked) => {
+    const destination = { s3, bucket: 'bkt', protocol: 'replica', signal: new AbortController().signal } as const;
+    const found = { ...(await s3.head('bkt', 'a/b')), headers };
+    const subject = { destination, key: 'a/b', isSite: false };
+    await deleteNullVersion(subject, found, msToNs(DELETED_MS), msToNs(DELETED_MS + writtenMs));
+    expect(asked.some(({ method }) => method === 'DELETE')).toBe(isDeleted);
+  });
+});

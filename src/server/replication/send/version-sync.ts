@@ -115,7 +115,7 @@ async function syncDeletion(task: VersionTask): Promise<SyncOutcome> {
   const deletedNs = versionId === NULL_VERSION_ID ? sentTimeNs(version) : undefined;
   const found = deletedNs !== undefined || isDeletedElsewhere ? await inspectIfAllowed(task) : 'absent';
   if (deletedNs === undefined) await deleteVersion(destination, key, versionId);
-  else if (!(await deleteNullVersion(task, found, deletedNs))) return KEPT;
+  else if (!(await deleteNullVersion(task, found, deletedNs, version.modTimeNs))) return KEPT;
   const wasThere = typeof found === 'object' || found === 'sealed';
   return { ...KEPT, mayHaveSpread: isDeletedElsewhere && wasThere && !isMts(destination) };
 }

@@ -75,9 +75,19 @@ export async function replaceNullVersion(
   return hasOwnEtag && object.size > 0 ? sendObject(destination, object) : outcome;
 }
 
-/** False if the destination has a later null version, which stays. Throws if it keeps an earlier one. */
-export async function deleteNullVersion(subject: NullVersion, found: Lookup, deletedNs: bigint): Promise<boolean> {
-  const { destination, key } = subject;
+/**
+ * False if the destination has a later null version, which stays. Throws if it keeps an earlier one.
+ * @param writtenNs the time of the deleted version
+ */
+export async function deleteNullVersion(
+  subject: NullVersion,
+  found: Lookup,
+  atNs: bigint,
+  writtenNs?: bigint,
+): Promise<boolean> {
+  const { destination, key, isSite } = subject;
+  // Sites order all changes by time. Any other target may have its own later version, of which this server has no copy.
+  const deletedNs = isSite || writtenNs === undefined || isReplaceable(subject, found) ? atNs : writtenNs + 1_000_000n;
   if (!(await mayDeleteNullVersion(subject, found, nsToMs(deletedNs)))) return false;
   // MinIO writes a null marker again instead of deleting it. It does delete an object that has replaced the marker.
   if (
