@@ -143,8 +143,11 @@ describe.each(PROMPTING.map((row) => [`${row.command} ${row.variant ?? ''}`.trim
     // A server of 0.5 cannot be told which orphans to keep, so only the command's own comparison protects them.
     if (row.request !== undefined && !(row.unknown && row.command === 'cluster space')) {
       proxy!.before = { pattern: row.request, run: () => scene.add('third') };
-      const { stdout, stderr } = await runMts([...words, '--yes'], environment);
-      expect(await scene.remaining(), stdout + stderr).toContain('third');
+      // With --yes, a join may quarantine further versions, because they can be restored.
+      const ended = await (row.command === 'admin replicate add'
+        ? onTerminal(words, [[QUESTION, 'y\r']], environment)
+        : runMts([...words, '--yes'], environment));
+      expect(await scene.remaining(), JSON.stringify(ended)).toContain('third');
     }
     expect(await onTerminal(words, [[QUESTION, 'y\r']], environment)).toMatchObject({ code: 0 });
     expect(await scene.remaining()).toEqual([]);

@@ -51,7 +51,14 @@ export default class AdminReplicateAdd extends ReplicationCommand<typeof AdminRe
   }
 
   async #add(clients: readonly S3[]): Promise<void> {
-    const { force, json, returning = [], 'dry-run': isDryRun, 'replicate-ilm-expiry': replicateILMExpiry } = this.flags;
+    const {
+      force,
+      yes,
+      json,
+      returning = [],
+      'dry-run': isDryRun,
+      'replicate-ilm-expiry': replicateILMExpiry,
+    } = this.flags;
     const [{ Join, siteAccess }, { joinPlanText }] = await Promise.all([loadJoin(), loadReplicationView()]);
     const join = await Join.of(clients, { returning, replicatesExpiry: replicateILMExpiry });
     const { adder, sides } = join;
@@ -73,11 +80,18 @@ export default class AdminReplicateAdd extends ReplicationCommand<typeof AdminRe
       unasked: new Error(
         `Nothing was changed, because the join would remove, replace or lock something (${examples}). Review the plan, then confirm it with --yes`,
       ),
-      recheck: { read: () => join.plan({ isComplete: true }), shown: (one) => one.removals },
+      recheck: { read: () => join.plan({ isComplete: true }), shown: (one) => (yes ? one.limits(yes) : one.removals) },
     });
     // MinIO does not align the sites that it adds.
-    if (adder.history === undefined) await join.align(confirmed.limits);
-    const options = { replicateILMExpiry, force, returning, allowRemovals: plan.needsConfirmation, plan: confirmed };
+    if (adder.history === undefined) await join.align(confirmed.limits(yes));
+    const options = {
+      replicateILMExpiry,
+      force,
+      returning,
+      allowRemovals: plan.needsConfirmation,
+      plan: confirmed,
+      isUnattended: yes,
+    };
     const result = { ...(await (await this.site(adder.name)).addSites(clients.map(siteAccess), options)), plan };
     this.sayResult(result, result.success === true && !result.initialSyncErrorMessage);
   }

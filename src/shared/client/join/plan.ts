@@ -61,9 +61,14 @@ export class JoinPlan {
     return this.changes.filter((change) => this.#isRemoval(change));
   }
 
-  /** The counts of the removals, as the value of a query parameter. */
-  get limits(): string {
-    return `?${new URLSearchParams(this.removals.map((one): [string, string] => [idOf(one), String(one.count)])).toString()}`;
+  /**
+   * The confirmed count of each removal, as the value of a query parameter.
+   * @param allowsMoreQuarantined a returning site's versions can be restored, and their number grows while the members delete
+   */
+  limits(allowsMoreQuarantined: boolean): string {
+    const countOf = ({ site, effect, count }: JoinChange): number =>
+      allowsMoreQuarantined && effect === 'versionsQuarantined' && !this.doubtful.includes(site) ? Infinity : count;
+    return `?${new URLSearchParams(this.removals.map((one): [string, string] => [idOf(one), String(countOf(one))])).toString()}`;
   }
 
   #isRemoval({ site, effect }: JoinChange): boolean {
@@ -89,7 +94,7 @@ export class JoinPlan {
       !(count <= Number(new URLSearchParams(this.confirmed).get(id)))
     )
       throw new JoinRefusal(
-        `The join would now remove, replace or lock more than was confirmed (${change.examples.join(', ')}). Run the command again`,
+        `The join would now remove, replace or lock more than was confirmed (${change.examples.join(', ')}). Run the command again; --yes also allows for versions that the members delete meanwhile`,
       );
     this.#changes.set(id, { ...before, ...change, count, examples });
   }

@@ -99,7 +99,9 @@ export class ReplicationAdmin {
       /** Confirms that the join quarantines versions or revokes access. */
       readonly allowRemovals?: boolean;
       /** The join stops before it removes more than this plan. Release 0.5 ignores it. */
-      readonly plan?: Confirmed<{ readonly limits: string }>;
+      readonly plan?: Confirmed<{ limits(allowsMoreQuarantined: boolean): string }>;
+      /** With `--yes`, further versions of a returning site may be quarantined. */
+      readonly isUnattended?: boolean;
     },
   ): Promise<SitesResult> {
     const query = {
@@ -107,7 +109,7 @@ export class ReplicationAdmin {
       force: String(options.force),
       returning: options.returning?.join('\n') || undefined,
       allowRemovals: options.allowRemovals ? 'true' : undefined,
-      limits: options.plan?.limits,
+      limits: options.plan?.limits(options.isUnattended === true),
     };
     return this.#site('PUT', 'add', query, await this.#calls.seal(sites));
   }

@@ -1,0 +1,19 @@
+/** What a join may remove beyond the plan that was confirmed. */
+import { expect, it } from 'vitest';
+
+import { JoinPlan } from '../../../src/shared/client/join/plan.js';
+
+it.each([
+  ['versionsQuarantined', 'returning', true, true],
+  ['versionsQuarantined', 'returning', false, false],
+  ['versionsQuarantined', 'doubtful', true, false],
+  ['accessRevoked', 'returning', true, false],
+] as const)('more %s on a %s site, with --yes: %s, are allowed: %s', (effect, site, isUnattended, isAllowed) => {
+  const shown = new JoinPlan(['doubtful']);
+  shown.note(site, effect, 'first');
+  const executed = new JoinPlan(['doubtful'], shown.limits(isUnattended));
+  executed.note(site, effect, 'first');
+  const exceed = (): void => executed.note(site, effect, 'second');
+  if (isAllowed) expect(exceed).not.toThrow();
+  else expect(exceed).toThrow('more than was confirmed');
+});
