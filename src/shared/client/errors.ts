@@ -29,10 +29,14 @@ export class S3Error extends Error {
     readonly endpoint?: string,
     /** How long the server asked the client to wait before it retries. */
     readonly retryAfterMs?: number,
-    /** The requested object or version is a delete marker. */
-    readonly isDeleteMarker = false,
+    readonly headers: ErrorResponse['headers'] = {},
   ) {
     super(fields.Message);
+  }
+
+  /** The requested object or version is a delete marker. */
+  get isDeleteMarker(): boolean {
+    return this.headers['x-amz-delete-marker'] === 'true';
   }
 
   get code(): string {
@@ -128,8 +132,8 @@ export function errorFromResponse(answer: ErrorResponse): S3Error {
     Region: textOf(root, 'Region') || header(answer, 'x-amz-bucket-region'),
     Server: header(answer, 'server'),
   };
-  const [endpoint, isDeleteMarker] = [textOf(root, 'Endpoint'), header(answer, 'x-amz-delete-marker') === 'true'];
-  return new S3Error(answer.status, fields, endpoint || undefined, retryAfterMs(answer, code), isDeleteMarker);
+  const endpoint = textOf(root, 'Endpoint');
+  return new S3Error(answer.status, fields, endpoint || undefined, retryAfterMs(answer, code), answer.headers);
 }
 
 /** MinIO, and mts while it starts, always name a minute or more, although they are usually back within seconds. */

@@ -28,6 +28,17 @@ interface History {
   readonly hasOlder: boolean;
 }
 
+/** True if the rules have changed since `atMs`, and an earlier one may have removed all versions up to then. */
+export function mayHaveHadRule(
+  { updatedAt }: BucketRules,
+  { count, hasOlder }: History,
+  atMs: number,
+  nowMs: number,
+): boolean {
+  // A rule takes at least a day, or keeps at least one noncurrent version.
+  return !hasOlder && Date.parse(updatedAt ?? '') > atMs && (nowMs - atMs >= DAY_MS || count > 1);
+}
+
 /** Returns a rule that may have removed the version that was current at `atMs`. */
 export function expiringRule(
   { rules, updatedAt }: BucketRules,

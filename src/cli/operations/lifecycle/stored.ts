@@ -12,16 +12,19 @@ export async function getLifecycle(s3: S3, bucket: string): Promise<BucketRules>
   try {
     const query = { lifecycle: '', withUpdatedAt: 'true' };
     const { body, headers } = await s3.request({ method: 'GET', bucket, query });
-    const updatedAt = String(headers['x-minio-lifecycleconfig-updatedat'] ?? '').replace(
-      /^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\dZ)$/,
-      '$1-$2-$3:$4:$5',
-    );
-    return { ...parseLifecycle(Buffer.from(await readText(body))), updatedAt: updatedAt || undefined };
+    return { ...parseLifecycle(Buffer.from(await readText(body))), updatedAt: updatedAtOf(headers) };
   } catch (error) {
-    if (isS3Error(error, 'NoSuchLifecycleConfiguration')) return { rules: [], updatedAt: undefined };
+    if (isS3Error(error, 'NoSuchLifecycleConfiguration')) return { rules: [], updatedAt: updatedAtOf(error.headers) };
     throw error;
   }
 }
+
+/** mts also states when the last rule was removed. */
+const updatedAtOf = (headers: Readonly<Record<string, unknown>>): string | undefined =>
+  (headers['x-minio-lifecycleconfig-updatedat'] as string | undefined)?.replace(
+    /^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\dZ)$/,
+    '$1-$2-$3:$4:$5',
+  );
 
 /** Without rules the document is removed. */
 export async function putLifecycle(s3: S3, bucket: string, lifecycle: Lifecycle): Promise<void> {

@@ -52,13 +52,21 @@ export async function checkBackupDir(source: Location, target: Location, options
   if (backupDir.kind === 'remote') await requireBucket(backupDir, signal);
 }
 
+/** The limit of a file name, which MinIO and mts also apply to each part of a key. */
+const NAME_BYTES_MAX = 255;
+
 type Found = Omit<CopyItem, 'target'> & { readonly state: string };
 
 /** The name of a further backup of `name`. It follows from the entry's state, so a retry replaces only its own copy. */
 function datedName(name: string, { modifiedMs = 0, state }: Found): string {
   const time = new Date(modifiedMs).toISOString().replace(/[-:]|\.\d+/g, '');
   const path = withoutLinkSuffix(name);
-  return `${path}.~${time}-${hash('sha256', state || String(Date.now())).slice(0, 8)}~${name.slice(path.length)}`;
+  const digest = hash('sha256', `${name} ${state || Date.now()}`).slice(0, 8);
+  const suffix = `.~${time}-${digest}~${name.slice(path.length)}`;
+  // The digest distinguishes names that are shortened to the same beginning.
+  const start = path.lastIndexOf('/') + 1;
+  const { read } = new TextEncoder().encodeInto(path.slice(start), new Uint8Array(NAME_BYTES_MAX - suffix.length));
+  return path.slice(0, start + read) + suffix;
 }
 
 /** The local location as a link if `model` is one, and otherwise as a file. */

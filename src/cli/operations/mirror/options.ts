@@ -78,7 +78,12 @@ export class MirrorFilter {
   async sourceSettings(): Promise<ListingFilter> {
     const { source, target, options } = this.mirror;
     const walk = await walkSettings(source, options, [target, options.backupDir]);
-    return { ...walk, skipsDirectory: this.skipsDirectory, rewindMs: options.rewindMs };
+    return {
+      ...walk,
+      skipsDirectory: this.skipsDirectory,
+      rewindMs: options.rewindMs,
+      reportsVanished: options.isRemoving,
+    };
   }
 
   /** A target inside the source would be copied repeatedly; a source inside the target would be deleted by `--remove`. */

@@ -18,7 +18,7 @@ import type { TreeCopy } from '../transfer/tree-copy.js';
 import { walkPath } from '../transfer/walk.js';
 import type { Backup } from './backup.js';
 import { isFolder, listFolder, type MirrorEntry } from './listing.js';
-import { findOnlyCopies } from './only-copies.js';
+import { OnlyCopies } from './only-copies.js';
 import { MirrorFilter, type Mirror, type MirrorOptions } from './options.js';
 import type { Outcomes } from './outcomes.js';
 import type { CompleteListing } from './plan.js';
@@ -35,6 +35,8 @@ export interface RemovalScope {
   readonly removedCount: number;
   /** True if the source is known to have been emptied, as opposed to being unavailable. */
   mayBeEmpty(): boolean;
+  /** Returns true if it leaves the removals to a complete comparison, which it then schedules. */
+  postpone(): boolean;
   /** Throws if the source has been replaced. */
   confirmSource(): Promise<void>;
 }
@@ -61,7 +63,7 @@ export class Removals {
 
   /** Checks the extras as a whole. Without that, `remove` does nothing. */
   async approve(listing: CompleteListing | undefined): Promise<void> {
-    if (listing === undefined || listing.extras.isEmpty) return;
+    if (listing === undefined || listing.extras.isEmpty || this.scope?.postpone() === true) return;
     const { options } = this.mirror;
     const { outcomes } = this.parts;
     await this.#attempt(async () => {
@@ -86,18 +88,15 @@ export class Removals {
   /** Removes the extras that `selects` chooses, or only reports them in a dry run. */
   async remove(selects: (name: string) => boolean): Promise<void> {
     const { outcomes, content, tree } = this.parts;
+    // A rollback removes no version.
+    const finder = new OnlyCopies(this.mirror.options.isRollback ? [] : outcomes.uncopied, content);
     await this.#attempt(async () => {
       for (const all of this.#listing?.extras.batches() ?? []) {
         const selected = all.filter(({ name }) => selects(name));
         if (selected.length === 0) continue;
         const isPermitted = outcomes.permitRemovals();
         const extras = selected.filter(({ name }) => isPermitted(name));
-        // A rollback removes no version.
-        const onlyCopies = await findOnlyCopies(
-          extras,
-          this.mirror.options.isRollback ? [] : outcomes.uncopied,
-          content,
-        );
+        const onlyCopies = await finder.among(extras);
         for (let at = 0; at < extras.length; at += LIST_KEYS_MAX) {
           const names = await this.#confirmed(extras.slice(at, at + LIST_KEYS_MAX), onlyCopies);
           await tree.removing(names, () => this.#removeBatch(names));

@@ -42,12 +42,19 @@ export async function versionAt(
   if (key.endsWith('/')) return undefined;
   if (isLater)
     return new Error('It was written later without versioning, so its state at that time is unknown. Exclude it.');
-  const { rulesOf, expiringRule } = await import('../lifecycle/expired-history.js');
+  const { rulesOf, expiringRule, mayHaveHadRule } = await import('../lifecycle/expired-history.js');
   const rules = await rulesOf(s3, bucket);
   if (rules === 'denied')
     return version
       ? undefined
       : new MissingHistory('reading the lifecycle rules requires s3:GetLifecycleConfiguration', true);
-  const rule = expiringRule(rules, { key, count: versions.length, hasOlder: version !== undefined }, atMs, Date.now());
-  return rule && new MissingHistory(`the lifecycle rule \`${rule.id}\` may have expired its version`);
+  const history = { key, count: versions.length, hasOlder: version !== undefined };
+  const rule = expiringRule(rules, history, atMs, Date.now());
+  if (rule !== undefined) return new MissingHistory(`the lifecycle rule \`${rule.id}\` may have expired its version`);
+  return mayHaveHadRule(rules, history, atMs, Date.now())
+    ? new MissingHistory(
+        'the lifecycle rules have changed since, and an earlier one may have expired its version',
+        true,
+      )
+    : undefined;
 }

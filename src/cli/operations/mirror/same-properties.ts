@@ -80,7 +80,7 @@ export class PropertyComparison {
     const isWanted = options.isOverwriting
       ? isPreserving || writesMetadataFiles
       : writesMetadataFiles && target.kind === 'local';
-    const isProtected = isPreserving && source.kind === 'remote' && !options.isRollback && !isFolder(from);
+    const isProtected = isPreserving && source.kind === 'remote' && !isFolder(from);
     // The destination of a link in the target is another file.
     if (to.isLink === true) return undefined;
     try {
@@ -116,6 +116,8 @@ export class PropertyComparison {
   /** A copy that an earlier run left without its lock or encryption is not equal, whether or not it may be changed. */
   async #ofProtection(from: MirrorEntry, to: MirrorEntry, original: ObjectSource, copy: ObjectSource): Promise<Update> {
     const { target, options } = this.mirror;
+    // A rollback keeps no lock.
+    if (options.isRollback) return (await missingProtection(original, copy)) === 'encryption' ? 'copy' : undefined;
     const name = locationName(childLocation(target, to.name));
     const pair = [to.name, `protection ${from.state} ${from.modifiedMs}`, `${to.state} ${to.modifiedMs}`] as const;
     const hidden = await checkLockVisible(original, name, this.context);
@@ -126,6 +128,7 @@ export class PropertyComparison {
     // Only a new copy can be encrypted, and a version cannot be replaced.
     if (missing === 'encryption' && to.versionId !== undefined)
       return new Unprotected(name, missing, `version ${to.versionId} must be removed and copied again`);
+    if (options.transfer.keepsNewer) return new Unprotected(name, missing, 'adding it requires a run without --update');
     if (!options.isOverwriting) return new Unprotected(name, missing, 'adding it requires --overwrite');
     return missing === 'encryption' ? 'copy' : undefined;
   }

@@ -224,6 +224,13 @@ class Watch {
       removedCount: this.#removedCount,
       // A source that has been empty from the start may never have been mounted.
       mayBeEmpty: () => this.#events.hasRemovals && (this.#hasSucceeded || names !== undefined),
+      postpone: () => {
+        // The new name of an extra may be among the pending changes, and be skipped there.
+        const maySkip = !options.isOverwriting || options.transfer.keepsNewer === true;
+        if (names === undefined || !maySkip || this.#changes.waitMs === Infinity) return false;
+        this.#changes.addGap();
+        return true;
+      },
       confirmSource: () => this.#events.confirm(),
       originOf: (from, to) =>
         (source.kind === 'local' &&

@@ -7,6 +7,7 @@ import {
   isS3Error,
   isTransient,
   remoteLayout,
+  type ObjectHead,
   type S3,
   type VersionDescription,
   type VersionOrigin,
@@ -87,8 +88,8 @@ const OPTIONAL: readonly Optional[] = [
 interface BucketFacts {
   /** The properties, with their values, that the bucket has refused by name, and its reasons. */
   readonly refused: Map<string, string>;
-  /** The headers for which a copy was inspected. */
-  readonly inspected: Set<string>;
+  /** The headers for which a copy was inspected, and whether it lacked them. */
+  readonly inspected: Map<string, Promise<boolean>>;
   encrypts?: Promise<boolean>;
 }
 
@@ -97,7 +98,7 @@ const buckets = new WeakMap<S3, Map<string, BucketFacts>>();
 function factsOf({ s3, bucket }: RemoteLocation): BucketFacts {
   const ofServer = buckets.get(s3) ?? new Map<string, BucketFacts>();
   buckets.set(s3, ofServer);
-  return getOrInsert(ofServer, bucket, () => ({ refused: new Map(), inspected: new Set() }));
+  return getOrInsert(ofServer, bucket, () => ({ refused: new Map(), inspected: new Map() }));
 }
 
 export async function copyToObject(
@@ -200,7 +201,7 @@ async function wantedOf(
   };
 }
 
-export const locksOf = async ({ location }: ObjectSource): Promise<string> =>
+export const locksOf = async ({ location }: Pick<ObjectSource, 'location'>): Promise<string> =>
   (await import('../object-lock/hidden.js')).lockVisibility(location);
 
 /** Returns the failure if the server hides the lock of `source` from this user, and warns if its bucket may have none. */
@@ -254,7 +255,7 @@ async function withAccepted(
   }
 }
 
-/** Some services ignore what they do not support, so the first copy with each header is read back. */
+/** Some services ignore what they do not support, so the first copy with each header is read back. Throws Unprotected. */
 async function inspect(
   target: RemoteLocation,
   wanted: Wanted,
@@ -266,17 +267,22 @@ async function inspect(
     (name) => !name.startsWith('x-amz-meta-'),
   );
   if (wanted.checksum) names.push(`x-amz-checksum-${wanted.checksum.toLowerCase()}`);
-  const open = names.filter((name) => !inspected.has(name) && !name.endsWith('-context'));
-  if (open.length === 0) return;
-  for (const name of open) inspected.add(name);
-  // The copy is complete, even if this user cannot read it.
-  const head = await headWithChecksum({ ...target, signal: context.signal }).catch(() => undefined);
-  if (head?.etag !== targetState) return;
-  for (const name of open)
-    if (!(name in head.headers))
-      context.onLoss(
-        name.startsWith('x-amz-checksum-') ? 'checksum' : `${name} header`,
-        locationName(target),
-        'the server accepted it, but does not return it',
-      );
+  let reading: Promise<ObjectHead | undefined> | undefined;
+  for (const name of names.filter((each) => !inspected.has(each) && !each.endsWith('-context'))) {
+    // The copy is complete, even if this user cannot read it.
+    reading ??= headWithChecksum({ ...target, signal: context.signal }).catch(() => undefined);
+    inspected.set(
+      name,
+      reading.then((head) => head?.etag === targetState && !(name in head.headers)),
+    );
+  }
+  const [copy, reason] = [locationName(target), 'the server accepted it, but does not return it'];
+  for (const name of names) {
+    if ((await inspected.get(name)) !== true) continue;
+    if (name === 'x-amz-server-side-encryption') throw new Unprotected(copy, 'encryption', reason);
+    // A server also omits the lock for a user who may not read it.
+    if (name.startsWith('x-amz-object-lock-') && ['none', 'visible'].includes(await locksOf({ location: target })))
+      throw new Unprotected(copy, LOCK_PROPERTY, reason);
+    context.onLoss(name.startsWith('x-amz-checksum-') ? 'checksum' : `${name} header`, copy, reason);
+  }
 }

@@ -68,6 +68,8 @@ export interface DirectoryFilter {
   readonly skipsDirectory: Selection['skipsDirectory'];
   /** Receives the temporary files of downloads, which are never entries. */
   readonly onTemporary?: ((path: string) => void) | undefined;
+  /** An entry that is gone since its directory was read is an obstacle: it may have a new name that the walk has missed. */
+  readonly reportsVanished?: boolean | undefined;
   /** If set, links to directories are followed. */
   readonly links?: LinkTrail | undefined;
   /** Every link is an entry like a file, with `LINK_SUFFIX`. */
@@ -165,7 +167,8 @@ export async function* walkTree(
       else yield await lookAt(path, prefix + name, filter);
     } catch (error) {
       signal.throwIfAborted();
-      yield* obstacleAt(path, prefix + name, error);
+      const hasVanished = filter?.reportsVanished === true && isErrno(error, 'ENOENT', 'ENOTDIR');
+      yield* obstacleAt(path, prefix + name, hasVanished ? new NoFile(`\`${path}\` has vanished.`) : error);
     }
   }
 }

@@ -21,12 +21,12 @@ const DOCUMENT = 'LifecycleConfigXML';
 export const getBucketLifecycle: Handler<GetLifecycleParameters> = async (context, { bucket }, { withUpdatedAt }) => {
   const settings = await context.store.bucketSettings(bucket);
   const lifecycle = bucketLifecycle(settings);
-  if (lifecycle === undefined) throw new S3Error('NoSuchLifecycleConfiguration');
-  const updatedMs = withUpdatedAt ? settings.updatedMs.get(DOCUMENT) : undefined;
-  return xmlResponse(lifecycleDocument(lifecycle), {
-    // `20260102T030405Z` is the only format that mc parses.
-    ...(updatedMs !== undefined && { 'X-Minio-LifecycleConfig-UpdatedAt': formatAmzDate(updatedMs) }),
-  });
+  const updatedMs = withUpdatedAt ? (settings.updatedMs.get(DOCUMENT) ?? 0) : 0;
+  // `20260102T030405Z` is the only format that mc parses.
+  const headers = updatedMs > 0 ? { 'X-Minio-LifecycleConfig-UpdatedAt': formatAmzDate(updatedMs) } : {};
+  // A rollback needs the time at which the rules were removed, because they may have expired versions until then.
+  if (lifecycle === undefined) throw new S3Error('NoSuchLifecycleConfiguration', undefined, { headers });
+  return xmlResponse(lifecycleDocument(lifecycle), headers);
 };
 
 export const applyBucketLifecycle: ApplyDocument = async ({ store, isImport }, bucket, read) => {

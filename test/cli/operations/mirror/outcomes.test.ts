@@ -1,8 +1,18 @@
 /** The names that a mirror does not make equal, and what that means for its removals and backups. */
-import { readFileSync, readlinkSync, rmSync, statSync, symlinkSync, utimesSync } from 'node:fs';
+import {
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+} from 'node:fs';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { NameList } from '../../../../src/cli/operations/filter/name-list.js';
+import { MirrorFilter } from '../../../../src/cli/operations/mirror/options.js';
 import { DryRun } from '../../../../src/cli/operations/transfer/dry-run.js';
 import { CopyRun } from '../../../../src/cli/operations/transfer/index.js';
 import { TransferTotals } from '../../../../src/cli/operations/transfer/totals.js';
@@ -363,6 +373,27 @@ describe('--rewind', () => {
     expect(await mirror(versioned('x/b/a x/b/new t/gone', lifecycle), 'x/b t', AT)).toMatch(expected);
   });
 
+  it.each([
+    ['19700101T000016Z', /^!x\/b\/new\(.*lifecycle rules have changed/],
+    ['19700101T000014Z', /^-x\/b\/new$/],
+  ])('removes a key only if the last rule was removed before that time (%s)', async (time, expected) => {
+    const headers = { 'x-minio-lifecycleconfig-updatedat': time };
+    const removed = Object.assign(s3Error(404, 'NoSuchLifecycleConfiguration'), { headers });
+    expect(await mirror(versioned('x/b/a x/b/new', removed), 'x/b x/b', ROLLBACK)).toMatch(expected);
+  });
+
+  it('restores the encryption of a version whose content is unchanged', async () => {
+    const scene = versioned('');
+    Object.assign(scene.x, {
+      tagsOf: () => Promise.resolve({}),
+      encryptionOf: () => Promise.resolve({ algorithm: '' }),
+    });
+    scene.x.set('b/a', '1', { headers: { 'x-amz-server-side-encryption': 'AES256' } });
+    scene.x.set('b/a', '1');
+    const transfer = { ...COPY, isPreserving: true, dryRun: new DryRun(signal) };
+    expect(await mirror(scene, 'x/b x/b', { ...ROLLBACK, transfer })).toBe('+x/b/a');
+  });
+
   it('keeps a key that was written later without versioning, and then removes nothing', async () => {
     const scene = versioned('x/b/a x/b/new');
     scene.x.set('b/unversioned', '1', { versionId: 'null' });
@@ -373,7 +404,7 @@ describe('--rewind', () => {
 
   it.each([
     ['an object', { etag: 'e' }],
-    ['a delete marker', Object.assign(s3Error(404, 'NoSuchKey'), { isDeleteMarker: true })],
+    ['a delete marker', Object.assign(s3Error(404, 'NoSuchKey'), { headers: { 'x-amz-delete-marker': 'true' } })],
   ])('keeps the copy of %s that the server does not list', async (_, head) => {
     const scene = versioned('x/b/a t/a t/d/hidden');
     vi.spyOn(scene.x, 'head').mockImplementation((_bucket, key) =>
@@ -449,4 +480,29 @@ describe('a copy with --preserve', () => {
     for (let count = 0; count < 2; count++)
       expect(await mirror(scene, 'x/b y/b', PRESERVE)).toMatch(/^!y\/b\/a\(.*s3:GetObjectLegalHold/);
   });
+});
+
+it('keeps the copy of a directory that is renamed during the walk', async () => {
+  const scene = new Scene('s/m s/z/f t/m t/z/f');
+  const { sourceSettings } = MirrorFilter.prototype;
+  const spy = vi.spyOn(MirrorFilter.prototype, 'sourceSettings').mockImplementationOnce(async function (
+    this: MirrorFilter,
+  ) {
+    // The walk asks this just before it enters the directory.
+    const skipsDirectory = (): boolean => (renameSync(scene.path('s/z'), scene.path('s/a')), false);
+    return { ...(await sourceSettings.call(this)), skipsDirectory };
+  });
+  onTestFinished(() => spy.mockRestore());
+  expect(await mirror(scene, 's t', BOTH)).toBe('?s/z/');
+  expect(await mirror(scene, 's t', BOTH)).toBe('+t/a/f -t/z/ -t/z/f');
+});
+
+it('keeps each backup of names that have the greatest length and differ only at their end', async () => {
+  const names = ['1', '2'].map((last) => 'ä'.repeat(127) + last);
+  const scene = new Scene(names.map((name) => `t/${name}`).join(' '));
+  for (const content of ['22', '333']) {
+    for (const name of names) scene.add(`s/${name}=${content}`);
+    expect(await mirror(scene, 's t', { ...OVERWRITE, backup: 'k' })).not.toContain('!');
+  }
+  expect(readdirSync(scene.path('k')).filter((name) => name.startsWith('ä'))).toHaveLength(4);
 });

@@ -142,3 +142,25 @@ it.each([
   await mirror(scene, 'x/b t', { ...PRESERVE, ...options });
   expect(modeOf(scene, 't/d')).toBe(mode === '755' ? modeOf(scene, 'usual') : mode);
 });
+
+const ENCRYPTED = { headers: { 'x-amz-server-side-encryption': 'AES256' } };
+
+it('fails with --update for an equal and newer copy that lacks its encryption', async () => {
+  const scene = untagged();
+  scene.x.set('b/a', '1', ENCRYPTED);
+  scene.y.set('b/a', '1', { modifiedAt: new Date(99_000) });
+  const options = { ...OVERWRITE, transfer: { ...PRESERVE.transfer, keepsNewer: true } };
+  expect(await mirror(scene, 'x/b y/b', options)).toMatch(/^!y\/b\/a\(.*encryption.*without --update/);
+});
+
+it.each([
+  ['encryption', ENCRYPTED],
+  ['legal hold', { headers: { 'x-amz-object-lock-legal-hold': 'ON' } }],
+])('fails for every copy whose %s the target accepts but ignores', async (property, stored) => {
+  const scene = untagged('y/b/z');
+  for (const key of ['b/a', 'b/b']) scene.x.set(key, '1', stored);
+  const set = scene.y.set.bind(scene.y);
+  vi.spyOn(scene.y, 'set').mockImplementation((path, content) => set(path, content));
+  const failure = (key: string): string => `!y/b/${key}\\([^!]*${property}: the server accepted it`;
+  expect(await mirror(scene, 'x/b y/b', PRESERVE)).toMatch(new RegExp(`${failure('a')}.*${failure('b')}`));
+});

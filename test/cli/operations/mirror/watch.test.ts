@@ -224,7 +224,8 @@ describe('a watch of a directory', () => {
       open.mock.lastCall![2].onChange(name);
       return after(300);
     };
-    return { first: await after(0), after, change, totals };
+    const report = (name: string): void => open.mock.lastCall![2].onChange(name);
+    return { first: await after(0), after, change, report, totals };
   }
 
   it('overwrites its own copies and the beginnings of files, and nothing else', async () => {
@@ -265,6 +266,17 @@ describe('a watch of a directory', () => {
     const { change, after } = await watch(scene, REMOVE);
     await change('b', 'ab');
     expect((await change('a')) + (await after(700))).toMatch(/^!x\/b\/a\(.*only copy of `b`/);
+    expect(scene.x.contents).toEqual(['b/a=ab', 'b/b=cd']);
+  });
+
+  it('does not remove the only copy of a renamed file whose new name is reported later', async () => {
+    const scene = new Scene('s/a=ab s/b=cd');
+    const { report, after } = await watch(scene, REMOVE);
+    renameSync(scene.path('s/a'), scene.path('s/b'));
+    report('a');
+    await after(10);
+    report('b');
+    expect((await after(290)) + (await after(300)) + (await after(700))).toMatch(/only copy of `b`/);
     expect(scene.x.contents).toEqual(['b/a=ab', 'b/b=cd']);
   });
 
