@@ -24,6 +24,7 @@ const isolated = [
   'test/engine/content/concurrent-encryption.test.ts',
   'test/shared/net/peer/framing/channel.test.ts',
   'test/cli/operations/mirror/watch.test.ts',
+  'test/e2e/mirror-options/mirror-options.test.ts',
   'test/server/s3/access-log/buffer.test.ts',
   'test/server/select/threads.test.ts',
   'test/server/main/housekeeping.test.ts',
