@@ -374,7 +374,7 @@ describe('--rewind', () => {
   });
 
   it.each([
-    ['19700101T000016Z', /^!x\/b\/new\(.*lifecycle rules have changed/],
+    ['19700101T000016Z', /^\?x\/b\/new$/],
     ['19700101T000014Z', /^-x\/b\/new$/],
   ])('removes a key only if the last rule was removed before that time (%s)', async (time, expected) => {
     const headers = { 'x-minio-lifecycleconfig-updatedat': time };
