@@ -89,6 +89,16 @@ describe('a local backup', () => {
     expect(files()).toBe('old/all/d/second');
   });
 
+  it('keeps its age when `mv --preserve` moves its directory', async () => {
+    await backUp('all', 'first');
+    const cutoff = await instant();
+    await backUp('all', 'second');
+    expect((await mts('mv -r --preserve old/ ./moved/')).code).toBe(0);
+    sh('rm -rf old; mv moved old');
+    await mts(`rm -r --force --older-than ${cutoff} old/`);
+    expect(files()).toBe('old/all/d/second');
+  });
+
   it('does not pass its age on to a file that is moved into it', async () => {
     await backUp('monday', 'first');
     const cutoff = await instant();

@@ -7,7 +7,7 @@ import { historiesInOrder, objectsInOrder } from '../objects/key-order.js';
 import { refusalOf, type CopyItem } from '../transfer/copy-plan.js';
 import { childLocation, remoteAt, type Location, type RemoteLocation } from '../transfer/location.js';
 import { InvalidName, NoFile, walkPath, walkTree, type DirectoryFilter, type WalkEntry } from '../transfer/walk.js';
-import { MissingHistory, requireVersioning, versionAt } from './rewind.js';
+import { MissingHistory, requireVersioning, versionAt } from '../objects/rewind.js';
 
 const LOOKUP_PARALLEL = 8;
 

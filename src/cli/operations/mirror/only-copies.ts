@@ -22,7 +22,7 @@ export class OnlyCopies {
     const sizes = new Set(extras.map(({ sizeBytes }) => sizeBytes));
     await forEachParallel(this.uncopied, READ_PARALLEL, async ({ source, target, hasVanished }) => {
       const { name, sizeBytes } = source;
-      if (!sizes.has(sizeBytes) || this.#digested.has(name)) return;
+      if (sizeBytes === 0 || !sizes.has(sizeBytes) || this.#digested.has(name)) return;
       this.#digested.add(name);
       if (target !== undefined && (await content.areEqual(source, target))) return;
       // A copy of a vanished file cannot be older than the file, so new temporary files keep nothing back.

@@ -20,9 +20,9 @@ import type { Backup } from './backup.js';
 import { isFolder, listFolder, type MirrorEntry } from './listing.js';
 import { OnlyCopies } from './only-copies.js';
 import { MirrorFilter, type Mirror, type MirrorOptions } from './options.js';
-import type { Outcomes } from './outcomes.js';
-import type { CompleteListing } from './plan.js';
-import { MissingHistory, versionAt } from './rewind.js';
+import { pathsTo, type Outcomes } from './outcomes.js';
+import { estimateCopies, type CompleteListing } from './plan.js';
+import { MissingHistory, versionAt } from '../objects/rewind.js';
 import type { ContentComparison } from './same-content.js';
 
 const ASK_PARALLEL = 16;
@@ -54,6 +54,8 @@ export class Removals {
   #listing: CompleteListing | undefined;
   /** The last entry that had to stay. The folder objects above it hold its permissions, so they stay too. */
   #keptName = '';
+  /** The run creates this object before it lists anything. */
+  readonly #startMs = Date.now() + 1;
 
   constructor(
     private readonly mirror: Mirror,
@@ -80,6 +82,7 @@ export class Removals {
             `${earlierCount === 0 ? 'nothing' : 'nothing more'} is removed. Check the source, or raise the limit.`,
         );
       if (this.scope?.mayBeEmpty() !== true) await refuseEmpty(this.mirror);
+      await this.#findMoved(listing);
       outcomes.totals.extraCount = outcomes.totals.removedCount + count;
       this.#listing = listing;
     });
@@ -103,6 +106,22 @@ export class Removals {
         }
       }
     });
+  }
+
+  /** An extra may have been moved, during the run, into a directory that the walk had left. A second walk finds it there. */
+  async #findMoved({ extras }: CompleteListing): Promise<void> {
+    const { source, options } = this.mirror;
+    // A watch gets an event for the new name.
+    if (source.kind !== 'local' || this.scope?.names !== undefined || options.transfer.dryRun !== undefined) return;
+    const seen = new Set<string>();
+    for (const { name } of extras)
+      for (const parent of ['', ...pathsTo(name).slice(0, -1)].filter((each) => !seen.has(each))) {
+        seen.add(parent);
+        if (((await stat(join(source.text, parent)).catch(() => undefined))?.ctimeMs ?? 0) <= this.#startMs) continue;
+        for await (const entry of estimateCopies(this.mirror, ''))
+          this.parts.outcomes.uncopied.push({ source: entry, target: undefined, hasVanished: true });
+        return;
+      }
   }
 
   async #attempt(step: () => Promise<void>): Promise<void> {

@@ -43,6 +43,7 @@ export async function runMirror(
     backupDir && new Backup(target, backupDir, context, dryRun, () => (totals.backedUpCount += 1), isPreserving);
   const extras = new Spool<MirrorEntry>();
   const parts = { outcomes, content, tree, backup };
+  const removals = new Removals(mirror, parts, watch);
   const failedBefore = totals.failedCount;
   let isWhole = false;
   try {
@@ -52,7 +53,6 @@ export async function runMirror(
     // After a failure, the next run may resume them.
     if (listing && dryRun === undefined && totals.failedCount === failedBefore)
       await removeTemporaries(listing.temporaries);
-    const removals = new Removals(mirror, parts, watch);
     await removals.approve(listing);
     // Only the extras that are in the way of a copy are removed before all copies have ended.
     const isBlocking = blocking(blocked);

@@ -11,7 +11,7 @@ import type { Segment } from '../transfer/body-digest.js';
 import { digestOf } from '../transfer/digests.js';
 import type { ReadContext } from '../transfer/context.js';
 import { Repeatable } from '../transfer/errors.js';
-import { childLocation, isLink, pathOf, type Location } from '../transfer/location.js';
+import { childLocation, isLink, pathOf, type Location, type RemoteLocation } from '../transfer/location.js';
 import { choosePartSize, PART_SIZE_DEFAULT, planParts, SMALL_BYTES_MAX, type ByteRange } from '../transfer/parts.js';
 import { EntrySource } from '../transfer/source/entry-source.js';
 import { FileSource, isSettled } from '../transfer/source/file-source.js';
@@ -39,8 +39,8 @@ export class ContentComparison {
     const { name, sizeBytes } = source;
     if (sizeBytes !== target.sizeBytes) return false;
     if (sizeBytes === 0 || (source.etag !== '' && source.etag === target.etag)) return true;
-    if (this.known.has(name, source.state, target.state)) return true;
-    if (this.known.has(name, source.state, differing(target))) return false;
+    if (this.known.has(this.#cached(name), source.state, target.state)) return true;
+    if (this.known.has(this.#cached(name), source.state, differing(target))) return false;
     const isEqual = await this.#compare(source, target, haveSameContent);
     // Without --overwrite, a difference remains, and must not be read again by every run.
     if (isEqual === true || (isEqual === false && isSettled(target.state)))
@@ -56,7 +56,10 @@ export class ContentComparison {
 
   /** True if the target is the beginning of the source, so that replacing it loses nothing. */
   async isPrefix(source: MirrorEntry, target: MirrorEntry): Promise<boolean> {
-    if (target.sizeBytes >= source.sizeBytes || this.known.has(source.name, source.state, differing(target)))
+    if (
+      target.sizeBytes >= source.sizeBytes ||
+      this.known.has(this.#cached(source.name), source.state, differing(target))
+    )
       return false;
     const ranges = planParts(target.sizeBytes, PART_SIZE_DEFAULT);
     const compare = async (a: Opened, b: Opened): Promise<boolean> =>
@@ -83,7 +86,15 @@ export class ContentComparison {
 
   /** Records that the target in `targetState` has the same content as the source in `sourceState`. */
   remember(name: string, sourceState: string, targetState: string): void {
-    if (isSettled(sourceState)) this.known.add(name, sourceState, targetState);
+    if (isSettled(sourceState)) this.known.add(this.#cached(name), sourceState, targetState);
+  }
+
+  /** What was equal under one SSE-C key cannot be read with another. */
+  #cached(name: string): string {
+    const { target } = this;
+    if (target.kind === 'local') return name;
+    const { bucket, key } = childLocation(target, name) as RemoteLocation;
+    return name + target.s3.encryptionStamp(bucket, key);
   }
 
   /** Resolves to undefined if an entry cannot be read or has changed since it was listed. */

@@ -3,7 +3,7 @@ import { compareKeys, errorMessage } from '../../../shared/base/index.js';
 import { NoFile } from '../transfer/walk.js';
 import type { Kind } from './decide.js';
 import { isFolder, type MirrorEntry } from './listing.js';
-import { MissingHistory } from './rewind.js';
+import { MissingHistory } from '../objects/rewind.js';
 
 /** The source and target entries for one name. */
 export interface Pair {

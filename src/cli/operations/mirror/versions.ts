@@ -35,7 +35,7 @@ import { KnownPairs } from './known-pairs.js';
 import { copyItemFor, versionEntry } from './listing.js';
 import { MirrorFilter, type Mirror, type MirrorOptions } from './options.js';
 import { Outcomes, type MirrorListener } from './outcomes.js';
-import { requireVersioning } from './rewind.js';
+import { requireVersioning } from '../objects/rewind.js';
 import { isForAll } from './copies.js';
 import { ContentComparison } from './same-content.js';
 import { PropertyComparison } from './same-properties.js';

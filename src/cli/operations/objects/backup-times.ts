@@ -25,9 +25,9 @@ const append = (root: string, line: string): Promise<void> =>
   });
 
 /** Call it before a file with this modification time arrives as `name` in the backup directory `root`. */
-export async function recordBackup(root: string, name: string, modifiedMs = NaN): Promise<void> {
+export async function recordBackup(root: string, name: string, modifiedMs = NaN, atMs = Date.now()): Promise<void> {
   await new TargetTree(root).enter(MARK);
-  await append(root, `${idOf(name, modifiedMs)} ${new Date().toISOString()}`);
+  await append(root, `${idOf(name, modifiedMs)} ${new Date(atMs).toISOString()}`);
 }
 
 async function readRecords(root: string): Promise<Map<string, number>> {
@@ -40,22 +40,37 @@ async function readRecords(root: string): Promise<Map<string, number>> {
 
 export class BackupTimes {
   #place: { readonly directory: string; readonly real: string; readonly root: string | undefined } | undefined;
-  #records: { readonly root: string; readonly times: ReadonlyMap<string, number> } | undefined;
+  #records: { readonly root: string; readonly times: Promise<ReadonlyMap<string, number>> } | undefined;
   readonly #roots = new Set<string>();
 
   /** The time from which the age of a file counts, or that of a directory if `path` ends with a slash. */
   async of(path: string, modifiedMs: number): Promise<number> {
+    return (await this.#find(path))?.atMs ?? modifiedMs;
+  }
+
+  /**
+   * Records the age of a backup at its new path, if its whole backup directory is being moved.
+   * @param name the path below the directory that is being moved
+   */
+  async carry(from: string, to: string, name: string): Promise<void> {
+    const found = await this.#find(from);
+    if (found !== undefined && `/${name}`.endsWith(`/${found.name}`))
+      await recordBackup(to.slice(0, -found.name.length), found.name, found.mtimeMs, found.atMs);
+  }
+
+  async #find(path: string): Promise<{ name: string; mtimeMs: number; atMs: number } | undefined> {
     const directory = path.slice(0, path.lastIndexOf('/') + 1);
     if (this.#place?.directory !== directory) {
       const real = await realDirectory(directory);
       this.#place = { directory, real, root: await markedRoot(real) };
     }
     const { real, root } = this.#place;
-    if (root === undefined) return modifiedMs;
+    if (root === undefined) return undefined;
     this.#roots.add(root);
-    if (this.#records?.root !== root) this.#records = { root, times: await readRecords(root) };
-    const { mtimeMs, ctimeMs } = await lstat(path);
-    return this.#records.times.get(idOf(real.slice(root.length) + path.slice(directory.length), mtimeMs)) ?? ctimeMs;
+    if (this.#records?.root !== root) this.#records = { root, times: readRecords(root) };
+    const [times, { mtimeMs, ctimeMs }] = await Promise.all([this.#records.times, lstat(path)]);
+    const name = real.slice(root.length) + path.slice(directory.length);
+    return { name, mtimeMs, atMs: times.get(idOf(name, mtimeMs)) ?? ctimeMs };
   }
 
   /**

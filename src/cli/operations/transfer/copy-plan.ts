@@ -4,8 +4,9 @@
 import { lstat, stat } from 'node:fs/promises';
 import { dirname, fileNameProblem, join, resolve } from '../../../shared/platform/index.js';
 import { isErrno, UsageError } from '../../../shared/base/index.js';
-import { isS3Error, type VersionOrigin } from '../../../shared/client/index.js';
+import { isS3Error, type ObjectEntry, type VersionOrigin } from '../../../shared/client/index.js';
 import type { Selection } from '../filter/name-filter.js';
+import { objectsAt } from '../objects/rewind.js';
 import {
   baseName,
   childLocation,
@@ -30,7 +31,7 @@ import { METADATA_DIRECTORY } from './metadata-files.js';
 import { refuseDirectoryLink } from './real-path.js';
 import { currentState, stateOfEntry, type ObjectState } from './source/object-state.js';
 import type { TreeCopy } from './tree-copy.js';
-import { OtherFileSystem, walkObjects, walkObjectsAt, walkSettings, walkTree, type WalkOptions } from './walk.js';
+import { OtherFileSystem, walkObjects, walkSettings, walkTree, type WalkOptions } from './walk.js';
 
 /** Only what was modified before / after, milliseconds since 1970. */
 export interface AgeLimits {
@@ -251,8 +252,9 @@ async function* planObject(source: RemoteLocation, single: Single, options: Copy
   const { signal } = options;
   if (source.key === '' || source.key.endsWith('/')) throw needsRecursive(source);
   if (options.rewindMs !== undefined) {
-    for await (const version of walkObjectsAt(source.s3, source.bucket, source.key, options.rewindMs, signal)) {
+    for await (const version of objectsAt(source, source.key, options.rewindMs, signal)) {
       if (version.key !== source.key) continue;
+      if (version.unknown !== undefined) throw version.unknown;
       yield { source, ...stateOfEntry(version), versionId: version.versionId, ...single(source) };
       return;
     }
@@ -326,10 +328,10 @@ async function* planKeys(
   options: CopyPlanOptions,
 ): AsyncGenerator<CopyItem> {
   const { s3, bucket } = source;
-  const walk =
+  const walk: AsyncIterable<ObjectEntry & { versionId?: string; unknown?: Error }> =
     options.rewindMs === undefined
       ? walkObjects(s3, bucket, prefix, options.signal)
-      : walkObjectsAt(s3, bucket, prefix, options.rewindMs, options.signal);
+      : objectsAt(source, prefix, options.rewindMs, options.signal);
   const root =
     prefix === '' && leading !== ''
       ? remoteAt(source, '', '')
@@ -341,10 +343,10 @@ async function* planKeys(
     yield {
       source: remoteAt(source, bucket, entry.key),
       ...stateOfEntry(entry),
-      versionId: 'versionId' in entry && options.rewindMs !== undefined ? (entry.versionId as string) : undefined,
+      versionId: options.rewindMs === undefined ? undefined : entry.versionId,
       target: childLocation(folder, isRoot ? '/' : name),
       place: placeIn(tree, name),
-      refusal: folder.kind === 'local' && !isRoot ? refusalOf(name, entry.sizeBytes) : undefined,
+      refusal: entry.unknown ?? (folder.kind === 'local' && !isRoot ? refusalOf(name, entry.sizeBytes) : undefined),
     };
   }
 }

@@ -47,6 +47,9 @@ interface Optional {
   readonly isProtection?: boolean;
 }
 
+/** The headers of SSE-C begin like it. */
+const ENCRYPTION_HEADER = 'x-amz-server-side-encryption';
+
 export const LOCK_PROPERTY = 'retention or legal hold';
 
 /** If an error names no property, they are given up in this order. */
@@ -112,9 +115,15 @@ export async function copyToObject(
     source instanceof ObjectSource && options.isOnOneServer && source.state !== '' && source.sizeBytes !== undefined;
   const { keepsExisting, origin } = options;
   if (!(source instanceof ObjectSource) || options.isPreserving !== true) {
-    if (isServerSide) return transfer(source, new ServerCopy(source, target, options, context), context, options);
-    const headers = { ...descriptionHeaders(await describeSource(source, options)), ...changedHeaders(options) };
-    return transfer(source, new ObjectSink(target, { headers, keepsExisting, origin }, context), context, options);
+    const headers = isServerSide
+      ? {}
+      : { ...descriptionHeaders(await describeSource(source, options)), ...changedHeaders(options) };
+    const sink = isServerSide
+      ? new ServerCopy(source, target, options, context)
+      : new ObjectSink(target, { headers, keepsExisting, origin }, context);
+    const evidence = await transfer(source, sink, context, options);
+    await inspect(target, undefined, evidence, context);
+    return evidence;
   }
   const all = await wantedOf(source, target, options, context);
   return withAccepted(all, target, options.hasContent === true, context, async (wanted) => {
@@ -258,28 +267,30 @@ async function withAccepted(
 /** Some services ignore what they do not support, so the first copy with each header is read back. Throws Unprotected. */
 async function inspect(
   target: RemoteLocation,
-  wanted: Wanted,
+  wanted: Wanted | undefined,
   { targetState }: Evidence,
   context: TransferContext,
 ): Promise<void> {
   const { inspected } = factsOf(target);
-  const names = Object.keys(descriptionHeaders({ ...wanted, tags: '' })).filter(
-    (name) => !name.startsWith('x-amz-meta-'),
-  );
-  if (wanted.checksum) names.push(`x-amz-checksum-${wanted.checksum.toLowerCase()}`);
+  const headers = wanted === undefined ? {} : descriptionHeaders({ ...wanted, tags: '' });
+  const names = Object.keys(headers).filter((name) => !name.startsWith('x-amz-meta-'));
+  if (wanted?.checksum) names.push(`x-amz-checksum-${wanted.checksum.toLowerCase()}`);
+  if (target.s3.encryptionStamp(target.bucket, target.key) !== '') names.push(ENCRYPTION_HEADER);
   let reading: Promise<ObjectHead | undefined> | undefined;
   for (const name of names.filter((each) => !inspected.has(each) && !each.endsWith('-context'))) {
     // The copy is complete, even if this user cannot read it.
     reading ??= headWithChecksum({ ...target, signal: context.signal }).catch(() => undefined);
     inspected.set(
       name,
-      reading.then((head) => head?.etag === targetState && !(name in head.headers)),
+      reading.then(
+        (head) => head?.etag === targetState && !Object.keys(head.headers).some((each) => each.startsWith(name)),
+      ),
     );
   }
   const [copy, reason] = [locationName(target), 'the server accepted it, but does not return it'];
   for (const name of names) {
     if ((await inspected.get(name)) !== true) continue;
-    if (name === 'x-amz-server-side-encryption') throw new Unprotected(copy, 'encryption', reason);
+    if (name === ENCRYPTION_HEADER) throw new Unprotected(copy, 'encryption', reason);
     // A server also omits the lock for a user who may not read it.
     if (name.startsWith('x-amz-object-lock-') && ['none', 'visible'].includes(await locksOf({ location: target })))
       throw new Unprotected(copy, LOCK_PROPERTY, reason);

@@ -9,6 +9,7 @@ import {
   symlinkSync,
   utimesSync,
 } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { NameList } from '../../../../src/cli/operations/filter/name-list.js';
@@ -505,4 +506,23 @@ it('keeps each backup of names that have the greatest length and differ only at 
     expect(await mirror(scene, 's t', { ...OVERWRITE, backup: 'k' })).not.toContain('!');
   }
   expect(readdirSync(scene.path('k')).filter((name) => name.startsWith('ä'))).toHaveLength(4);
+});
+
+it('keeps the copy of a file that is moved into a directory which the walk has left', async () => {
+  const scene = new Scene('s/a/k s/z/k s/z/f=moved t/a/k t/z/k t/z/f=moved t/z/gone=other');
+  const { sourceSettings } = MirrorFilter.prototype;
+  const spy = vi.spyOn(MirrorFilter.prototype, 'sourceSettings').mockImplementationOnce(async function (
+    this: MirrorFilter,
+  ) {
+    // The clock of a file system is coarse, so the change must be clearly after the start of the run.
+    await sleep(30);
+    const skipsDirectory = (name: string): boolean => (
+      name === 'z/' && renameSync(scene.path('s/z/f'), scene.path('s/a/f')),
+      false
+    );
+    return { ...(await sourceSettings.call(this)), skipsDirectory };
+  });
+  onTestFinished(() => spy.mockRestore());
+  expect(await mirror(scene, 's t', BOTH)).toMatch(/^!t\/z\/f\(.*only copy of `a\/f`.*\) -t\/z\/gone$/);
+  expect(await mirror(scene, 's t', BOTH)).toBe('+t/a/f -t/z/f');
 });

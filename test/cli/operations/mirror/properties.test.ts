@@ -164,3 +164,23 @@ it.each([
   const failure = (key: string): string => `!y/b/${key}\\([^!]*${property}: the server accepted it`;
   expect(await mirror(scene, 'x/b y/b', PRESERVE)).toMatch(new RegExp(`${failure('a')}.*${failure('b')}`));
 });
+
+it('fails if the target ignores the encryption that a flag asks for', async () => {
+  const scene = untagged('s/a y/b/z');
+  vi.spyOn(scene.y, 'encryptionStamp').mockReturnValue('requested');
+  expect(await mirror(scene, 's y/b')).toMatch(/^!y\/b\/a\(.*encryption: the server accepted it/);
+});
+
+it('does not trust its cache of equal pairs after a change of the SSE-C key', async () => {
+  const scene = untagged('s/a');
+  scene.y.set('b/a', '1', { etag: 'encrypted' });
+  await settled(scene, 's/a');
+  const stamp = vi.spyOn(scene.y, 'encryptionStamp');
+  const get = vi.spyOn(scene.y, 'get');
+  const readsWith = async (key: string): Promise<number> => {
+    stamp.mockReturnValue(key);
+    await mirror(scene, 's y/b', { memoryDir: scene.config });
+    return get.mock.calls.splice(0).length;
+  };
+  expect([await readsWith('old'), await readsWith('old'), await readsWith('new')]).toEqual([1, 0, 1]);
+});

@@ -2,6 +2,7 @@
 import { UsageError } from '../../../shared/base/index.js';
 import type { VersionEntry, VersioningState } from '../../../shared/client/index.js';
 import type { RemoteLocation } from '../transfer/location.js';
+import { historiesInOrder } from './key-order.js';
 
 /** The version of that time may be missing from the listing. It says nothing about other keys. */
 export class MissingHistory extends Error {
@@ -52,9 +53,20 @@ export async function versionAt(
   const rule = expiringRule(rules, history, atMs, Date.now());
   if (rule !== undefined) return new MissingHistory(`the lifecycle rule \`${rule.id}\` may have expired its version`);
   return mayHaveHadRule(rules, history, atMs, Date.now())
-    ? new MissingHistory(
-        'the lifecycle rules have changed since, and an earlier one may have expired its version',
-        true,
-      )
+    ? new MissingHistory('the lifecycle rules have changed since, and an earlier one may have expired its version')
     : undefined;
+}
+
+/** The versions that were current at `atMs`. A key whose state is unknown has its latest version, and the reason. */
+export async function* objectsAt(
+  location: RemoteLocation,
+  prefix: string,
+  atMs: number,
+  signal: AbortSignal,
+): AsyncGenerator<VersionEntry & { readonly unknown?: Error }> {
+  for await (const versions of historiesInOrder({ s3: location.s3, bucket: location.bucket, prefix, signal })) {
+    const found = await versionAt({ ...location, key: versions[0].key }, versions, atMs);
+    if (found === undefined || (found instanceof MissingHistory && found.isDoubtful)) continue;
+    yield found instanceof Error ? { ...versions[0], unknown: found } : found;
+  }
 }
