@@ -483,17 +483,21 @@ describe('a copy with --preserve', () => {
   });
 });
 
+/** Runs `change` just before the next walk of a source enters the directory. */
+function beforeEntering(directory: string, change: () => void): void {
+  const skipsDirectory = (name: string): boolean => (name === directory && change(), false);
+  const spy = vi.spyOn(MirrorFilter.prototype, 'sourceSettings');
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementationOnce(async function (this: MirrorFilter) {
+    // The clock of a file system is coarse, so the change must be clearly after the start of the run.
+    await sleep(30);
+    return { ...(await this.sourceSettings()), skipsDirectory };
+  });
+}
+
 it('keeps the copy of a directory that is renamed during the walk', async () => {
   const scene = new Scene('s/m s/z/f t/m t/z/f');
-  const { sourceSettings } = MirrorFilter.prototype;
-  const spy = vi.spyOn(MirrorFilter.prototype, 'sourceSettings').mockImplementationOnce(async function (
-    this: MirrorFilter,
-  ) {
-    // The walk asks this just before it enters the directory.
-    const skipsDirectory = (): boolean => (renameSync(scene.path('s/z'), scene.path('s/a')), false);
-    return { ...(await sourceSettings.call(this)), skipsDirectory };
-  });
-  onTestFinished(() => spy.mockRestore());
+  beforeEntering('z/', () => renameSync(scene.path('s/z'), scene.path('s/a')));
   expect(await mirror(scene, 's t', BOTH)).toBe('?s/z/');
   expect(await mirror(scene, 's t', BOTH)).toBe('+t/a/f -t/z/ -t/z/f');
 });
@@ -510,19 +514,7 @@ it('keeps each backup of names that have the greatest length and differ only at 
 
 it('keeps the copy of a file that is moved into a directory which the walk has left', async () => {
   const scene = new Scene('s/a/k s/z/k s/z/f=moved t/a/k t/z/k t/z/f=moved t/z/gone=other');
-  const { sourceSettings } = MirrorFilter.prototype;
-  const spy = vi.spyOn(MirrorFilter.prototype, 'sourceSettings').mockImplementationOnce(async function (
-    this: MirrorFilter,
-  ) {
-    // The clock of a file system is coarse, so the change must be clearly after the start of the run.
-    await sleep(30);
-    const skipsDirectory = (name: string): boolean => (
-      name === 'z/' && renameSync(scene.path('s/z/f'), scene.path('s/a/f')),
-      false
-    );
-    return { ...(await sourceSettings.call(this)), skipsDirectory };
-  });
-  onTestFinished(() => spy.mockRestore());
+  beforeEntering('z/', () => renameSync(scene.path('s/z/f'), scene.path('s/a/f')));
   expect(await mirror(scene, 's t', BOTH)).toMatch(/^!t\/z\/f\(.*only copy of `a\/f`.*\) -t\/z\/gone$/);
   expect(await mirror(scene, 's t', BOTH)).toBe('+t/a/f -t/z/f');
 });
