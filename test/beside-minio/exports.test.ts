@@ -109,20 +109,22 @@ describe.each(RELEASES)('MinIO $date', ({ program, date }) => {
     await expect(of(back).import(await of(next).export())).rejects.toThrow(/does not support heal max_io/);
   });
 
-  it.runIf(date < '2024-08')('fails an export that it cannot complete', async () => {
-    const Statement = [{ Effect: 'Allow', Action: ['admin:ExportIAM', 'admin:ExportBucketMetadata'] }];
-    await old.iam.policies.create('exporters', JSON.stringify({ Version: '2012-10-17', Statement }));
-    const s3 = old.client(await old.addUser('exporter', 'exporters'));
-    await expect(new Admin(s3).exportBuckets('')).rejects.toThrow(/incomplete.*s3:GetBucketPolicy/);
-    await expect(new Identities(s3).export()).rejects.toThrow(/incomplete.*admin:ListServiceAccounts/);
-  });
+  if (date < '2024-08')
+    it('fails an export that it cannot complete', async () => {
+      const Statement = [{ Effect: 'Allow', Action: ['admin:ExportIAM', 'admin:ExportBucketMetadata'] }];
+      await old.iam.policies.create('exporters', JSON.stringify({ Version: '2012-10-17', Statement }));
+      const s3 = old.client(await old.addUser('exporter', 'exporters'));
+      await expect(new Admin(s3).exportBuckets('')).rejects.toThrow(/incomplete.*s3:GetBucketPolicy/);
+      await expect(new Identities(s3).export()).rejects.toThrow(/incomplete.*admin:ListServiceAccounts/);
+    });
 
-  it.runIf(date < '2024')('is sent no lifecycle rule whose size condition it would ignore', async () => {
-    await next.s3.createBucket('sized');
-    const filter = '<And><Prefix>a</Prefix><ObjectSizeLessThan>9</ObjectSizeLessThan></And>';
-    await next.setSetting('lifecycle', lifecycle(filter), 'sized');
-    const archive = await new Admin(next.s3).exportBuckets('sized');
-    await expect(new Admin(back.s3).importBuckets(archive, '')).rejects.toThrow(/ObjectSizeLessThan/);
-    expect(await back.buckets()).not.toContain('sized');
-  });
+  if (date < '2024')
+    it('is sent no lifecycle rule whose size condition it would ignore', async () => {
+      await next.s3.createBucket('sized');
+      const filter = '<And><Prefix>a</Prefix><ObjectSizeLessThan>9</ObjectSizeLessThan></And>';
+      await next.setSetting('lifecycle', lifecycle(filter), 'sized');
+      const archive = await new Admin(next.s3).exportBuckets('sized');
+      await expect(new Admin(back.s3).importBuckets(archive, '')).rejects.toThrow(/ObjectSizeLessThan/);
+      expect(await back.buckets()).not.toContain('sized');
+    });
 });
