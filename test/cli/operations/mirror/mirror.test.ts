@@ -177,6 +177,7 @@ describe('contents are compared, not clocks', () => {
         return { ...page, entries: page.entries.map((entry) => ({ ...entry, etag })) };
       },
       plainUrl: s3.plainUrl.bind(s3),
+      encryptionStamp: s3.encryptionStamp.bind(s3),
       head: async () => encrypted(await s3.head(bucket, 'f')),
       get: async () => encrypted(await s3.get(bucket, 'f')),
     });
