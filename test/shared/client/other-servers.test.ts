@@ -142,6 +142,13 @@ describe('a listing is complete or fails', () => {
     });
   });
 
+  test('refuses to compare a listing that repeats a key', async () => {
+    await withServer([listing(row('b'), row('a'), row('b'))], async (s3) => {
+      const walk = objectsInOrder({ s3, bucket: 'bkt', prefix: '', signal: new AbortController().signal });
+      await expect(walk.next()).rejects.toThrow('does not list `bkt` in key order');
+    });
+  });
+
   test('finds no versions to remove on a server that returns objects for a version listing', async () => {
     await withServer([listing(row('a'))], async (s3) => {
       await expect(versions(s3)).rejects.toThrow(/does not support listing versions/);

@@ -3,10 +3,13 @@ import { chmodSync, linkSync, readFileSync, rmSync, statSync, utimesSync, writeF
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, vi } from 'vitest';
 
+import { KnownPairs } from '../../../../src/cli/operations/mirror/known-pairs.js';
+import { versionEntry } from '../../../../src/cli/operations/mirror/listing.js';
+import { PropertyComparison } from '../../../../src/cli/operations/mirror/same-properties.js';
 import { isSettled, stateOf } from '../../../../src/cli/operations/transfer/source/file-source.js';
 import { s3Error } from '../../../support/doubles/memory-s3.js';
 import { Scene } from '../transfer/scene.js';
-import { BOTH, mirror, OVERWRITE, REMOVE, type Options } from './scene-runs.js';
+import { BOTH, mirror, optionsOf, OVERWRITE, REMOVE, type Options } from './scene-runs.js';
 
 const COPY = { metadata: {}, isPreserving: false, isMove: false, itemParallel: 1 };
 const PRESERVE = { transfer: { ...COPY, isPreserving: true } };
@@ -183,4 +186,15 @@ it('does not trust its cache of equal pairs after a change of the SSE-C key', as
     return get.mock.calls.splice(0).length;
   };
   expect([await readsWith('old'), await readsWith('old'), await readsWith('new')]).toEqual([1, 0, 1]);
+});
+
+it('fails for an unencrypted copy of a version, which cannot be replaced', async () => {
+  const scene = untagged();
+  scene.x.set('b/a', '1', ENCRYPTED);
+  scene.y.set('b/a', '1');
+  const entryOn = async (s3: Scene['x']) => versionEntry('a', (await s3.listVersions('b', {})).entries[0]!);
+  const sides = { source: scene.at('x/b'), target: scene.at('y/b'), options: optionsOf(scene, UPDATING) };
+  const comparison = new PropertyComparison(sides, KnownPairs.inMemory(), scene.context());
+  const update = await comparison.updateFor(await entryOn(scene.x), await entryOn(scene.y));
+  expect(update).toMatchObject({ message: expect.stringContaining('must be removed and copied again') as string });
 });
