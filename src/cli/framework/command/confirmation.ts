@@ -1,4 +1,4 @@
-/** The confirmation of all destructive commands. Their destructive steps get what was confirmed, and select nothing anew. */
+/** The confirmation of all destructive commands. Their destructive steps get what was confirmed, and select nothing again. */
 import { UsageError, type Confirmed } from '../../../shared/base/index.js';
 import { ask } from './ask.js';
 import { Failure } from './failure.js';

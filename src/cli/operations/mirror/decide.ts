@@ -83,7 +83,7 @@ const TABLE: readonly (readonly [Condition, Decision])[] = [
   [{ hasSameContent: true }, 'update'],
   [{ origin: 'growing', keepsBackups: true, isFragment: true }, 'complete'],
   [{ overwrite: 'yes' }, 'replace'],
-  // A pause of the writer cannot be told from its end, so a watch replaces what may have been incomplete.
+  // A pause of the writer looks like its end, so a watch replaces what may have been incomplete.
   [{ origin: 'growing' }, 'replace'],
   [{ watchesFiles: true, isFragment: true }, 'replace'],
   [{ overwrite: 'never' }, 'kept'],

@@ -190,7 +190,7 @@ class Watch {
       },
       onDone: ({ place }, { source: { state }, targetState }) => {
         const name = place?.name ?? '';
-        // A pause of the writer cannot be told from its end, so any file that was written during the watch may continue.
+        // A pause of the writer looks like its end, so any file that was written during the watch may continue.
         const origin = this.#isFirstComparison && !this.#changes.isBusy(name) ? 'initial' : 'growing';
         if (source.kind === 'local') known.add(name, ownCopy(origin, state), targetState);
       },

@@ -351,7 +351,7 @@ export class Admin {
     return { result, olderThanMs: () => olderThanMs + monotonicMs() - beganMs };
   }
 
-  /** Reclaims only what the preview has found. Release 0.5 cannot be told that, so it must find no more in a second preview. */
+  /** Reclaims only what the preview has found. Release 0.5 has no such request, so it must find no more in a second preview. */
   async reclaimSpace({ result, olderThanMs }: Confirmed<ReclaimPreview>, signal: AbortSignal): Promise<ReclaimResult> {
     const run = (call: string, isDryRun: boolean, body?: string): Promise<ReclaimResult> =>
       this.#reclaim(call, { 'dry-run': isDryRun, orphans: result.orphans.count > 0 }, olderThanMs(), signal, body);
