@@ -113,15 +113,19 @@ export class Removals {
     const { source, options } = this.mirror;
     // A watch gets an event for the new name.
     if (source.kind !== 'local' || this.scope?.names !== undefined || options.transfer.dryRun !== undefined) return;
-    const seen = new Set<string>();
-    for (const { name } of extras)
-      for (const parent of ['', ...pathsTo(name).slice(0, -1)].filter((each) => !seen.has(each))) {
-        seen.add(parent);
-        if (((await stat(join(source.text, parent)).catch(() => undefined))?.ctimeMs ?? 0) <= this.#startMs) continue;
-        for await (const entry of estimateCopies(this.mirror, ''))
-          this.parts.outcomes.uncopied.push({ source: entry, target: undefined, hasVanished: true });
-        return;
-      }
+    const parents = new Set<string>();
+    for (const { name } of extras) for (const parent of parentsOf(name)) parents.add(parent);
+    if (!(await this.#hasChanged(parents))) return;
+    for await (const entry of estimateCopies(this.mirror, ''))
+      this.parts.outcomes.uncopied.push({ source: entry, target: undefined, hasVanished: true });
+  }
+
+  /** True if one of these directories of a local source has gained or lost an entry during the run. */
+  async #hasChanged(directories: Iterable<string>): Promise<boolean> {
+    const { source } = this.mirror;
+    for (const name of source.kind === 'local' ? directories : [])
+      if (((await stat(join(source.text, name)).catch(() => undefined))?.ctimeMs ?? 0) > this.#startMs) return true;
+    return false;
   }
 
   async #attempt(step: () => Promise<void>): Promise<void> {
@@ -157,7 +161,9 @@ export class Removals {
       const found = await isThere(source, name, options);
       if (found instanceof Error) return void kept.set(name, found);
       if (!found || (source.kind === 'local' && new ExactNames(source.text).conflictIn(name) !== undefined)) return;
-      if (this.scope?.names !== undefined) return void kept.set(name, undefined);
+      // A name that has been created since it was listed is left to the next run.
+      if (this.scope?.names !== undefined || (await this.#hasChanged(parentsOf(name))))
+        return void kept.set(name, undefined);
       throw new Error(
         `\`${locationName(childLocation(source, name))}\` exists but was not listed, so the listing is incomplete. ` +
           'No more entries are removed.',
@@ -229,6 +235,8 @@ export class Removals {
     }
   }
 }
+
+const parentsOf = (name: string): string[] => ['', ...pathsTo(name).slice(0, -1)];
 
 const onlyCopyError = (skipped: string | undefined): Error =>
   new Error(

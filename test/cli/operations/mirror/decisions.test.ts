@@ -151,8 +151,11 @@ it.each([
   ['z', /exists but was not listed/],
   ['d/', /exists but was not listed/],
   ['z/', '-x/b/d/ -x/b/z'],
-])('looks for each name in a local source again, where %s has appeared', async (name, expected) => {
+])('looks for each name in a local source again, whose listing has omitted %s', async (name, expected) => {
   const scene = new Scene('s/a x/b/d/ x/b/z');
+  // The entry appears to be older than the run.
+  const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 3_600_000);
+  onTestFinished(() => now.mockRestore());
   const { put } = scene.x;
   vi.spyOn(scene.x, 'put').mockImplementation((...call) => (scene.add(`s/${name}`), put(...call)));
   expect((await mirror(scene, 's x/b', REMOVE)).replace(/ ?\+x\/b\/a ?/, '')).toMatch(matching(expected));

@@ -262,6 +262,52 @@ describe('--update', () => {
     expect(await mirror(scene, 's x/b', { ...UPDATE, ...REMOVE })).toMatch(/^!x\/b\/old\(.*only copy of `f`[^!]*$/);
   });
 
+  describe('with a file that was created between the stored time of the object and its upload', () => {
+    const HOUR_MS = 3_600_000;
+    /** The file looks like a plain download, and the object was uploaded `laterMs` after it. */
+    function downloaded(content: string, laterMs: number, serverAheadMs = 0): Scene {
+      const scene = new Scene('s/f=ab');
+      const { mtimeMs } = statSync(scene.path('s/f'));
+      scene.x.set('b/f', content, {
+        modifiedAt: new Date(mtimeMs + laterMs + serverAheadMs),
+        headers: {
+          'x-amz-meta-mtime': String(Math.floor((mtimeMs - HOUR_MS) / 1000)),
+          date: new Date(Date.now() + serverAheadMs).toUTCString(),
+        },
+      });
+      return scene;
+    }
+
+    it.each(['s x/b', 'x/b s'])('fails for %s, and keeps both', async (route) => {
+      const scene = downloaded('cd', HOUR_MS);
+      expect([await mirror(scene, route, UPDATE), scene.state]).toEqual([
+        expect.stringMatching(/^!\S+\(It is unknown whether/),
+        's/f=ab x/b/f=cd',
+      ]);
+    });
+
+    it.each([
+      ['s/f', 'x/b/f'],
+      ['x/b/f', 's/f'],
+    ])('skips the copy of %s to %s if their content is equal', async (from, to) => {
+      const [scene, totals] = [downloaded('ab', HOUR_MS), new TransferTotals()];
+      const run = new CopyRun([scene.at(from)], scene.at(to), { isRecursive: false, signal });
+      await run.run(UPDATE.transfer, scene.context(), { onStart: () => {}, onFailed: () => {} }, totals);
+      expect(totals).toMatchObject({ skippedCount: 1, failedCount: 0 });
+    });
+
+    it.each([0, 600_000])('uploads one that was saved during the upload (server %i ms ahead)', async (aheadMs) => {
+      expect(await mirror(downloaded('cd', 2000, aheadMs), 's x/b', UPDATE)).toBe('+x/b/f');
+    });
+
+    it('uploads one whose time was preserved', async () => {
+      const scene = downloaded('cd', HOUR_MS);
+      const timeS = statSync(scene.path('s/f')).mtimeMs / 1000 - 60;
+      utimesSync(scene.path('s/f'), timeS, timeS);
+      expect(await mirror(scene, 's x/b', UPDATE)).toBe('+x/b/f');
+    });
+  });
+
   it.each([
     ['ab', 0],
     ['cd', 1],
@@ -517,4 +563,10 @@ it('keeps the copy of a file that is moved into a directory which the walk has l
   beforeEntering('z/', () => renameSync(scene.path('s/z/f'), scene.path('s/a/f')));
   expect(await mirror(scene, 's t', BOTH)).toMatch(/^!t\/z\/f\(.*only copy of `a\/f`.*\) -t\/z\/gone$/);
   expect(await mirror(scene, 's t', BOTH)).toBe('+t/a/f -t/z/f');
+});
+
+it('keeps the copy of a file that returns after the walk has passed it, and removes the other extras', async () => {
+  const scene = new Scene('s/a/k s/z/k t/a/k t/a/f t/z/k t/z/gone=other');
+  beforeEntering('z/', () => scene.add('s/a/f=returned'));
+  expect(await mirror(scene, 's t', BOTH)).toBe('-t/z/gone');
 });
