@@ -89,11 +89,11 @@ describe('a local backup', () => {
     expect(files()).toBe('old/all/d/second');
   });
 
-  it('keeps its age when `mv --preserve` moves its directory', async () => {
+  it.each(['mv -r', 'cp -r', 'mirror'])('keeps its age where `%s --preserve` puts its directory', async (command) => {
     await backUp('all', 'first');
     const cutoff = await instant();
     await backUp('all', 'second');
-    expect((await mts('mv -r --preserve old/ ./moved/')).code).toBe(0);
+    expect((await mts(`${command} --preserve old/ ./moved/`)).code).toBe(0);
     sh('rm -rf old; mv moved old');
     await mts(`rm -r --force --older-than ${cutoff} old/`);
     expect(files()).toBe('old/all/d/second');

@@ -6,7 +6,8 @@
 import { hash } from 'node:crypto';
 import { appendFile, constants, lstat, readFile, rm } from 'node:fs/promises';
 import { dirname, join } from '../../../shared/platform/index.js';
-import { METADATA_DIRECTORY } from '../transfer/location.js';
+import type { CopyItem } from '../transfer/copy-plan.js';
+import { METADATA_DIRECTORY, pathOf, withoutLinkSuffix } from '../transfer/location.js';
 import { lstatIfPresent } from '../transfer/quick-files.js';
 import { realDirectory } from '../transfer/real-path.js';
 import { TargetTree } from '../transfer/sink/target-tree.js';
@@ -49,13 +50,15 @@ export class BackupTimes {
   }
 
   /**
-   * Records the age of a backup at its new path, if its whole backup directory is being moved.
-   * @param name the path below the directory that is being moved
+   * Records the age of a backup at its new path, if its whole backup directory goes there. Otherwise it would count from
+   * its preserved modification time, and be pruned early. A copy of only the contents of that directory is a restore.
    */
-  async carry(from: string, to: string, name: string): Promise<void> {
-    const found = await this.#find(from);
-    if (found !== undefined && `/${name}`.endsWith(`/${found.name}`))
-      await recordBackup(to.slice(0, -found.name.length), found.name, found.mtimeMs, found.atMs);
+  async carry({ source, target, place }: CopyItem, isMove: boolean): Promise<void> {
+    if (source.kind !== 'local' || target.kind !== 'local' || place === undefined) return;
+    const [found, name] = [await this.#find(pathOf(source)), withoutLinkSuffix(place.name)];
+    if (found === undefined || !(isMove ? `/${name}` : name).endsWith(`/${found.name}`)) return;
+    await place.tree.prepare(place.name);
+    await recordBackup(pathOf(target).slice(0, -found.name.length), found.name, found.mtimeMs, found.atMs);
   }
 
   async #find(path: string): Promise<{ name: string; mtimeMs: number; atMs: number } | undefined> {

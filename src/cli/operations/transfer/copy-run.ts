@@ -1,9 +1,8 @@
 /** One run of `cp`, `mv`, `get` or `put`, and what it leaves to do. */
 import { join } from '../../../shared/platform/index.js';
-import { BackupTimes } from '../objects/backup-times.js';
 import type { TransferContext } from './context.js';
 import { planCopies, type CopyItem, type CopyPlanOptions } from './copy-plan.js';
-import { pathOf, relativeName, sourceName, withoutLinkSuffix, type Location } from './location.js';
+import { relativeName, sourceName, type Location } from './location.js';
 import { runTransfers, type RunOptions, type TransferListener } from './run.js';
 import type { TransferTotals } from './totals.js';
 import { TreeCopy } from './tree-copy.js';
@@ -95,19 +94,10 @@ export class CopyRun {
         });
       this.#hasOpenDirectories &&= context.signal.aborted;
     };
-    // A moved backup that keeps its modification time would otherwise count as old, and be pruned early.
-    const times = new BackupTimes();
-    const carryAge = async ({ source: from, target: to, place }: CopyItem): Promise<void> => {
-      if (from.kind !== 'local' || to.kind !== 'local' || place === undefined) return;
-      await place.tree.prepare(place.name);
-      await times.carry(pathOf(from), pathOf(to), withoutLinkSuffix(place.name));
-    };
-    const prepare =
-      isObserved && options.isMove && options.isPreserving && this.plan.isRecursive ? carryAge : options.prepare;
     this.#hasOpenDirectories = options.isPreserving && this.plan.isRecursive;
     await runTransfers(
       planCopies(this.sources, target, { ...this.plan, openTree }, isObserved ? observer : undefined),
-      { ...options, prepare, planAfter: (last, signal) => this.#planAfter(last, signal) },
+      { ...options, planAfter: (last, signal) => this.#planAfter(last, signal) },
       context,
       untilUnreachable({
         ...listener,

@@ -2,6 +2,7 @@
  * Runs many copies concurrently. Failures are counted and reported while the other copies continue.
  */
 import { forEachParallel, monotonicMs, readAhead, Slots } from '../../../shared/base/index.js';
+import { BackupTimes } from '../objects/backup-times.js';
 import { Concurrency } from './concurrency.js';
 import { SLOT_COUNT, type TransferContext } from './context.js';
 import { copyItem, type CopyOptions } from './copy-item.js';
@@ -74,6 +75,7 @@ export async function runTransfers<Item extends CopyItem>(
     else if (result.kind === 'skipped') listener.onSkipped?.(item);
     else if (result.evidence !== undefined) listener.onDone?.(item, result.evidence);
   };
+  const backups = options.isPreserving && dryRun === undefined ? new BackupTimes() : undefined;
   const copy = async (item: Item, onBytes: (count: number) => void): Promise<CopyResult> => {
     const { sizeBytes = 0, update } = item;
     if (options.keepsExisting === true && (await exists(item.target, context.signal))) return { kind: 'skipped' };
@@ -81,6 +83,7 @@ export async function runTransfers<Item extends CopyItem>(
     if (options.keepsNewer === true && (await isTargetKept(item, context))) return { kind: 'skipped' };
     if (dryRun !== undefined && update === undefined) await dryRun.checkCopy(item, options.isMove);
     if (prepare !== undefined) await prepare(item);
+    if (backups !== undefined) await backups.carry(item, options.isMove);
     listener.onStart(item, totals);
     if (dryRun !== undefined) onBytes(sizeBytes);
     else if (update !== undefined) await update();
