@@ -56,8 +56,8 @@ async function run(argv) {
   const { COMMANDS, load } = require('./bundles.js');
   const name = argv.find((text) => !text.startsWith('-'));
   const bundle = Object.keys(COMMANDS).find((key) => COMMANDS[key].includes(name));
-  // Only the main bundle has the admin client, with which `mirror --rewind` searches MinIO for unlisted keys.
-  const needsMain = name === 'mirror' && argv.some((text) => /^--?rewind(?:=|$)/.test(text));
+  // Only the main bundle has the admin client, with which `--rewind` searches MinIO's drives for missing history.
+  const needsMain = argv.some((text) => /^--?rewind(?:=|$)/.test(text));
   if (bundle !== undefined && !needsMain && (await (await load(bundle)).run(name, argv))) return;
   await load('main').run(argv);
 }

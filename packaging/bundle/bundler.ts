@@ -99,13 +99,17 @@ const onlyDigests: esbuild.Plugin = {
   },
 };
 
-/** bin/run.js gives the command lines that need the doctor's search to the main bundle. */
-const withoutDoctor: esbuild.Plugin = {
-  name: 'without-doctor',
+/** bin/run.js gives the command lines that search MinIO's drives to the main bundle. */
+const withoutInspection: esbuild.Plugin = {
+  name: 'without-inspection',
   setup(build) {
-    build.onResolve({ filter: /\/cli\/doctor\/index\.js$/ }, () => ({ path: 'doctor', namespace: 'doctor' }));
-    build.onLoad({ filter: /./, namespace: 'doctor' }, () => ({
-      contents: "export const loadUnlistedKeys = () => Promise.reject(new Error('This needs the main bundle.'));",
+    build.onResolve({ filter: /\/(?:cli\/doctor\/index|minio-change-time)\.js$/ }, () => ({
+      path: 'inspection',
+      namespace: 'inspection',
+    }));
+    build.onLoad({ filter: /./, namespace: 'inspection' }, () => ({
+      contents: `const refuse = () => Promise.reject(new Error('This needs the main bundle.'));
+        export { refuse as loadUnlistedKeys, refuse as minioRulesChangedAt };`,
     }));
   },
 };
@@ -189,7 +193,7 @@ export async function bundleProgram(entry: string, { isMinimal = false, isSync =
     directive: "'use strict';",
     plugins: [
       ...(isMinimal
-        ? [onlyDigests, withoutDoctor, withoutHelp, withoutUnused('src/')]
+        ? [onlyDigests, withoutInspection, withoutHelp, withoutUnused('src/')]
         : [withoutUnused('src/shared/hash/')]),
       ownModules,
     ],

@@ -1,4 +1,5 @@
 /** `mirror` with the peculiarities of MinIO. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { Programs, sdkOf } from '../support/backups/programs.js';
@@ -42,4 +43,23 @@ it('creates objects of every kind with a condition, also over a delete marker', 
   for (const line of ['mirror data m/new/a', 'mirror m/new/a m/new/b', 'rm -r --force m/new/a', 'mirror data m/new/a'])
     expect((await programs.ok(`mts ${line}`)).stderr).toBe('');
   for (const prefix of ['a', 'b']) await programs.ok(`mts diff --exit-code data m/new/${prefix}`);
+});
+
+it('a rollback keeps a key whose version may have expired by a rule that has been removed since', async () => {
+  using programs = new Programs({ m: address() });
+  const [s3, Bucket] = [sdkOf(address()), 'expiring'];
+  await programs.ok('mts mb --with-versioning m/expiring');
+  await s3.putObject({ Bucket, Key: 'old', Body: 'x' });
+  const rollBackNewKey = async (change: () => Promise<unknown>): Promise<number | null> => {
+    await sleep(1100);
+    const time = new Date().toISOString();
+    for (const Body of ['1', '2']) await s3.putObject({ Bucket, Key: time, Body });
+    await change();
+    return (await programs.run('mts', 'mirror', '--rewind', time, 'm/expiring', 'm/expiring')).code;
+  };
+  expect(await rollBackNewKey(() => programs.ok('mts tag set m/expiring team=a'))).toBe(0);
+  await programs.ok('mts ilm rule add --noncurrent-expire-newer 5 m/expiring');
+  expect(await rollBackNewKey(() => s3.deleteBucketLifecycle({ Bucket }))).toBe(1);
+  expect((await s3.listObjectsV2({ Bucket })).KeyCount).toBe(2);
+  expect(await rollBackNewKey(() => Promise.resolve())).toBe(0);
 });

@@ -101,6 +101,7 @@ export class MemoryS3 {
   }
 
   plainUrl = (bucket: string, key: string): string => `${this.alias.url}/${bucket}/${key}`;
+  runs = (): Promise<boolean> => later(() => false);
   encryptionStamp = (): string => '';
   tagsOf = (): Promise<object> => later(() => ({ team: 'a b' }));
   listBuckets = (): Promise<{ name: string }[]> => later(() => [...this.buckets].map((name) => ({ name })));

@@ -2,6 +2,7 @@
 import { getOrInsert } from '../../../shared/base/index.js';
 import type { LifecycleRule } from '../../../shared/bucket/index.js';
 import { isS3Error, type S3 } from '../../../shared/client/index.js';
+import { minioRulesChangedAt } from './minio-change-time.js';
 import { getLifecycle, type BucketRules } from './stored.js';
 
 const DAY_MS = 86_400_000;
@@ -13,10 +14,13 @@ export function rulesOf(s3: S3, bucket: string): Promise<BucketRules | 'denied'>
   const ofServer = known.get(s3) ?? new Map<string, Promise<BucketRules | 'denied'>>();
   known.set(s3, ofServer);
   return getOrInsert(ofServer, bucket, () =>
-    getLifecycle(s3, bucket).catch((error: unknown) => {
-      if (!isS3Error(error) || ![403, 405, 501].includes(error.status)) throw error;
-      return error.status === 403 ? 'denied' : { rules: [], updatedAt: undefined };
-    }),
+    getLifecycle(s3, bucket).then(
+      async (found) => ({ ...found, updatedAt: found.updatedAt ?? (await minioRulesChangedAt(s3, bucket)) }),
+      (error: unknown) => {
+        if (!isS3Error(error) || ![403, 405, 501].includes(error.status)) throw error;
+        return error.status === 403 ? 'denied' : { rules: [], updatedAt: undefined };
+      },
+    ),
   );
 }
 
