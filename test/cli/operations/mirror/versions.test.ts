@@ -10,7 +10,7 @@ import { startServer, type RunningServer } from '../../../../src/server/main/ind
 import { S3 } from '../../../../src/shared/client/s3.js';
 import { s3Error } from '../../../support/doubles/memory-s3.js';
 import { Scene } from '../transfer/scene.js';
-import { listenerOf, optionsOf, OVERWRITE, type Options } from './scene-runs.js';
+import { listenerOf, optionsOf, OVERWRITE, REFUSED, type Options } from './scene-runs.js';
 
 let server: RunningServer;
 let s3: S3;
@@ -264,6 +264,67 @@ describe('mirror --versions', () => {
     await run();
     vi.spyOn(s3, 'head').mockRejectedValue(s3Error(403, 'Denied'));
     expect([await diff(), losses]).toEqual(['', ['`a` cannot be read: Denied']]);
+    vi.spyOn(s3, 'head').mockRejectedValue(REFUSED);
+    expect(await diff()).toBe('!refused');
+  });
+
+  /** Makes the requests for the lock of a version fail. */
+  function refuseLocks(method: string, error: Error): void {
+    const request = s3.request.bind(s3);
+    vi.spyOn(s3, 'request').mockImplementation((call) =>
+      call.method === method && ['legal-hold', 'retention'].some((name) => name in (call.query ?? {}))
+        ? Promise.reject(error)
+        : request(call),
+    );
+  }
+
+  it('diff reports a version whose lock it may not read', async () => {
+    await buckets('a=1');
+    await run();
+    // The first run has cached what this client may see.
+    const earlier = s3;
+    s3 = new S3(earlier.alias);
+    onTestFinished(() => (s3.transport.close(), void (s3 = earlier)));
+    refuseLocks('GET', s3Error(403, 'AccessDenied'));
+    expect([await diff(), losses]).toEqual(['', [expect.stringMatching(/^`a` cannot be read: .*LegalHold/)]]);
+  });
+
+  it.each([
+    [403, /the server refuses it/],
+    [409, /^!a\(Refused\)/],
+  ])('fails if the target answers a new lock with %i', async (status, expected) => {
+    await buckets('a=1');
+    await run();
+    const { updateVersion } = await (await import('../../../../src/shared/client/index.js')).loadVersionUpdate();
+    const version = { s3, bucket: bucketOf('from'), key: 'a', versionId: undefined, signal: context().signal };
+    await updateVersion(version, { lock: { legalHold: 'ON' } });
+    refuseLocks('PUT', s3Error(status, 'Refused'));
+    expect(await run(OVERWRITE, 'from into', runMirror)).toMatch(expected);
+  });
+
+  it('fails if the copy of an encrypted version is not encrypted', async () => {
+    await buckets('a=1');
+    await run();
+    const head = s3.head.bind(s3);
+    vi.spyOn(s3, 'head').mockImplementation(async (bucket, ...rest) => {
+      const found = await head(bucket, ...rest);
+      const encryption = bucket === bucketOf('from') && { 'x-amz-server-side-encryption': 'AES256' };
+      return { ...found, headers: { ...found.headers, ...encryption } };
+    });
+    expect(await run(OVERWRITE)).toMatch(/0\/0\/1$/);
+  });
+
+  it('sends no delete marker if it cannot check for one', async () => {
+    await buckets('a=1 a-');
+    const head = s3.head.bind(s3);
+    const [marker] = (await s3.listVersions(bucketOf('from'))).entries;
+    vi.spyOn(s3, 'head').mockImplementation((bucket, key, options) =>
+      options?.versionId === marker!.versionId ? Promise.reject(s3Error(409, 'Refused')) : head(bucket, key, options),
+    );
+    expect([await run(), (await historyOf('into')).length]).toEqual([
+      expect.stringMatching(/^!a\(Refused\).* 1\/0\/1$/),
+      1,
+    ]);
   });
 });
 

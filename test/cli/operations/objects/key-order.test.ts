@@ -58,3 +58,13 @@ it('passes on a sorted listing as it arrives, and looks at the siblings of a dir
 it('refuses a key that precedes those it has passed on', async () => {
   await expect(keysOf(objectsInOrder(serverOf([...numbered('b', 1000), 'a']).listing))).rejects.toThrow('in key order');
 });
+
+it('passes on a listing whose siblings a policy hides', async () => {
+  const keys = numbered('site/', 1500);
+  const { listing, list } = serverOf(keys);
+  const allowed = list.getMockImplementation()!;
+  list.mockImplementation((bucket, options) =>
+    options.prefix === 'site' ? Promise.reject(new Error('Access denied.')) : allowed(bucket, options),
+  );
+  expect(await keysOf(objectsInOrder(listing))).toEqual(keys);
+});

@@ -1,0 +1,155 @@
+/** An error that a mirror does not expect is a failure, and is never taken for a missing or an equal entry. */
+import fs from 'node:fs';
+import { describe, expect, it, vi } from 'vitest';
+
+import { mirrorBuckets } from '../../../../src/cli/operations/mirror/buckets.js';
+import { copyIdOf } from '../../../../src/cli/operations/mirror/histories.js';
+import { runMirror } from '../../../../src/cli/operations/mirror/index.js';
+import { BARE } from '../../../../src/cli/operations/mirror/listing.js';
+import { MirrorFilter } from '../../../../src/cli/operations/mirror/options.js';
+import { OtherFileSystem } from '../../../../src/cli/operations/transfer/walk.js';
+import type { VersionEntry } from '../../../../src/shared/client/index.js';
+import { onBuiltin } from '../../../support/doubles/builtin-spy.js';
+import { s3Error } from '../../../support/doubles/memory-s3.js';
+import { matching, Scene } from '../transfer/scene.js';
+import { BOTH, listenerOf, mirror, optionsOf, OVERWRITE, REFUSED } from './scene-runs.js';
+
+const COPY = { metadata: {}, isPreserving: false, isMove: false, itemParallel: 1 };
+const errno = (code: string): Error => Object.assign(new Error(code), { code });
+
+/** Makes one function of `node:fs` fail for one path of the scene. */
+function failing(scene: Scene, call: 'lstat' | 'stat', name: string): void {
+  const original = fs.promises[call] as (...all: unknown[]) => Promise<never>;
+  onBuiltin(vi.spyOn(fs.promises, call)).mockImplementation((path, ...rest) =>
+    String(path).replace(/\/$/, '') === scene.path(name) ? Promise.reject(errno('EIO')) : original(path, ...rest),
+  );
+}
+
+describe('a backup', () => {
+  it('that cannot examine its object leaves the object as it is', async () => {
+    const scene = new Scene('s/a=22 x/b/a x/k/z');
+    vi.spyOn(scene.x, 'head').mockRejectedValue(s3Error(403, 'Denied'));
+    expect([await mirror(scene, 's x/b', { ...OVERWRITE, backup: 'x/k' }), scene.x.contents]).toEqual([
+      expect.stringMatching(/^!x\/b\/a\(.*is unchanged, because its backup/),
+      ['b/a=1', 'k/z=1'],
+    ]);
+  });
+
+  it.each([
+    ['EXDEV', '-t/old', 'k/old s/a t/a'],
+    ['EIO', /^!t\/old\(.*is unchanged.*EIO/, 's/a t/a t/old'],
+  ])('whose rename fails with %s is copied only to another file system', async (code, events, state) => {
+    const scene = new Scene('s/a t/a t/old');
+    onBuiltin(vi.spyOn(fs.promises, 'rename')).mockRejectedValueOnce(errno(code));
+    expect([await mirror(scene, 's t', { ...BOTH, backup: 'k' }), scene.state]).toEqual([
+      expect.stringMatching(matching(events)),
+      state,
+    ]);
+  });
+
+  it('takes the metadata file along', async () => {
+    const scene = new Scene('s/a t/a t/old t/.mts-metadata/old={"version":1,"headers":{},"tags":{"a":"b"}}');
+    await mirror(scene, 's t', { ...BOTH, backup: 'k' });
+    expect(scene.state).toMatch(/^k\/.mts-metadata\/old=.*"a":"b".* k\/old s\/a t\/a$/s);
+  });
+});
+
+describe('nothing is removed', () => {
+  it('if the source cannot be examined', async () => {
+    const scene = new Scene('s/a x/b/z');
+    failing(scene, 'stat', 's');
+    expect([await mirror(scene, 's x/b', BOTH), scene.x.contents]).toEqual([expect.stringMatching(/EIO/), ['b/z=1']]);
+  });
+
+  it('if the lookup of an extra in the source fails', async () => {
+    const scene = new Scene('s/a x/b/a x/b/z');
+    failing(scene, 'lstat', 's/z');
+    expect(await mirror(scene, 's x/b', BOTH)).toBe('!x/b(EIO)');
+  });
+
+  it('if the server goes away while an extra is compared with a skipped file', async () => {
+    const scene = new Scene('s/new=ab x/b/old=cd');
+    vi.spyOn(scene.x, 'get').mockRejectedValue(REFUSED);
+    expect(await mirror(scene, 's x/b', { ...BOTH, afterMs: Infinity })).toBe('!x/b(refused)');
+  });
+
+  it('if the source had no objects at the time of --rewind', async () => {
+    const scene = new Scene('t/a');
+    Object.assign(scene.x, { versioningState: () => Promise.resolve({ status: 'Enabled' }) });
+    expect(await mirror(scene, 'x/b t', { ...BOTH, rewindMs: 1 })).toMatch(/^!t\(.*Choose another time for --rewind/);
+  });
+});
+
+describe('a symbolic link', () => {
+  it('that a run skips keeps its backup', async () => {
+    expect(await mirror(new Scene('s/a s/l>none x/b/a x/b/l.rclonelink=none'), 's x/b', BOTH)).toBe('?s/l');
+  });
+
+  it('is compared by its destination with --links, and removed once the source lacks it', async () => {
+    const scene = new Scene('s/l>ab s/m>cd x/b/l.rclonelink=ab x/b/m.rclonelink=ef x/b/n.rclonelink');
+    const [source, listener] = [{ ...scene.at('s'), keepsLinks: true }, listenerOf(scene)];
+    await runMirror(source, scene.at('x/b'), optionsOf(scene, BOTH), scene.context(), listener);
+    expect(listener.take()).toBe('+x/b/m.rclonelink -x/b/n.rclonelink');
+  });
+
+  it('in the target does not pass the attributes of the source on to its destination', async () => {
+    const scene = new Scene('s/l t/l>real t/real');
+    fs.chmodSync(scene.path('s/l'), 0o700);
+    const { mode } = fs.statSync(scene.path('t/real'));
+    expect(await mirror(scene, 's t', { ...OVERWRITE, transfer: { ...COPY, isPreserving: true } })).toBe('');
+    expect(fs.statSync(scene.path('t/real')).mode).toBe(mode);
+  });
+
+  it('in the target that cannot be resolved is not written through', async () => {
+    const scene = new Scene(`s/l t/l>${'n'.repeat(300)}`);
+    expect(await mirror(scene, 's t', OVERWRITE)).toMatch(/^!t\/l\(/);
+  });
+});
+
+it('fails a name if the time of its target cannot be read for --update', async () => {
+  const scene = new Scene('s/a=22 x/b/a');
+  vi.spyOn(scene.x, 'head').mockRejectedValue(s3Error(403, 'Denied'));
+  expect(await mirror(scene, 's x/b', { ...OVERWRITE, transfer: { ...COPY, keepsNewer: true } })).toBe(
+    '!x/b/a(Denied)',
+  );
+});
+
+it('plans no more copies after a failure that affects all of them', async () => {
+  const scene = new Scene(Array.from({ length: 10_100 }, (_, index) => `x/b/${index}`).join(' '));
+  const put = vi.spyOn(scene.y, 'put').mockRejectedValue(s3Error(507, 'XMinioStorageFull'));
+  await mirror(scene, 'x/b y/b');
+  expect(put.mock.calls.length).toBeLessThan(10_100);
+});
+
+it('creates no bucket if those of the target cannot be listed', async () => {
+  const scene = new Scene('x/new/a');
+  vi.spyOn(scene.y, 'listBuckets').mockRejectedValue(s3Error(403, 'Denied'));
+  const buckets = mirrorBuckets(scene.x.at(''), scene.y.at(''), optionsOf(scene, {}), '');
+  await expect(buckets.next()).rejects.toMatchObject({ side: 'target' });
+  expect([...scene.y.buckets]).toEqual(['b']);
+});
+
+it('excludes a mount point, and in a rollback a folder object', () => {
+  const scene = new Scene();
+  const excludedBy = (isRollback: boolean, obstacle?: Error): string =>
+    new MirrorFilter({
+      source: scene.at('x/b'),
+      target: scene.at('x/b'),
+      options: optionsOf(scene, { isRollback }),
+    }).excludedBy({ source: undefined, target: { ...BARE, name: 'd/', ...(obstacle && { obstacle }) } });
+  expect([excludedBy(false), excludedBy(true), excludedBy(false, new OtherFileSystem('mounted'))]).toEqual([
+    'nothing',
+    'name',
+    'name',
+  ]);
+});
+
+it('maps a version ID of Amazon S3 to one UUID for each key', () => {
+  const idOf = (name: string): string =>
+    copyIdOf({ versionId: '3HL4kqtJlcpXroDTDmJ' } as VersionEntry, { name, originals: [], copies: [] });
+  expect([idOf('a'), idOf('a') === idOf('a'), idOf('a') === idOf('b')]).toEqual([
+    expect.stringMatching(/^[\da-f-]{36}$/),
+    true,
+    false,
+  ]);
+});
