@@ -321,10 +321,7 @@ describe('mirror --versions', () => {
     vi.spyOn(s3, 'head').mockImplementation((bucket, key, options) =>
       options?.versionId === marker!.versionId ? Promise.reject(s3Error(409, 'Refused')) : head(bucket, key, options),
     );
-    expect([await run(), (await historyOf('into')).length]).toEqual([
-      expect.stringMatching(/^!a\(Refused\).* 1\/0\/1$/),
-      1,
-    ]);
+    expect([await run(), (await historyOf('into')).length]).toEqual(['+a ?a 1/0/1', 1]);
   });
 });
 
