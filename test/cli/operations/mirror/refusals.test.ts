@@ -153,3 +153,25 @@ it('maps a version ID of Amazon S3 to one UUID for each key', () => {
     false,
   ]);
 });
+
+it('does not overwrite a file that it cannot examine', async () => {
+  const scene = new Scene('s/a=22 t/a');
+  const { lstat, lstatSync } = fs;
+  const isUnreadable = (path: unknown): boolean => path === scene.path('t/a');
+  onBuiltin(vi.spyOn(fs, 'lstatSync')).mockImplementation((path, options) => {
+    if (isUnreadable(path)) throw errno('EIO');
+    return lstatSync(path, options);
+  });
+  onBuiltin(vi.spyOn(fs, 'lstat')).mockImplementation(((
+    path: string,
+    options: object,
+    done: (error: unknown) => void,
+  ) => (isUnreadable(path) ? done(errno('EIO')) : lstat(path, options, done))) as typeof fs.lstat);
+  expect([await mirror(scene, 's t', OVERWRITE), scene.state]).toEqual(['!t/a(EIO)', 's/a=22 t/a']);
+});
+
+it('ends at a reason that is no error, as that of an interruption can be', async () => {
+  const scene = new Scene('x/b/a y/b/a');
+  vi.spyOn(scene.x, 'head').mockRejectedValue({ message: 'stopped' });
+  expect(await mirror(scene, 'x/b y/b', { ...OVERWRITE, transfer: { ...COPY, isPreserving: true } })).toBe('(stopped)');
+});
