@@ -6,9 +6,10 @@ import {
   userBlock,
   userObject,
 } from '../../../src/cli/framework/index.js';
+import { isS3Error, isUnknownAdminCall } from '../../../src/shared/client/index.js';
 
 export default class AdminUserInfo extends AdminCommand<typeof AdminUserInfo> {
-  static override summary = "Show a user's status, policies and groups.";
+  static override summary = "Show a user's status, policies, groups and SSH keys.";
   static override description = EXIT_HELP;
   static override args = {
     target: argument('ALIAS'),
@@ -23,6 +24,14 @@ export default class AdminUserInfo extends AdminCommand<typeof AdminUserInfo> {
     const { users, groups } = await this.identities(target);
     const info = await users.info(user).catch(failWith('Unable to get user info.'));
     const policies = this.flags.json ? await groups.policies(info.memberOf ?? []) : new Map();
-    this.say(userObject(user, info, policies), userBlock(user, info));
+    const sshKeys = await users.sshKeys(user).catch((error: unknown) => {
+      // MinIO and LDAP users have no SSH keys, and users may see their own account without admin:GetUser.
+      if (isUnknownAdminCall(error) || (isS3Error(error) && error.status < 500)) return [];
+      return failWith('Unable to list the SSH keys.')(error);
+    });
+    this.say(
+      { ...userObject(user, info, policies), ...(sshKeys.length > 0 && { sshKeys }) },
+      userBlock(user, info, sshKeys),
+    );
   }
 }

@@ -2,13 +2,16 @@ import { UsageError } from '../../../../src/shared/base/index.js';
 import { loadDocumentFile } from '../../../../src/cli/operations/index.js';
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../../src/cli/framework/index.js';
 
+/** `TYPE BASE64 [COMMENT]`. Every encoded key starts with the length of its type, which gives `AAAA`. */
+const PUBLIC_KEY = /^[\w@.-]+\s+AAAA[\w+/]+=*(?:\s|$)/;
+
 export default class AdminUserSshkeyAdd extends AdminCommand<typeof AdminUserSshkeyAdd> {
   static override summary = 'Add an SSH public key with which a user logs in to SFTP.';
   static override description = `The key stays valid when the secret key changes. MinIO does not support SSH keys. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
     user: argument('user name (access key)'),
-    file: argument('file with one public key in OpenSSH format; use - for standard input'),
+    file: argument('a .pub or authorized_keys file; use - for standard input'),
   };
   static override examples = [
     { description: 'Add a key.', command: '<%= config.bin %> admin user sshkey add local alice id_ed25519.pub' },
@@ -17,15 +20,22 @@ export default class AdminUserSshkeyAdd extends AdminCommand<typeof AdminUserSsh
   async run(): Promise<void> {
     const [target = '', user = '', file = ''] = await this.given();
     const { readDocumentFile } = await loadDocumentFile();
-    const line = await readDocumentFile(file, 'SSH public key', (text) => text.trim());
-    // A private key has several lines, and must not be sent.
-    if (line.includes('\n'))
+    const lines = await readDocumentFile(file, 'SSH public key', (text) => text.split(/\r\n?|\n/));
+    const keys = [...lines.map((line) => line.trim()).entries()].filter(([, line]) => /^[^#]/.test(line));
+    // The file may be a private key, of which nothing must be sent.
+    const [invalid] = keys.find(([, line]) => !PUBLIC_KEY.test(line)) ?? [];
+    if (invalid !== undefined || keys.length === 0)
       throw new UsageError(
-        'An SSH public key must be one line.',
-        'Specify a .pub file; `ssh-keygen -i` converts other formats.',
+        invalid === undefined
+          ? 'The file has no key.'
+          : `No key was added, because line ${invalid + 1} is not an SSH public key as TYPE BASE64 [COMMENT], without options.`,
+        'Specify a .pub or authorized_keys file; `ssh-keygen -i` converts other formats.',
       );
     const { users } = await this.identities(target);
-    const key = await users.addSshKey(user, line).catch(failWith('Unable to add the SSH key.'));
-    this.say({ status: 'success', accessKey: user, ...key }, `Added SSH key ${key.fingerprint} to user \`${user}\`.`);
+    for (const [index, line] of keys) {
+      const failure = `Unable to add the SSH key${keys.length > 1 ? ` of line ${index + 1}` : ''}.`;
+      const key = await users.addSshKey(user, line).catch(failWith(failure));
+      this.say({ status: 'success', accessKey: user, ...key }, `Added SSH key ${key.fingerprint} to user \`${user}\`.`);
+    }
   }
 }

@@ -1,5 +1,5 @@
 /** How users and groups are shown. */
-import type { GroupInfo, UserInfo } from '../../../shared/client/index.js';
+import type { GroupInfo, SshKey, UserInfo } from '../../../shared/client/index.js';
 
 /** Sorts the entries of a response that is keyed by name. */
 export const byName = ([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number => (a < b ? -1 : 1);
@@ -27,7 +27,7 @@ const membership = (name: string, policies: readonly string[]): object => ({
   ...(policies.length > 0 && { policies }),
 });
 
-export function userBlock(accessKey: string, info: UserInfo): string {
+export function userBlock(accessKey: string, info: UserInfo, sshKeys: readonly SshKey[]): string {
   const { status, policyName = '', memberOf = [] } = info;
   const authentication = authenticationOf(info);
   return [
@@ -36,6 +36,7 @@ export function userBlock(accessKey: string, info: UserInfo): string {
     `PolicyName: ${policyName}`,
     `MemberOf: [${memberOf.join(' ')}]`,
     ...(authentication === undefined ? [] : [`Authentication: ${authentication}`]),
+    ...sshKeys.map(({ fingerprint, type, comment }) => `SSHKey: ${fingerprint} ${type} ${comment}`.trim()),
   ].join('\n');
 }
 
