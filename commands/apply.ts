@@ -46,8 +46,16 @@ export default class Apply extends AdminCommand<typeof Apply> {
     const { changeText } = await loadProvisioningView();
     for (const change of changes)
       this.say({ status: 'success', type: 'change', ...change }, changeText(change, this.paint));
-    for (const message of plan.warnings) this.note({ type: 'warning', message }, `mts: ${message}`);
+    const replaced = changes.flatMap(({ action, kind, name, fields }) =>
+      action === 'update' && kind === 'user' && fields.some(({ field }) => field === 'secretKey')
+        ? `The secret key of user ${name} differs from the file, and is replaced by the one in the file. To keep a secret key that its user sets, delete secretKey from the entry.`
+        : [],
+    );
+    const expected = dryRun && plan.refusal ? [`These credentials cannot apply the file. ${plan.refusal.message}`] : [];
+    for (const message of [...plan.warnings, ...replaced, ...expected])
+      this.note({ type: 'warning', message }, `mts: ${message}`);
     if (!dryRun) {
+      if (plan.refusal !== undefined) throw plan.refusal;
       const confirmed = await this.#confirmed(plan, compare);
       await applyPlan(target, file, confirmed, () => this.signal.throwIfAborted()).catch(
         failWith(`Unable to apply all of ${file.name}; remove the cause and run the command again.`),

@@ -1,7 +1,7 @@
-/** Compares documents by meaning, and replaces policies in steps. */
+/** Compares documents by meaning. */
 import { isRecord, unlessStorageError } from '../base/index.js';
 import { policyPermissions, validatePolicy } from '../policy/index.js';
-import { withoutField, type Json, type Step } from './types.js';
+import type { Json } from './types.js';
 
 /** A text that is equal for values that differ only in the order of fields and items. */
 export function unordered(value: unknown): string {
@@ -56,29 +56,4 @@ export interface PolicyUpdate {
   readonly before: Json;
   readonly after: Json;
   readonly write: (policy: Json) => Promise<void>;
-}
-
-/**
- * A Deny can restrict what other documents allow. New denials therefore take effect before any other change, and old
- * ones end after the last.
- * @param isAlone true if no other change affects access
- */
-export function policySteps({ subject, bucket, before, after, write }: PolicyUpdate, isAlone: boolean): Step[] {
-  const step = (stage: Step['stage'], policy: Json): Step => ({ stage, subject, run: () => write(policy) });
-  if (isAlone) return [step('documents', after)];
-  const joined = (statements: readonly Json[], denials: readonly Json[]): Json => ({
-    Version: '2012-10-17',
-    Statement: [...statements, ...denials.map((denial) => withoutField(denial, 'Sid'))],
-  });
-  // The server would not take back an invalid Allow that an older release stored.
-  const isKept = (Statement: Json): boolean =>
-    Statement['Effect'] !== 'Allow' || unlessStorageError(() => validatePolicy({ Statement }, bucket)) !== undefined;
-  const added = notAmong(denialsOf(after), denialsOf(before));
-  const lifted = notAmong(denialsOf(before), denialsOf(after));
-  return [
-    ...(added.length > 0 ? [step('deny', joined(statementsOf(before).filter(isKept), added))] : []),
-    ...(lifted.length > 0
-      ? [step('documents', joined(statementsOf(after), lifted)), step('allow', after)]
-      : [step('documents', after)]),
-  ];
 }

@@ -1,5 +1,5 @@
 /** Writes the provisioning file of an existing server. */
-import { mapParallel, UsageError } from '../base/index.js';
+import { isRecord, mapParallel, UsageError } from '../base/index.js';
 import { BUILT_IN_DOCUMENTS } from '../policy/index.js';
 import { writeYaml } from '../yaml/index.js';
 import { readSettings, SETTING_NAMES } from './buckets/settings.js';
@@ -7,7 +7,7 @@ import { isSamePolicy } from './documents.js';
 import { escapeReferences } from './file/references.js';
 import { readIdentities, type ServerIdentities } from './identities/state.js';
 import { CONCURRENCY, type Target } from './target.js';
-import { ifSet, SECTION_NAMES, SECTIONS, type Json } from './types.js';
+import { ifSet, ROOT_USER, SECTION_NAMES, SECTIONS, type Json } from './types.js';
 
 interface Export {
   readonly document: Json;
@@ -43,25 +43,34 @@ export async function exportServer(target: Target): Promise<Export> {
       const fields = Object.entries(entry).filter(
         ([field, value]) => Array.isArray(value) || ifSet(field, value) !== undefined,
       );
-      const literal = JSON.parse(
-        escapeReferences(JSON.stringify({ [SECTIONS[section].key]: name, ...Object.fromEntries(fields) })),
-      ) as Json;
+      const literal = escaped({ [SECTIONS[section].key]: name, ...Object.fromEntries(fields) }) as Json;
       (document[section] ??= []).push('secretKey' in entry ? { ...literal, secretKey: placeholder(name) } : literal);
     }
   const hasExternal = current.externalKeys.size > 0 || current.externalPolicies.size > 0;
   const warnings = hasExternal
     ? ['The access keys and policy attachments of LDAP and OpenID users are not exported.']
     : [];
+  for (const [name, { user }] of current.accessKeys)
+    if (!current.users.has(user) && !isRoot(current, user))
+      warnings.push(
+        `Access key ${name} belongs to ${user}, who is not a built-in user. If that is the root user, write "user: ${ROOT_USER}" to apply the file to another server.`,
+      );
   return { document, yaml: writeYaml(document), warnings };
 }
 
+function escaped(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(escaped);
+  if (!isRecord(value)) return typeof value === 'string' ? escapeReferences(value) : value;
+  const members = Object.entries(value).filter(([, member]) => member !== undefined);
+  return Object.fromEntries(members.map(([name, member]) => [escapeReferences(name), escaped(member)]));
+}
+
+/** Only the root user knows its name. To other callers, it looks like a removed user whose keys were left behind. */
+const isRoot = ({ caller }: ServerIdentities, user: string): boolean => caller.kind === 'root' && caller.user === user;
+
 /** Leaves out unchanged built-in policies, expired keys, and references to entries that no longer exist. */
-function declarable({
-  policies,
-  users,
-  groups,
-  accessKeys,
-}: ServerIdentities): Record<string, (readonly [string, Json])[]> {
+function declarable(current: ServerIdentities): Record<string, (readonly [string, Json])[]> {
+  const { policies, users, groups, accessKeys } = current;
   const existing = (names: readonly string[]): string[] => names.filter((name) => policies.has(name));
   return {
     policies: [...policies].filter(
@@ -73,8 +82,8 @@ function declarable({
       name,
       { ...group, members: group.members.filter((user) => users.has(user)), policies: existing(group.policies) },
     ]),
-    accessKeys: [...accessKeys].filter(
-      ([, { expiration }]) => expiration === 'never' || Date.parse(expiration) > Date.now(),
-    ),
+    accessKeys: [...accessKeys]
+      .filter(([, { expiration }]) => expiration === 'never' || Date.parse(expiration) > Date.now())
+      .map(([name, key]) => [name, isRoot(current, key.user) ? { ...key, user: ROOT_USER } : key]),
   };
 }

@@ -4,7 +4,8 @@
  */
 export { exportServer } from './export.js';
 export { readProvisioningFile, type ProvisioningFile } from './file/read.js';
-export { HOLD_POLICY, readIdentities } from './identities/state.js';
+export { HOLD_POLICY } from './identities/holds.js';
+export { readIdentities } from './identities/state.js';
 export { applyPlan, makePlan, type Plan } from './plan.js';
 export { FileDigests, withFile, type AppliedRecord } from './record.js';
 export { connect, type Target } from './target.js';

@@ -1,22 +1,28 @@
 /** Compares a server with a file, and makes the changes. */
 import { forEachParallel, mapParallel, UsageError } from '../base/index.js';
-import { isS3Error } from '../client/index.js';
 import { planBucket } from './buckets/plan.js';
 import { Support } from './buckets/support.js';
-import { denialsOf, policySteps, type PolicyUpdate } from './documents.js';
+import { denialsOf, notAmong, type PolicyUpdate } from './documents.js';
 import type { ProvisioningFile } from './file/read.js';
+import { callerAccess } from './identities/caller.js';
+import { HOLD_POLICY } from './identities/holds.js';
+import { checkWithoutLdap } from './identities/ldap.js';
 import { checkBucketLockout, checkIdentityLockout } from './identities/lockout.js';
-import { HOLD_POLICY, IDENTITY_SECTIONS, readIdentities, type ServerIdentities } from './identities/state.js';
+import { IDENTITY_SECTIONS, readIdentities } from './identities/state.js';
 import { identitySteps, policyUpdates } from './identities/steps.js';
 import { Transition } from './identities/transition.js';
 import { wantedIdentities } from './identities/wanted.js';
+import { permissionRefusal } from './permissions.js';
+import { combined, effectOf, fits, fittingWrites, stepsOf, type Write } from './policy-steps.js';
 import { about, CONCURRENCY, type Target } from './target.js';
-import { STAGES, type Change, type Step } from './types.js';
+import { STAGES, type Change, type Json, type Step } from './types.js';
 
 export interface Plan {
   readonly changes: readonly Change[];
   readonly warnings: readonly string[];
   readonly steps: readonly Step[];
+  /** Why the caller may not make the changes. A comparison needs none of these permissions, so it is not thrown. */
+  readonly refusal?: UsageError | undefined;
 }
 
 /** Only reads. Throws UsageError if the file cannot be applied to this server. */
@@ -35,51 +41,75 @@ export async function makePlan(target: Target, file: ProvisioningFile, { prunes 
       ? await readIdentities(target)
       : undefined;
   const transition =
-    current && new Transition(current, wantedIdentities(current, file, { prunes, nowMs: Date.now(), warnings }));
-  if (transition) checkIdentityLockout(transition);
+    current &&
+    new Transition(current, wantedIdentities(current, file, { prunes, nowMs: Date.now(), warnings }), file.declared);
+  const access = transition && (await callerAccess(target, transition));
+  if (access) checkIdentityLockout(access);
   for (const section of ['policies', 'accessKeys'] as const)
     for (const [name, { policy = {} }] of file.declared[section]) {
       const obstacle =
         transition?.changedFields(section, name).includes('policy') && (await support.obstacle('policy', policy));
       if (obstacle) throw file.problem([section, name, 'policy'], obstacle);
     }
-  await checkBucketPolicies(target, bucketPolicies, current);
   const namedPolicies = transition ? policyUpdates(target.iam, transition) : [];
   const others = transition ? identitySteps(target.iam, transition) : [];
+  if (transition) await checkWithoutLdap(target, file, transition, others);
+  for (const user of transition?.remainingHolds().keys() ?? [])
+    warnings.add(
+      `All requests of user ${user} stay denied, because a run of another file was interrupted. Apply that file again, or one that declares the user.`,
+    );
   for (const { stage, subject } of others)
     if (stage === 'hold')
       warnings.add(`All requests of ${subject} are denied until the run ends, by the policy ${HOLD_POLICY}.`);
 
   // The policies of two buckets never apply to the same request.
   const isAlone = others.length + namedPolicies.length + Math.min(bucketPolicies.length, 1) === 1;
+  const writes = await policyWrites(target, [...bucketPolicies, ...namedPolicies], isAlone, transition);
+  await checkBucketLockout(target, newBucketDenials(writes), current);
+  const steps = [
+    ...buckets.map(({ step }) => step),
+    ...[...writes].flatMap(([update, list]) => stepsOf(update, list)),
+    ...others,
+  ];
   return {
     changes: [...buckets.map(({ change }) => change), ...(transition?.changes() ?? [])],
     warnings: [...warnings].sort(),
-    steps: [
-      ...buckets.map(({ step }) => step),
-      ...[...bucketPolicies, ...namedPolicies].flatMap((update) => policySteps(update, isAlone)),
-      ...others,
-    ],
+    steps,
+    refusal: await permissionRefusal(target, steps, access),
   };
 }
 
-async function checkBucketPolicies(
-  target: Target,
+/** Throws UsageError. @param isAlone true if no other change affects the requests that a policy applies to */
+async function policyWrites(
+  { s3 }: Target,
   updates: readonly PolicyUpdate[],
-  known: ServerIdentities | undefined,
-): Promise<void> {
-  if (updates.every(({ after }) => denialsOf(after).length === 0)) return;
-  const {
-    credentials: { accessKey },
-    alias,
-  } = target.s3;
-  const identities =
-    known ??
-    (await readIdentities(target).catch((error: Error) => {
-      if (!isS3Error(error.cause)) throw error;
-      return { caller: { accessKey, user: accessKey, kind: 'external' } as const, accessKeys: new Map() };
-    }));
-  for (const update of updates) checkBucketLockout(identities, update, alias.url.startsWith('https:'));
+  isAlone: boolean,
+  transition: Transition | undefined,
+): Promise<Map<PolicyUpdate, readonly Write[]>> {
+  const isMinio = updates.length > 0 && (await s3.identify()) === 'minio';
+  const writesOf = (update: PolicyUpdate): Write[] => {
+    if (!fits(update.after, update, isMinio))
+      throw new UsageError(`Nothing was changed, because ${update.subject} exceeds the size limit of the server.`);
+    if (isAlone) return [['documents', update.after]];
+    return fittingWrites(update, isMinio, () => {
+      const related = updates.filter((other) => other !== update && !(other.bucket && update.bucket));
+      return combined([...related.map(effectOf), ...(transition ? [transition.effect()] : [])]);
+    });
+  };
+  return new Map(updates.map((update) => [update, writesOf(update)]));
+}
+
+function newBucketDenials(writes: ReadonlyMap<PolicyUpdate, readonly Write[]>): Map<string, Json[]> {
+  const denials = new Map<string, Json[]>();
+  for (const [{ bucket, before }, list] of writes) {
+    if (bucket === undefined) continue;
+    const added = notAmong(
+      list.flatMap(([, policy]) => denialsOf(policy)),
+      denialsOf(before),
+    );
+    if (added.length > 0) denials.set(bucket, added);
+  }
+  return denials;
 }
 
 /**
@@ -89,9 +119,10 @@ async function checkBucketPolicies(
 export async function applyPlan(
   target: Target,
   file: ProvisioningFile,
-  { steps }: Plan,
+  { steps, refusal }: Plan,
   beforeStep: () => void | Promise<void>,
 ): Promise<void> {
+  if (refusal !== undefined) throw refusal;
   if (steps.length === 0) return;
   for (const stage of STAGES)
     await forEachParallel(

@@ -57,6 +57,12 @@ export interface Entries {
 
 export const nameSet = (names: Iterable<string>): string[] => [...new Set(names)].sort();
 
+export const inGroupsOf = <T>(size: number, items: readonly T[]): T[][] =>
+  Array.from({ length: Math.ceil(items.length / size) }, (_, index) => items.slice(index * size, (index + 1) * size));
+
+/** As the `user` of an access key, it stands for the root user, whatever its name is on the server. */
+export const ROOT_USER = 'arn:aws:iam:::root';
+
 /** A key that does not expire has no time, or one in 1970 or in the year 1. */
 export const expirationOf = (ms: number): string =>
   ms > 0 ? new Date(ms).toISOString().replace(/\.\d+/, '') : 'never';
@@ -91,6 +97,7 @@ export const STAGES = [
   'revoke',
   'remove',
   'hold',
+  'replace',
   'documents',
   'attach',
   'join',
@@ -101,10 +108,21 @@ export const STAGES = [
   'cleanup',
 ] as const;
 
+/** A permission that a request needs. */
+export interface Need {
+  readonly action: string;
+  readonly bucket?: string;
+  /** The request is about an access key of the caller's own user, which only a Deny prevents. */
+  readonly isOwn?: boolean;
+}
+
 /** The steps of a stage run concurrently. */
 export interface Step {
   readonly stage: (typeof STAGES)[number];
   /** For messages: `user app`. */
   readonly subject: string;
+  /** The user, group, access key or removed policy that the step changes. */
+  readonly entry?: readonly [section: Section, name: string];
+  readonly needs: readonly Need[];
   readonly run: () => Promise<unknown>;
 }

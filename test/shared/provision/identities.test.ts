@@ -1,101 +1,32 @@
 /** The plans for users, groups, policies and access keys, against a server that is given by its IAM export. */
 import { describe, expect, it } from 'vitest';
 import { BUILT_IN_DOCUMENTS } from '../../../src/shared/policy/index.js';
-import {
-  applyPlan,
-  exportServer,
-  HOLD_POLICY,
-  makePlan,
-  type Plan,
-  type Target,
-} from '../../../src/shared/provision/index.js';
+import { applyPlan, exportServer, HOLD_POLICY, makePlan } from '../../../src/shared/provision/index.js';
 import { answer, withServer } from '../../support/doubles/fake-server.js';
 import { fileOf, policyOf, statement } from './file-of.js';
-
-/** The files of an IAM export, each with its entries by name. */
-type Export = Readonly<Record<string, Readonly<Record<string, object>>>>;
-
-const [READ, WRITE] = [statement('Allow', 's3:GetObject'), statement('Allow', 's3:PutObject')];
-const [NO_READ, NO_WRITE] = [statement('Deny', 's3:GetObject'), statement('Deny', 's3:PutObject')];
-const MANAGE = statement('Allow', 'admin:*');
-const DN = 'uid=eve,dc=example';
-const inDays = (days: number): string => new Date(Date.now() + days * 86_400_000).toISOString().replace(/\.\d+/, '');
-const [TOMORROW, NEXT_WEEK] = [inDays(1), inDays(7)];
-
-const BASE: Export = {
-  policies: { read: policyOf(READ), write: policyOf(WRITE), deny: policyOf(NO_READ) },
-  users: { ann: { secretKey: 'ann-secret', status: 'enabled' } },
-  user_mappings: { ann: { policy: 'read' } },
-};
-const ownKey = (more: object = {}): Export => ({
-  svcaccts: { KEY: { parent: 'ann', secretKey: 'key-secret', status: 'on', ...more } },
-});
-const team = (policy: string, more: object = {}): Export => ({
-  groups: { team: { status: 'enabled', members: ['ann'], ...more } },
-  group_mappings: { team: { policy } },
-});
-const DISABLED = { users: { ann: { secretKey: 'ann-secret', status: 'disabled' } } };
-const HELD = {
-  policies: { [HOLD_POLICY]: policyOf(NO_READ) },
-  user_mappings: { ann: { policy: `read,${HOLD_POLICY}` } },
-};
-
-const ann = (more: object): object => ({ users: [{ accessKey: 'ann', ...more }] });
-const bob = (more: object = {}): object => ({ users: [{ accessKey: 'bob', secretKey: 'bob-secret', ...more }] });
-const key = (more: object): object => ({ accessKeys: [{ accessKey: 'KEY', user: 'ann', ...more }] });
-const newKey = (more: object = {}): object => key({ secretKey: 'key-secret', ...more });
-const group = (more: object): object => ({ groups: [{ name: 'team', ...more }] });
-const named = (name: string, ...all: object[]): object => ({ policies: [{ name, policy: policyOf(...all) }] });
-
-/** The argument of a request in short form: a policy as its statements, and a random secret key as `RANDOM`. */
-function shown(value: unknown): string {
-  if (typeof value === 'string')
-    return value.startsWith('{') ? shown(JSON.parse(value)) : value.replace(/^[0-9a-f]{40}$/, 'RANDOM');
-  if (value instanceof Date) return value.toISOString().replace('.000', '');
-  if (Array.isArray(value)) return `[${value.map(shown).join()}]`;
-  if (typeof value !== 'object' || value === null) return String(value);
-  if ('Statement' in value) return shown(value.Statement);
-  if ('Effect' in value && 'Action' in value) return `${shown(value.Effect)} ${String(value.Action)}`;
-  const fields = Object.entries(value).filter(([, field]) => field !== undefined && field !== '');
-  return `{${fields.map(([name, field]) => `${name}=${shown(field)}`).join(' ')}}`;
-}
-
-interface Options {
-  readonly prunes?: boolean;
-  readonly credentials?: { readonly accessKey: string; readonly sessionToken?: string };
-  /** Replaces the response to a request. */
-  readonly responses?: Readonly<Record<string, () => Promise<unknown>>>;
-}
-
-/** A server that has `BASE` and these entries. It records requests, and changes nothing. */
-function serverWith(more: Export, { credentials = { accessKey: 'root' }, responses = {} }: Options = {}) {
-  const requests: string[] = [];
-  const recorded =
-    (name: string) =>
-    (...args: unknown[]): Promise<unknown> => {
-      requests.push([name, ...args.map(shown)].join(' '));
-      return responses[name]?.() ?? Promise.resolve();
-    };
-  const calls = (kind: string): object => new Proxy({}, { get: (_, method) => recorded(`${kind}.${String(method)}`) });
-  const iam = {
-    ...Object.fromEntries(['policies', 'users', 'groups', 'accessKeys'].map((kind) => [kind, calls(kind)])),
-    importEntry: recorded('import'),
-    exportedEntries: () => Promise.resolve((file: string) => Object.entries({ ...BASE[file], ...more[file] })),
-  };
-  const s3 = { credentials, listBuckets: () => Promise.resolve([]) };
-  return { target: { iam, s3 } as unknown as Target, requests };
-}
-
-const planOf = async (server: Export, file: object, options: Options = {}): Promise<Plan> =>
-  makePlan(serverWith(server, options).target, await fileOf(file), options);
-
-async function requestsOf(server: Export, content: object, options: Options = {}): Promise<string[]> {
-  const [{ target, requests }, file] = [serverWith(server, options), await fileOf(content)];
-  await applyPlan(target, file, await makePlan(target, file, options), () => undefined).catch((error: Error) => {
-    if (!error.message.includes('still differs')) throw error;
-  });
-  return requests;
-}
+import {
+  READ,
+  WRITE,
+  NO_READ,
+  NO_WRITE,
+  DN,
+  TOMORROW,
+  ownKey,
+  team,
+  DISABLED,
+  HELD,
+  ann,
+  bob,
+  key,
+  newKey,
+  group,
+  named,
+  shown,
+  serverWith,
+  planOf,
+  requestsOf,
+  type Export,
+} from './identity-server.js';
 
 describe('--prune', () => {
   const removedBy = async (server: Export, file: object): Promise<string[]> =>
@@ -163,6 +94,7 @@ describe('the comparison', () => {
       named('read', condition('true')),
     ],
     ['an expiration in 1970', ownKey({ expiration: '1970-01-01T00:00:00Z' }), key({ expiration: 'never' })],
+    ['a key that has expired later', ownKey({ expiration: '2002-01-01T00:00:00Z' }), key({ expiration: '2001-01-01' })],
     ['a key that has expired', ownKey({ expiration: '2001-01-01T00:00:00Z' }), key({ expiration: '2001-01-01' })],
     ['an empty session policy', ownKey({ sessionPolicy: { Version: '', Statement: null } }), key({ policy: {} })],
   ])('finds no change in %s', async (_, server, file) => {
@@ -199,9 +131,11 @@ describe('the comparison', () => {
     ['another user or access key has the name KEY', ownKey({ claims: { sub: 'eve' } }), newKey()],
     ['root is the root user', {}, newKey({ accessKey: 'root' })],
     ['must not contain "=" or ","', {}, bob({ accessKey: DN })],
-    ['accessKeys[0].expiration', ownKey(), key({ expiration: '2001-01-01' })],
+    ['accessKeys[0].expiration', ownKey(), key({ expiration: '9000-01-01' })],
+    ['only the root user can give the root user', {}, newKey({ user: 'arn:aws:iam:::root' })],
   ])('refuses a file with "%s"', async (message, server, file) => {
-    await expect(planOf(server, file)).rejects.toThrow(message);
+    const credentials = { accessKey: message.startsWith('only the root') ? 'ann' : 'root' };
+    await expect(planOf(server, file, { credentials })).rejects.toThrow(message);
   });
 
   it.each([
@@ -372,6 +306,29 @@ describe('the requests', () => {
     expect(made.map((request) => request.replace(/(?<=in-progress) \[Deny.*/, ''))).toEqual(requests);
   });
 
+  it('add thousands of members in parts, which fit the size limit of a request', async () => {
+    const members = Array.from({ length: 1000 }, (_, index) => `user${index}`);
+    const server = { ...team('read', { members: [] }), users: Object.fromEntries(members.map((name) => [name, {}])) };
+    const parts = (await requestsOf(server, group({ members }))).map((request) => request.split(',').length);
+    expect(parts).toEqual([400, 400, 200]);
+  });
+
+  it('keep a named policy within the size limit of MinIO, or are not made', async () => {
+    const denying = (first: number, count: number): object => ({
+      ...NO_READ,
+      Resource: Array.from({ length: count }, (_, index) => `arn:aws:s3:::logs/${first + index}`),
+    });
+    const [server, minio] = [{ policies: { deny: policyOf(denying(0, 600)) } }, { info: { services: {} } }];
+    const { target } = serverWith(server, { minio });
+    const sent: string[] = [];
+    Object.assign(target.iam, { policies: { create: (_: string, text: string) => Promise.resolve(sent.push(text)) } });
+    const { steps } = await makePlan(target, await fileOf({ ...named('deny', denying(1, 600)), ...bob() }));
+    for (const step of steps) await step.run();
+    expect(sent.map((text) => text.match(/logs/g)?.length)).toEqual([601, 601, 600]);
+    await expect(planOf(server, named('deny', denying(0, 1000)), { minio })).rejects.toThrow('size limit');
+    expect((await planOf(server, named('deny', denying(0, 1000)))).changes).toHaveLength(1);
+  });
+
   it('disable a user before the removal, and remove policies last', async () => {
     const file = { policies: [{ name: 'write', policy: policyOf(WRITE) }] };
     expect(await requestsOf({ ...ownKey(), ...team('deny') }, file, { prunes: true })).toEqual([
@@ -493,80 +450,6 @@ describe('a hold', () => {
     expect((await planOf(server, file)).warnings).toEqual(
       isHeld ? [`All requests of user ann are denied until the run ends, by the policy ${HOLD_POLICY}.`] : [],
     );
-  });
-});
-
-describe('the caller', () => {
-  const FROM_OFFICE = { ...MANAGE, Condition: { IpAddress: { 'aws:SourceIp': ['192.0.2.0/24'] } } };
-  const ADMIN = {
-    policies: { manage: policyOf(MANAGE), spare: policyOf(MANAGE) },
-    user_mappings: { ann: { policy: 'manage' } },
-  };
-  const token = (claims: object): string =>
-    [{ alg: 'HS512' }, claims, ''].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
-  const CALLERS = {
-    user: { accessKey: 'ann' },
-    key: { accessKey: 'KEY' },
-    session: { accessKey: 'TEMPORARY', sessionToken: token({ parent: 'ann' }) },
-    ldap: { accessKey: 'TEMPORARY', sessionToken: token({ parent: DN, ldapUser: DN }) },
-    root: { accessKey: 'root' },
-  };
-  type Row = [string, keyof typeof CALLERS, Export, object];
-  const planAs = (caller: Row[1], server: Export, file: object): Promise<Plan> =>
-    planOf({ ...ADMIN, ...server }, file, { credentials: CALLERS[caller] });
-
-  it.each<Row>([
-    ['the secretKey of ann would change', 'user', {}, ann({ secretKey: 'new-secret' })],
-    ['the status of ann would change', 'session', {}, ann({ status: 'disabled' })],
-    ['the status of KEY would change', 'key', ownKey(), key({ status: 'disabled' })],
-    ['the key would expire earlier', 'key', ownKey({ expiration: NEXT_WEEK }), key({ expiration: TOMORROW })],
-    ['they could lose admin:ExportIAM.', 'user', {}, named('manage', FROM_OFFICE)],
-    [
-      'they could lose admin:CreateUser.',
-      'session',
-      {},
-      named('manage', MANAGE, statement('Deny', 'admin:CreateUser')),
-    ],
-    ['they could lose admin:ExportIAM.', 'ldap', {}, named('spare', READ)],
-    ['they could lose admin:ExportIAM.', 'key', ownKey({ claims: { sub: 'eve' } }), named('spare', READ)],
-    [
-      'they could lose admin:ExportIAM during the change',
-      'user',
-      {},
-      { ...ann({ policies: [] }), ...group({ members: ['ann'], policies: ['spare'] }) },
-    ],
-    [
-      'the permissions of ann cannot be changed in one step',
-      'user',
-      {},
-      { ...ann({ policies: ['manage', 'deny'] }), ...group({ members: ['ann'] }) },
-    ],
-    ['a group of ann would be disabled', 'user', {}, group({ members: ['ann'], status: 'disabled' })],
-  ])('is not locked out: %s (%s)', async (reason, caller, server, file) => {
-    await expect(planAs(caller, server, file)).rejects.toThrow(`whose credentials apply it: ${reason}`);
-  });
-
-  it('is not pruned', async () => {
-    await expect(planOf(ADMIN, {}, { credentials: CALLERS.user, prunes: true })).rejects.toThrow(
-      'ann would be removed',
-    );
-  });
-
-  it.each<Row>([
-    ['replace its policy in one request', 'user', {}, ann({ policies: ['spare'] })],
-    ['change a policy that it does not have', 'user', {}, named('spare', READ)],
-    [
-      'keep a condition that it has',
-      'user',
-      { policies: { manage: policyOf(FROM_OFFICE) } },
-      named('manage', FROM_OFFICE, READ),
-    ],
-    ['extend the lifetime of its key', 'key', ownKey({ expiration: TOMORROW }), key({ expiration: NEXT_WEEK })],
-    ['restrict its key to the admin API', 'key', ownKey(), key({ policy: policyOf(MANAGE) })],
-    ['change a policy without admin actions', 'ldap', {}, named('read', WRITE)],
-    ['change any policy', 'root', {}, named('manage', READ)],
-  ])('may %s (%s)', async (_, caller, server, file) => {
-    expect((await planAs(caller, server, file)).changes).toHaveLength(1);
   });
 });
 

@@ -1,11 +1,12 @@
 // @module-tag long
 /** Runs the steps of generated plans on a model, in a random order within each stage. The test beside MinIO calibrates the model. */
 import { expect, it } from 'vitest';
-import { policySteps } from '../../../src/shared/provision/documents.js';
-import { HOLD_POLICY, readIdentities } from '../../../src/shared/provision/identities/state.js';
+import { HOLD_POLICY } from '../../../src/shared/provision/identities/holds.js';
+import { readIdentities } from '../../../src/shared/provision/identities/state.js';
 import { identitySteps, policyUpdates } from '../../../src/shared/provision/identities/steps.js';
 import { Transition } from '../../../src/shared/provision/identities/transition.js';
 import type { Target } from '../../../src/shared/provision/index.js';
+import { safeWrites, stepsOf } from '../../../src/shared/provision/policy-steps.js';
 import { STAGES } from '../../../src/shared/provision/types.js';
 import {
   applied,
@@ -95,10 +96,13 @@ function targetOn(state: State, afterWrite = (): void => undefined): Target {
 async function statesBetween(before: State, after: State, random: Random): Promise<State[]> {
   const [state, states] = [structuredClone(before), [before]];
   const target = targetOn(state, () => void states.push(structuredClone(state)));
-  const transition = new Transition(await readIdentities(target), await readIdentities(targetOn(after)));
+  const wanted = await readIdentities(targetOn(after));
+  // The file declares every other user, so that both kinds of hold occur.
+  const users = new Map([...wanted.users].filter((_, index) => index % 2 === 0));
+  const transition = new Transition(await readIdentities(target), wanted, { ...wanted, users, buckets: new Map() });
   const steps = [
     ...identitySteps(target.iam, transition),
-    ...policyUpdates(target.iam, transition).flatMap((update) => policySteps(update, false)),
+    ...policyUpdates(target.iam, transition).flatMap((update) => stepsOf(update, safeWrites(update))),
   ];
   for (const stage of STAGES)
     for (const step of random.shuffled(steps.filter((one) => one.stage === stage))) await step.run();

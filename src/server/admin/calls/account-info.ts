@@ -1,7 +1,7 @@
 /** `accountinfo`: the requester's permissions and accessible buckets. */
 import { isStorageError, matchesWildcard, orUndefined } from '../../../shared/base/index.js';
 import { bucketQuota, parseTagging, type BucketSettings } from '../../../shared/bucket/index.js';
-import { policyOf, policyOfUser } from '../../iam/index.js';
+import { policyOf, policyOfUser, type Directory, type Requester } from '../../iam/index.js';
 import { listingOf, sampleKeys, usableFolders, type Permission } from '../../s3/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { wireTime } from '../drive-json.js';
@@ -54,10 +54,23 @@ export async function accountInfo(context: AdminContext, request: AdminRequest):
       Server: backendOf(context, reports),
       Policy: who.isRoot
         ? policyOf({ directory }, 'consoleAdmin').document
-        : policyOfUser(directory, who.user, who.groups),
+        : 'roleArn' in who.claims
+          ? policyOfRole(context, directory, who)
+          : policyOfUser(directory, who.user, who.groups),
       Buckets: (await Promise.all(shown)).filter((bucket) => bucket !== undefined),
+      ...(request.query.get('mts-owner') === 'true' && { mts: { isOwner: who.isOwner } }),
     },
   };
+}
+
+/** The policies of a role are in the settings of its provider, and are attached to no user. */
+function policyOfRole({ authority }: AdminContext, directory: Directory, who: Requester): object {
+  const documents = authority
+    .policiesOf(who)
+    .map(
+      ({ origin }) => directory.policy(origin?.name ?? '')?.document as { readonly Statement?: unknown } | undefined,
+    );
+  return { Version: '2012-10-17', Statement: documents.flatMap((document) => document?.Statement ?? []) };
 }
 
 interface BucketAccess {

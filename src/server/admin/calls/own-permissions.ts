@@ -1,6 +1,25 @@
 /** What the requester may do, so that the console offers nothing else: `mts/permissions` and `mts/folders`. */
-import { keyName, originOfKey, type AccessResult } from '../../../shared/policy/index.js';
-import { evaluateQuestion, namedFolders, sampleBuckets, sampleKeys, usableFolders } from '../../s3/index.js';
+import { clientOf } from '../../../shared/net/index.js';
+import {
+  denialByBucket,
+  EvaluationBudget,
+  keyName,
+  originOfKey,
+  parseBucketDenials,
+  principalNames,
+  ROOT_RESULT,
+  type AccessResult,
+  type ConditionValues,
+} from '../../../shared/policy/index.js';
+import {
+  AuthorizationContext,
+  evaluateQuestion,
+  namedFolders,
+  requestOfClient,
+  sampleBuckets,
+  sampleKeys,
+  usableFolders,
+} from '../../s3/index.js';
 import { defineSchema, type SchemaOutput } from '../../../shared/encoding/index.js';
 import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
 import { invalidArgument } from '../errors.js';
@@ -23,6 +42,8 @@ const bodySchema = defineSchema((v) =>
       ),
       v.check((list) => list.length <= QUESTIONS_MAX, `expected at most ${QUESTIONS_MAX} questions`),
     ),
+    /** A bucket policy that is not stored yet. The response then says which of the requests it would deny. */
+    bucketPolicy: v.optional(v.unknown()),
   }),
 );
 
@@ -38,8 +59,27 @@ function isPossible(action: string, { decision, by }: AccessResult): boolean {
   return FORM_ACTIONS.test(action) && conditions.some(({ key }) => FORM_KEYS.test(key));
 }
 
-export async function ownPermissions({ store }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const { questions } = validMembers(bodySchema, await readPlain(request));
+/** It evaluates only the given document, so it reveals nothing about stored policies. Throws policy-invalid. */
+function deniedBy(
+  document: unknown,
+  { authority, clock }: AdminContext,
+  { who, message }: AdminRequest,
+  requests: readonly Described[],
+): boolean[] {
+  const policy = parseBucketDenials(document);
+  const context = new AuthorizationContext(requestOfClient(clientOf(message)), who, clock);
+  const [names, budget] = [principalNames(who), new EvaluationBudget()];
+  const isExempt = who.isOwner || authority.policyRules === 'minio';
+  return requests.map(questionOf).map(({ action, bucket, key }) => {
+    const decide = (conditionValues: ConditionValues): AccessResult =>
+      denialByBucket(policy, names, { action, bucket, key, conditionValues, budget }) ?? ROOT_RESULT;
+    return !isExempt && context.evaluate(action, decide).decision === 'denied';
+  });
+}
+
+export async function ownPermissions(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const { store } = context;
+  const { questions, bucketPolicy } = validMembers(bodySchema, await readPlain(request));
   const { permission } = request;
   const paths = questions.some(({ isAnyName }) => isAnyName) ? permission.grantedPaths() : [];
   let existing: Promise<string[]> | undefined;
@@ -68,7 +108,9 @@ export async function ownPermissions({ store }: AdminContext, request: AdminRequ
       isFound ||= await isAllowed(sample);
     allowed.push(isFound);
   }
-  return { json: { allowed } };
+  const requests = questions.map((question) => question.request);
+  const denied = bucketPolicy === undefined ? undefined : deniedBy(bucketPolicy, context, request, requests);
+  return { json: { allowed, ...(denied && { denied }) } };
 }
 
 /**

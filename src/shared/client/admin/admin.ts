@@ -137,6 +137,37 @@ export class Admin {
     return (account.Buckets ?? []).map(({ name }) => name);
   }
 
+  /**
+   * `Policy` has all policies of the caller's user, without that of the access key or session. Only mts says whether the
+   * caller has the root user's unrestricted credentials.
+   */
+  ownAccount(): Promise<{ readonly Policy?: object | null; readonly mts?: { readonly isOwner: boolean } }> {
+    return this.#json('GET', 'accountinfo', { query: { 'mts-owner': 'true' } });
+  }
+
+  /**
+   * Whether the caller may make each request. Only mts has this call.
+   * @param bucketPolicy a policy that is not stored yet; `denied` then says which requests it would deny the caller
+   */
+  ownPermissions(
+    requests: readonly { readonly action: string; readonly bucket?: string }[],
+    bucketPolicy?: object,
+  ): Promise<{ readonly allowed: readonly boolean[]; readonly denied?: readonly boolean[] }> {
+    const questions = requests.map(({ action, bucket }) => ({ request: { action, bucket } }));
+    return this.#json('POST', 'mts/permissions', { body: { questions, bucketPolicy } });
+  }
+
+  /** MinIO lists the policies of LDAP users only if LDAP is enabled. */
+  usesLdap(): Promise<boolean> {
+    return this.#call('GET', 'idp/ldap/policy-entities', { query: { policy: 'consoleAdmin' } }).then(
+      ({ body }) => buffer(body).then(() => true),
+      (error: unknown) => {
+        if (isS3Error(error, 'XMinioIAMActionNotAllowed')) return false;
+        throw error;
+      },
+    );
+  }
+
   backgroundHeal(signal?: AbortSignal): Promise<BackgroundHeal> {
     return this.#json('POST', 'background-heal/status', { signal });
   }

@@ -245,6 +245,8 @@ export interface ServerInfo {
     readonly totalDrivesPerSet?: readonly number[];
   };
   readonly services?: {
+    /** MinIO reports a status only if LDAP is enabled. */
+    readonly ldap?: { readonly status?: string };
     readonly kmsStatus?: readonly {
       readonly status?: string;
       readonly endpoint?: string;

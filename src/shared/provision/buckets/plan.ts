@@ -5,6 +5,7 @@ import { tidied, unordered, type PolicyUpdate } from '../documents.js';
 import type { ProvisioningFile } from '../file/read.js';
 import { about, type Target } from '../target.js';
 import { ifSet, isEmpty, type Change, type Entries, type Json, type SettingName, type Step } from '../types.js';
+import { bucketNeeds } from './needs.js';
 import { lifecycleRules, reducesVersioning, risksOf } from './risks.js';
 import { BUCKET_SETTINGS, readSettings, SETTING_NAMES } from './settings.js';
 import type { Support } from './support.js';
@@ -83,7 +84,7 @@ export async function planBucket(
   };
   return {
     change: { action: exists ? 'update' : 'create', kind: 'bucket', name: bucket, fields, confirmation },
-    step: { stage: 'buckets', subject, run },
+    step: { stage: 'buckets', subject, needs: bucketNeeds(bucket, wanted, names, !exists), run },
     policy: changed.includes('policy')
       ? {
           subject: `the policy of ${subject}`,

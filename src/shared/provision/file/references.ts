@@ -12,8 +12,14 @@ const URL_TIMEOUT_MS = 30_000;
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
+/** A variable in the syntax of shells, Compose and Helm would become a password that anyone can read in the file. */
+export const FOREIGN_VARIABLE = /\$\{\w+(?:\}|:?[-?])|^(?:\$[A-Z][A-Z\d]*|\$[A-Za-z\d]+_\w*|\$?\{\{.*\}\})$/;
+
 /** Makes text literal. */
-export const escapeReferences = (text: string): string => text.replaceAll('$(', () => '$$(');
+export const escapeReferences = (text: string): string =>
+  FOREIGN_VARIABLE.test(text)
+    ? text.replace(/\$|^\{/g, (character) => `$(urlDecoder:${encodeURIComponent(character)})`)
+    : text.replaceAll('$(', () => '$$(');
 
 const fileText = async (path: string): Promise<string> => documentText(await readInputFile(path, 'text', FILE_MIB_MAX));
 

@@ -15,7 +15,7 @@ import {
   USER_SECRET_LENGTH_MAX,
 } from '../../policy/index.js';
 import { BUCKET_SETTINGS } from '../buckets/settings.js';
-import { HOLD_POLICY } from '../identities/state.js';
+import { HOLD_POLICY, isHoldPolicy } from '../identities/holds.js';
 import { expirationOf, isEmpty, nameSet, withoutField, type Json, type Section } from '../types.js';
 import { jsonSchemaOf } from './json-schema.js';
 
@@ -42,6 +42,11 @@ const identityPolicy = (v: SchemaBuilders, lengthMax = Infinity): Schema<Json> =
     return { ...document, Statement: document.Statement.map((statement) => withoutField(statement, 'Principal')) };
   });
 
+function checkDeclaredPolicy(name: string): void {
+  checkPolicyName(name);
+  if (isHoldPolicy(name)) throw new UsageError('this name is reserved');
+}
+
 function expiration(text: string): string {
   if (text !== 'never' && !(TIME.test(text) && Date.parse(text) >= 1000))
     throw new UsageError('expected "never", a date, or a time with its zone, such as 2030-01-31T12:00:00Z');
@@ -65,7 +70,7 @@ export const fileSchema = defineSchema((v): Schema<Record<Section, readonly Json
     v.optional(v.pipe(schema, v.description(description)));
   const list = (entry: Schema<Json>) => v.optional(v.array(entry), []);
   const userName = checked(v, (name) => checkName('user', name));
-  const policyName = v.pipe(checked(v, checkPolicyName), v.notValue(HOLD_POLICY, 'this name is reserved'));
+  const policyName = v.pipe(checked(v, checkDeclaredPolicy), v.notValue(HOLD_POLICY));
   const status = optional(v.oneOf(['enabled', 'disabled']), 'A new entry is enabled by default.');
   const policies = optional(v.converted(v.array(policyName), nameSet), 'All attached policies; others are detached.');
   const secretKey = (max?: number) =>

@@ -6,12 +6,9 @@ import { isRecord, UsageError } from '../../base/index.js';
 import { SchemaError, type Path } from '../../encoding/index.js';
 import { parseYaml } from '../../yaml/index.js';
 import type { JsonSchema } from './json-schema.js';
-import type { References } from './references.js';
+import { FOREIGN_VARIABLE, type References } from './references.js';
 
 export const YAML_LIMITS = { tokens: 500_000, aliases: 100_000 };
-
-/** A variable in the syntax of shells, Compose and Helm would become a password that anyone can read in the file. */
-const FOREIGN_VARIABLE = /\$\{\w+(?:\}|:?[-?])|^(?:\$[A-Z][A-Z\d]*|\$[A-Za-z\d]+_\w*|\$?\{\{.*\}\})$/;
 
 /** Throws SchemaError. Whatever does not fit the schema is left to the validator. */
 export async function resolveValue(

@@ -1,10 +1,20 @@
 /** Refuses a plan after which, or during which, the caller could not apply a file any more. */
 import { UsageError } from '../../base/index.js';
-import { decide, denialByBucket, parseBucketDenials, parseStoredPolicy } from '../../policy/index.js';
-import { denialsOf, notAmong, statementsOf, type PolicyUpdate } from '../documents.js';
+import { isS3Error } from '../../client/index.js';
+import {
+  decide,
+  denialByBucket,
+  isExternalGroup,
+  ldapNamesIn,
+  parseBucketDenials,
+  parseStoredPolicy,
+  principalNames,
+} from '../../policy/index.js';
+import { notAmong, statementsOf } from '../documents.js';
+import { about, type Target } from '../target.js';
 import { isEmpty, withoutField, type Json } from '../types.js';
-import type { Caller, IdentityState, ServerIdentities } from './state.js';
-import type { Transition } from './transition.js';
+import { isOwner, statementsIn as statements, unlessRefused, type CallerAccess } from './caller.js';
+import { readIdentities, sessionOf, type Caller, type IdentityState, type ServerIdentities } from './state.js';
 
 /** With these, a caller can get any other permission back. */
 const ADMIN_ACTIONS = [
@@ -18,7 +28,7 @@ const ADMIN_ACTIONS = [
 const BUCKET_ACTIONS = ['s3:ListBucket', 's3:GetBucketPolicy', 's3:PutBucketPolicy'];
 const UNRESTRICTED: readonly Json[] = [{ Effect: 'Allow', Action: ['admin:*'] }];
 
-function refuse({ accessKey }: Caller, reason: string): never {
+function refuse({ accessKey }: Pick<Caller, 'accessKey'>, reason: string): never {
   throw new UsageError(
     `Nothing was changed, because the file would lock out ${accessKey}, whose credentials apply it: ${reason}.`,
     'Declare these credentials as they are, or apply the file with other ones.',
@@ -41,12 +51,10 @@ function lostAction(before: readonly Json[], after: readonly Json[]): string | u
 }
 
 /** Throws UsageError. */
-export function checkIdentityLockout(transition: Transition): void {
+export function checkIdentityLockout({ transition, external }: CallerAccess): void {
   const { current, wanted } = transition;
   const { caller } = current;
   const { accessKey, user } = caller;
-  const statements = (state: IdentityState, names: readonly string[]): Json[] =>
-    names.flatMap((name) => statementsOf(state.policies.get(name)?.policy));
   const compare = (before: readonly Json[], after: readonly Json[], when = ''): void => {
     const action = lostAction(before, after);
     if (action !== undefined) refuse(caller, `they could lose ${action}${when}`);
@@ -68,11 +76,11 @@ export function checkIdentityLockout(transition: Transition): void {
     return isEmpty(policy) ? UNRESTRICTED : statementsOf(policy);
   };
   compare(ofKey(current), ofKey(wanted));
-  // Only the identity provider knows which policies its user has.
-  if (caller.kind === 'external')
-    for (const name of current.policies.keys())
-      if (transition.changedFields('policies', name).length > 0)
-        compare(statements(current, [name]), statements(wanted, [name]));
+  if (external !== undefined) {
+    const changed = external.possible.filter((name) => transition.changedFields('policies', name).length > 0);
+    for (const names of [external.certain, ...changed.map((name) => [...external.certain, name])])
+      compare(statements(current, names), statements(wanted, names));
+  }
   if (caller.kind !== 'built-in') return;
   const { before, after, stable, isAtomic, isSafe, endsSuspended } = transition.exposure(user);
   if (endsSuspended) refuse(caller, `a group of ${user} would be disabled`);
@@ -81,33 +89,74 @@ export function checkIdentityLockout(transition: Transition): void {
   if (!isAtomic) compare(statements(current, before), statements(wanted, stable), ' during the change');
 }
 
-/** A client does not know the address and time that the server will see, so such a condition may hold. */
-function withoutUnknownConditions({ Condition = {}, ...statement }: Json): Json {
+/** The time will change, and the caller can use another program, so a condition on these may hold later. */
+const CHANGING_KEYS = /:(?:CurrentTime|EpochTime|UserAgent)$/i;
+/** Only the server knows the values of these. */
+const SERVER_KEYS = /:(?:SourceIp|groups)$/i;
+
+function withoutConditions(pattern: RegExp, { Condition = {}, ...statement }: Json): Json {
   const known = Object.entries(Condition as Readonly<Record<string, Json>>).flatMap(([operator, keys]) => {
-    const left = Object.entries(keys).filter(([key]) => !/:(?:SourceIp|CurrentTime|EpochTime|UserAgent)$/i.test(key));
+    const left = Object.entries(keys).filter(([key]) => !pattern.test(key));
     return left.length > 0 ? [[operator, Object.fromEntries(left)] as const] : [];
   });
   return known.length > 0 ? { ...statement, Condition: Object.fromEntries(known) } : statement;
 }
 
-/** mts applies the denials of a bucket policy to everyone but the root user. Throws UsageError. */
-export function checkBucketLockout(
-  { accessKeys, caller }: Pick<ServerIdentities, 'accessKeys' | 'caller'>,
-  { bucket = '', before, after }: PolicyUpdate,
-  isSecure: boolean,
-): void {
-  if (caller.kind === 'root' && isEmpty(accessKeys.get(caller.accessKey)?.policy ?? {})) return;
-  const values: Readonly<Record<string, string[]>> = {
-    SecureTransport: [String(isSecure)],
-    username: [caller.user],
-    userid: [caller.user],
-  };
-  const names = { exact: [caller.user, caller.accessKey], ofDirectory: [caller.user.toLowerCase()] };
-  const denials = parseBucketDenials({
-    Statement: notAmong(denialsOf(after), denialsOf(before)).map(withoutUnknownConditions),
+/**
+ * mts applies the denials of a bucket policy to everyone but the root user. Throws UsageError.
+ * @param denials the new Deny statements, by bucket
+ */
+export async function checkBucketLockout(
+  target: Target,
+  denials: ReadonlyMap<string, readonly Json[]>,
+  known: ServerIdentities | undefined,
+): Promise<void> {
+  if (denials.size === 0 || target.root !== undefined) return;
+  const identities = known ?? (await identitiesIfPermitted(target));
+  if (identities && isOwner(identities.caller)) return;
+  const product = await target.s3.identify();
+  for (const [bucket, added] of denials) {
+    const Statement = added.map((denial) => withoutConditions(CHANGING_KEYS, denial));
+    const requests = BUCKET_ACTIONS.map((action) => ({ action, bucket }));
+    const asked = product === 'mts' ? unlessRefused(target.admin.ownPermissions(requests, { Statement })) : undefined;
+    const denied =
+      (await (asked && about(`Checking the policy of bucket ${bucket}`, asked)))?.denied ??
+      estimate(target, identities, bucket, Statement, product === 'mts');
+    const action = BUCKET_ACTIONS.find((_, index) => denied[index]);
+    if (action !== undefined) refuse(target.s3.credentials, `the policy of bucket ${bucket} could deny them ${action}`);
+  }
+}
+
+const identitiesIfPermitted = (target: Target): Promise<ServerIdentities | undefined> =>
+  readIdentities(target).catch((error: Error) => {
+    if (!isS3Error(error.cause)) throw error;
+    return undefined;
   });
-  const action = BUCKET_ACTIONS.find((one) =>
-    denialByBucket(denials, names, { action: one, bucket, key: '', conditionValues: (name) => values[name] }),
+
+/** For a server that cannot be asked: whether each of `BUCKET_ACTIONS` may be denied. */
+function estimate(
+  { s3 }: Target,
+  identities: ServerIdentities | undefined,
+  bucket: string,
+  denials: readonly Json[],
+  isMts: boolean,
+): readonly boolean[] {
+  const { accessKey } = s3.credentials;
+  const { user, claims } = identities?.caller ?? sessionOf(s3.credentials);
+  // An LDAP user can be a member of any group that has a policy.
+  const all = isMts && 'ldapUser' in claims ? [...(identities?.attached.groups.keys() ?? [])] : [];
+  const names = principalNames({ accessKey, user, claims, groups: all.filter(isExternalGroup) });
+  const values: Json = {
+    ...claims,
+    SecureTransport: String(s3.alias.url.startsWith('https:')),
+    username: ldapNamesIn(claims)[0] ?? claims['username'] ?? user,
+    userid: user,
+    user: claims['ldapUser'],
+  };
+  const conditionValues = (name: string): string[] | undefined =>
+    values[name] === undefined ? undefined : [values[name]].flat().map(String);
+  const policy = parseBucketDenials({ Statement: denials.map((denial) => withoutConditions(SERVER_KEYS, denial)) });
+  return BUCKET_ACTIONS.map(
+    (action) => denialByBucket(policy, names, { action, bucket, key: '', conditionValues }) !== undefined,
   );
-  if (action !== undefined) refuse(caller, `the policy of bucket ${bucket} could deny them ${action}`);
 }

@@ -6,9 +6,7 @@ import { isExternalGroup, isNoPolicy } from '../../policy/index.js';
 import { storedPolicy } from '../documents.js';
 import { about, type Target } from '../target.js';
 import { expirationOf, nameSet, type Entries, type Json } from '../types.js';
-
-/** It denies everything to a user whose permissions cannot be changed safely while they are in use. */
-export const HOLD_POLICY = 'mts-apply-in-progress';
+import { isHoldPolicy } from './holds.js';
 
 export const IDENTITY_SECTIONS = ['policies', 'users', 'groups', 'accessKeys'] as const;
 export type IdentitySection = (typeof IDENTITY_SECTIONS)[number];
@@ -19,15 +17,18 @@ export interface Caller {
   /** The caller itself, or the owner of its access key or temporary credentials. */
   readonly user: string;
   readonly kind: 'root' | 'built-in' | 'external';
+  readonly claims: Json;
+  /** The policy of the access key or session. */
+  readonly restriction: Json;
 }
 
 export interface ServerIdentities extends IdentityState {
   readonly caller: Caller;
   /** Policies can be attached to a name that no user or group has. One that is created gets them. */
-  readonly attached: Readonly<Record<'users' | 'groups', ReadonlyMap<string, readonly string[]>>>;
-  /** The users who still have the hold policy of an interrupted run. The other members leave that policy out. */
-  readonly held: ReadonlySet<string>;
-  readonly hasHoldPolicy: boolean;
+  readonly attached: Readonly<Record<'users' | 'groups' | 'external', ReadonlyMap<string, readonly string[]>>>;
+  /** The hold policies of an interrupted run, by the users who still have them. The other members leave them out. */
+  readonly held: ReadonlyMap<string, readonly string[]>;
+  readonly holdPolicies: readonly string[];
   /** A file does not manage the access keys and attachments of LDAP and OpenID users. */
   readonly externalKeys: ReadonlySet<string>;
   readonly externalPolicies: ReadonlySet<string>;
@@ -35,7 +36,7 @@ export interface ServerIdentities extends IdentityState {
 
 const statusOf = ({ status = '' }: ExportedEntry): AccountStatus =>
   ['off', 'disabled'].includes(status) ? 'disabled' : 'enabled';
-const namesIn = ({ policy = '' }: ExportedEntry): string[] =>
+export const namesIn = ({ policy = '' }: ExportedEntry): string[] =>
   nameSet(policy.split(',').flatMap((name) => name.trim() || []));
 const isExternal = (claims: Json | null | undefined): boolean =>
   ['ldapUser', 'sub', 'roleArn'].some((claim) => claim in (claims ?? {}));
@@ -49,12 +50,18 @@ const mapOf = <T>(
 export async function readIdentities({ s3, iam, root }: Target): Promise<ServerIdentities> {
   const read = await about('Reading the identities (admin:ExportIAM)', iam.exportedEntries());
   const [ofUsers, ofGroups, keys] = [read('user_mappings'), read('group_mappings'), read('svcaccts')];
+  const external = [
+    ...[...ofUsers, ...ofGroups].filter(([name]) => isExternalGroup(name)),
+    ...read('stsuser_mappings', true),
+  ];
   const attached = {
-    users: mapOf(ofUsers, (entry) => namesIn(entry).filter((name) => name !== HOLD_POLICY)),
+    users: mapOf(ofUsers, (entry) => namesIn(entry).filter((name) => !isHoldPolicy(name))),
     groups: mapOf(ofGroups, namesIn),
+    external: mapOf(external, namesIn),
   };
   const policies = mapOf(read('policies'), (document) => ({ policy: storedPolicy(document) }));
-  const hasHoldPolicy = policies.delete(HOLD_POLICY);
+  const holdPolicies = [...policies.keys()].filter(isHoldPolicy);
+  for (const name of holdPolicies) policies.delete(name);
   const users = mapOf(read('users'), (user, name) => ({
     secretKey: user.secretKey ?? '',
     status: statusOf(user),
@@ -72,28 +79,36 @@ export async function readIdentities({ s3, iam, root }: Target): Promise<ServerI
     keys.filter(([name]) => !externalKeys.has(name)),
     accessKeyOf,
   );
-  const external = [
-    ...read('stsuser_mappings', true),
-    ...[...ofUsers, ...ofGroups].filter(([name]) => isExternalGroup(name)),
-  ];
+  const holds = mapOf(ofUsers, (entry) => namesIn(entry).filter(isHoldPolicy));
 
-  const { accessKey, sessionToken } = s3.credentials;
-  const claims = sessionToken ? decodeJwt(sessionToken) : {};
-  const user =
-    root ?? accessKeys.get(accessKey)?.user ?? (typeof claims['parent'] === 'string' ? claims['parent'] : accessKey);
-  const kind = externalKeys.has(accessKey) || isExternal(claims) ? 'external' : users.has(user) ? 'built-in' : 'root';
+  const { accessKey } = s3.credentials;
+  const [, key] = keys.find(([name]) => name === accessKey) ?? [];
+  const session = sessionOf(s3.credentials);
+  const [user, claims] = [root ?? key?.parent ?? session.user, key?.claims ?? session.claims];
+  const kind = isExternal(claims) ? 'external' : users.has(user) ? 'built-in' : 'root';
+  const restriction = accessKeyOf(key ?? { sessionPolicy: sessionPolicyIn(claims) }).policy;
   return {
     policies,
     users,
     groups,
     accessKeys,
-    caller: { accessKey, user, kind },
+    caller: { accessKey, user, kind, claims, restriction },
     attached,
-    held: new Set(ofUsers.flatMap(([name, entry]) => (namesIn(entry).includes(HOLD_POLICY) ? name : []))),
-    hasHoldPolicy,
+    held: new Map([...holds].filter(([name, list]) => list.length > 0 && users.has(name))),
+    holdPolicies,
     externalKeys,
     externalPolicies: new Set(external.flatMap(([, entry]) => namesIn(entry))),
   };
+}
+
+/** What credentials say about themselves. Only temporary ones have claims, and name their user. */
+export function sessionOf({ accessKey, sessionToken }: Target['s3']['credentials']): Pick<Caller, 'user' | 'claims'> {
+  const claims = sessionToken ? decodeJwt(sessionToken) : {};
+  return { user: typeof claims['parent'] === 'string' ? claims['parent'] : accessKey, claims };
+}
+
+function sessionPolicyIn({ sessionPolicy }: Json): unknown {
+  return typeof sessionPolicy === 'string' ? JSON.parse(Buffer.from(sessionPolicy, 'base64').toString()) : undefined;
 }
 
 function accessKeyOf(key: ExportedEntry): Entries['accessKeys'] {

@@ -3,11 +3,15 @@ import { randomBytes } from 'node:crypto';
 import type { AccountStatus, Identities } from '../../client/index.js';
 import { BUILT_IN_DOCUMENTS } from '../../policy/index.js';
 import { statementsOf, type PolicyUpdate } from '../documents.js';
-import { isEmpty, SECTIONS, type Entries, type Json, type Step } from '../types.js';
-import { HOLD_POLICY, type IdentitySection } from './state.js';
+import { inGroupsOf, isEmpty, nameSet, SECTIONS, type Entries, type Json, type Need, type Step } from '../types.js';
+import type { IdentitySection } from './state.js';
 import { without, type Transition } from './transition.js';
 
-type Add = (stage: Step['stage'], run: Step['run']) => void;
+/** @param needs admin actions without their prefix; false for one that this step does not need */
+type Add = (stage: Step['stage'], needs: readonly (string | Need | false)[], run: Step['run']) => void;
+
+/** Servers limit the size of a request. */
+const MEMBERS_PER_REQUEST = 400;
 
 const HOLD_DOCUMENT = JSON.stringify({
   Version: '2012-10-17',
@@ -35,18 +39,28 @@ export function identitySteps(iam: Identities, transition: Transition): Step[] {
   const steps: Step[] = [];
   const adder =
     (section: IdentitySection, name: string): Add =>
-    (stage, run) =>
-      void steps.push({ stage, subject: `${SECTIONS[section].kind} ${name}`, run });
+    (stage, actions, run) => {
+      const needs = actions.flatMap((need) => (typeof need === 'string' ? { action: `admin:${need}` } : need || []));
+      steps.push({ stage, subject: `${SECTIONS[section].kind} ${name}`, entry: [section, name], needs, run });
+    };
   for (const name of transition.names('users')) userSteps(iam, transition, name, adder('users', name));
   for (const name of transition.names('groups')) groupSteps(iam, transition, name, adder('groups', name));
   for (const name of transition.names('accessKeys')) keySteps(iam, transition, name, adder('accessKeys', name));
   const removed = transition.names('policies').filter((name) => !transition.wanted.policies.has(name));
-  const holds = transition.current.held.size > 0 || steps.some(({ stage }) => stage === 'hold');
-  if (holds) adder('policies', HOLD_POLICY)('deny', () => iam.policies.create(HOLD_POLICY, HOLD_DOCUMENT));
-  if (holds || transition.current.hasHoldPolicy) removed.push(HOLD_POLICY);
-  for (const name of removed) adder('policies', name)('cleanup', () => iam.policies.remove(name));
+  const holds = nameSet(
+    steps.flatMap(({ stage, entry }) => (stage === 'hold' && entry ? transition.holdPolicies(entry[1]) : [])),
+  );
+  const resumed = [...transition.current.held].flatMap(([user, list]) => (transition.endsHold(user) ? list : []));
+  const used = nameSet([...holds, ...resumed]);
+  for (const name of used)
+    adder('policies', name)('deny', ['CreatePolicy'], () => iam.policies.create(name, HOLD_DOCUMENT));
+  const kept = [...transition.remainingHolds().values()].flat();
+  removed.push(...without(nameSet([...used, ...transition.current.holdPolicies]), kept));
+  for (const name of removed) adder('policies', name)('cleanup', ['DeletePolicy'], () => iam.policies.remove(name));
   return steps;
 }
+
+const toAttach = (status: AccountStatus): string => (status === 'enabled' ? 'AttachUserOrGroupPolicy' : 'ImportIAM');
 
 /** Servers change the policies of a disabled user or group only in an import. */
 function setPolicies(
@@ -66,29 +80,34 @@ function userSteps(iam: Identities, transition: Transition, name: string, add: A
   const [before, after] = [current.users.get(name), wanted.users.get(name)];
   // A removal takes several writes, of which the first can lift a Deny.
   if (before?.status === 'enabled' && after?.status !== 'enabled')
-    add('revoke', () => iam.users.setStatus(name, 'disabled'));
-  if (after === undefined) return add('remove', () => iam.users.remove(name));
+    add('revoke', ['DisableUser'], () => iam.users.setStatus(name, 'disabled'));
+  if (after === undefined) return add('remove', ['DeleteUser'], () => iam.users.remove(name));
 
   const status = before?.status === 'disabled' ? 'disabled' : after.status;
   const attach = (policies: readonly string[]): Promise<void> => setPolicies(iam, 'user', name, status, policies);
   const attached = current.attached.users.get(name) ?? [];
-  const isHeld = current.held.has(name) || transition.needsHold(name);
+  const beginsHold = !current.held.has(name) && transition.needsHold(name);
+  const isHeld = beginsHold || transition.endsHold(name);
   const isLocked = before === undefined && !transition.exposure(name).isSafe;
   const setsSecret = before?.secretKey !== after.secretKey;
   const setsPolicies = !isHeld && attached.join() !== after.policies.join();
-  if (isHeld && !current.held.has(name))
-    add('hold', () => attach([...attached.filter((policy) => current.policies.has(policy)), HOLD_POLICY]));
+  const existing = attached.filter((policy) => current.policies.has(policy));
+  if (beginsHold) add('hold', [toAttach(status)], () => attach([...existing, ...transition.holdPolicies(name)]));
   if (setsSecret || setsPolicies)
-    add('attach', async () => {
+    add('attach', [setsSecret && 'CreateUser', setsPolicies && toAttach(status)], async () => {
       if (setsSecret) await iam.users.put(name, isLocked ? unknownSecret() : after.secretKey, status);
       if (setsPolicies) await attach(after.policies);
     });
   if (isHeld || isLocked || status !== after.status)
-    add('enable', async () => {
-      if (isHeld) await attach(after.policies.filter((policy) => wanted.policies.has(policy)));
-      if (isLocked) await iam.users.put(name, after.secretKey, status);
-      if (status !== after.status) await iam.users.setStatus(name, after.status);
-    });
+    add(
+      'enable',
+      [isHeld && toAttach(status), isLocked && 'CreateUser', status !== after.status && 'EnableUser'],
+      async () => {
+        if (isHeld) await attach(after.policies.filter((policy) => wanted.policies.has(policy)));
+        if (isLocked) await iam.users.put(name, after.secretKey, status);
+        if (status !== after.status) await iam.users.setStatus(name, after.status);
+      },
+    );
 }
 
 function groupSteps(iam: Identities, { current, wanted }: Transition, name: string, add: Add): void {
@@ -98,13 +117,21 @@ function groupSteps(iam: Identities, { current, wanted }: Transition, name: stri
   const leaving = without(before?.members, after?.members).filter(
     (user) => wanted.users.has(user) || !current.users.has(user),
   );
-  if (joining.length > 0) add('join', () => iam.groups.add(name, joining));
-  if (leaving.length > 0) add('leave', () => iam.groups.remove(name, leaving));
-  if (after === undefined) return add('enable', () => iam.groups.remove(name, []));
+  const inParts = (method: 'add' | 'remove', members: readonly string[]) => async (): Promise<void> => {
+    for (const part of inGroupsOf(MEMBERS_PER_REQUEST, members)) await iam.groups[method](name, part);
+  };
+  if (joining.length > 0) add('join', ['AddUserToGroup'], inParts('add', joining));
+  if (leaving.length > 0) add('leave', ['RemoveUserFromGroup'], inParts('remove', leaving));
+  if (after === undefined) return add('enable', ['RemoveUserFromGroup'], () => iam.groups.remove(name, []));
   const status = before?.status ?? 'enabled';
   const setsPolicies = (current.attached.groups.get(name) ?? []).join() !== after.policies.join();
-  if (before === undefined || setsPolicies || status !== after.status)
-    add('attach', async () => {
+  const needs = [
+    before === undefined && 'AddUserToGroup',
+    setsPolicies && toAttach(status),
+    status !== after.status && (status === 'enabled' ? 'DisableGroup' : 'EnableGroup'),
+  ];
+  if (needs.some(Boolean))
+    add('attach', needs, async () => {
       if (before === undefined) await iam.groups.add(name, []);
       if (setsPolicies) await setPolicies(iam, 'group', name, status, after.policies);
       if (status !== after.status) await iam.groups.setStatus(name, after.status);
@@ -113,12 +140,20 @@ function groupSteps(iam: Identities, { current, wanted }: Transition, name: stri
 
 function keySteps(iam: Identities, transition: Transition, name: string, add: Add): void {
   const [before, after] = [transition.current.accessKeys.get(name), transition.wanted.accessKeys.get(name)];
-  if (after === undefined) return add('revoke', () => iam.accessKeys.remove(name));
-  if (before === undefined)
-    return add('keys', () => createKey(iam, name, after, transition.wanted.users.get(after.user)?.status));
+  const isOwn = (after ?? before)?.user === transition.current.caller.user;
+  if (after === undefined)
+    return add('revoke', [{ action: 'admin:RemoveServiceAccount', isOwn }], () => iam.accessKeys.remove(name));
+  if (before === undefined) {
+    const ownerStatus = transition.wanted.users.get(after.user)?.status;
+    const needs = [
+      ownerStatus === 'disabled' ? 'ImportIAM' : { action: 'admin:CreateServiceAccount', isOwn },
+      after.status === 'disabled' && 'UpdateServiceAccount',
+    ];
+    return add('keys', needs, () => createKey(iam, name, after, ownerStatus));
+  }
   if (transition.changedFields('accessKeys', name).length === 0) return;
   const stage = after.status === 'disabled' ? 'revoke' : before.status === 'enabled' ? 'attach' : 'keys';
-  add(stage, () => editKey(iam, name, before, after));
+  add(stage, ['UpdateServiceAccount'], () => editKey(iam, name, before, after));
 }
 
 /** Always sends the policy, which MinIO would otherwise remove. */

@@ -1,14 +1,10 @@
 /** The differences between two states of the identities, and what each user can have between them. */
 import { getOrInsert } from '../../base/index.js';
-import { denialsOf, isSamePolicy, tidied } from '../documents.js';
-import { ifSet, nameSet, SECTIONS, type Change, type FieldChange, type Json } from '../types.js';
-import {
-  HOLD_POLICY,
-  IDENTITY_SECTIONS,
-  type IdentitySection,
-  type IdentityState,
-  type ServerIdentities,
-} from './state.js';
+import { denialsOf, isSamePolicy, statementsOf, tidied } from '../documents.js';
+import { combined, effectOf, type Effect } from '../policy-steps.js';
+import { ifSet, nameSet, SECTIONS, type Change, type Declared, type FieldChange, type Json } from '../types.js';
+import { HOLD_POLICY, markOf } from './holds.js';
+import { IDENTITY_SECTIONS, type IdentitySection, type IdentityState, type ServerIdentities } from './state.js';
 
 type Names = readonly string[];
 
@@ -25,6 +21,8 @@ interface Exposure {
   readonly isSafe: boolean;
   /** The user or one of their groups will be disabled, or the user removed. */
   readonly endsSuspended: boolean;
+  /** One of the user's groups is disabled in either state. */
+  readonly isEverSuspended: boolean;
 }
 
 export function without(names: Names = [], others: Names = []): string[] {
@@ -46,11 +44,14 @@ export class Transition {
   readonly #groups: readonly ReadonlyMap<string, Names>[];
   /** The owners of keys that get another secret, policy or lifetime while they are enabled. */
   readonly #keyOwners = new Set<string>();
+  readonly #mark: string;
 
   constructor(
     readonly current: ServerIdentities,
     readonly wanted: IdentityState,
+    private readonly declared: Declared,
   ) {
+    this.#mark = markOf(declared);
     this.#groups = [current, wanted].map(groupsByMember);
     for (const [name, { user }] of wanted.accessKeys)
       if (
@@ -84,9 +85,48 @@ export class Transition {
     const changes = IDENTITY_SECTIONS.flatMap((section) =>
       this.names(section).flatMap((name) => this.#change(section, name)),
     );
-    return this.current.hasHoldPolicy
-      ? [...changes, { action: 'remove', kind: 'policy', name: HOLD_POLICY, fields: [] }]
-      : changes;
+    const unused = without(this.current.holdPolicies, [...this.remainingHolds().values()].flat());
+    return [...changes, ...unused.map((name): Change => ({ action: 'remove', kind: 'policy', name, fields: [] }))];
+  }
+
+  /** The policies with which this run holds a user. */
+  holdPolicies(user: string): Names {
+    return this.declared.users.has(user) ? [HOLD_POLICY] : [HOLD_POLICY, this.#mark];
+  }
+
+  /** Any other file knows nothing about the user's unfinished change, so the end of the hold could grant too much. */
+  endsHold(user: string): boolean {
+    const policies = this.current.held.get(user);
+    return policies !== undefined && (this.declared.users.has(user) || policies.includes(this.#mark));
+  }
+
+  /** The holds of interrupted runs that outlast this one. */
+  remainingHolds(): ReadonlyMap<string, Names> {
+    return new Map([...this.current.held].filter(([user]) => this.wanted.users.has(user) && !this.endsHold(user)));
+  }
+
+  /** The effect of the changes of users, groups and keys on credentials that are enabled at the end. */
+  effect(): Effect {
+    const effects: Effect[] = [];
+    const ofPolicies = (names: Names, state: IdentityState): Json => ({
+      Statement: names.flatMap((name) => statementsOf(state.policies.get(name)?.policy)),
+    });
+    for (const section of ['users', 'accessKeys'] as const)
+      for (const [name, { status }] of this.wanted[section]) {
+        if (status !== 'enabled') continue;
+        const stays = this.staysEnabled(section, name);
+        if (!stays || (section === 'users' && this.endsHold(name))) effects.push({ grants: true, revokes: false });
+        else if (without(this.changedFields(section, name), ['policies', 'name', 'description']).length > 0)
+          effects.push({ grants: true, revokes: true });
+        else if (section === 'users') {
+          const { before, after, isEverSuspended } = this.exposure(name);
+          const [lost, gained] = [without(before, after), without(after, before)];
+          effects.push(effectOf({ before: ofPolicies(lost, this.current), after: {} }));
+          effects.push(effectOf({ before: {}, after: ofPolicies(gained, this.wanted) }));
+          effects.push({ grants: isEverSuspended, revokes: isEverSuspended });
+        }
+      }
+    return combined(effects);
   }
 
   exposure(user: string): Exposure {
@@ -124,13 +164,12 @@ export class Transition {
     const isHarmless = (policy: string): boolean =>
       states.every((state) => denialsOf(state.policies.get(policy)?.policy).length === 0) &&
       (after.includes(policy) || (before.includes(policy) && !isRewritten(policy)));
+    const isEverSuspended = states.some((state) => groups.some((group) => isDisabled(state, group)));
     const isSafeInAnyOrder =
-      !credentials.includes(true) &&
-      !states.some((state) => groups.some((group) => isDisabled(state, group))) &&
-      without(possible, stable).every(isHarmless);
+      !credentials.includes(true) && !isEverSuspended && without(possible, stable).every(isHarmless);
     const endsSuspended =
       this.wanted.users.get(user)?.status !== 'enabled' || newGroups.some((group) => isDisabled(this.wanted, group));
-    return { before, after, stable, isAtomic, isSafe: isAtomic || isSafeInAnyOrder, endsSuspended };
+    return { before, after, stable, isAtomic, isSafe: isAtomic || isSafeInAnyOrder, endsSuspended, isEverSuspended };
   }
 
   /** A user who is disabled before or after the change is also disabled in between, and needs no hold. */
@@ -149,14 +188,16 @@ export class Transition {
       const fields = ['user', 'members', 'policies'].flatMap((field) =>
         ifSet(field, before?.[field]) ? { field, before: before?.[field] } : [],
       );
-      return { action: 'remove', kind, name, fields, confirmation: 'the file does not declare it' };
+      // A declared entry is removed only if it is an access key whose expiration has come.
+      const confirmation = this.declared[section].has(name) ? undefined : 'the file does not declare it';
+      return { action: 'remove', kind, name, fields, confirmation };
     }
     const fields = this.changedFields(section, name).flatMap((field): FieldChange | [] => {
       if (field === 'secretKey') return { field, before: before && '(hidden)', after: '(hidden, new)' };
       if (field === 'status' && before === undefined && after[field] === 'enabled') return [];
       return { field, ...tidied({ before: ifSet(field, before?.[field]), after: ifSet(field, after[field]) }) };
     });
-    if (section === 'users' && this.current.held.has(name)) fields.push({ field: 'hold', before: HOLD_POLICY });
+    if (section === 'users' && this.endsHold(name)) fields.push({ field: 'hold', before: HOLD_POLICY });
     return before !== undefined && fields.length === 0
       ? []
       : { action: before ? 'update' : 'create', kind, name, fields };

@@ -2,8 +2,11 @@
 import { suggestion } from '../../base/index.js';
 import { BUILT_IN_DOCUMENTS, checkKeyAttributes, checkUserName } from '../../policy/index.js';
 import type { ProvisioningFile } from '../file/read.js';
-import type { Declared, Entries } from '../types.js';
+import { ROOT_USER, type Declared, type Entries } from '../types.js';
 import type { IdentitySection, IdentityState, ServerIdentities } from './state.js';
+
+/** Servers accept no expiration that is nearer than this. */
+const LIFETIME_MIN_MS = 15 * 60_000;
 
 interface Options {
   readonly prunes: boolean;
@@ -41,17 +44,37 @@ export function wantedIdentities(
       policy: {},
     })),
   };
-  for (const [name, { expiration }] of wanted.accessKeys) {
+  for (const [name, declared] of file.declared.accessKeys) {
+    const key = { ...(wanted.accessKeys.get(name) as Entries['accessKeys']), user: ownerOf(current, name, declared) };
+    const { expiration } = key;
     const [before, ms] = [current.accessKeys.get(name)?.expiration, Date.parse(expiration) || undefined];
-    if (before === undefined && ms !== undefined && ms <= nowMs) {
-      warnings.add(`Access key ${name} is not created, because it expired at ${expiration}.`);
-      wanted.accessKeys.delete(name);
-    } else if (expiration !== before)
+    wanted.accessKeys.set(name, key);
+    if (expiration === before) continue;
+    if (ms === undefined || ms >= nowMs + LIFETIME_MIN_MS)
       file.check(['accessKeys', name, 'expiration'], () => checkKeyAttributes({ expires: { ms } }, nowMs));
+    else if (before !== undefined && Date.parse(before) <= Math.max(ms, nowMs))
+      wanted.accessKeys.set(name, { ...key, expiration: before });
+    else {
+      const reason = ms <= nowMs ? `expired at ${expiration}` : `expires at ${expiration}, too soon for the server`;
+      warnings.add(`Access key ${name} is ${before === undefined ? 'not created' : 'removed'}, because it ${reason}.`);
+      wanted.accessKeys.delete(name);
+    }
   }
   checkAccounts(current, wanted, file);
   checkReferences(current, wanted, file);
   return prunes ? pruned(current, wanted, file.declared) : wanted;
+}
+
+/** Resolves `ROOT_USER`. Only the root user knows its name; for others, the root user's keys have no built-in owner. */
+function ownerOf(
+  { caller, users, accessKeys }: ServerIdentities,
+  name: string,
+  { user = '' }: Partial<Entries['accessKeys']>,
+): string {
+  const owner = accessKeys.get(name)?.user;
+  if (user !== ROOT_USER || users.has(user)) return user || (owner ?? '');
+  if (caller.kind === 'root') return caller.user;
+  return owner === undefined || users.has(owner) ? user : owner;
 }
 
 function checkAccounts(
@@ -97,11 +120,14 @@ function checkReferences(
   for (const section of ['users', 'groups'] as const)
     for (const [name, { policies }] of declared[section]) requireAll([section, name, 'policies'], 'policies', policies);
   for (const [name, { members }] of declared.groups) requireAll(['groups', name, 'members'], 'users', members);
-  for (const [name, { user }] of declared.accessKeys) {
-    if (user === undefined) continue;
+  for (const [name, key] of declared.accessKeys) {
+    if (key.user === undefined) continue;
+    const user = ownerOf(current, name, key);
     const [owner, place] = [current.accessKeys.get(name)?.user, ['accessKeys', name, 'user'] as const];
     if (owner !== undefined && owner !== user)
       throw problem(place, `the key belongs to ${owner}, and cannot change its user; remove it first`);
+    if (owner === undefined && user === ROOT_USER && !wanted.users.has(user))
+      throw problem(place, 'only the root user can give the root user an access key');
     if (owner === undefined && (current.caller.kind !== 'root' || user !== current.caller.user))
       requireAll(place, 'users', [user]);
   }

@@ -1,0 +1,46 @@
+/**
+ * MinIO with LDAP takes a name in a request for that of an LDAP user or group. It would give them the policies and the
+ * access keys that a file declares for a built-in one.
+ */
+import { UsageError } from '../../base/index.js';
+import { isExternalGroup } from '../../policy/index.js';
+import type { ProvisioningFile } from '../file/read.js';
+import { about, type Target } from '../target.js';
+import type { Step } from '../types.js';
+import { unlessRefused } from './caller.js';
+import type { ServerIdentities } from './state.js';
+import type { Transition } from './transition.js';
+
+/** Undefined if it is not known. */
+async function usesLdap({ admin }: Target, { caller, attached }: ServerIdentities): Promise<boolean | undefined> {
+  if ('ldapUser' in caller.claims) return true;
+  const services = (await unlessRefused(admin.info()))?.services;
+  const answer = services ? Boolean(services.ldap?.status) : await unlessRefused(admin.usesLdap());
+  // With LDAP, the policies of a built-in user have no effect, so such a caller could not have read the identities.
+  const isUnlikely = caller.kind === 'built-in' && ![...attached.external.keys()].some(isExternalGroup);
+  return answer ?? (isUnlikely ? false : undefined);
+}
+
+/** Throws UsageError. */
+export async function checkWithoutLdap(
+  target: Target,
+  file: ProvisioningFile,
+  { current, wanted }: Transition,
+  steps: readonly Step[],
+): Promise<void> {
+  const step = steps.find(({ stage, entry }) =>
+    entry?.[0] === 'accessKeys'
+      ? !current.accessKeys.has(entry[1]) && wanted.accessKeys.get(entry[1])?.user !== current.caller.user
+      : entry?.[0] !== 'policies' && stage !== 'remove',
+  );
+  if (step?.entry === undefined || target.root !== undefined || (await target.s3.identify()) === 'mts') return;
+  const answer = await about('Asking whether the server uses LDAP', usesLdap(target, current));
+  if (answer === false) return;
+  const problem = answer
+    ? `MinIO uses LDAP, so it cannot change the built-in ${step.subject}, and could change an LDAP account of the same name instead`
+    : `${step.subject} can be changed only if MinIO does not use LDAP, and finding that out needs admin:ServerInfo or admin:ListUsers`;
+  const [section, name] = step.entry;
+  throw file.declared[section].has(name)
+    ? file.problem(step.entry, problem)
+    : new UsageError(`Nothing was changed: ${problem}.`);
+}

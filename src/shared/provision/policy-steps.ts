@@ -1,0 +1,114 @@
+/** Replaces a policy in steps, each of which is safe and has a document that the server accepts. */
+import { unlessStorageError, UsageError } from '../base/index.js';
+import { BUCKET_POLICY_BYTES_MAX, validatePolicy } from '../policy/index.js';
+import { denialsOf, notAmong, statementsOf, unordered, type PolicyUpdate } from './documents.js';
+import { withoutField, type Json, type Step } from './types.js';
+
+export type Write = readonly [stage: Step['stage'], policy: Json];
+
+/** Whether a change can allow a request that was refused, and refuse one that was allowed. */
+export interface Effect {
+  readonly grants: boolean;
+  readonly revokes: boolean;
+}
+
+export const combined = (effects: readonly Effect[]): Effect => ({
+  grants: effects.some(({ grants }) => grants),
+  revokes: effects.some(({ revokes }) => revokes),
+});
+
+export function effectOf({ before, after }: Pick<PolicyUpdate, 'before' | 'after'>): Effect {
+  const gained = notAmong(statementsOf(after), statementsOf(before)).map(({ Effect }) => Effect === 'Allow');
+  const lost = notAmong(statementsOf(before), statementsOf(after)).map(({ Effect }) => Effect === 'Allow');
+  return {
+    grants: gained.includes(true) || lost.includes(false),
+    revokes: gained.includes(false) || lost.includes(true),
+  };
+}
+
+export const stepsOf = ({ subject, bucket, write }: PolicyUpdate, writes: readonly Write[]): Step[] =>
+  writes.map(([stage, policy]) => {
+    const ofBucket = statementsOf(policy).length > 0 ? 's3:PutBucketPolicy' : 's3:DeleteBucketPolicy';
+    const need = bucket === undefined ? { action: 'admin:CreatePolicy' } : { action: ofBucket, bucket };
+    return { stage, subject, needs: [need], run: () => write(policy) };
+  });
+
+type Join = (statements: readonly Json[], denials: readonly Json[]) => Json[];
+
+const appended: Join = (statements, denials) => [...statements, ...denials.map((one) => withoutField(one, 'Sid'))];
+
+/**
+ * A Deny can restrict what other documents allow. New denials therefore take effect before any other change, and old
+ * ones end after the last.
+ */
+export function safeWrites({ bucket, before, after }: PolicyUpdate, join = appended): Write[] {
+  const joined: (...lists: Parameters<Join>) => Json = (...lists) => ({
+    Version: '2012-10-17',
+    Statement: join(...lists),
+  });
+  // The server would not take back an invalid Allow that an older release stored.
+  const isKept = (Statement: Json): boolean =>
+    Statement['Effect'] !== 'Allow' || unlessStorageError(() => validatePolicy({ Statement }, bucket)) !== undefined;
+  const added = notAmong(denialsOf(after), denialsOf(before));
+  const lifted = notAmong(denialsOf(before), denialsOf(after));
+  const writes: Write[] = added.length > 0 ? [['deny', joined(statementsOf(before).filter(isKept), added)]] : [];
+  if (lifted.length === 0) return [...writes, ['documents', after]];
+  return [...writes, ['documents', joined(statementsOf(after), lifted)], ['allow', after]];
+}
+
+/** Merges each denial into a statement from which it differs in one list. The result denies at least as much. */
+const merged: Join = (statements, denials) => {
+  const all = [...statements];
+  for (const denial of denials) {
+    const unions = all.map((statement) => union(withoutField(statement, 'Sid'), withoutField(denial, 'Sid'), []));
+    const index = unions.findIndex((one) => one !== undefined);
+    all[index < 0 ? all.length : index] = (unions[index] as Json | undefined) ?? withoutField(denial, 'Sid');
+  }
+  return all;
+};
+
+/** @param path of the two values within their statements */
+function union(a: unknown, b: unknown, path: readonly string[]): unknown {
+  if (a === undefined || b === undefined) return undefined;
+  const [field = '', operator = ''] = path;
+  if (typeof a === 'object' && !Array.isArray(a) && typeof b === 'object' && !Array.isArray(b)) {
+    const [one, other] = [a as Json, b as Json];
+    const [name, ...more] = Object.keys({ ...one, ...other }).filter(
+      (key) => unordered(one[key]) !== unordered(other[key]),
+    );
+    const member = name === undefined || more.length > 0 ? undefined : union(one[name], other[name], [...path, name]);
+    return member === undefined ? undefined : { ...one, [name ?? '']: member };
+  }
+  const kind = field === 'Condition' ? operator : field;
+  if (!/Action|Resource|Principal|String|Arn|IpAddress/.test(kind)) return undefined;
+  const [items, others] = [[a].flat(), new Set([b].flat())];
+  if ([...items, ...others].some((item) => typeof item !== 'string')) return undefined;
+  const list = kind.includes('Not') ? items.filter((item) => others.has(item)) : [...new Set([...items, ...others])];
+  return list.length > 0 ? list : undefined;
+}
+
+/** MinIO has the limit of bucket policies for named ones too. */
+export function fits(policy: Json, { bucket }: PolicyUpdate, isMinio: boolean): boolean {
+  if (Buffer.byteLength(JSON.stringify(policy)) <= BUCKET_POLICY_BYTES_MAX) return true;
+  return bucket === undefined && !isMinio && unlessStorageError(() => validatePolicy(policy)) !== undefined;
+}
+
+/**
+ * Like `safeWrites`, within the server's size limit. Throws UsageError if no order of requests is safe.
+ * @param others the effect of the run's other changes, apart from those that disable or remove credentials
+ */
+export function fittingWrites(update: PolicyUpdate, isMinio: boolean, others: () => Effect): Write[] {
+  for (const join of [appended, merged]) {
+    const writes = safeWrites(update, join);
+    if (writes.every(([, policy]) => fits(policy, update, isMinio))) return writes;
+  }
+  // One write is safe before changes that only grant, and after changes that only revoke.
+  const [own, rest] = [effectOf(update), others()];
+  if (!own.grants) return [['deny', update.after]];
+  if (!own.revokes || !rest.grants) return [['allow', update.after]];
+  if (!rest.revokes) return [['replace', update.after]];
+  throw new UsageError(
+    `Nothing was changed, because ${update.subject} would exceed the size limit while it has both its old and its new Deny statements.`,
+    'Change this policy in a run of its own, and then apply the whole file.',
+  );
+}
