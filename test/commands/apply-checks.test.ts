@@ -221,6 +221,17 @@ it('exports a file that a server with another root user accepts', async () => {
   }
 });
 
+it('gives the root user its exported access keys at startup', async () => {
+  const accessKeys = [{ accessKey: 'ofroot', secretKey: 'ofroot-secret', user: 'arn:aws:iam:::root' }];
+  writeFileSync(path, JSON.stringify({ accessKeys }));
+  const started = await startServer({ accessKey: 'third', secretKey: 'third-secret', apply: path });
+  try {
+    expect(await statusOf('ofroot', started)).toBe(200);
+  } finally {
+    await started.close();
+  }
+});
+
 describe('SSH keys', () => {
   const newKey = (comment: string): string => {
     const raw = generateKeyPairSync('ed25519').publicKey.export({ format: 'der', type: 'spki' }).subarray(-32);
