@@ -36,8 +36,7 @@ export default class Apply extends AdminCommand<typeof Apply> {
     const [alias = '', path = ''] = await this.givenNonEmpty();
     const { 'dry-run': dryRun, 'exit-code': detectsDrift, prune } = this.flags;
     if (detectsDrift && !dryRun) throw new UsageError('--exit-code requires --dry-run.');
-    const { applyPlan, connect, FileDigests, makePlan, readProvisioningFile } =
-      await import('../src/shared/provision/index.js');
+    const { applyPlan, connect, makePlan, readProvisioningFile } = await import('../src/shared/provision/index.js');
     const file = await readProvisioningFile(path, process.env);
     const target = await connect(this.wholeServer(alias));
     const compare = (): Promise<Plan> => makePlan(target, file, { prunes: prune });
@@ -60,7 +59,6 @@ export default class Apply extends AdminCommand<typeof Apply> {
       await applyPlan(target, file, confirmed, () => this.signal.throwIfAborted()).catch(
         failWith(`Unable to apply all of ${file.name}; remove the cause and run the command again.`),
       );
-      if (changes.length > 0) await new FileDigests(file.declared).report(target);
     }
     const count = plural(changes.length, 'change');
     const result = dryRun ? `Dry run: ${count} to make.` : `Made ${count}.`;

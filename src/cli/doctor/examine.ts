@@ -16,6 +16,7 @@ import { checkJobs } from './checks/jobs.js';
 import { checkNodeLoss, checkQuorum, checkSharedDisks } from './checks/layout.js';
 import { checkClocks, checkNodes, checkVersions, startingFinding, type ClockOffset } from './checks/nodes.js';
 import { checkPolicies, checkPolicyEvaluation } from './checks/policies.js';
+import { checkProvisioning } from './checks/provisioning.js';
 import {
   checkDecryption,
   checkKms,
@@ -84,6 +85,7 @@ class Examination {
       this.#attempt('credentials', () => checkCredentials(s3, this.#signal)),
       this.#attempt('public-buckets', () => checkPublicBuckets(s3, this.#signal)),
       this.#attempt('policies', () => checkPolicies(s3, this.#signal)),
+      this.#attempt('provisioning', () => checkProvisioning(s3, this.#signal)),
       this.#attempt('jobs', async () => checkJobs(new (await loadAdmin()).JobsClient(s3), this.#alias, this.#signal)),
     ]);
     return [...connection.findings, ...rest.flat()];

@@ -10,6 +10,7 @@ export const CHECKS = [
   'public-buckets',
   'policies',
   'policy-evaluation',
+  'provisioning',
   'quorum',
   'drives',
   'space',

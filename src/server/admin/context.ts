@@ -7,7 +7,7 @@ import type { Deployment, DriveStatus, Locker } from '../../engine/cluster/index
 import type { StoredSettings } from '../../shared/config/index.js';
 import type { Kms } from '../../engine/content/index.js';
 import type { EventDispatcher } from '../events/index.js';
-import type { Authority, Changes, Requester, RootUser } from '../iam/index.js';
+import type { Authority, Changes, Requester, RootUser, RetiredSecrets } from '../iam/index.js';
 import type { Jobs } from '../../engine/jobs/index.js';
 import type { Replication } from '../replication/index.js';
 import type { AccessStore, Permission, Query, RequestDetails, ServerAction } from '../s3/index.js';
@@ -76,8 +76,16 @@ export interface AdminContext {
   readonly settings: StoredDocument;
   /** Overrides `settings`. */
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Adds a file of `mts apply` to the record of what is not applied again at startup. */
-  readonly recordAppliedFile: (digest: string, entries: ReadonlyMap<string, Record<string, string[]>>) => Promise<void>;
+  readonly retiredSecrets: RetiredSecrets;
+  /** Undefined unless this node was started with a provisioning file. */
+  readonly provisioning?:
+    | {
+        /** The differences are undefined while they are not known. */
+        report(options: {
+          readonly isFresh: boolean;
+        }): Promise<{ readonly file: string; readonly differences: readonly object[] | undefined }>;
+      }
+    | undefined;
   /** Additional CA certificates (PEM) for verifying other servers. */
   readonly authorities: readonly string[];
   /** The server was started with --isolated. */

@@ -1,5 +1,5 @@
 /** Every admin call: method, path below `/minio/admin/v3/`, MinIO's handler name, and the handler. */
-import { APPLIED_FILE_CALL } from './calls/applied-file.js';
+import { PROVISIONING_CALLS } from './calls/provisioning.js';
 import { LOSS_CALLS } from './calls/losses.js';
 import type { AdminCall } from './context.js';
 import {
@@ -388,7 +388,7 @@ export const ADMIN_CALLS: readonly Row[] = [
   { method: 'POST', path: 'mts/restart-node', name: 'RestartNode', needs: ['ServiceRestart'], call: restartNode },
   { method: 'GET', path: 'mts/traffic', name: 'Traffic', needs: ['ServerInfo'], call: traffic },
   { method: 'POST', path: 'mts/former-root', name: 'AdoptFormerRoot', needs: ['ConfigUpdate'], call: adoptFormerRoot },
-  APPLIED_FILE_CALL,
+  ...PROVISIONING_CALLS,
   { method: 'POST', path: 'mts/batch-dry-run', name: 'DryRunBatchJob', needs: ['StartBatchJob'], call: dryRunBatchJob },
   { method: 'POST', path: 'mts/tier-recall', name: 'RecallTier', needs: ['SetTier'], call: recallTier },
   {

@@ -44,3 +44,4 @@ export { LoginAttempts } from './sources/login-attempts.js';
 export type { LdapSource } from './sources/ldap.js';
 export type { OpenIdSource, AuthorizationFlow } from './sources/openid.js';
 export * from './sources/settings.js';
+export * from './retired-secrets.js';

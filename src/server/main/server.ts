@@ -39,7 +39,7 @@ import {
   type ReplicationOutcome,
 } from './node/replication.js';
 import { openSharedStore } from './node/shared-store.js';
-import type { Provision } from './provisioning/index.js';
+import type { Provisioning } from './provisioning/index.js';
 import {
   consoleAddress,
   defaultBuckets,
@@ -91,6 +91,10 @@ interface Services extends Pick<OpenServer, 'asked'> {
   readonly admin: OpenAdmin;
 }
 
+interface ProvisionedConfig extends ServerConfig {
+  readonly provisioning: Provisioning | undefined;
+}
+
 /** Opens a server. If it cannot start, throws a UsageError with nothing written and nothing left open. */
 export async function openServer(config: ServerConfig): Promise<OpenServer> {
   const front = new RequestRouter({ provisions: config.apply !== undefined });
@@ -103,13 +107,14 @@ export async function openServer(config: ServerConfig): Promise<OpenServer> {
   };
   try {
     const fronts = await frontEndSettings(config);
-    const provision =
+    if (fronts.sftp !== undefined || fronts.website !== undefined) front.delayReadiness();
+    const provisioning =
       config.apply &&
       (await (await import('./provisioning/index.js')).prepareProvisioning(config.apply, config.stopped));
     const node = await openNode(config, front, services);
-    const running = await openServices(config, node, front, services);
+    const running = await openServices({ ...config, provisioning }, node, front, services);
     const { consolePort, frontEnds, setCertificate } = await openEndpoints(
-      { ...config, fronts, provision },
+      { ...config, fronts, provisioning },
       node,
       running,
       front,
@@ -147,7 +152,7 @@ function noticeOf({ s3, fsDrive }: OpenNode): string | undefined {
 
 /** Opens the store and everything that keeps its state there. */
 async function openServices(
-  config: ServerConfig,
+  config: ProvisionedConfig,
   node: OpenNode,
   front: RequestRouter,
   services: Closing,
@@ -267,7 +272,14 @@ type AdminServices = Pick<Services, 'documents' | 'identities' | 'replication'> 
   Pick<Parameters<typeof openAdmin>[0], 'tiers' | 'settings' | 'targets' | 'records'>;
 
 function openAdminApi(
-  { environment = {}, drives: args, setDriveCount, allowRootDrive, rootThresholdBytes }: ServerConfig,
+  {
+    environment = {},
+    drives: args,
+    setDriveCount,
+    allowRootDrive,
+    rootThresholdBytes,
+    provisioning,
+  }: ProvisionedConfig,
   node: OpenNode,
   { gate }: RequestRouter,
   { documents, identities, replication, tiers, settings, targets, records }: AdminServices,
@@ -299,6 +311,7 @@ function openAdminApi(
     documents,
     identitySync,
     adoptRoot,
+    provisioning,
     sites,
     settings,
     locker,
@@ -316,14 +329,13 @@ function openAdminApi(
   return { admin, asked };
 }
 
-interface EndpointConfig extends ServerConfig {
+interface EndpointConfig extends ProvisionedConfig {
   readonly fronts: FrontEndSettings;
-  readonly provision: Provision | undefined;
 }
 
 /** Starts routing requests to their endpoints. */
 async function openEndpoints(
-  { certificate, environment = {}, fronts, provision }: EndpointConfig,
+  { certificate, environment = {}, fronts, provisioning }: EndpointConfig,
   node: OpenNode,
   { documents, caches, replication, identities, events, admin }: Services,
   front: RequestRouter,
@@ -353,7 +365,11 @@ async function openEndpoints(
     traffic,
   });
   const { consoleUrl, serverUrl } = settings.hasConsole ? publicUrls(environment) : {};
-  await provision?.(node, { documents, authority, changes, s3, admin: admin.handler });
+  if (provisioning !== undefined) {
+    services.defer(() => provisioning.close());
+    front.servePeerSites(admin.handler);
+    await provisioning.apply({ node, store, documents, authority, changes, sites, s3, admin: admin.handler });
+  }
   if (!isReadOnly) services.defer(await createDefaultBuckets(defaultBuckets(environment), store, log));
   const frontEnds = await openFrontEnds(fronts, node, { s3, store, authority, changes, certificate, front });
   const web = settings.hasConsole

@@ -6,7 +6,7 @@ import { PeriodicTask } from '../../engine/jobs/index.js';
 import type { SenderRefusal } from '../s3/index.js';
 import type { SiteOptions } from './context.js';
 import type { SiteService } from './service.js';
-import { decodeState } from './state.js';
+import { decodeState, type Site } from './state.js';
 
 /** How soon a node notices that another node of the deployment has joined other sites. */
 const CHECK_MS = 30_000;
@@ -52,6 +52,19 @@ export class Sites {
     } catch (error) {
       this.options.log.warn('starting the delivery to peer sites failed; retrying', { reason: errorMessage(error) });
     }
+  }
+
+  async peers(): Promise<readonly Site[]> {
+    await this.options.changes.directory();
+    return (await this.options.recorder.state())?.peers ?? [];
+  }
+
+  /** Starts the delivery for a peer that is waiting for it. Returns the number of changes that the peer still lacks. */
+  async deliverTo(deploymentId: string): Promise<number> {
+    const site = (await this.peers()).find(({ deploymentID }) => deploymentID === deploymentId);
+    if (site === undefined) return 0;
+    await this.deliver();
+    return (await this.options.recorder.outbox.backlog(site)).pendingChanges;
   }
 
   async refusalOf(sender: string): Promise<SenderRefusal | undefined> {

@@ -14,7 +14,7 @@ import { Transition } from './identities/transition.js';
 import { wantedIdentities } from './identities/wanted.js';
 import { permissionRefusal } from './permissions.js';
 import { combined, effectOf, fits, fittingWrites, stepsOf, type Write } from './policy-steps.js';
-import { about, CONCURRENCY, type Target } from './target.js';
+import { about, ChangeRefused, CONCURRENCY, type Target } from './target.js';
 import { STAGES, type Change, type Json, type Step } from './types.js';
 
 export interface Plan {
@@ -42,7 +42,12 @@ export async function makePlan(target: Target, file: ProvisioningFile, { prunes 
       : undefined;
   const transition =
     current &&
-    new Transition(current, wantedIdentities(current, file, { prunes, nowMs: Date.now(), warnings }), file.declared);
+    new Transition(
+      current,
+      wantedIdentities(current, file, { prunes, nowMs: Date.now(), warnings }),
+      file.declared,
+      file.holdMark,
+    );
   const access = transition && (await callerAccess(target, transition));
   if (access) checkIdentityLockout(access);
   for (const section of ['policies', 'accessKeys'] as const)
@@ -89,7 +94,10 @@ async function policyWrites(
   const isMinio = updates.length > 0 && (await s3.identify()) === 'minio';
   const writesOf = (update: PolicyUpdate): Write[] => {
     if (!fits(update.after, update, isMinio))
-      throw new UsageError(`Nothing was changed, because ${update.subject} exceeds the size limit of the server.`);
+      throw new ChangeRefused(
+        update.subject,
+        `Nothing was changed, because ${update.subject} exceeds the size limit of the server.`,
+      );
     if (isAlone) return [['documents', update.after]];
     return fittingWrites(update, isMinio, () => {
       const related = updates.filter((other) => other !== update && !(other.bucket && update.bucket));

@@ -1,7 +1,8 @@
 /** Replaces a policy in steps, each of which is safe and has a document that the server accepts. */
-import { unlessStorageError, UsageError } from '../base/index.js';
+import { unlessStorageError } from '../base/index.js';
 import { BUCKET_POLICY_BYTES_MAX, validatePolicy } from '../policy/index.js';
 import { denialsOf, notAmong, statementsOf, unordered, type PolicyUpdate } from './documents.js';
+import { ChangeRefused } from './target.js';
 import { withoutField, type Json, type Step } from './types.js';
 
 export type Write = readonly [stage: Step['stage'], policy: Json];
@@ -107,7 +108,8 @@ export function fittingWrites(update: PolicyUpdate, isMinio: boolean, others: ()
   if (!own.grants) return [['deny', update.after]];
   if (!own.revokes || !rest.grants) return [['allow', update.after]];
   if (!rest.revokes) return [['replace', update.after]];
-  throw new UsageError(
+  throw new ChangeRefused(
+    update.subject,
     `Nothing was changed, because ${update.subject} would exceed the size limit while it has both its old and its new Deny statements.`,
     'Change this policy in a run of its own, and then apply the whole file.',
   );

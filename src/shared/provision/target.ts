@@ -1,5 +1,5 @@
 /** The clients for the server that is provisioned. */
-import { errorMessage } from '../base/index.js';
+import { errorMessage, UsageError } from '../base/index.js';
 import { loadAdmin, loadIdentities, type Admin, type Identities, type S3 } from '../client/index.js';
 
 /** The number of requests in flight. */
@@ -18,6 +18,17 @@ export async function connect(s3: S3, root?: string): Promise<Target> {
   // A server's requests to itself never leave its memory, so they need no slow key derivation.
   const iam = new identities.Identities(s3, root === undefined ? undefined : 'pbkdf2-aes');
   return { s3, admin: new admin.Admin(s3), iam, root };
+}
+
+/** The refusal of one change, which a starting server skips. The subject is that of its steps. */
+export class ChangeRefused extends UsageError {
+  constructor(
+    readonly subject: string,
+    message: string,
+    hint?: string,
+  ) {
+    super(message, hint);
+  }
 }
 
 /** Adds what failed to the error of a request. */

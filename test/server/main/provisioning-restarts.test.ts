@@ -1,6 +1,7 @@
 // @module-tag long
 /** What a start with a provisioning file does after an operator has changed the server, and when it is refused. */
-import { cpSync, writeFileSync } from 'node:fs';
+import { hash } from 'node:crypto';
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { startServer, type StartServerOptions } from '../../../src/server/main/start-server.js';
@@ -15,6 +16,18 @@ const policy = (name: string, Effect: string, action = 's3:GetObject'): object =
 const cors = (...names: string[]): object => ({
   CORSRules: names.map((name) => ({ AllowedOrigins: [`https://${name}`], AllowedMethods: ['GET'] })),
 });
+const MIXED = {
+  name: 'mixed',
+  policy: {
+    Version: '2012-10-17',
+    Statement: [
+      { Effect: 'Allow', Action: ['s3:GetObject'], Resource: ['arn:aws:s3:::*'] },
+      { Effect: 'Deny', Action: ['s3:PutObject'], Resource: ['arn:aws:s3:::*'] },
+    ],
+  },
+};
+const TEAM = { name: 'team', members: ['ann'], policies: ['mixed'] };
+const ENCRYPTION = { Rules: [{ ApplyServerSideEncryptionByDefault: { SSEAlgorithm: 'AES256' } }] };
 const MORE = { buckets: [{ name: 'more' }] };
 
 function deployment() {
@@ -37,11 +50,57 @@ function deployment() {
 
 it.each<[string, object, string[], object, object]>([
   [
-    'keeps a policy that was attached by hand, which may be a Deny, and detaches one that the file drops',
-    { users: [user('ann', { policies: ['readwrite', 'writeonly'] })] },
-    ['admin policy attach srv readonly --user ann'],
+    'detaches the policies that it does not list, except a Deny that was attached by hand',
+    { policies: [policy('deny', 'Deny')], users: [user('ann', { policies: ['readwrite', 'writeonly'] })] },
+    ['admin policy attach srv readonly deny --user ann'],
     { users: [user('ann', { policies: ['writeonly'] })] },
-    { users: [{ policies: ['readonly', 'writeonly'] }] },
+    { users: [{ policies: ['deny', 'writeonly'] }] },
+  ],
+  [
+    'keeps only the denials of a policy with both effects that was attached or detached by hand',
+    { policies: [MIXED], users: [user('ann', { policies: [] }), user('bob', { policies: ['mixed'] })] },
+    ['admin policy attach srv mixed --user ann', 'admin policy detach srv mixed --user bob'],
+    { users: [user('ann', { policies: [] }), user('bob', { policies: ['mixed'] })] },
+    {
+      policies: [MIXED, policy('mts-denials-of-mixed', 'Deny', 's3:PutObject')],
+      users: [{ policies: ['mts-denials-of-mixed'] }, { policies: ['mts-denials-of-mixed'] }],
+    },
+  ],
+  [
+    'keeps the denials of a group for a member who was added or removed by hand',
+    { policies: [MIXED], users: [user('ann'), user('bob')], groups: [TEAM] },
+    ['admin group add srv team bob', 'admin group remove srv team ann'],
+    { groups: [TEAM] },
+    {
+      users: [{ policies: ['mts-denials-of-mixed'] }, { policies: ['mts-denials-of-mixed'] }],
+      groups: [{ members: [] }],
+    },
+  ],
+  [
+    'takes away beside an unknown policy, adds nothing to its holders, and applies the rest',
+    { users: [user('ann', { policies: ['readwrite'] })] },
+    [],
+    {
+      users: [user('ann', { policies: ['readonly', 'typo'] }), user('bob', { policies: ['typo'] }), user('cat')],
+    },
+    { users: [{ accessKey: 'ann', policies: [] }, { accessKey: 'cat' }] },
+  ],
+  [
+    'skips the entries that the server refuses, and applies the rest',
+    { buckets: [{ name: 'files' }], users: [user('ann', { policies: ['readwrite'] })] },
+    [],
+    {
+      buckets: [
+        { name: 'files', encryption: ENCRYPTION, tags: { a: 'b' } },
+        { name: 'secret', encryption: ENCRYPTION },
+      ],
+      users: [user('minioadmin'), user('ann', { policies: [] }), { accessKey: 'bob' }, user('cat')],
+      accessKeys: [user('KEY', { user: 'ann', expiration: '2999-01-01' })],
+    },
+    {
+      buckets: [{ name: 'files', tags: { a: 'b' } }],
+      users: [{ accessKey: 'ann', policies: [] }, { accessKey: 'cat' }],
+    },
   ],
   [
     'replaces a list that no file has declared before',
@@ -65,21 +124,21 @@ it.each<[string, object, string[], object, object]>([
     { accessKeys: [{ accessKey: 'NEW' }, { accessKey: 'OTHER' }] },
   ],
   [
-    'restores a removed bucket only if its entry changes',
+    'does not restore a removed bucket',
     { buckets: [{ name: 'changed', tags: { a: 'b' } }, { name: 'same' }] },
     ['rb srv/changed', 'rb srv/same'],
-    { buckets: [{ name: 'changed', tags: { a: 'b' }, quota: { size: 1024 } }, { name: 'same' }] },
-    { buckets: [{ name: 'changed', tags: { a: 'b' }, quota: { size: 1024 } }] },
+    { buckets: [{ name: 'changed', tags: { a: 'b' }, quota: { size: 1024 } }, { name: 'same' }, { name: 'new' }] },
+    { buckets: [{ name: 'new' }] },
   ],
   [
     'restores a removed Deny for a new user who has it',
     { policies: [policy('deny', 'Deny'), policy('unused', 'Deny')] },
     ['admin policy remove srv deny', 'admin policy remove srv unused'],
     { policies: [policy('deny', 'Deny'), policy('unused', 'Deny')], users: [user('ann', { policies: ['deny'] })] },
-    { policies: [{ name: 'deny' }], users: [{ policies: ['deny'] }] },
+    { policies: [{ name: 'deny' }, { name: 'unused' }], users: [{ policies: ['deny'] }] },
   ],
   [
-    'attaches a removed policy again once the file changes it',
+    'attaches a removed policy again once it only denies',
     { policies: [policy('own', 'Allow')], users: [user('ann', { policies: ['own'] })] },
     ['admin policy detach srv own --user ann', 'admin policy remove srv own'],
     { policies: [policy('own', 'Deny')], users: [user('ann', { policies: ['own'] })] },
@@ -123,7 +182,7 @@ it.each<[string, object, string[], object, object]>([
   expect((await server.start(second)).state).toMatchObject(state);
 });
 
-it('logs whether the file is applied, was applied last, or was applied before another', async () => {
+it('logs whether the file is applied or unchanged', async () => {
   using server = deployment();
   const file = { buckets: [{ name: 'files', quota: { rate: 1 } }], users: [user('ann')] };
   const logs: string[][] = [];
@@ -132,7 +191,7 @@ it('logs whether the file is applied, was applied last, or was applied before an
     [expect.stringMatching(/^warn: Bucket files: quota.rate/), 'info: applied FILE: 2 changes'],
     ['info: FILE is already applied'],
     ['info: applied FILE: 1 change'],
-    [expect.stringMatching(/^warn: FILE is skipped, because it was applied before another/)],
+    [expect.stringMatching(/^warn: Bucket files: quota.rate/), 'info: applied FILE: 0 changes'],
   ]);
 });
 
@@ -141,19 +200,64 @@ it('reports the hold policy of an interrupted run that a skipped file does not f
   const path = join(server.folder, 'hold.json');
   writeFileSync(path, JSON.stringify((policy('', 'Deny') as { policy: object }).policy));
   await server.start(MORE, [`admin policy create srv mts-apply-in-progress ${path}`]);
-  expect((await server.start(MORE)).logged.at(-1)).toMatch(/^error: another file is not completely applied/);
+  expect((await server.start(MORE)).logged.at(-1)).toMatch(/^error: a file is not completely applied/);
 });
 
-it('does not start read-only with a file', async () => {
+it('replaces a large Deny beside other changes, although both versions together exceed the size limit', async () => {
+  using server = deployment();
+  const denying = (prefix: string): object => {
+    const Resource = Array.from({ length: 400 }, (_, index) => `arn:aws:s3:::files/${prefix}/${index}`).sort();
+    return { Version: '2012-10-17', Statement: [{ Effect: 'Deny', Principal: '*', Action: 's3:GetObject', Resource }] };
+  };
+  const file = (prefix: string, attached: string): object => ({
+    buckets: [{ name: 'files', policy: denying(prefix) }],
+    users: [user('ann', { policies: [attached] })],
+  });
+  await server.start(file('old-prefix', 'readonly'));
+  const { state } = await server.start(file('new-prefix', 'writeonly'));
+  expect(state).toMatchObject({ users: [{ policies: ['writeonly'] }] });
+  expect(new Set(JSON.stringify(state).match(/\w+-prefix/g))).toEqual(new Set(['new-prefix']));
+});
+
+it('starts read-only with a file, and reports what it has not applied', async () => {
   using server = deployment();
   await server.start({});
-  await expect(server.start(MORE, [], { readOnly: true })).rejects.toThrow('a read-only server cannot apply');
+  expect((await server.start(MORE, [], { readOnly: true })).logged).toEqual([
+    'warn: FILE is not applied, because the server is read-only',
+    'warn: bucket more does not match FILE: the file declares it, but it does not exist',
+  ]);
 });
 
-it('does not take an unreadable record for an empty one, which would restore what was revoked', async () => {
+it('only takes away if the record of the previous file is unreadable', async () => {
   using server = deployment();
-  await server.start(MORE);
+  await server.start({ ...MORE, users: [user('ann', { policies: ['readwrite'] })] });
   const system = join(server.drive, '.minio.sys');
-  cpSync(join(system, 'buckets/more/.metadata.bin'), join(system, 'mts/provisioning.json'), { recursive: true });
-  await expect(server.start(MORE)).rejects.toThrow(/was not applied completely: .*provisioning.json/);
+  cpSync(join(system, 'buckets/more/.metadata.bin'), join(system, 'mts/startup-file.json'), { recursive: true });
+  const { state, logged } = await server.start({ users: [user('ann', { policies: ['readonly'] }), user('bob')] });
+  expect(state).toMatchObject({ users: [{ accessKey: 'ann', policies: [] }] });
+  expect(logged[0]).toMatch(/^error: FILE only takes away/);
+});
+
+it('sets no secret key whose list of retired ones is unreadable, and still removes its user', async () => {
+  using server = deployment();
+  await server.start({ ...MORE, users: [user('ann')] }, ['admin user add srv ann second-secret']);
+  const [system, shards] = ['', 'mts/retired-secrets'].map((path) => join(server.drive, '.minio.sys', path));
+  for (const shard of readdirSync(shards!))
+    cpSync(join(system!, 'buckets/more/.metadata.bin'), join(shards!, shard), { recursive: true });
+  await server.start({}, ['admin user remove srv ann']);
+  const { state } = await server.start({ users: [user('ann', { secretKey: 'second-secret' }), user('bob')] });
+  expect(state).toMatchObject({ users: [{ accessKey: 'bob' }] });
+});
+
+it('keeps neither a removed secret key nor its plain digest on the drives', async () => {
+  using server = deployment();
+  await server.start({ users: [user('ann')] }, ['admin user remove srv ann']);
+  const stored = readdirSync(join(server.drive, '.minio.sys/mts'), { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'latin1'))
+    .join();
+  expect(stored).toContain('"digests"');
+  for (const text of ['user-secret', '"user-secret"'])
+    for (const form of [text, hash('sha256', text, 'hex'), hash('sha256', text, 'base64url').slice(0, 22)])
+      expect(stored).not.toContain(form);
 });

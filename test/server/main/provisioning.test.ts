@@ -5,7 +5,6 @@ import { expect, it, vi } from 'vitest';
 import { startServer, type RunningServer } from '../../../src/server/main/start-server.js';
 import { silentLog, type Log } from '../../../src/shared/base/index.js';
 import { runMts } from '../../support/clients/mts.js';
-import { request } from '../../support/clients/requester.js';
 import { TestCluster } from '../../support/cluster/harness.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { until } from '../../support/wait.js';
@@ -46,7 +45,8 @@ it('applies only what is new in a file, and restores nothing that was revoked', 
   });
   expect(second['users']).toMatchObject([{ accessKey: 'ann', policies: ['readonly'] }, { accessKey: 'cat' }]);
   expect(second).not.toHaveProperty('accessKeys');
-  expect(await restart({ ...FIRST, users: FIRST.users.toReversed() })).toEqual(second);
+  const reverted = await restart({ ...FIRST, users: FIRST.users.toReversed() });
+  expect(reverted['users']).toMatchObject([{ accessKey: 'ann', policies: [] }, { accessKey: 'cat' }]);
 
   const third = await restart({ users: [user('ann')], accessKeys: [{ ...KEY, secretKey: 'renewed-secret' }] });
   expect(third).toMatchObject({ users: [{ policies: [] }, {}], accessKeys: [{ accessKey: 'leaked' }] });
@@ -79,13 +79,13 @@ it('warns of the entries that it skips because their user was removed', async ()
   await restarting(String(folder))(FIRST, 'admin user remove srv ann');
   const warn = vi.fn<Log['warn']>();
   await (await start(String(folder), { ...FIRST, buckets: [{ name: 'more' }] }, { ...silentLog, warn })).close();
-  expect(warn.mock.calls.filter(([message]) => message.includes('is skipped')).map(([, entry]) => entry)).toEqual([
-    { section: 'users', name: 'ann' },
-    { section: 'accessKeys', name: 'leaked' },
+  expect(warn.mock.calls.flatMap(([message]) => /^(.*) does not match/.exec(message)?.[1] ?? [])).toEqual([
+    'user ann',
+    'access key leaked',
   ]);
 });
 
-it('does not apply entries again that mts apply has applied', async () => {
+it('does not restore a removed user whom mts apply had created', async () => {
   using folder = temporaryFolder('provisioning');
   const [restart, path] = [restarting(String(folder)), join(String(folder), 'next.json')];
   writeFileSync(path, JSON.stringify(FIRST));
@@ -93,20 +93,11 @@ it('does not apply entries again that mts apply has applied', async () => {
   expect((await restart({ ...FIRST, buckets: [{ name: 'more' }] }))['users']).toEqual(revoked['users']);
 });
 
-it('does not start with an invalid file, or with one that needs a confirmation', async () => {
+it('does not start with an invalid file, or on empty drives with one that is refused', async () => {
   using folder = temporaryFolder('provisioning');
   await expect(start(String(folder), { bukets: [] })).rejects.toThrow('did you mean "buckets"');
   expect(existsSync(join(String(folder), 'drive'))).toBe(false);
-  {
-    await using server = await start(String(folder), FIRST);
-    expect(
-      await request(server.port, { ...KEY, method: 'PUT', target: '/files/key', body: 'x', timeMs: Date.now() }),
-    ).toMatchObject({ status: 200 });
-  }
-  const lifecycle = { Rules: [{ Status: 'Enabled', Expiration: { Days: 1 } }] };
-  await expect(start(String(folder), { buckets: [{ name: 'files', lifecycle }] })).rejects.toThrow(
-    'needs a confirmation',
-  );
+  await expect(start(String(folder), { users: [user('ann', 'readonyl')] })).rejects.toThrow('did you mean "readonly"');
 });
 
 it(

@@ -15,6 +15,7 @@ import { silentLog } from '../../../src/shared/base/index.js';
 import { startServer, UsageError, type RunningServer } from '../../../src/index.js';
 import { openServer } from '../../../src/server/main/server.js';
 import { wipe } from '../../support/folders.js';
+import { sftpOptions } from '../../support/servers/sftp-fixture.js';
 import { reservePort } from '../../support/ports.js';
 import { WAIT_MS } from '../../support/wait.js';
 
@@ -181,6 +182,18 @@ describe('health probes', () => {
     const server = await opening;
     expect((await ask(port, '/minio/health/cluster')).status).toBe(200);
     await server.close(1000);
+  });
+
+  it('report that a server is not ready before its SFTP port is open', async () => {
+    const port = await reservePort();
+    const drives = [1, 2, 3].map((host) => `http://127.0.0.${host}:${port}${join(root, `sftp${host}`)}`);
+    let stop = (): void => {};
+    const stopped = new Promise<void>((resolve) => (stop = resolve));
+    const opening = openServer({ drives, address: `127.0.0.1:${port}`, ...SETTINGS, sftp: sftpOptions(), stopped });
+    expect((await ask(port, '/minio/health/live')).status).toBe(200);
+    expect((await ask(port, '/minio/health/ready')).status).toBe(503);
+    stop();
+    await expect(opening).rejects.toThrow('stopped');
   });
 
   it('and S3 requests are refused while a server waits for others', async () => {

@@ -20,6 +20,7 @@ import {
 } from '../../admin/index.js';
 import { allSets, type ListedLocker, type OpenedDeployment } from '../../../engine/cluster/index.js';
 import type { EventTargets, LogTargets } from '../../events/index.js';
+import { RetiredSecrets } from '../../iam/index.js';
 import type { Peer, PeerService } from '../../../shared/net/index.js';
 import type { Traffic } from '../../s3/index.js';
 import type { Store, Documents } from '../../../engine/store/index.js';
@@ -33,6 +34,7 @@ interface AdminOptions extends Pick<
   | 'kms'
   | 'authority'
   | 'changes'
+  | 'provisioning'
   | 'authorities'
   | 'isIsolated'
   | 'region'
@@ -85,13 +87,6 @@ export interface OpenAdmin {
   /** Stops heals that clients started. */
   close(): Promise<void>;
 }
-
-const appliedFileRecorder =
-  ({ documents }: AdminOptions): AdminContext['recordAppliedFile'] =>
-  async (digest, entries) => {
-    const { StoredRecord } = await import('../provisioning/stored-record.js');
-    await new StoredRecord(documents).add(digest, entries);
-  };
 
 export function openAdmin(options: AdminOptions): OpenAdmin {
   const { opened, store, clock, random, log, tracer, gate, version, region, endpoint, environment } = options;
@@ -176,7 +171,8 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
       layout: serverLayout({ self: endpoint, cluster }, options.layout),
       authority: options.authority,
       changes: options.changes,
-      recordAppliedFile: appliedFileRecorder(options),
+      retiredSecrets: new RetiredSecrets(options.documents),
+      provisioning: options.provisioning,
       adoptRoot: options.adoptRoot,
       sites: options.sites,
       settings: options.settings,

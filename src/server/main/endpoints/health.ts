@@ -13,8 +13,8 @@ import { corsHeaders, isPreflight } from '../../s3/index.js';
 export interface HealthOptions {
   /** undefined while the server starts. */
   readonly node: NodeHealth | undefined;
-  /** The server has yet to apply its provisioning file. Otherwise it reports ready while it starts, as MinIO does. */
-  readonly isProvisioning?: boolean;
+  /** The server has yet to apply its file or open another port. Otherwise it is ready while it starts, as MinIO is. */
+  readonly isUnready?: boolean;
   /** True if no storage class is configured. */
   readonly hasDefaultClasses: () => boolean;
 }
@@ -46,7 +46,7 @@ async function answer(
 ): Promise<void> {
   const { node } = options;
   const starting = { 'x-minio-server-status': 'offline' };
-  if (probe === 'ready' && options.isProvisioning) return end(response, 503, starting);
+  if (probe === 'ready' && options.isUnready) return end(response, 503, starting);
   if (probe === 'live' || probe === 'ready') return end(response, 200, node === undefined ? starting : {});
   if (probe !== 'cluster' && probe !== 'cluster/read') return end(response, 404, {});
   if (node === undefined) return end(response, 503, starting);

@@ -10,6 +10,8 @@ import { StartupHandler } from './starting.js';
 
 /** Nodes that start together need less, and their clients should get the response of the started server. */
 const USUAL_WAIT_MS = 2000;
+const PEER_SITE_CALL =
+  /^\/minio\/admin\/v3\/site-replication\/(?:metainfo|peer\/(?:startup|checkpoint|iam-item|bucket-meta|bucket-ops))(?:\?|$)/;
 
 interface Endpoints {
   /** True if no storage class is configured. */
@@ -24,14 +26,30 @@ export class RequestRouter {
   /** Shut by operators who freeze the service. */
   readonly gate = new FreezeGate();
   readonly #starting = new StartupHandler();
+  readonly #provisions: boolean;
   #health: HealthOptions;
   #admin: OpenAdmin | undefined;
   readonly #listeners: Pick<Listener, 'close'>[] = [];
 
   /** @param provisions true if the server applies a file first, for which the request workers must wait too */
   constructor({ provisions = false } = {}) {
-    this.#health = { node: undefined, hasDefaultClasses: () => true, isProvisioning: provisions };
+    this.#provisions = provisions;
+    this.#health = { node: undefined, hasDefaultClasses: () => true, isUnready: provisions };
     if (provisions) this.gate.shut();
+  }
+
+  /** Only the main port holds requests during startup, so a server with another port is ready only once that is open. */
+  delayReadiness(): void {
+    this.#health = { ...this.#health, isUnready: true };
+  }
+
+  /** Lets peer sites deliver their changes while the server waits to apply its file. */
+  servePeerSites(admin: RequestHandler): void {
+    this.#starting.offerTo((request, response) => {
+      const isOfPeer = PEER_SITE_CALL.test(request.url ?? '');
+      if (isOfPeer) admin(request, response);
+      return isOfPeer;
+    });
   }
 
   readonly answer: RequestHandler = (request, response) => {
@@ -40,7 +58,7 @@ export class RequestRouter {
 
   open({ hasDefaultClasses, s3, admin, web }: Endpoints): void {
     const { gate } = this;
-    if (this.#health.isProvisioning) gate.open();
+    if (this.#provisions) gate.open();
     this.#health = { node: admin.health, hasDefaultClasses };
     this.#admin = admin;
     this.#starting.open((request, response) => {

@@ -8,6 +8,7 @@ import {
   Authority,
   Identities,
   openSources,
+  RetiredSecrets,
   sourceSettings,
   type IamDocuments,
   type RootUser,
@@ -64,7 +65,9 @@ export function openIdentities(
   settings: IdentitySettings,
   { documents: all, served, clock, log, onPolicy, deploymentId, deliverToSites }: Tools,
 ): OpenIdentities {
-  const unrecorded = followingRootName(below(IDENTITIES, all), {
+  const cachedSecret = (name: string): string | undefined => identities.directory().account(name)?.secretKey;
+  const stored = new RetiredSecrets(all).following(below(IDENTITIES, all), cachedSecret, log);
+  const unrecorded = followingRootName(stored, {
     current: settings.accessKey,
     former: settings.former?.accessKey,
     hasNamesake: () => identities.directory().users.has(settings.accessKey),

@@ -1,30 +1,30 @@
 /** Applies the file of MTS_APPLY_FILE before the server reports ready. Only a server with such a file loads this. */
-import type { Held } from '../../../engine/cluster/index.js';
-import { errorMessage, isStorageError, plural, UsageError, type Log } from '../../../shared/base/index.js';
-import { isTransient } from '../../../shared/client/index.js';
+import type { Documents, Store } from '../../../engine/store/index.js';
+import { errorMessage, isStorageError, pause, UsageError, withLimit } from '../../../shared/base/index.js';
+import { isS3Error, isTransient } from '../../../shared/client/index.js';
 import type { RequestHandler } from '../../../shared/net/index.js';
 import {
-  applyPlan,
   connect,
-  FileDigests,
+  findDifferences,
   HOLD_POLICY,
-  makePlan,
-  readIdentities,
+  mapEntries,
   readProvisioningFile,
-  SECTION_NAMES,
-  type AppliedRecord,
-  type ProvisioningFile,
-  type Target,
 } from '../../../shared/provision/index.js';
-import { isAdminPath } from '../../admin/index.js';
+import { resolutionOf, type Difference, type ProvisioningFile, type Target } from '../../../shared/provision/index.js';
+import { isAdminPath, type AdminContext } from '../../admin/index.js';
 import { loadLocalClient } from '../../batch/index.js';
 import type { Authority, Changes } from '../../iam/index.js';
-import { pauseUnless, StoppedError } from '../node/stopping.js';
+import type { Sites } from '../../sites/index.js';
+import { StoppedError } from '../node/stopping.js';
 import type { OpenNode, ServerConfig } from '../open-node.js';
-import { StoredRecord } from './stored-record.js';
-import type { Documents } from '../../../engine/store/index.js';
+import { Start } from './start.js';
 
 const RETRY_MS = 1000;
+/** After this long without a quorum or the KMS, a deployment with data serves what it can, and applies the file later. */
+const WAIT_MS = 30_000;
+/** A scrape waits this long for a comparison, and the comparisons take at most a tenth of the time. */
+const SCRAPE_WAIT_MS = 2000;
+const PAUSE_FACTOR = 10;
 const CALLER = {
   client: {
     address: '127.0.0.1',
@@ -37,129 +37,147 @@ const CALLER = {
 } as const;
 
 interface Tools {
+  readonly node: OpenNode;
+  readonly store: Store;
   readonly documents: Documents;
   readonly authority: Authority;
   readonly changes: Changes;
+  readonly sites: Sites;
   readonly s3: RequestHandler;
   readonly admin: RequestHandler;
 }
 
-/** Resolves when the deployment has applied the file. Throws UsageError, StoppedError. */
-export type Provision = (node: OpenNode, tools: Tools) => Promise<void>;
+type Reporter = NonNullable<AdminContext['provisioning']>;
+
+/** An internal error or a full drive is not expected to pass, so its entry is skipped. */
+function isTemporary(error: unknown): boolean {
+  if (error instanceof StoppedError) return true;
+  if (isStorageError(error)) return !isStorageError(error, 'state-unreadable', 'drive-full', 'storage-full');
+  if (isS3Error(error)) return error.status !== 500 && error.status !== 507 && isTransient(error);
+  return error instanceof Error && error.cause !== undefined ? isTemporary(error.cause) : isTransient(error);
+}
 
 /** Validates the file, before any drive is opened. Throws UsageError. */
 export async function prepareProvisioning(
   { path, variables }: NonNullable<ServerConfig['apply']>,
   stopped: ServerConfig['stopped'],
-): Promise<Provision> {
-  const file = await readProvisioningFile(path, variables);
-  let isStopped = false;
-  void stopped?.then(() => (isStopped = true));
-  const checkRunning = (): void => {
-    if (isStopped) throw new StoppedError(`the server was stopped while it applied ${file.name}`);
-  };
-  return async (node, tools) => {
-    if (node.isReadOnly)
-      throw new UsageError(
-        `a read-only server cannot apply ${file.name}`,
-        'start it without --apply and MTS_APPLY_FILE',
-      );
-    for (;;) {
-      try {
-        await new Provisioning(file, node, tools).run(checkRunning);
-        return void warnOfHolds(tools.changes, node.log);
-      } catch (error) {
-        if (error instanceof UsageError || error instanceof StoppedError) throw error;
-        if (
-          !isTransient(error) &&
-          !isStorageError(error, 'read-quorum', 'write-quorum', 'timed-out', 'not-initialized')
-        )
-          throw new UsageError(
-            `${file.name} was not applied completely: ${errorMessage(error)}`,
-            'remove the cause, and start the server again',
-          );
-        node.log.warn(`waiting to apply ${file.name}`, { reason: errorMessage(error) });
-        await pauseUnless(stopped, RETRY_MS);
-      }
-    }
-  };
+): Promise<Provisioning> {
+  return new Provisioning(await readProvisioningFile(path, variables), stopped);
 }
 
-/** A file that is skipped does not finish the interrupted run of another. Never rejects. */
-async function warnOfHolds(changes: Changes, log: Log): Promise<void> {
-  if ((await changes.directory().catch(() => undefined))?.policy(HOLD_POLICY) !== undefined)
-    log.error(
-      `another file is not completely applied, and users with the policy ${HOLD_POLICY} are denied; run "mts apply"`,
-    );
-}
-
-class Provisioning {
-  readonly #digests: FileDigests;
-  readonly #stored: StoredRecord;
+export class Provisioning implements Reporter {
+  readonly #closing = new AbortController();
+  #tools: Tools | undefined;
+  #running: Promise<unknown> = Promise.resolve();
+  #skipped: ReadonlyMap<string, string> = new Map();
+  /** Undefined until the server has been compared with the whole file. */
+  #differences: readonly Difference[] | undefined;
+  #comparing: Promise<void> | undefined;
+  #nextComparisonMs = 0;
 
   constructor(
     private readonly file: ProvisioningFile,
-    private readonly node: OpenNode,
-    private readonly tools: Tools,
+    stopped: ServerConfig['stopped'],
   ) {
-    this.#digests = new FileDigests(file.declared);
-    this.#stored = new StoredRecord(tools.documents);
+    void stopped?.then(() => this.#closing.abort());
   }
 
-  async run(checkRunning: () => void): Promise<void> {
-    // A file that is applied already needs neither a lock nor a write quorum.
-    if (this.#isApplied(await this.#stored.read())) return;
-    await this.#stored.exclusively(async (record, lock) => {
-      if (this.#isApplied(record)) return;
-      const { authority, s3, admin } = this.tools;
-      const { localClient } = await loadLocalClient();
-      const handler: RequestHandler = (request, response) =>
-        (isAdminPath(request.url ?? '') ? admin : s3)(request, response);
-      await authority.withOwnCredentials(async (credentials) => {
-        const client = localClient(handler, { ...credentials, sessionToken: '' }, CALLER);
-        const target = await connect(client, this.node.s3.accessKey);
-        await this.#apply(target, record, lock, checkRunning).finally(() => client.transport.close());
-      });
+  /** Resolves when the server may serve. Throws StoppedError, and UsageError if empty drives cannot take the file. */
+  async apply(tools: Tools): Promise<void> {
+    this.#tools = tools;
+    await new Promise<void>((resolve, reject) => {
+      const running = this.#run(tools, resolve).then(() => this.#logDifferences(tools));
+      this.#running = running.then(resolve, reject);
     });
   }
 
-  async #apply(target: Target, stored: AppliedRecord, lock: Held, checkRunning: () => void): Promise<void> {
-    const { log } = this.node;
-    const buckets = new Map((await target.s3.listBuckets()).map(({ name }) => [name, {}]));
-    const existing = { ...(await readIdentities(target)), buckets };
-    const record = this.#digests.withoutRenewed(stored, existing);
-    const file = { ...this.file, declared: this.#digests.newPart(record, existing) };
-    const plan = await makePlan(target, file);
-    const risky = plan.changes.find(({ confirmation }) => confirmation !== undefined);
-    if (risky !== undefined)
-      throw new UsageError(
-        `${file.name} was not applied, because ${risky.kind} ${risky.name} needs a confirmation: ${risky.confirmation}`,
-        'start the server with the previous file or with none, and confirm the change with "mts apply"',
+  /** Only the entries that differed after the start are compared again, so the work ends when they are resolved. */
+  async report({ isFresh }: { readonly isFresh: boolean }): ReturnType<Reporter['report']> {
+    if (isFresh) await this.#compare();
+    else if (performance.now() >= this.#nextComparisonMs)
+      await withLimit(
+        this.#compare().catch(() => undefined),
+        SCRAPE_WAIT_MS,
       );
-    for (const warning of plan.warnings) log.warn(warning);
-    for (const section of SECTION_NAMES)
-      for (const name of this.file.declared[section].keys())
-        if (!file.declared[section].has(name))
-          log.warn(`an entry of ${file.name} is skipped, because it or its user was removed; delete it from the file`, {
-            section,
-            name,
-          });
-    // After an interruption, the renewed entries exist but may be incomplete.
-    await this.#stored.write(record, lock);
-    await applyPlan(target, file, plan, () => {
-      checkRunning();
-      return lock.check();
-    });
-    await this.#stored.write(this.#digests.addedTo(record), lock);
-    log.info(`applied ${file.name}: ${plural(plan.changes.length, 'change')}`);
+    return { file: this.file.name, differences: this.#differences };
   }
 
-  #isApplied({ files }: AppliedRecord): boolean {
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await Promise.allSettled([this.#running, this.#comparing]);
+  }
+
+  /** @param stopWaiting lets the server start while this continues */
+  async #run(tools: Tools, stopWaiting: () => void): Promise<void> {
+    const { file } = this;
+    const { log, isReadOnly, s3 } = tools.node;
+    const { signal } = this.#closing;
+    if (isReadOnly) return log.warn(`${file.name} is not applied, because the server is read-only`);
+    const checkRunning = (): void => {
+      if (signal.aborted) throw new StoppedError(`the server was stopped while it applied ${file.name}`);
+    };
+    const start = new Start({ ...tools, file, rootSecret: s3.secretKey, log, isTemporary, checkRunning });
+    for (const startedMs = performance.now(); ; await pause(RETRY_MS, signal)) {
+      checkRunning();
+      try {
+        return await this.#connected(tools, async (target) => void (this.#skipped = await start.run(target)));
+      } catch (error) {
+        checkRunning();
+        const reason = errorMessage(error);
+        const hasData = start.hasData || (await tools.store.listBuckets().catch(() => [])).length > 0;
+        if (!isTemporary(error)) {
+          if (hasData) return log.error(`${file.name} was not applied completely`, { reason });
+          throw error instanceof UsageError
+            ? error
+            : new UsageError(`${file.name} was not applied: ${reason}`, 'remove the cause, and start the server again');
+        }
+        log.warn(`waiting to apply ${file.name}`, { reason });
+        const isQueued = start.isAppliedElsewhere && isStorageError(error, 'timed-out');
+        if (hasData && !isQueued && performance.now() - startedMs > WAIT_MS) stopWaiting();
+      }
+    }
+  }
+
+  async #connected({ authority, s3, admin, node }: Tools, work: (target: Target) => Promise<void>): Promise<void> {
+    const { localClient } = await loadLocalClient();
+    const handler: RequestHandler = (request, response) =>
+      (isAdminPath(request.url ?? '') ? admin : s3)(request, response);
+    await authority.withOwnCredentials(async (credentials) => {
+      const client = localClient(handler, { ...credentials, sessionToken: '' }, CALLER);
+      await work(await connect(client, node.s3.accessKey)).finally(() => client.transport.close());
+    });
+  }
+
+  #compare(): Promise<void> {
+    const [tools, known] = [this.#tools, this.#differences];
+    if (tools === undefined || known?.length === 0) return Promise.resolve();
+    const ids = known && new Set(known.map(({ section, name }) => `${section} ${name}`));
+    const declared = mapEntries(this.file.declared, (entry, section, name) =>
+      ids?.has(`${section} ${name}`) === false ? undefined : entry,
+    );
+    const startedMs = performance.now();
+    return (this.#comparing ??= this.#connected(tools, async (target) => {
+      this.#differences = await findDifferences(target, { ...this.file, declared }, this.#skipped, isTemporary);
+    }).finally(() => {
+      this.#comparing = undefined;
+      this.#nextComparisonMs = startedMs + (performance.now() - startedMs) * PAUSE_FACTOR;
+    }));
+  }
+
+  /** Never rejects. */
+  async #logDifferences({ node: { log }, changes }: Tools): Promise<void> {
     const { name } = this.file;
-    const { log } = this.node;
-    if (!files.includes(this.#digests.whole)) return false;
-    if (files.at(-1) === this.#digests.whole) log.info(`${name} is already applied`);
-    else log.warn(`${name} is skipped, because it was applied before another file; to return to it, run "mts apply"`);
-    return true;
+    await this.#compare().catch((error: unknown) =>
+      log.warn(`the server cannot be compared with ${name}; run "mts doctor" later`, { reason: errorMessage(error) }),
+    );
+    this.#nextComparisonMs = 0;
+    for (const difference of this.#differences ?? []) {
+      const { subject, advice, command } = resolutionOf(difference, 'ALIAS', name);
+      log.warn(`${subject} does not match ${name}: ${difference.problem}`, { advice, command });
+    }
+    if ((await changes.directory().catch(() => undefined))?.policy(HOLD_POLICY) !== undefined)
+      log.error(
+        `a file is not completely applied, and users with the policy ${HOLD_POLICY} are denied; run "mts apply"`,
+      );
   }
 }

@@ -23,6 +23,8 @@ type Place = readonly [section: Section, name: string, ...path: Path];
 export interface ProvisioningFile {
   readonly name: string;
   readonly declared: Declared;
+  /** For a part of a file: the mark of the whole file's holds. */
+  readonly holdMark?: string | undefined;
   /** Returns the error for a problem of an entry, with the file, line and key. */
   readonly problem: (place: Place, problem: string) => UsageError;
   /** Runs a check of the server's, and reports its StorageError as a problem of an entry. */

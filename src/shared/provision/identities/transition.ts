@@ -50,8 +50,9 @@ export class Transition {
     readonly current: ServerIdentities,
     readonly wanted: IdentityState,
     private readonly declared: Declared,
+    mark: string = markOf(declared),
   ) {
-    this.#mark = markOf(declared);
+    this.#mark = mark;
     this.#groups = [current, wanted].map(groupsByMember);
     for (const [name, { user }] of wanted.accessKeys)
       if (

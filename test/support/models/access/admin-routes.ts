@@ -3,7 +3,7 @@
  * actions that MinIO checks. It is not derived from the server's tables.
  */
 const TABLE = `
-  ServerInfo: GET info, GET metrics, GET mts/narrowed-policies, GET mts/traffic, GET mts/undecryptable
+  ServerInfo: GET info, GET metrics, GET mts/narrowed-policies, GET mts/provisioning, GET mts/traffic, GET mts/undecryptable
   StorageInfo: GET storageinfo
   DataUsageInfo: GET datausageinfo, GET mts/space
   Heal: POST mts/space/reclaim, POST mts/space/reclaim-shown
@@ -43,6 +43,7 @@ const TABLE = `
   ListServiceAccounts: GET list-service-accounts?user=bob
   ListTemporaryAccounts: GET temporary-account-info
   ExportIAM: GET export-iam
+  ExportIAM: PUT site-replication/peer/startup
   ImportIAM: PUT mts/applied-file, PUT import-iam, PUT import-iam-v2
   ExportBucketMetadata: GET export-bucket-metadata
   ImportBucketMetadata: PUT import-bucket-metadata

@@ -84,6 +84,20 @@ const identitySync = metricGroup(perNode((node) => (node.identitySync === undefi
   ],
 });
 
+const provisioning = metricGroup(async ({ context }) => [
+  (await context.provisioning?.report({ isFresh: false })) ?? { differences: [] },
+])({
+  v2: { endpoints: ['cluster', 'node'], prefix: 'mts_provisioning_', labels: CLUSTER_LABEL },
+  v3: { path: '/cluster/config', prefix: 'mts_provisioning_', labels: {} },
+  metrics: [
+    gauge(
+      'differences',
+      "Entries of the node's provisioning file that startup left different",
+      (s) => s.differences?.length,
+    ),
+  ],
+});
+
 const kmsStatus = metricGroup(async ({ context: { kms } }) =>
   kms === undefined ? [] : [{ faults: [...(await kms.status()).values()], uptimeSeconds: kms.uptimeSeconds }],
 )({
@@ -103,4 +117,13 @@ const kmsRequests = metricGroup(perNode((node) => (node.kms === undefined ? [] :
   ],
 });
 
-export const CLUSTER_METRICS = [nodes, storage, ...HEALTH_METRICS, parity, identitySync, kmsStatus, kmsRequests];
+export const CLUSTER_METRICS = [
+  nodes,
+  storage,
+  ...HEALTH_METRICS,
+  parity,
+  identitySync,
+  provisioning,
+  kmsStatus,
+  kmsRequests,
+];

@@ -1,0 +1,112 @@
+/** The secret keys that users and access keys have had. A starting server never sets one of them again. */
+import { hash, randomBytes, scrypt } from 'node:crypto';
+import type { Guard } from '../../engine/cluster/index.js';
+import type { Documents } from '../../engine/store/index.js';
+import { errorMessage, forEachParallel, getOrInsert, isStorageError, type Log } from '../../shared/base/index.js';
+import { storedDocument, type StoredSchema } from '../../shared/encoding/index.js';
+import { accountOf, identityAt, parseDocument } from './accounts/documents.js';
+import type { IamDocuments } from './identities.js';
+
+/** A guess costs 8 MiB and about 20 ms, as does each removal of an account. */
+const SCRYPT_COST = 8192;
+const READ_AT_ONCE = 8;
+
+export interface RetiredAccount {
+  readonly name: string;
+  readonly salt: string;
+  readonly digests: readonly string[];
+}
+
+export const retiredAccountSchema: StoredSchema<RetiredAccount> = (v) =>
+  v.openFields({ name: v.string(), salt: v.string(), digests: v.array(v.string()) });
+
+const SHARD = storedDocument<{ readonly accounts: readonly RetiredAccount[] }>({
+  name: 'list of retired secret keys',
+  version: 1,
+  schema: (v) => v.openFields({ accounts: v.array(retiredAccountSchema(v)) }),
+});
+
+/** The accounts share 256 documents, so that short-lived access keys do not leave one each. */
+const pathOf = (name: string): string => `mts/retired-secrets/${hash('sha256', name).slice(0, 2)}.json`;
+
+export const newSalt = (): string => randomBytes(16).toString('base64url');
+
+export const slowDigest = (secret: string, salt: string): Promise<string> =>
+  new Promise((resolve, reject) => {
+    scrypt(secret, salt, 16, { N: SCRYPT_COST }, (error, key) =>
+      error ? reject(error) : resolve(key.toString('base64url')),
+    );
+  });
+
+export const wasRetired = async ({ salt, digests }: RetiredAccount, secret: string): Promise<boolean> =>
+  digests.includes(await slowDigest(secret, salt));
+
+export interface RetiredAccounts {
+  readonly accounts: readonly RetiredAccount[];
+  /** The names whose document is damaged, so that any of their secret keys may be retired. */
+  readonly unknown: readonly string[];
+}
+
+export class RetiredSecrets {
+  constructor(private readonly documents: Documents) {}
+
+  /** Throws store errors. */
+  async of(names: Iterable<string>): Promise<RetiredAccounts> {
+    const byPath = new Map<string, Set<string>>();
+    for (const name of names) getOrInsert(byPath, pathOf(name), () => new Set<string>()).add(name);
+    const [accounts, unknown]: [RetiredAccount[], string[]] = [[], []];
+    await forEachParallel(byPath, READ_AT_ONCE, async ([path, wanted]) => {
+      try {
+        const stored = await this.documents.load(path, SHARD);
+        accounts.push(...(stored?.accounts ?? []).filter(({ name }) => wanted.has(name)));
+      } catch (error) {
+        if (!isStorageError(error, 'state-unreadable')) throw error;
+        unknown.push(...wanted);
+      }
+    });
+    return { accounts, unknown };
+  }
+
+  /**
+   * Every change of an account passes through these documents, whether a client or a peer site makes it. The old secret
+   * key is recorded first, so that a crash cannot leave it unrecorded.
+   * @param cached the secret key in memory, for an account whose document cannot be read
+   */
+  following(documents: IamDocuments, cached: (name: string) => string | undefined, log: Log): IamDocuments {
+    const retire = async (path: string, bytes: Uint8Array | undefined, lock: Guard): Promise<void> => {
+      const { kind, name = '' } = identityAt(path) ?? {};
+      if (kind !== 'user' && kind !== 'accessKey') return;
+      const secretIn = (stored?: Uint8Array): string | undefined =>
+        stored && accountOf(parseDocument(stored) ?? {}, name)?.secretKey;
+      const before = await documents.read(path).then(secretIn, () => cached(name));
+      if (before === undefined || before === secretIn(bytes)) return;
+      await this.#add(name, before, lock).catch((error: unknown) => {
+        // A revocation matters more than its record, and must work on full drives too.
+        if (!isStorageError(error, 'state-unreadable', 'drive-full', 'storage-full')) throw error;
+        log.error(`the old secret key of ${name} cannot be recorded; delete it from every provisioning file`, {
+          reason: errorMessage(error),
+        });
+      });
+    };
+    return {
+      ...documents,
+      write: (path, bytes, lock) => retire(path, bytes, lock).then(() => documents.write(path, bytes, lock)),
+      remove: (path, lock) => retire(path, undefined, lock).then(() => documents.remove(path, lock)),
+    };
+  }
+
+  /** The lock is that of all identities. */
+  async #add(name: string, secret: string, lock: Guard): Promise<void> {
+    const path = pathOf(name);
+    const { accounts = [] } = (await this.documents.load(path, SHARD)) ?? {};
+    const { salt = newSalt(), digests = [] } = accounts.find((one) => one.name === name) ?? {};
+    const digest = await slowDigest(secret, salt);
+    if (digests.includes(digest)) return;
+    const others = accounts.filter((one) => one.name !== name);
+    await this.documents.write(
+      path,
+      SHARD.encode({ accounts: [...others, { name, salt, digests: [...digests, digest] }] }),
+      lock,
+    );
+  }
+}

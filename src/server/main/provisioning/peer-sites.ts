@@ -1,0 +1,57 @@
+/** Before a start applies an edit, it receives the changes of its peer sites. It would otherwise overwrite their revocations. */
+import { errorMessage, pause, type Log } from '../../../shared/base/index.js';
+import { isUnknownAdminCall } from '../../../shared/client/index.js';
+import { defineSchema, parseJson, validate } from '../../../shared/encoding/index.js';
+import { retiredAccountSchema, type RetiredAccounts } from '../../iam/index.js';
+import type { Sites } from '../../sites/index.js';
+
+/** Sites that restart together need this long to find each other. */
+const WAIT_MS = 10_000;
+const POLL_MS = 200;
+
+const replySchema = defineSchema((v) =>
+  v.openFields({
+    pendingChanges: v.number(),
+    accounts: v.array(retiredAccountSchema(v)),
+    unknown: v.array(v.string()),
+  }),
+);
+
+export interface PeerSecrets extends RetiredAccounts {
+  /** False if a site has not responded, which may have removed an account that this one has never seen. */
+  readonly isComplete: boolean;
+}
+
+/** @param names the accounts of the file */
+export async function catchUpWithPeers(sites: Sites, names: readonly string[], log: Log): Promise<PeerSecrets> {
+  const peers = await sites.peers();
+  const body = Buffer.from(JSON.stringify(names));
+  const deadlineMs = performance.now() + WAIT_MS;
+  const replies = peers.map(async (site): Promise<RetiredAccounts | undefined> => {
+    const { clients, deploymentId: from } = (await sites.service()).context;
+    let known: RetiredAccounts | undefined;
+    for (let reason = ''; ; await pause(POLL_MS, undefined)) {
+      try {
+        const call = { query: { from }, body, timeoutMs: WAIT_MS };
+        const bytes = await (await clients.of(site)).call('PUT', 'site-replication/peer/startup', call);
+        const reply = validate(replySchema, parseJson(bytes));
+        if (reply.pendingChanges === 0) return reply;
+        [known, reason] = [reply, `it has ${reply.pendingChanges} changes left to send`];
+      } catch (error) {
+        // MinIO and release 0.5 keep no retired secret keys.
+        if (isUnknownAdminCall(error)) return { accounts: [], unknown: [] };
+        reason = errorMessage(error);
+      }
+      if (performance.now() < deadlineMs) continue;
+      const consequence = known === undefined ? ', and creates no user or access key' : '';
+      log.warn(`startup applies its file without the latest changes of site ${site.name}${consequence}`, { reason });
+      return known;
+    }
+  });
+  const all = await Promise.all(replies);
+  return {
+    accounts: all.flatMap((reply) => reply?.accounts ?? []),
+    unknown: all.flatMap((reply) => reply?.unknown ?? []),
+    isComplete: !all.includes(undefined),
+  };
+}
