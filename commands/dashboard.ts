@@ -1,6 +1,6 @@
 import { errorMessage } from '../src/shared/base/index.js';
 import { isS3Error, isUnsupported } from '../src/shared/client/index.js';
-import { argument, AdminCommand, EXIT, EXIT_HELP, Failure } from '../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT, EXIT_HELP, Failure } from '../src/cli/framework/index.js';
 
 export default class Dashboard extends AdminCommand<typeof Dashboard> {
   static override summary = 'Monitor a cluster and browse its objects in a live terminal dashboard.';
@@ -10,7 +10,7 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
     'Keys: arrow keys to move, Tab for the next panel, o for the browser, / to filter, h to heal the selection (after ' +
     'confirmation), t for a live trace, ? for help, q to quit.\n' +
     `The dashboard requires a terminal; without one, use \`mts cluster status ALIAS --watch\`. ${EXIT_HELP}`;
-  static override args = { target: argument('ALIAS, or ALIAS/BUCKET[/PREFIX] to start in the browser') };
+  static override args = { target: defaultAlias([], 'ALIAS, or ALIAS/BUCKET[/PREFIX] to start in the browser') };
   static override examples = [
     { description: 'Open the dashboard.', command: '<%= config.bin %> dashboard local' },
     { description: 'Find what takes the space in a bucket.', command: '<%= config.bin %> dashboard local/photos' },

@@ -2,7 +2,7 @@ import { Flags } from '@oclif/core';
 import { sanitize, UsageError } from '../src/shared/base/index.js';
 import { DOCTOR_USER_AGENT } from '../src/shared/client/index.js';
 import { CHECKS, loadExamine, loadMigration, type Finding, type FeatureUse } from '../src/cli/doctor/index.js';
-import { AdminCommand, argument, Failure, loadDoctorView } from '../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, Failure, loadDoctorView } from '../src/cli/framework/index.js';
 
 /** As for monitoring plugins. */
 const EXIT = { ok: 0, warning: 1, critical: 2, unknown: 3 } as const;
@@ -18,7 +18,13 @@ export default class Doctor extends AdminCommand<typeof Doctor> {
     'supports it.\n\n' +
     'Exit status: 0 no findings, 1 warnings or unsupported features, 2 critical findings or blockers, 3 a check could ' +
     'not run (unknown alias, server unreachable, access denied or invalid usage), 130 interrupted.';
-  static override args = { target: argument('ALIAS; with --migration also drive directories', 'list') };
+  static override args = {
+    target: defaultAlias(
+      ['migration', 'ignore', 'timeout'],
+      'ALIAS; with --migration also drive directories',
+      'optional list',
+    ),
+  };
   static override flags = {
     migration: Flags.boolean({ description: 'list the features in use and whether mts supports them' }),
     ignore: Flags.option({ options: CHECKS, multiple: true })({

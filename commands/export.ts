@@ -1,4 +1,4 @@
-import { AdminCommand, argument, EXIT_HELP, failWith } from '../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, failWith } from '../src/cli/framework/index.js';
 
 export default class Export extends AdminCommand<typeof Export> {
   static override summary =
@@ -6,7 +6,7 @@ export default class Export extends AdminCommand<typeof Export> {
   static override description =
     'The output is YAML, or JSON with --json. Each secret key is replaced by a reference to an environment variable. ' +
     `Objects, replication, tiers and server settings are not exported.\n\n${EXIT_HELP}`;
-  static override args = { target: argument('ALIAS') };
+  static override args = { target: defaultAlias() };
   static override examples = [
     { description: 'Write the file for a server.', command: '<%= config.bin %> export local > storage.yaml' },
   ];

@@ -46,7 +46,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
   static override usage = 'mirror [FLAGS] SOURCE TARGET';
   static override args = {
     source: argument('ALIAS[/BUCKET[/PREFIX]], or a local directory'),
-    target: argument('the destination, in the same forms'),
+    target: argument('the destination: ALIAS[/BUCKET[/PREFIX]], or a local directory'),
   };
   static override examples = [
     '<%= config.bin %> mirror ./photos local/album',

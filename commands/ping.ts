@@ -3,14 +3,7 @@ import { Flags } from '@oclif/core';
 import { errorMessage, UsageError } from '../src/shared/base/index.js';
 import type { S3 } from '../src/shared/client/index.js';
 import type { RemoteLocation } from '../src/cli/operations/index.js';
-import {
-  EXIT_HELP,
-  Failure,
-  MtsCommand,
-  renderTable,
-  targetArguments,
-  unknownAlias,
-} from '../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, Failure, MtsCommand, renderTable, unknownAlias } from '../src/cli/framework/index.js';
 
 interface Tally {
   readonly s3: S3;
@@ -29,7 +22,9 @@ const milliseconds = (ns: number): string => `${(ns / 1e6).toFixed(2)}ms`;
 export default class Ping extends MtsCommand<typeof Ping> {
   static override summary = 'Ping servers to check liveness and latency.';
   static override description = `Runs until you press Ctrl-C, unless you specify --count. ${EXIT_HELP}`;
-  static override args = targetArguments();
+  static override args = {
+    target: defaultAlias(['count', 'error-count', 'exit', 'interval'], 'ALIAS', 'optional list'),
+  };
   static override flags = {
     count: Flags.integer({ char: 'c', description: 'number of pings; 0 for unlimited', default: 0, min: 0 }),
     'error-count': Flags.integer({ char: 'e', description: 'exit after this many consecutive errors', min: 1 }),

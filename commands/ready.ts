@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Flags } from '@oclif/core';
 import type { S3 } from '../src/shared/client/index.js';
 import { UsageError } from '../src/shared/base/index.js';
-import { EXIT_HELP, Failure, MtsCommand, targetArguments, unknownAlias } from '../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, Failure, MtsCommand, unknownAlias } from '../src/cli/framework/index.js';
 
 const WAIT_MS = 5000;
 
@@ -20,7 +20,7 @@ interface Health {
 export default class Ready extends MtsCommand<typeof Ready> {
   static override summary = 'Wait until a cluster is ready to serve requests.';
   static override description = `Polls the health endpoint every 5 seconds until the cluster is ready. ${EXIT_HELP}`;
-  static override args = targetArguments('one');
+  static override args = { target: defaultAlias(['cluster-read']) };
   static override flags = {
     'cluster-read': Flags.boolean({ description: 'wait for read quorum only' }),
     maintenance: Flags.boolean({

@@ -3,8 +3,8 @@ import { monotonicMs, UsageError } from '../../src/shared/base/index.js';
 import { isS3Error, type Admin } from '../../src/shared/client/index.js';
 import { loadCluster } from '../../src/cli/operations/index.js';
 import {
-  argument,
   AdminCommand,
+  defaultAlias,
   EXIT,
   EXIT_HELP,
   Failure,
@@ -27,7 +27,7 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
     'checks every object under that path and rebuilds missing or corrupted data. If a heal of the same path is ' +
     'already running, the command attaches to it. Offline drives are skipped. Press Ctrl-C to stop the heal.\n' +
     `${EXIT_HELP}`;
-  static override args = { target: argument('ALIAS[/BUCKET[/PREFIX]]') };
+  static override args = { target: defaultAlias([], 'ALIAS[/BUCKET[/PREFIX]]') };
   static override flags = {
     recursive: Flags.boolean({ char: 'r', description: 'heal recursively; with only an alias, heal all buckets' }),
     'dry-run': Flags.boolean({ char: 'n', description: 'report what would be healed without changing anything' }),

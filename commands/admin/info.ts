@@ -1,12 +1,12 @@
 import { Flags } from '@oclif/core';
-import { argument, AdminCommand, EXIT_HELP, Failure, infoText } from '../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, Failure, infoText } from '../../src/cli/framework/index.js';
 
 export default class AdminInfo extends AdminCommand<typeof AdminInfo> {
   static override summary = 'Show server information: nodes, drives and storage usage.';
   static override description =
     'To see how many drive failures the cluster can tolerate, with a matching exit status, use `cluster status`. ' +
     `${EXIT_HELP}`;
-  static override args = { target: argument('ALIAS') };
+  static override args = { target: defaultAlias(['offline']) };
   static override flags = { offline: Flags.boolean({ description: 'show only nodes and drives that are not online' }) };
   static override examples = [
     { description: 'Show information about a cluster.', command: '<%= config.bin %> admin info local' },

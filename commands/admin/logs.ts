@@ -1,11 +1,19 @@
 import { Flags } from '@oclif/core';
-import { argument, AdminCommand, EXIT_HELP, Failure, logObject, logText } from '../../src/cli/framework/index.js';
+import {
+  argument,
+  AdminCommand,
+  defaultAlias,
+  EXIT_HELP,
+  Failure,
+  logObject,
+  logText,
+} from '../../src/cli/framework/index.js';
 
 export default class AdminLogs extends AdminCommand<typeof AdminLogs> {
   static override summary = 'Show and follow the server log.';
   static override description = `Prints recent log entries, then follows new entries until you press Ctrl-C. ${EXIT_HELP}`;
   static override args = {
-    target: argument('ALIAS'),
+    target: defaultAlias(['last', 'type']),
     node: argument('show entries from this node only: HOST:PORT', 'optional'),
   };
   static override flags = {

@@ -2,7 +2,7 @@ import { Flags } from '@oclif/core';
 import { parseDurationMs, UsageError } from '../../src/shared/base/index.js';
 import { loadAdmin, type TraceType } from '../../src/shared/client/index.js';
 import { loadCluster } from '../../src/cli/operations/index.js';
-import { argument, AdminCommand, EXIT_HELP, Failure, loadTraceView } from '../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, Failure, loadTraceView } from '../../src/cli/framework/index.js';
 
 const many = { multiple: true, multipleNonGreedy: true } as const;
 
@@ -22,7 +22,22 @@ export default class AdminTrace extends AdminCommand<typeof AdminTrace> {
   static override description =
     'Runs until you press Ctrl-C. Signatures and tokens are redacted. Tracing adds no server overhead while no ' +
     `trace is running. ${EXIT_HELP}`;
-  static override args = { target: argument('ALIAS') };
+  static override args = {
+    target: defaultAlias([
+      'verbose',
+      'all',
+      'call',
+      'errors',
+      'status-code',
+      'method',
+      'funcname',
+      'path',
+      'node',
+      'request-header',
+      'request-query',
+      'response-duration',
+    ]),
+  };
   static override flags = {
     verbose: Flags.boolean({ char: 'v', description: 'show request and response headers' }),
     all: Flags.boolean({ char: 'a', description: 'trace all call types' }),

@@ -2,8 +2,8 @@ import { Flags } from '@oclif/core';
 import { sanitize } from '../../src/shared/base/index.js';
 import type { BatchStatus } from '../../src/shared/client/index.js';
 import {
-  batchArguments,
   BatchCommand,
+  defaultAlias,
   EXIT_HELP,
   failWith,
   formatTime,
@@ -14,7 +14,7 @@ export default class BatchList extends BatchCommand<typeof BatchList> {
   static override summary = 'List the batch jobs.';
   static override description = `Shows running jobs and those that ended recently. ${EXIT_HELP}`;
   static override aliases = ['batch:ls'];
-  static override args = { target: batchArguments.target };
+  static override args = { target: defaultAlias(['type']) };
   static override flags = {
     type: Flags.string({ options: ['replicate', 'keyrotate', 'expire'], description: 'list only jobs of this type' }),
   };

@@ -3,8 +3,8 @@ import { plural, shell, UsageError } from '../../src/shared/base/index.js';
 import { isUnknownAdminCall, type Admin } from '../../src/shared/client/index.js';
 import type { LostVersion } from '../../src/shared/health/index.js';
 import {
-  argument,
   AdminCommand,
+  defaultAlias,
   EXIT,
   Failure,
   formatSize,
@@ -33,7 +33,7 @@ export default class ClusterLosses extends AdminCommand<typeof ClusterLosses> {
     '--keys prints only the keys whose current version is lost, so that a restore replaces nothing newer. They are ' +
     'relative to the bucket if you name one.\n\n' +
     'Exits with 1 if the command fails or, without --keys and --acknowledge, if a version is lost.';
-  static override args = { target: argument('ALIAS[/BUCKET[/KEY or FOLDER]]') };
+  static override args = { target: defaultAlias(['keys', 'keys0'], 'ALIAS[/BUCKET[/KEY or FOLDER]]') };
   static override flags = {
     keys: Flags.boolean({
       exclusive: ['keys0', 'acknowledge'],

@@ -3,8 +3,8 @@ import { parseDurationMs, shell, UsageError } from '../../src/shared/base/index.
 import { isUnknownAdminCall } from '../../src/shared/client/index.js';
 import type { ReclaimResult, SpaceReport } from '../../src/shared/space/index.js';
 import {
-  argument,
   AdminCommand,
+  defaultAlias,
   EXIT_HELP,
   Failure,
   loadSpaceView,
@@ -21,7 +21,7 @@ export default class ClusterSpace extends AdminCommand<typeof ClusterSpace> {
     'now and writes nothing. The command fails if a drive is not counted.\n\n' +
     "--reclaim shows a preview and prompts for confirmation. It then removes MinIO's leftovers and caches, and moves " +
     `orphaned data to the quarantine. It never removes a version or an open upload.\n\n${EXIT_HELP}`;
-  static override args = { target: argument('ALIAS, or drive directories', 'list') };
+  static override args = { target: defaultAlias([], 'ALIAS, or drive directories', 'optional list') };
   static override flags = {
     reclaim: Flags.boolean({ description: 'remove unused files, and quarantine orphaned data' }),
     'older-than': Flags.string({

@@ -2,10 +2,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Flags } from '@oclif/core';
 import { loadCluster, type ClusterState } from '../../src/cli/operations/index.js';
 import {
-  argument,
   AdminCommand,
   CLUSTER_EXIT,
   CLUSTER_EXIT_HELP,
+  defaultAlias,
   Failure,
   loadClusterView,
 } from '../../src/cli/framework/index.js';
@@ -20,7 +20,7 @@ export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
     'or unknown. Clock offsets are relative to the node that served the request.\n\n' +
     `${CLUSTER_EXIT_HELP}`;
   static override args = {
-    target: argument('ALIAS, or drive directories with --local', 'list'),
+    target: defaultAlias(['watch', 'interval', 'all'], 'ALIAS, or drive directories with --local', 'optional list'),
   };
   static override flags = {
     local: Flags.boolean({ description: 'inspect the given drive directories without a server' }),

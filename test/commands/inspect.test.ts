@@ -63,7 +63,7 @@ describe('format inspect', () => {
     expect(text.stdout).toContain('absent');
   });
 
-  it('shows its help without a drive, and a usage error for a malformed range', async () => {
+  it('fails without a drive, and with a usage error for a malformed range', async () => {
     expect((await run('format', 'inspect')).code).toBe(1);
     const { code, stderr } = await run('format', 'inspect', '/data{4...1}');
     expect({ code, stderr }).toMatchObject({

@@ -90,10 +90,10 @@ test.each([
   expect(stderr).toContain(`mts: <ERROR> ${sentence}`);
 });
 
-test('a command without its arguments prints its help on stdout and fails', async () => {
-  const { code, stdout } = await harness.run('mb');
+test('a command without its arguments prints its usage on stderr and fails', async () => {
+  const { code, stderr } = await harness.run('mb');
   expect(code).toBe(1);
-  expect(stdout).toContain('$ mts mb');
+  expect(stderr).toContain('Usage: mts mb');
 });
 
 test('mb BUCKET/PREFIX creates the bucket if needed, and the prefix', async () => {
@@ -140,7 +140,7 @@ test('cat and head print only the requested content for many objects and for non
   expect(await harness.run('head', '-n', '0', 'loc/bkt/a.txt')).toMatchObject({ code: 0, stderr: '', stdout: '' });
   const none = await harness.run('cat');
   expect(none.code).toBe(1);
-  expect(none.stdout).toContain('$ mts cat');
+  expect(none.stderr).toContain('Usage: mts cat');
 });
 
 test('stat of many objects writes nothing to stderr', async () => {

@@ -2,6 +2,7 @@ import {
   AdminCommand,
   argument,
   byName,
+  defaultAlias,
   EXIT_HELP,
   failWith,
   keyChoice,
@@ -15,7 +16,7 @@ export default class AdminAccesskeyList extends AdminCommand<typeof AdminAccessk
   static override description = `Lists the access keys of all users, or only your own if you lack permission to list other users. ${EXIT_HELP}`;
   static override hiddenAliases = ['admin:accesskey:ls'];
   static override args = {
-    target: argument('ALIAS'),
+    target: defaultAlias(['all', 'self', 'users-only', 'temp-only', 'svcacc-only']),
     user: argument('list access keys of these users only', 'optional list'),
   };
   static override flags = keyListFlags;

@@ -1,11 +1,11 @@
-import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
 
 export default class AdminConfigExport extends SettingsCommand<typeof AdminConfigExport> {
   static override summary = 'Export the server configuration, including secrets, to standard output.';
   static override description =
     'Use `mts admin config import` to load the output. Lines that begin with # are comments that show disabled ' +
     `subsystems and settings from the server's environment. ${EXIT_HELP}`;
-  static override args = { target: argument('ALIAS') };
+  static override args = { target: defaultAlias() };
   static override examples = [
     {
       description: 'Save the configuration to a file.',

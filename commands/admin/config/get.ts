@@ -1,4 +1,4 @@
-import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
+import { argument, defaultAlias, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
 import { loadConfiguration } from '../../../src/shared/client/index.js';
 
 export default class AdminConfigGet extends SettingsCommand<typeof AdminConfigGet> {
@@ -7,7 +7,7 @@ export default class AdminConfigGet extends SettingsCommand<typeof AdminConfigGe
     'Secrets are omitted. A line that begins with # shows an environment variable of the server, which overrides ' +
     `the stored setting. ${EXIT_HELP}`;
   static override args = {
-    target: argument('ALIAS'),
+    target: defaultAlias(),
     subsystem: argument('SUBSYSTEM or SUBSYSTEM:NAME; omit to list the available subsystems', 'optional'),
   };
   static override examples = [

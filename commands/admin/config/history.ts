@@ -1,10 +1,10 @@
 import { Flags } from '@oclif/core';
-import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
 
 export default class AdminConfigHistory extends SettingsCommand<typeof AdminConfigHistory> {
   static override summary = 'Show the history of server configuration changes.';
   static override description = `Changes are listed oldest first, exactly as they were entered, including secrets. ${EXIT_HELP}`;
-  static override args = { target: argument('ALIAS') };
+  static override args = { target: defaultAlias(['count']) };
   static override flags = {
     count: Flags.integer({ char: 'n', description: 'number of recent changes to show', default: 10 }),
     clear: Flags.boolean({ char: 'c', description: 'delete the entire history' }),

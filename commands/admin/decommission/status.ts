@@ -1,10 +1,10 @@
-import { EXIT_HELP, PoolsCommand, poolArguments } from '../../../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, PoolsCommand, poolArguments } from '../../../src/cli/framework/index.js';
 
 export default class AdminDecommissionStatus extends PoolsCommand<typeof AdminDecommissionStatus> {
   static override hiddenAliases = ['admin:decom:status'];
   static override summary = 'Show the pools, or the progress of the decommission of one.';
   static override description = `For one pool, an mts server also lists the objects that could not be moved. ${EXIT_HELP}`;
-  static override args = poolArguments('optional');
+  static override args = { ...poolArguments('optional'), target: defaultAlias() };
   static override examples = [
     { description: 'List the pools.', command: '<%= config.bin %> admin decommission status local' },
     {

@@ -1,11 +1,11 @@
-import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, failWith } from '../../../src/cli/framework/index.js';
 
 export default class AdminGroupList extends AdminCommand<typeof AdminGroupList> {
   static override summary = 'List groups.';
   static override description = EXIT_HELP;
   static override hiddenAliases = ['admin:group:ls'];
   static override args = {
-    target: argument('ALIAS'),
+    target: defaultAlias(),
   };
   static override examples = [{ description: 'List all groups.', command: '<%= config.bin %> admin group list local' }];
 

@@ -1,4 +1,4 @@
-import { argument, EXIT_HELP, Failure, JobsCommand } from '../../../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, Failure, JobsCommand } from '../../../src/cli/framework/index.js';
 
 export default class AdminJobsList extends JobsCommand<typeof AdminJobsList> {
   static override summary = 'List background jobs with their progress.';
@@ -6,7 +6,7 @@ export default class AdminJobsList extends JobsCommand<typeof AdminJobsList> {
     'Lists the scanner, drive rebuilds, and running and recent jobs such as decommission, rebalance and batch jobs. ' +
     `On a MinIO server it lists drive healing, decommission, rebalance and batch jobs. ${EXIT_HELP}`;
   static override aliases = ['admin:jobs:ls'];
-  static override args = { target: argument('ALIAS') };
+  static override args = { target: defaultAlias() };
   static override examples = [{ description: 'List all jobs.', command: '<%= config.bin %> admin jobs list local' }];
 
   async run(): Promise<void> {

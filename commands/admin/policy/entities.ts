@@ -1,6 +1,6 @@
 import {
   AdminCommand,
-  argument,
+  defaultAlias,
   entitiesText,
   entityFlags,
   EXIT_HELP,
@@ -11,7 +11,7 @@ export default class AdminPolicyEntities extends AdminCommand<typeof AdminPolicy
   static override summary = 'List policy attachments for users and groups.';
   static override description = `Without flags, lists the users and groups attached to each policy. ${EXIT_HELP}`;
   static override args = {
-    target: argument('ALIAS'),
+    target: defaultAlias(['user', 'group', 'policy']),
   };
   static override flags = entityFlags;
   static override examples = [

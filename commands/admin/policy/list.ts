@@ -1,11 +1,11 @@
-import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, failWith } from '../../../src/cli/framework/index.js';
 
 export default class AdminPolicyList extends AdminCommand<typeof AdminPolicyList> {
   static override summary = 'List IAM policies.';
   static override description = EXIT_HELP;
   static override hiddenAliases = ['admin:policy:ls'];
   static override args = {
-    target: argument('ALIAS'),
+    target: defaultAlias(),
   };
   static override examples = [
     { description: 'List all policies.', command: '<%= config.bin %> admin policy list local' },

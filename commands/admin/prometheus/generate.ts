@@ -1,6 +1,7 @@
 import { Flags } from '@oclif/core';
 import {
   AdminCommand,
+  defaultAlias,
   EXIT_HELP,
   scrapeObject,
   scrapeYaml,
@@ -14,7 +15,7 @@ export default class AdminPrometheusGenerate extends AdminCommand<typeof AdminPr
   static override description =
     'The bearer token is generated locally from the alias credentials and grants access to metrics only. ' +
     `${EXIT_HELP}`;
-  static override args = metricArguments;
+  static override args = { ...metricArguments, target: defaultAlias(['public', 'api-version', 'bucket']) };
   static override flags = {
     public: Flags.boolean({ description: 'omit the token, for servers with MINIO_PROMETHEUS_AUTH_TYPE=public' }),
     ...metricFlags,

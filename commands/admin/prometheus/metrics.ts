@@ -1,6 +1,7 @@
 import { loadCluster } from '../../../src/cli/operations/index.js';
 import {
   AdminCommand,
+  defaultAlias,
   EXIT_HELP,
   Failure,
   metricsObject,
@@ -12,7 +13,7 @@ import {
 export default class AdminPrometheusMetrics extends AdminCommand<typeof AdminPrometheusMetrics> {
   static override summary = "Print the server's Prometheus metrics.";
   static override description = `The output uses the Prometheus text format, or a single JSON array with --json. ${EXIT_HELP}`;
-  static override args = metricArguments;
+  static override args = { ...metricArguments, target: defaultAlias(['api-version', 'bucket']) };
   static override flags = metricFlags;
   static override examples = [
     {

@@ -1,4 +1,4 @@
-import { argument, AdminCommand, EXIT_HELP, Failure, quarantineTable } from '../../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, Failure, quarantineTable } from '../../../src/cli/framework/index.js';
 
 export default class AdminQuarantineList extends AdminCommand<typeof AdminQuarantineList> {
   static override summary = 'List the object versions in the quarantine.';
@@ -7,7 +7,7 @@ export default class AdminQuarantineList extends AdminCommand<typeof AdminQuaran
     `of deleting it. So does a site that joins or is restored, with the versions that its peers have deleted. ` +
     `Entries whose ID begins with orphan- hold orphaned data from "mts cluster space --reclaim". ${EXIT_HELP}`;
   static override aliases = ['admin:quarantine:ls'];
-  static override args = { target: argument('ALIAS') };
+  static override args = { target: defaultAlias() };
   static override examples = [
     { description: 'List quarantined versions.', command: '<%= config.bin %> admin quarantine list local' },
   ];

@@ -1,9 +1,9 @@
-import { EXIT_HELP, PoolsCommand, argument } from '../../../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, PoolsCommand } from '../../../src/cli/framework/index.js';
 
 export default class AdminRebalanceStatus extends PoolsCommand<typeof AdminRebalanceStatus> {
   static override summary = 'Show the progress of the latest rebalance.';
   static override description = `An mts server also lists the objects that could not be moved. ${EXIT_HELP}`;
-  static override args = { target: argument('ALIAS') };
+  static override args = { target: defaultAlias() };
   static override examples = [
     { description: 'Show the progress of a rebalance.', command: '<%= config.bin %> admin rebalance status local' },
   ];

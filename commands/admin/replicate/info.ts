@@ -1,5 +1,5 @@
 import {
-  argument,
+  defaultAlias,
   EXIT_HELP,
   failWith,
   loadReplicationView,
@@ -9,7 +9,7 @@ import {
 export default class AdminReplicateInfo extends ReplicationCommand<typeof AdminReplicateInfo> {
   static override summary = 'List the sites of a site replication.';
   static override description = EXIT_HELP;
-  static override args = { alias: argument('ALIAS') };
+  static override args = { alias: defaultAlias() };
   static override examples = [
     { description: 'List the sites.', command: '<%= config.bin %> admin replicate info berlin' },
   ];

@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../src/shared/base/index.js';
 import {
-  argument,
+  defaultAlias,
   EXIT,
   EXIT_HELP,
   failWith,
@@ -14,7 +14,21 @@ export default class AdminReplicateStatus extends ReplicationCommand<typeof Admi
   static override description =
     'It lists the buckets, policies, users and groups that differ. mts also reports the changes that each peer' +
     ` lacks, and why. It fails if a site could not be compared. ${EXIT_HELP}`;
-  static override args = { alias: argument('ALIAS') };
+  static override args = {
+    alias: defaultAlias([
+      'all',
+      'buckets',
+      'policies',
+      'users',
+      'groups',
+      'ilm-expiry-rules',
+      'bucket',
+      'policy',
+      'user',
+      'group',
+      'ilm-expiry-rule',
+    ]),
+  };
   static override flags = {
     all: Flags.boolean({ description: 'compare everything (default)' }),
     buckets: Flags.boolean({ description: 'compare buckets' }),

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { argument, EXIT_HELP, Failure, JobsCommand } from '../../../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, Failure, JobsCommand } from '../../../src/cli/framework/index.js';
 
 export default class AdminScannerStatus extends JobsCommand<typeof AdminScannerStatus> {
   static override summary = "Show the scanner's activity.";
@@ -7,7 +7,7 @@ export default class AdminScannerStatus extends JobsCommand<typeof AdminScannerS
     'Shows the current scan cycle and the objects scanned by all nodes. On an mts server, `admin jobs status ALIAS ' +
     `scanner\` adds the progress of each erasure set. ${EXIT_HELP}`;
   static override aliases = ['admin:scanner:info'];
-  static override args = { target: argument('ALIAS') };
+  static override args = { target: defaultAlias(['n', 'interval', 'nodes', 'max-paths']) };
   static override flags = {
     n: Flags.integer({ char: 'n', default: 1, min: 0, description: 'number of samples; 0 to continue until Ctrl-C' }),
     interval: Flags.integer({ default: 3, min: 1, description: 'seconds between samples' }),

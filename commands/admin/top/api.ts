@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
 import { loadTop } from '../../../src/cli/operations/index.js';
 import {
-  argument,
+  defaultAlias,
   EXIT_HELP,
   failWith,
   formatCallTime,
@@ -12,7 +12,7 @@ import {
 export default class AdminTopApi extends RowsCommand<typeof AdminTopApi> {
   static override summary = 'Show the top S3 API calls: counts, errors, latency and traffic.';
   static override description = `Traces the requests to all nodes for a while. For a live view, use the dashboard. ${EXIT_HELP}`;
-  static override args = { target: argument('ALIAS') };
+  static override args = { target: defaultAlias(['duration']) };
   static override flags = { duration: Flags.string({ char: 'd', default: '5s', description: 'time to trace' }) };
   static override examples = [
     { description: 'Summarize one minute.', command: '<%= config.bin %> admin top api --duration 1m local' },

@@ -1,10 +1,10 @@
 import { loadTop } from '../../../src/cli/operations/index.js';
-import { argument, EXIT_HELP, failWith, formatCallTime, RowsCommand } from '../../../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, failWith, formatCallTime, RowsCommand } from '../../../src/cli/framework/index.js';
 
 export default class AdminTopDrives extends RowsCommand<typeof AdminTopDrives> {
   static override summary = 'Show the top drives by time spent in calls during the last minute.';
   static override description = EXIT_HELP;
-  static override args = { target: argument('ALIAS') };
+  static override args = { target: defaultAlias() };
   static override examples = [
     { description: 'Find the busiest drive.', command: '<%= config.bin %> admin top drives local' },
   ];

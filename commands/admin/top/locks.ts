@@ -1,10 +1,10 @@
 import { Flags } from '@oclif/core';
-import { argument, EXIT_HELP, failWith, formatCallTime, RowsCommand } from '../../../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, failWith, formatCallTime, RowsCommand } from '../../../src/cli/framework/index.js';
 
 export default class AdminTopLocks extends RowsCommand<typeof AdminTopLocks> {
   static override summary = 'Show the top locks: those that have been held longest.';
   static override description = `Background jobs hold a lock for as long as they run. MinIO lists locks only in a cluster of several nodes. ${EXIT_HELP}`;
-  static override args = { target: argument('ALIAS') };
+  static override args = { target: defaultAlias(['count']) };
   static override flags = {
     count: Flags.integer({ default: 10, min: 1, max: 10_000, description: 'number of locks to show' }),
   };

@@ -1,7 +1,7 @@
 import {
   AdminCommand,
-  argument,
   byName,
+  defaultAlias,
   EXIT_HELP,
   failWith,
   userLine,
@@ -15,7 +15,7 @@ export default class AdminUserList extends AdminCommand<typeof AdminUserList> {
     `users are listed if they have a policy; OpenID users are not. ${EXIT_HELP}`;
   static override hiddenAliases = ['admin:user:ls'];
   static override args = {
-    target: argument('ALIAS'),
+    target: defaultAlias(),
   };
   static override examples = [{ description: 'List all users.', command: '<%= config.bin %> admin user list local' }];
 

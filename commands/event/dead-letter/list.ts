@@ -1,4 +1,4 @@
-import { DeadLetterCommand, deadLetterArguments, EXIT_HELP } from '../../../src/cli/framework/index.js';
+import { DeadLetterCommand, deadLetterArguments, defaultAlias, EXIT_HELP } from '../../../src/cli/framework/index.js';
 
 export default class EventDeadLetterList extends DeadLetterCommand<typeof EventDeadLetterList> {
   static override summary = 'List the dead letters of notification, audit and log targets.';
@@ -6,7 +6,7 @@ export default class EventDeadLetterList extends DeadLetterCommand<typeof EventD
     'A dead letter is an event that its target rejected repeatedly. The list covers all nodes and starts with the ' +
     `oldest event. With --json it includes the complete records. ${EXIT_HELP}`;
   static override hiddenAliases = ['event:dead-letter:ls'];
-  static override args = deadLetterArguments;
+  static override args = { ...deadLetterArguments, target: defaultAlias() };
   static override examples = [
     { description: 'List the dead letters of all targets.', command: '<%= config.bin %> event dead-letter list local' },
   ];

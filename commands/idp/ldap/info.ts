@@ -1,9 +1,9 @@
-import { EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, ProviderCommand } from '../../../src/cli/framework/index.js';
 
 export default class IdpLdapInfo extends ProviderCommand<typeof IdpLdapInfo> {
   static override summary = 'Show the LDAP configuration.';
   static override description = EXIT_HELP;
-  static override args = providerArguments.ldap;
+  static override args = { target: defaultAlias() };
   static override examples = [
     { description: 'Show the LDAP settings.', command: '<%= config.bin %> idp ldap info local' },
   ];

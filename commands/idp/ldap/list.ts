@@ -1,10 +1,10 @@
-import { EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, ProviderCommand } from '../../../src/cli/framework/index.js';
 
 export default class IdpLdapList extends ProviderCommand<typeof IdpLdapList> {
   static override summary = 'List LDAP configurations.';
   static override description = EXIT_HELP;
   static override hiddenAliases = ['idp:ldap:ls'];
-  static override args = providerArguments.ldap;
+  static override args = { target: defaultAlias() };
   static override examples = [
     { description: 'Check whether LDAP is configured.', command: '<%= config.bin %> idp ldap list local' },
   ];

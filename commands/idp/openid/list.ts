@@ -1,10 +1,10 @@
-import { argument, EXIT_HELP, ProviderCommand } from '../../../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, ProviderCommand } from '../../../src/cli/framework/index.js';
 
 export default class IdpOpenidList extends ProviderCommand<typeof IdpOpenidList> {
   static override summary = 'List OpenID provider configurations.';
   static override description = EXIT_HELP;
   static override hiddenAliases = ['idp:openid:ls'];
-  static override args = { target: argument('ALIAS') };
+  static override args = { target: defaultAlias() };
   static override examples = [
     { description: 'List all providers.', command: '<%= config.bin %> idp openid list local' },
   ];

@@ -1,19 +1,19 @@
 import { sanitize } from '../../../src/shared/base/index.js';
 import {
   argument,
+  defaultAlias,
   EXIT_HELP,
   Failure,
   failWith,
   formatSize,
   renderTable,
-  tierArguments,
   TierCommand,
 } from '../../../src/cli/framework/index.js';
 
 export default class IlmTierInfo extends TierCommand<typeof IlmTierInfo> {
   static override summary = 'Show how much data each tier holds.';
   static override description = `The usage is that of the last scan cycle. STANDARD is the data on the drives. ${EXIT_HELP}`;
-  static override args = { ...tierArguments, name: argument('tier name; omit for all tiers', 'optional') };
+  static override args = { target: defaultAlias(), name: argument('tier name; omit for all tiers', 'optional') };
   static override examples = [
     { description: 'Show the usage of all tiers.', command: '<%= config.bin %> ilm tier info local' },
     { description: 'Show the usage of one tier.', command: '<%= config.bin %> ilm tier info local WARM' },

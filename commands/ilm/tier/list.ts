@@ -1,5 +1,5 @@
 import { sanitize } from '../../../src/shared/base/index.js';
-import { EXIT_HELP, failWith, renderTable, tierArguments, TierCommand } from '../../../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, failWith, renderTable, TierCommand } from '../../../src/cli/framework/index.js';
 
 const SECTIONS = { s3: 'S3', minio: 'MinIO', azure: 'Azure', gcs: 'GCS' } as const;
 
@@ -7,7 +7,7 @@ export default class IlmTierList extends TierCommand<typeof IlmTierList> {
   static override summary = 'List the remote tiers.';
   static override description = `Secret keys are not shown. ${EXIT_HELP}`;
   static override aliases = ['ilm:tier:ls'];
-  static override args = { target: tierArguments.target };
+  static override args = { target: defaultAlias() };
   static override examples = [{ description: 'List all tiers.', command: '<%= config.bin %> ilm tier ls local' }];
 
   async run(): Promise<void> {

@@ -1,5 +1,6 @@
-/** The help of `mts` itself groups the commands by task. oclif loads this as its `helpClass`. */
-import { Help } from '@oclif/core';
+/** oclif's `helpClass`. The help of `mts` groups the commands by task, and that of a command ends with the global flags. */
+import { CommandHelp, Help, type Command } from '@oclif/core';
+import { usageOf } from './command/usage.js';
 
 const GROUPS: Readonly<Record<string, string>> = {
   'EVERYDAY COMMANDS': 'alias ls cp mirror mv rm cat mb rb server',
@@ -12,7 +13,37 @@ const GROUPS: Readonly<Record<string, string>> = {
   'SET UP THE SHELL': 'autocomplete',
 };
 
+const SECTIONS = ['USAGE', 'ARGUMENTS', 'FLAGS', 'EXAMPLES', 'DESCRIPTION', 'ALIASES'];
+
+const isGlobal = ({ helpGroup }: Command.Flag.Any): boolean => helpGroup === 'GLOBAL';
+
+class OwnFlagsFirst extends CommandHelp {
+  protected override defaultUsage(): string {
+    return usageOf(this.command.id, this.command);
+  }
+
+  /** oclif would repeat the summary, which is the first line of the help. */
+  protected override description(): string | undefined {
+    return this.command.description && this.wrap(this.command.description);
+  }
+
+  protected override sections(): ReturnType<CommandHelp['sections']> {
+    const all = super.sections();
+    const part = (name: string, hasGlobalFlags: boolean): typeof all =>
+      all
+        .filter(({ header }) => header === name)
+        .map(({ header, generate }) => ({
+          header,
+          generate: (data, title) =>
+            generate({ ...data, flags: data.flags.filter((flag) => isGlobal(flag) === hasGlobalFlags) }, title),
+        }));
+    return [...SECTIONS.flatMap((name) => part(name, false)), ...part('FLAGS', true)];
+  }
+}
+
 export default class GroupedHelp extends Help {
+  protected override CommandHelpClass = OwnFlagsFirst;
+
   protected override async showRootHelp(): Promise<void> {
     if (this.opts.all) return super.showRootHelp();
     const width = Math.max(...Object.values(GROUPS).flatMap((names) => names.split(' ').map(({ length }) => length)));

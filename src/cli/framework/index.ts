@@ -33,7 +33,7 @@ export { ACCESS_RULES, asBucket, asWholeBucket, bucketArgument } from './buckets
 export { refuseEmptyFlags } from './command/empty-flags.js';
 export * from './buckets/event-flags.js';
 export { encryptionFlags, encryptionFrom, readKeyFlags } from './objects/encryption-flags.js';
-export { argument, targetArguments } from './command/positionals.js';
+export { argument, defaultAlias, targetArguments } from './command/positionals.js';
 export { ask } from './command/ask.js';
 export { confirmByFlag, needsYes } from './command/confirmation.js';
 export { MtsCommand } from './command/command.js';

@@ -17,6 +17,23 @@ const FOREIGN: Readonly<Record<string, string>> = {
   check: 'Use `mts diff --exit-code`.',
 };
 
+/** What users type when they want a report on their server. */
+const REPORTS: Readonly<Record<string, string>> = {
+  status: 'cluster status',
+  health: 'cluster status',
+  'admin status': 'cluster status',
+  'admin health': 'cluster status',
+  'admin cluster status': 'cluster status',
+  'cluster health': 'cluster status',
+  'cluster info': 'cluster status',
+  df: 'cluster space',
+  space: 'cluster space',
+  losses: 'cluster losses',
+  info: 'admin info',
+  logs: 'admin logs',
+  trace: 'admin trace',
+};
+
 /** Command names that mc has retired. */
 const RENAMED: Readonly<Record<string, string>> = {
   policy: 'anonymous',
@@ -62,9 +79,15 @@ function absentCommand(typed: string): UsageError | undefined {
 }
 
 function mistypedCommand(typed: string, names: readonly string[]): UsageError {
-  const meant = closest(typed, names);
+  const meant = withTopic(typed, names) ?? closest(typed, names);
   const hint = `${meant === undefined ? '' : `Did you mean \`mts ${meant}\`? `}Get help using \`--help\` flag.`;
   return new UsageError(`\`${typed}\` is not a recognized command.`, hint);
+}
+
+/** The report or topic whose first words were left out, such as `admin user` for `user`. */
+function withTopic(typed: string, names: readonly string[]): string | undefined {
+  if (Object.hasOwn(REPORTS, typed)) return REPORTS[typed];
+  return names.some((name) => name.startsWith(`admin ${typed} `)) ? `admin ${typed}` : undefined;
 }
 
 /** The words that were meant as a command, without the arguments that follow: topics, and one more. */

@@ -43,12 +43,15 @@ it('copies a small file without compiling WebAssembly', async () => {
   await expect(copy(1024 * 1024)).rejects.toThrow(/compiled/);
 });
 
-it.each(['cp', 'mirror', 'mb'])('takes the help of %s from the main bundle if arguments are missing', async (name) => {
-  await expect(promisify(execFile)(process.execPath, [join(ROOT, 'bin/run.js'), name])).rejects.toMatchObject({
-    code: 1,
-    stdout: expect.stringContaining(`$ mts ${name} `) as string,
-    stderr: '',
-  });
+it('names missing arguments without the main bundle', async () => {
+  using folder = temporaryFolder('bundles');
+  const mts = install(String(folder));
+  for (const name of ['cp', 'mirror', 'mb'])
+    await expect(mts(name)).rejects.toMatchObject({
+      code: 1,
+      stdout: '',
+      stderr: expect.stringContaining(`Usage: mts ${name} `) as string,
+    });
 });
 
 it('runs a command whose code cache is missing or from another version of V8', async () => {

@@ -62,7 +62,9 @@ export async function runInProcess(
   environment: Readonly<Record<string, string>>,
   { home, cwd = process.cwd(), runsTransfers = false }: Settings,
 ): Promise<CommandOutput | undefined> {
-  const hasOnlyAliases = Object.keys(environment).every((name) => /^(?:MC_HOST_|MTS_CONFIG_DIR$)/.test(name));
+  const hasOnlyAliases = Object.keys(environment).every((name) =>
+    /^(?:MC_HOST_|MTS_CONFIG_DIR$|MTS_ALIAS$)/.test(name),
+  );
   if (IS_SOAK || isRunning || !hasOnlyAliases) return undefined;
   const args = needsNormalizing(words)
     ? normalizeArguments(words, createRequire(import.meta.url)('../../../oclif.manifest.json') as CommandTable)

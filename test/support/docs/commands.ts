@@ -3,10 +3,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { EXIT_HELP } from '../../../src/cli/framework/command/exit-codes.js';
+import { usageOf } from '../../../src/cli/framework/command/usage.js';
 
 interface Flag {
   readonly name: string;
   readonly char?: string;
+  readonly type: 'boolean' | 'option';
+  readonly required?: boolean;
   readonly description: string;
   readonly helpGroup?: string;
   readonly hidden?: boolean;
@@ -80,20 +83,11 @@ function section(command: Command): string[] {
   return [
     `\n## ${spaced(id)}\n`,
     `${summary}\n`,
-    `    ${usageOf(command)}\n`,
+    `    mts ${usageOf(id.replaceAll(':', ' '), command)}\n`,
     ...paragraphs(description),
     ...(named.length + own.length === 0 ? [] : [flagTable(named, own)]),
     ...(examples.length === 0 ? [] : ['```sh', ...examples.flatMap(exampleLines), '```']),
   ];
-}
-
-function usageOf({ id, usage, args, strict }: Command): string {
-  if (usage !== undefined) return `mts ${usage}`;
-  const names = Object.values(args).map(({ name, required, multiple }) => {
-    const shown = `${name.toUpperCase()}${multiple === true || strict === false ? '...' : ''}`;
-    return required === true ? shown : `[${shown}]`;
-  });
-  return [spaced(id), '[FLAGS]', ...names].join(' ');
 }
 
 /** Lines indented by two spaces become code blocks. */

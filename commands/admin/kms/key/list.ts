@@ -1,9 +1,9 @@
-import { AdminCommand, argument, EXIT_HELP, failWith, renderTable } from '../../../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, failWith, renderTable } from '../../../../src/cli/framework/index.js';
 
 export default class AdminKmsKeyList extends AdminCommand<typeof AdminKmsKeyList> {
   static override summary = 'List KMS keys.';
   static override description = EXIT_HELP;
-  static override args = { target: argument('ALIAS') };
+  static override args = { target: defaultAlias() };
   static override examples = [
     { description: 'List all KMS keys.', command: '<%= config.bin %> admin kms key list local' },
   ];

@@ -1,10 +1,10 @@
-import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../../src/cli/framework/index.js';
+import { AdminCommand, argument, defaultAlias, EXIT_HELP, failWith } from '../../../../src/cli/framework/index.js';
 
 export default class AdminKmsKeyStatus extends AdminCommand<typeof AdminKmsKeyStatus> {
   static override summary = 'Check that the server can encrypt and decrypt with a KMS key.';
   static override description = `Without a key name, checks the server's default key. ${EXIT_HELP}`;
   static override args = {
-    target: argument('ALIAS'),
+    target: defaultAlias(),
     key: argument('key name', 'optional'),
   };
   static override examples = [

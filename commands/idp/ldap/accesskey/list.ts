@@ -2,6 +2,7 @@ import {
   AdminCommand,
   argument,
   byName,
+  defaultAlias,
   EXIT_HELP,
   failWith,
   keyChoice,
@@ -15,7 +16,7 @@ export default class IdpLdapAccesskeyList extends AdminCommand<typeof IdpLdapAcc
   static override description = `Lists the access keys of all users, or only your own if you lack permission to list other users. ${EXIT_HELP}`;
   static override hiddenAliases = ['idp:ldap:accesskey:ls'];
   static override args = {
-    target: argument('ALIAS'),
+    target: defaultAlias(['all', 'self', 'users-only', 'temp-only', 'svcacc-only']),
     user: argument('list access keys of these distinguished names only', 'optional list'),
   };
   static override flags = keyListFlags;

@@ -2,6 +2,7 @@ import { Flags } from '@oclif/core';
 import {
   AdminCommand,
   argument,
+  defaultAlias,
   EXIT_HELP,
   failWith,
   keyChoice,
@@ -14,7 +15,10 @@ export default class IdpOpenidAccesskeyList extends AdminCommand<typeof IdpOpeni
   static override description = `Lists the access keys of all users, or only your own if you lack permission to list other users. ${EXIT_HELP}`;
   static override hiddenAliases = ['idp:openid:accesskey:ls'];
   static override args = {
-    target: argument('ALIAS, or ALIAS:NAME for one configuration'),
+    target: defaultAlias(
+      ['all', 'self', 'users-only', 'temp-only', 'svcacc-only', 'all-configs'],
+      'ALIAS, or ALIAS:NAME for one configuration',
+    ),
     user: argument('list access keys of these users only', 'optional list'),
   };
   static override flags = {

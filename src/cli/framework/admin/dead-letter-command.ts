@@ -42,9 +42,9 @@ export abstract class DeadLetterCommand<T extends typeof Command> extends AdminC
     action: 'replay' | 'remove',
     { id: ids, all }: FlagValues<typeof deadLetterFlags>,
   ): Promise<void> {
+    const { admin, arn } = await this.#server();
     if (all === (ids !== undefined))
       throw new UsageError('Specify either --id or --all.', '`mts event dead-letter list` shows the IDs.');
-    const { admin, arn } = await this.#server();
     const { count, skipped, notFound, failures } = await admin
       .changeDeadLetters(action, arn, ids ?? 'all')
       .catch(failWith(`Unable to ${action} the dead letters.`));

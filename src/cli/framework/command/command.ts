@@ -3,14 +3,15 @@
  * line with --json), failures, exit codes and Ctrl-C.
  */
 import { setMaxListeners } from 'node:events';
-import { Command, Config, Flags, Help, type Interfaces } from '@oclif/core';
+import { Command, type Interfaces } from '@oclif/core';
 import { lastValues, lenient, spellValues, UsageError, withLimit, type Confirmed } from '../../../shared/base/index.js';
 import type { Encryption, S3Options } from '../../../shared/client/index.js';
 import { defaultConfigDir, Session, type Location, type LocationUse } from '../../operations/index.js';
 import { standardOutput } from '../../../shared/platform/index.js';
 import type { CommandLine } from './command-line.js';
 import { confirmShown, type Confirmation } from './confirmation.js';
-import { countsOf } from './positionals.js';
+import { fromEnvironment, globalFlags, isOn, withEnvironment } from './global-flags.js';
+import { ArgumentError, countsOf, takesDefaultAlias } from './positionals.js';
 import { EXIT } from './exit-codes.js';
 import { Failure, failureObject, failureSentence, parserMessage } from './failure.js';
 import { outageOptions } from './outage.js';
@@ -21,55 +22,6 @@ import { describeTerminal, loadPalette, type Palette, type Terminal } from '../o
 
 /** Time limit for cleanup after Ctrl-C. */
 const CLEANUP_TIMEOUT_MS = 5000;
-
-const globalFlags = {
-  'config-dir': Flags.string({
-    char: 'C',
-    description: 'directory that contains config.json [default: ~/.mts, env MTS_CONFIG_DIR or MC_CONFIG_DIR]',
-    helpGroup: 'GLOBAL',
-  }),
-  json: Flags.boolean({ description: 'print one JSON object per line [env MTS_JSON or MC_JSON]', helpGroup: 'GLOBAL' }),
-  quiet: Flags.boolean({
-    char: 'q',
-    description: 'disable the progress bar [env MTS_QUIET or MC_QUIET]',
-    helpGroup: 'GLOBAL',
-  }),
-  'no-color': Flags.boolean({
-    description: 'disable colored output [env MTS_NO_COLOR, MC_NO_COLOR or NO_COLOR]',
-    helpGroup: 'GLOBAL',
-  }),
-  debug: Flags.boolean({
-    description: 'print HTTP requests and responses to stderr [env MTS_DEBUG or MC_DEBUG]',
-    helpGroup: 'GLOBAL',
-  }),
-  insecure: Flags.boolean({
-    description: 'skip TLS certificate verification [env MTS_INSECURE or MC_INSECURE]',
-    helpGroup: 'GLOBAL',
-  }),
-  resolve: Flags.string({
-    multiple: true,
-    multipleNonGreedy: true,
-    description: 'resolve a host name to a fixed address: HOST[:PORT]=IP',
-    helpGroup: 'GLOBAL',
-  }),
-  'limit-upload': Flags.string({ description: 'limit the upload rate per second, e.g. 10MiB', helpGroup: 'GLOBAL' }),
-  'limit-download': Flags.string({
-    description: 'limit the download rate per second, e.g. 10MiB',
-    helpGroup: 'GLOBAL',
-  }),
-  'custom-header': Flags.string({
-    char: 'H',
-    multiple: true,
-    multipleNonGreedy: true,
-    description: 'add a header to every request: key:value',
-    helpGroup: 'GLOBAL',
-  }),
-  'disable-pager': Flags.boolean({
-    aliases: ['dp'],
-    hidden: true,
-    description: 'ignored; accepted for mc compatibility',
-  }),
-};
 
 type FlagsOf<T extends typeof Command> = Interfaces.InferredFlags<typeof globalFlags & T['flags']>;
 
@@ -92,6 +44,8 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   readonly #interrupt = new AbortController();
   readonly #cleanups = new Set<() => Promise<void>>();
   #arguments: string[] = [];
+  /** Names the alias if the user did not. */
+  #sayAlias: (() => void) | undefined;
   #givenFlags: readonly { readonly flag: string; readonly input: string }[] = [];
 
   /** Aborted by Ctrl-C and SIGTERM. */
@@ -106,7 +60,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     setMaxListeners(0, this.signal);
     const flags = this.ctor.flags ?? {};
     const all = { ...globalFlags, ...flags };
-    // Arguments are counted by `given`, which prints the help as mc does.
+    // Arguments are counted by `given`, whose error names the missing ones.
     const parsed = await this.parse(
       { flags: lenient(flags), baseFlags: lenient(globalFlags), strict: false },
       spellValues(this.argv, all),
@@ -141,13 +95,23 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     return (this.id ?? '').replaceAll(':', ' ');
   }
 
-  /** Returns the arguments. Shows the help and fails if their number is outside the limits, by default those of `args`. */
+  /**
+   * Returns the arguments, with the default alias where the command declares one. Throws a UsageError if their number is
+   * outside the limits, by default those of `args`.
+   */
   protected async given(...limits: [least?: number, most?: number]): Promise<string[]> {
     const [least = 0, most = Infinity] = limits.length > 0 ? limits : countsOf(this.ctor.args);
-    if (this.#arguments.length >= least && this.#arguments.length <= most) return this.#arguments;
-    const config = await Config.load(this.config.root);
-    await new Help(config, config.pjson.oclif.helpOptions).showHelp([...this.words.split(' '), '--help']);
-    return this.exit(this.failureCode);
+    const count = this.#arguments.length;
+    if (count >= least && count <= most) return this.#arguments;
+    const { argumentError, usageLines } = await import('./usage.js');
+    const ownFlags = this.#givenFlags.map(({ flag }) => flag).filter((flag) => !(flag in globalFlags));
+    if (count > 0 || !takesDefaultAlias(this.ctor.args, ownFlags))
+      throw argumentError(this.words, this.ctor, { count, least, most });
+    const { chooseAlias } = await import('./default-alias.js');
+    const { name, notice } = chooseAlias(this.words, this.session.aliases, usageLines(this.words, this.ctor));
+    this.#sayAlias = () => this.note({ type: 'info', alias: name, message: notice }, `mts: ${notice}`);
+    this.#sayAlias();
+    return (this.#arguments = [name]);
   }
 
   /** Like `given`, for commands that would treat an empty argument as an omitted one and apply to something else. */
@@ -192,6 +156,11 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     this.#output.line(line);
   }
 
+  /** Says on a terminal that a result is empty. A pipe gets nothing, because scripts count its lines. */
+  protected sayEmpty(text: string): void {
+    if (this.terminal.isTty && !this.flags.json) this.#output.line(text);
+  }
+
   /** Like `say`, on standard error, for information that is not a result. */
   protected note(object: object, text: string): void {
     this.#output.flush();
@@ -206,6 +175,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   /** Clears the terminal and prints `text` at its top. */
   protected replaceScreen(text: string): void {
     process.stdout.write('\u001b[H\u001b[2J');
+    this.#sayAlias?.();
     this.print(text);
   }
 
@@ -297,6 +267,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     const sentence = forStandardError(`mts: <ERROR> ${failureSentence(error)}`);
     const paint = type === 'fatal' ? this.paint?.fatalError : this.paint?.itemError;
     process.stderr.write(`${process.stderr.isTTY === true && paint !== undefined ? paint(sentence) : sentence}\n`);
+    if (error instanceof ArgumentError) process.stderr.write(`${error.usage.join('\n')}\n`);
     if (this.flags?.debug === true && error instanceof Error)
       process.stderr.write(`${forStandardError(error.stack ?? '')}\n`);
   }
@@ -375,39 +346,11 @@ const forStandardError = (text: string): string => (process.stderr.isTTY === tru
 
 const lowerFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);
 
-const fromEnvironment = (name: string): string | undefined => process.env[`MTS_${name}`] ?? process.env[`MC_${name}`];
-const isOn = (value: string | undefined): boolean =>
-  value !== undefined && !['', '0', 'false', 'off', 'no'].includes(value.toLowerCase());
-
 /** oclif leaves out what was not given; its types say otherwise. */
 const unsetBooleans = (flags: Interfaces.FlagInput): Record<string, false> =>
   Object.fromEntries(
     Object.entries(flags).flatMap(([name, { type }]) => (type === 'boolean' ? [[name, false] as const] : [])),
   );
-
-/** Fills what the command line left out from MTS_* and MC_* variables. */
-function withEnvironment<F extends Interfaces.InferredFlags<typeof globalFlags>>(flags: F): F {
-  const filled: Record<string, unknown> = { ...flags };
-  for (const [name, variable] of [
-    ['json', 'JSON'],
-    ['quiet', 'QUIET'],
-    ['no-color', 'NO_COLOR'],
-    ['debug', 'DEBUG'],
-    ['insecure', 'INSECURE'],
-  ] as const) {
-    filled[name] = flags[name] ?? isOn(fromEnvironment(variable));
-  }
-  for (const [name, variable] of [
-    ['limit-upload', 'LIMIT_UPLOAD'],
-    ['limit-download', 'LIMIT_DOWNLOAD'],
-  ] as const) {
-    const value = flags[name] ?? fromEnvironment(variable);
-    if (value !== undefined && value !== '') filled[name] = value;
-  }
-  const resolve = fromEnvironment('RESOLVE');
-  if (flags.resolve === undefined && resolve) filled['resolve'] = resolve.split(',');
-  return filled as F;
-}
 
 function pair(text: string, separator: string, flag: string, form: string): [string, string] {
   const at = text.indexOf(separator);

@@ -1,5 +1,6 @@
 /** Positional arguments. One declaration gives the help and the number of arguments that a command accepts. */
 import { Args, type Interfaces } from '@oclif/core';
+import { UsageError } from '../../../shared/base/index.js';
 
 /** `list` is one or more. */
 type Count = 'one' | 'optional' | 'list' | 'optional list';
@@ -15,8 +16,46 @@ export function targetArguments(count: Count = 'list'): Interfaces.ArgInput {
   return { target: argument('ALIAS/BUCKET/PREFIX, or a local path', count) };
 }
 
+const REPORTING_FLAGS = new WeakMap<object, readonly string[]>();
+
+/**
+ * The first argument of a command that only reports on a server. Without arguments, the default alias is used, but only
+ * if all of the command's own flags on the command line are among `reportingFlags`. So no new flag can change a server
+ * that the user did not name.
+ */
+export function defaultAlias(
+  reportingFlags: readonly string[] = [],
+  description = 'ALIAS',
+  count: 'optional' | 'optional list' = 'optional',
+): Interfaces.ArgInput[string] {
+  const declared = argument(`${description} [default: MTS_ALIAS, or the only alias]`, count);
+  REPORTING_FLAGS.set(declared, reportingFlags);
+  return declared;
+}
+
+export function takesDefaultAlias(args: Interfaces.ArgInput, givenFlags: readonly string[]): boolean {
+  const [first] = Object.values(args);
+  const allowed = first && REPORTING_FLAGS.get(first);
+  return allowed !== undefined && givenFlags.every((flag) => allowed.includes(flag));
+}
+
+/** True if the command cannot run without a value, whether the user or the default alias supplies it. */
+export const isNeeded = (declared: Interfaces.ArgInput[string]): boolean =>
+  declared.required === true || REPORTING_FLAGS.has(declared);
+
 /** The smallest and the largest number of arguments that the declarations allow. */
 export function countsOf(args: Interfaces.ArgInput): readonly [least: number, most: number] {
   const all = Object.values(args);
-  return [all.filter(({ required }) => required).length, all.some(({ multiple }) => multiple) ? Infinity : all.length];
+  return [all.filter(isNeeded).length, all.some(({ multiple }) => multiple) ? Infinity : all.length];
+}
+
+/** Missing or surplus arguments. `usage` is printed below the message, except with --json. */
+export class ArgumentError extends UsageError {
+  constructor(
+    message: string,
+    hint: string | undefined,
+    readonly usage: readonly string[],
+  ) {
+    super(message, hint);
+  }
 }

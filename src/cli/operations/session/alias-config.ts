@@ -40,6 +40,21 @@ const FIRST_CONFIG: StoredConfig = {
   aliases: { local: { url: 'http://localhost:9000', accessKey: '', secretKey: '', api: 'S3v4', path: 'auto' } },
 };
 
+/** The entries that mc or mts writes into a new file, by name: their URL and their access key. */
+const PRESETS: Readonly<Record<string, readonly [url: RegExp, accessKey: RegExp]>> = {
+  local: [/^http:\/\/localhost:9000\/?$/, /^$/],
+  play: [/^https:\/\/play\.(min\.io|minio\.io:9000)\/?$/, /^Q3AM3UQ867SPQQA43P2F$/],
+  dl: [/^https:\/\/dl\.minio\.io(:9000)?\/?$/, /^$/],
+  s3: [/^https:\/\/s3\.amazonaws\.com\/?$/, /^YOUR-ACCESS-KEY/],
+  gcs: [/^https:\/\/storage\.googleapis\.com\/?$/, /^YOUR-ACCESS-KEY/],
+};
+
+function isPreset({ name, url, accessKey, credentialProvider, source }: Alias): boolean {
+  const preset = Object.hasOwn(PRESETS, name) ? PRESETS[name] : undefined;
+  if (preset === undefined || source === 'env' || credentialProvider !== undefined) return false;
+  return preset[0].test(url) && preset[1].test(accessKey);
+}
+
 /**
  * The aliases of one config directory, read on demand. Writes replace the whole file and keep the previous one as
  * config.json.old.
@@ -57,6 +72,11 @@ export class AliasConfig {
     for (const [name, { stored, file }] of this.#entries()) byName.set(name, fromStored(name, stored, file));
     for (const alias of aliasesFromEnvironment()) byName.set(alias.name, alias);
     return [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  /** Like `list`, without the presets of mc and mts that the user has not changed. */
+  configured(): Alias[] {
+    return this.list().filter((alias) => !isPreset(alias));
   }
 
   find(name: string): Alias | undefined {
