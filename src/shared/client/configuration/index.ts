@@ -1,9 +1,9 @@
 /** The admin API for server configuration. */
 import { IdentityCalls } from '../identities/calls.js';
 import type { S3 } from '../s3.js';
-import { readShown } from './shown.js';
+import { readShown, type PastChange } from './shown.js';
 
-export { readShown };
+export { readShown, type PastChange };
 
 export interface SettingsHelp {
   readonly subSys: string;
@@ -23,13 +23,6 @@ export interface Applied {
   readonly isApplied: boolean;
   /** Settings that were stored but have no effect: `api list_quorum`. */
   readonly idle: readonly string[];
-}
-
-export interface PastChange {
-  readonly restoreId: string;
-  /** RFC 3339. */
-  readonly createTime: string;
-  readonly data: string;
 }
 
 /** MinIO still applies these deprecated subsystems, but leaves them out of its export. */

@@ -6,6 +6,13 @@ export interface ShownTarget {
   readonly kv: readonly ShownValue[];
 }
 
+export interface PastChange {
+  readonly restoreId: string;
+  /** RFC 3339. */
+  readonly createTime: string;
+  readonly data: string;
+}
+
 interface ShownValue {
   readonly key: string;
   readonly value: string;
