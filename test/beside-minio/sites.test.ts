@@ -15,7 +15,7 @@ import {
   joinWithData,
   revocationsSurviveOutage,
 } from '../support/sites/scenarios.js';
-import { TestSite, WAIT } from '../support/sites/site.js';
+import { allowing, BUCKET, TestSite, WAIT } from '../support/sites/site.js';
 import { MINIO } from './servers.js';
 
 /** These wait for MinIO's healing, which runs every 30 seconds. */
@@ -44,6 +44,34 @@ describe('mts adds a MinIO site', () => {
   it('sends buckets and their settings', () => bucketsFollow(mts, minio));
   it('sends identities', () => identitiesFollow(mts, minio));
   it('receives identities', () => identitiesFollow(minio, mts));
+  it('sends policies in a form that MinIO stores with the same meaning, and refuses others', async () => {
+    const policyOf = (fields: object): object => ({
+      Version: '2012-10-17',
+      Statement: [{ ...allowing('ListBucket').Statement[0], ...fields }],
+    });
+    const fields = { Resource: '*', Condition: { IpAddress: { 'aws:SourceIp': '2001:db8::7' } } };
+    await mts.iam.policies.create('address', JSON.stringify(policyOf(fields)));
+    await mts.setSetting('policy', JSON.stringify(policyOf({ ...fields, Principal: '*' })), BUCKET);
+    await mts.addUser('owner', 'readwrite');
+    await mts.addAccessKey('owner', 'address-key', policyOf(fields));
+    for (const read of [
+      () => minio.iam.policies.info('address').then((info) => JSON.stringify(info)),
+      () => minio.setting('policy'),
+      () => minio.iam.accessKeys.serviceAccount('address-key').then(({ policy }) => policy),
+    ])
+      await expect.poll(read, WAIT).toContain('2001:db8::7/128');
+
+    const negated = policyOf({ Action: undefined, NotAction: 's3:PutObject' });
+    await expect(mts.iam.policies.create('address', JSON.stringify(negated))).rejects.toThrow('NotAction');
+    const key = await mts.addAccessKey('owner', 'negated-key', policyOf({}));
+    await expect.poll(() => minio.permissions(key), WAIT).toEqual(['list']);
+    await mts.iam.accessKeys.edit(key.accessKey, { newPolicy: negated });
+    await expect.poll(() => minio.permissions(key), WAIT).toEqual([]);
+
+    await mts.iam.users.remove('owner');
+    await mts.iam.policies.remove('address');
+    await mts.setSetting('policy', '');
+  });
   it('delivers revocations after an outage of MinIO', { tags: ['soak'] }, () =>
     revocationsSurviveOutage(mts, minio, true),
   );

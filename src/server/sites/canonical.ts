@@ -1,4 +1,9 @@
 /** Comparison of documents that two servers store in different spellings. */
+import { comparablePolicy } from '../../shared/policy/index.js';
+
+/** The same text for a policy and for the form in which MinIO is sent it. */
+export const canonicalPolicy = (document: unknown, isOfBucket = false): string =>
+  canonicalJson(comparablePolicy(document, isOfBucket));
 
 /** The same text for policies that differ in order, in empty members, or in a single value against a list of one. */
 export function canonicalJson(value: unknown): string {

@@ -1,7 +1,7 @@
 /** Calls to another site. */
 import { errorMessage, isolatedError, withLimit, type Clock } from '../../shared/base/index.js';
 import { SENDER_HEADER } from '../../shared/bucket/index.js';
-import { S3 } from '../../shared/client/index.js';
+import { loadPolicyWrites, S3 } from '../../shared/client/index.js';
 import { SITE_ACCESS_KEY } from '../iam/index.js';
 import { sealPayload } from '../../shared/encoding/index.js';
 import { isBehind, type Epoch, type Epochs } from './epochs.js';
@@ -152,6 +152,14 @@ export interface Peer {
   readonly isAhead: boolean;
   /** Each site has the other's deletions, so what only one of them holds may be copied. */
   readonly isSettled: boolean;
+}
+
+/**
+ * A policy in the form that the peer stores with the same meaning. Throws policy-invalid if there is none.
+ * @param bucket undefined for the policy of an identity
+ */
+export async function policyFor({ isMts, client }: Peer, document: unknown, bucket?: string): Promise<unknown> {
+  return isMts ? document : (await loadPolicyWrites()).policyForMinio(client.s3, document, bucket);
 }
 
 /** One client for each peer, signed with the shared service account. */

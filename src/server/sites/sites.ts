@@ -2,6 +2,7 @@
 import { errorMessage, scheduleByTimers } from '../../shared/base/index.js';
 import { isSiteRule, replicationDocument, replicationRules, type ReplicationRule } from '../../shared/bucket/index.js';
 import { SITE_REPLICATION_PATH } from '../../shared/format/index.js';
+import { minioPolicy } from '../../shared/policy/index.js';
 import { PeriodicTask } from '../../engine/jobs/index.js';
 import type { SenderRefusal } from '../s3/index.js';
 import type { SiteOptions } from './context.js';
@@ -69,6 +70,13 @@ export class Sites {
 
   async refusalOf(sender: string): Promise<SenderRefusal | undefined> {
     return (await this.service()).senders.refusalOf(sender);
+  }
+
+  /** Throws policy-invalid for a policy that a MinIO peer cannot store, because that peer would keep the previous one. */
+  async checkPolicy(document: unknown): Promise<void> {
+    const state = await this.options.recorder.state();
+    if (state !== undefined && (await this.service()).context.clients.hasMinio(state.peers))
+      minioPolicy(document, false);
   }
 
   /** Whether a client's new rules for a bucket leave the site rules as they are. */

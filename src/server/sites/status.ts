@@ -7,7 +7,7 @@ import type { Level, Load, ReplicationStatus, TargetStatus } from '../replicatio
 import { remoteDocument } from './buckets/compare.js';
 import { isLive } from './buckets/identity.js';
 import { canonicalSetting, SETTINGS, type SettingType } from './buckets/settings.js';
-import { canonicalJson } from './canonical.js';
+import { canonicalJson, canonicalPolicy } from './canonical.js';
 import type { SiteContext } from './context.js';
 import type { Delivery } from './delivery.js';
 import { readMessage, siteInfoSchema, type BucketInfo, type SiteInfo } from './messages.js';
@@ -103,7 +103,7 @@ function sections({ sites }: SiteState): readonly Section[] {
           counter: 'IAMPolicies',
           mismatch: 'PolicyMismatch',
           has: 'HasPolicy',
-          content: ({ Policies }, name) => canonicalJson(Policies.get(name)?.policy),
+          content: ({ Policies }, name) => canonicalPolicy(Policies.get(name)?.policy),
         },
       ],
     },

@@ -21,6 +21,10 @@ export async function minioRelease(s3: S3): Promise<string | undefined> {
     .sort()[0];
 }
 
+export async function hasPeerSites(s3: S3): Promise<boolean> {
+  return (await adminJson(s3, 'site-replication/info'))['enabled'] === true;
+}
+
 /**
  * Throws a UsageError, whose hint is the route that works, unless the server can be a site beside mts. It also throws
  * if the server cannot be asked.

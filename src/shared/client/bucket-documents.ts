@@ -22,6 +22,18 @@ export async function getBucketDocument(
 
 /** An empty document deletes the setting. */
 export async function putBucketDocument(s3: S3, bucket: string, resource: string, document: string): Promise<void> {
+  const write = (text: string): Promise<void> => send(s3, bucket, resource, text);
+  if (resource !== 'policy' || document === '') return write(document);
+  const { writePolicy } = await import('./policy-writes.js');
+  await writePolicy(s3, document, {
+    bucket,
+    read: () => getBucketDocument(s3, bucket, resource),
+    write,
+    restore: write,
+  });
+}
+
+async function send(s3: S3, bucket: string, resource: string, document: string): Promise<void> {
   const [query, body] = [{ [resource]: '' }, Buffer.from(document)];
   const headers = { ...md5Header(body), 'content-type': `application/${resource === 'policy' ? 'json' : 'xml'}` };
   await s3.request(

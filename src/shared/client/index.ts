@@ -2,7 +2,7 @@
  * client: an S3 and admin API client for mts, MinIO and other S3 services. Both the command line and the server use it.
  * It prints nothing and knows no command. The admin APIs are loaded on demand, so that small commands start quickly.
  */
-export { acceptsReplicas, minioRelease, requireJoinable, unknownLifecycleElement } from './abilities.js';
+export { acceptsReplicas, hasPeerSites, minioRelease, requireJoinable, unknownLifecycleElement } from './abilities.js';
 export { literalPattern } from './admin/pattern.js';
 export * from './alias.js';
 export { silenceSdk } from './amazon.js';
@@ -59,3 +59,6 @@ export type { BatchCalls, BatchStatus } from './batch/index.js';
 /** The plan of a join of sites. */
 export const loadJoin = () => import('./join/index.js');
 export type * from './join/index.js';
+
+/** The checks of policies for MinIO, which need the policy module. */
+export const loadPolicyWrites = () => import('./policy-writes.js');

@@ -18,6 +18,8 @@ export { isWithin, type Permissions } from './containment.js';
 export { decide, decideForBucket, decideForService, denialByBucket, evaluate, evaluateForBucket } from './decide.js';
 export { firstValue, isInSubtree, normalName, readableName } from './distinguished-name.js';
 export { grantedPaths } from './granted-paths.js';
+export { comparablePolicy, isMisreadByMinio, minioPolicy } from './minio-form.js';
+export { checkMinioRelease } from './minio-releases.js';
 export * from './names.js';
 export { narrowingsOf, type NarrowedPolicy } from './narrowings.js';
 export {
@@ -33,7 +35,7 @@ export {
   type Policy,
   type Statement,
 } from './policy.js';
-export { policyPermissions } from './permissions.js';
+export { grantsMore, policyPermissions } from './permissions.js';
 export { checkPrincipals, isPrincipal, ldapNamesIn, principalNames } from './principals.js';
 export { PolicyError, refuse } from './refusal.js';
 export {

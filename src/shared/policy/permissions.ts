@@ -1,13 +1,29 @@
 /** Texts that are equal for policies with the same meaning, whichever server has formatted them. */
+import { networkOf } from './networks.js';
+import { S3 } from './resources.js';
 
 type Json = Readonly<Record<string, unknown>>;
 
 const listOf = (value: unknown): unknown[] => (value === undefined || value === null ? [] : [value].flat());
 
+function statementsOf(policy: unknown): Json[] {
+  const document = (typeof policy === 'string' && policy !== '' ? JSON.parse(policy) : policy) as Json | null;
+  return listOf(document?.['Statement']) as Json[];
+}
+
+/** True if the first policy has an Allow that the second lacks, or lacks one of its Deny statements. */
+export function grantsMore(policy: unknown, other: unknown): boolean {
+  const exceeds = (one: unknown, limit: unknown, effect: string): boolean => {
+    const known = new Set(policyPermissions(limit));
+    const Statement = statementsOf(one).filter(({ Effect }) => Effect === effect);
+    return policyPermissions({ Statement }).some((text) => !known.has(text));
+  };
+  return exceeds(policy, other, 'Allow') || exceeds(other, policy, 'Deny');
+}
+
 /** One text for each action and resource of each statement, because servers merge and reorder statements. */
 export function policyPermissions(policy: unknown): string[] {
-  const document = (typeof policy === 'string' && policy !== '' ? JSON.parse(policy) : policy) as Json | null;
-  const permissions = (listOf(document?.['Statement']) as Json[]).flatMap(({ Action, Resource, ...rest }) => {
+  const permissions = statementsOf(policy).flatMap(({ Action, Resource, ...rest }) => {
     const others = canonicalJson({
       ...rest,
       Sid: undefined,
@@ -15,9 +31,17 @@ export function policyPermissions(policy: unknown): string[] {
       Principal: rest['Principal'] === '*' ? { AWS: '*' } : rest['Principal'],
     });
     const orNone = (value: unknown): string[] => (listOf(value).length > 0 ? listOf(value).map(String) : ['']);
-    return orNone(Action).flatMap((action) => orNone(Resource).map((resource) => `${action} ${resource} ${others}`));
+    return orNone(Action).flatMap((action) =>
+      orNone(Resource).map((resource) => `${action} ${canonicalResource(action, resource)} ${others}`),
+    );
   });
   return [...new Set(permissions)].sort();
+}
+
+/** MinIO stores `*` as `**`. It differs from the ARN of all buckets only for a pattern of several services' actions. */
+function canonicalResource(action: string, resource: string): string {
+  if (resource !== '*' && resource !== '**') return resource;
+  return action.startsWith('kms:') ? '' : /^(?:s3:|admin:|\*$)/.test(action) ? `${S3}*` : '*';
 }
 
 /** A list of one equals its item, and an empty list or object equals none. */
@@ -30,7 +54,7 @@ function canonicalJson(value: unknown): string {
   return texts.length === 0 ? '' : `(${texts.sort().join(', ')})`;
 }
 
-/** MinIO stores an address as its network, and a date in whole seconds. */
+/** MinIO stores an address as its network, a number without leading zeros, and a date in whole seconds. */
 function canonicalConditions(conditions: unknown): Json {
   const mapped = (members: unknown, convert: (value: unknown, name: string) => unknown): Json =>
     Object.fromEntries(Object.entries(members ?? {}).map(([name, value]) => [name, convert(value, name)]));
@@ -40,24 +64,11 @@ function canonicalConditions(conditions: unknown): Json {
         .map(String)
         .map((text) => {
           if (operator.includes('IpAddress')) return networkOf(text);
-          if (/Bool|Null/.test(operator)) return text.toLowerCase();
+          if (operator.includes('Numeric') && /^[+-]?\d+$/.test(text)) return String(BigInt(text));
+          // On MinIO, no request matches another spelling of a Bool than "true" or "false".
+          if (operator.includes('Null')) return text.toLowerCase();
           return operator.includes('Date') ? Math.floor(Date.parse(text) / 1000) || text : text;
         }),
     ),
   );
-}
-
-function networkOf(text: string): string {
-  const [address = '', length = address.includes(':') ? '128' : '32'] = text.split('/');
-  const masked = (groups: readonly string[], radix: number, bits: number): string[] =>
-    groups.map((group, index) => {
-      const hostBits = bits - Math.min(Math.max(Number(length) - bits * index, 0), bits);
-      return ((parseInt(group, radix) >> hostBits) << hostBits).toString(radix);
-    });
-  if (!URL.canParse(`http://[${address}]`)) return `${masked(address.split('.'), 10, 8).join('.')}/${length}`;
-  const [head = [], tail = []] = new URL(`http://[${address}]`).host
-    .split('::')
-    .map((part) => part.match(/\w+/g) ?? []);
-  const zeros = Array<string>(8 - head.length - tail.length).fill('0');
-  return `${masked([...head, ...zeros, ...tail], 16, 16).join(':')}/${length}`;
 }

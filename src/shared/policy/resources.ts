@@ -2,8 +2,8 @@
 import { matchesWildcard } from '../base/index.js';
 import { refuse } from './refusal.js';
 
-const S3 = 'arn:aws:s3:::';
-const KMS = 'arn:minio:kms:::';
+export const S3 = 'arn:aws:s3:::';
+export const KMS = 'arn:minio:kms:::';
 
 export interface Resource {
   readonly kind: 's3' | 'kms' | 'any';

@@ -14,6 +14,7 @@ import { Transition } from './identities/transition.js';
 import { wantedIdentities } from './identities/wanted.js';
 import { permissionRefusal } from './permissions.js';
 import { combined, effectOf, fits, fittingWrites, stepsOf, type Write } from './policy-steps.js';
+import { storableFile } from './storable.js';
 import { about, ChangeRefused, CONCURRENCY, type Target } from './target.js';
 import { STAGES, type Change, type Json, type Step } from './types.js';
 
@@ -26,9 +27,10 @@ export interface Plan {
 }
 
 /** Only reads. Throws UsageError if the file cannot be applied to this server. */
-export async function makePlan(target: Target, file: ProvisioningFile, { prunes = false } = {}): Promise<Plan> {
+export async function makePlan(target: Target, written: ProvisioningFile, { prunes = false } = {}): Promise<Plan> {
   const support = new Support(target);
   const { warnings } = support;
+  const file = await storableFile(target, written, support);
   const planned = await mapParallel([...file.declared.buckets.keys()], CONCURRENCY, (bucket) =>
     planBucket(target, file, support, bucket),
   );
@@ -50,14 +52,8 @@ export async function makePlan(target: Target, file: ProvisioningFile, { prunes 
     );
   const access = transition && (await callerAccess(target, transition));
   if (access) checkIdentityLockout(access);
-  for (const section of ['policies', 'accessKeys'] as const)
-    for (const [name, { policy = {} }] of file.declared[section]) {
-      const obstacle =
-        transition?.changedFields(section, name).includes('policy') && (await support.obstacle('policy', policy));
-      if (obstacle) throw file.problem([section, name, 'policy'], obstacle);
-    }
   const namedPolicies = transition ? policyUpdates(target.iam, transition) : [];
-  const others = transition ? identitySteps(target.iam, transition) : [];
+  const others = transition ? identitySteps(target.iam, transition, await support.isMinioSite()) : [];
   if (transition) await checkWithoutLdap(target, file, transition, others);
   for (const user of transition?.remainingHolds().keys() ?? [])
     warnings.add(

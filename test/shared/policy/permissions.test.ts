@@ -6,7 +6,8 @@ it.each([
   ['NotIpAddress', '10.1.255.3/20', '10.1.240.0/20', '10.1.224.0/20'],
   ['IpAddress', '2001:DB8:0::1/64', '2001:db8::/64', '2001:db8:0:1::/64'],
   ['DateLessThan', '2030-01-01T23:59:59.999+01:00', '2030-01-01T22:59:59Z', '2030-01-01T23:59:59Z'],
-  ['Bool', false, 'False', true],
+  ['Bool', false, 'false', 'False'],
+  ['NumericEquals', '010', 10, '8'],
 ])('takes %s of %s for the form that MinIO stores, and not for another value', (operator, written, stored, other) => {
   const permissions = (key: unknown): string[] =>
     policyPermissions({ Statement: { Condition: { [operator]: { key } } } });

@@ -2,7 +2,6 @@
 import { describe, expect, it } from 'vitest';
 import { BUILT_IN_DOCUMENTS } from '../../../src/shared/policy/index.js';
 import { applyPlan, exportServer, HOLD_POLICY, makePlan } from '../../../src/shared/provision/index.js';
-import { answer, withServer } from '../../support/doubles/fake-server.js';
 import { fileOf, policyOf, statement } from './file-of.js';
 import {
   READ,
@@ -136,17 +135,6 @@ describe('the comparison', () => {
   ])('refuses a file with "%s"', async (message, server, file) => {
     const credentials = { accessKey: message.startsWith('only the root') ? 'ann' : 'root' };
     await expect(planOf(server, file, { credentials })).rejects.toThrow(message);
-  });
-
-  it.each([
-    [{ version: '2025-01-20T14:49:07Z' }, 'NotAction is not safe to store on MinIO'],
-    [{ version: '2025-10-15T17:29:55Z' }, 'accepted'],
-    [{ mts: {} }, 'accepted'],
-  ])('stores a policy with NotAction only on a server that can load it again: %j', async (server, outcome) => {
-    const file = await fileOf(named('most', READ, { ...READ, Action: undefined, NotAction: ['s3:PutObject'] }));
-    await withServer([answer(200, JSON.stringify({ servers: [server] }))], async (s3) => {
-      expect(await makePlan({ ...serverWith({}).target, s3 }, file).then(() => 'accepted', String)).toContain(outcome);
-    });
   });
 
   it('gives the root user a new key only if the root user applies the file', async () => {

@@ -1,4 +1,5 @@
 /** A server that is given by its IAM export, and entries for its files. */
+import { Readable } from 'node:stream';
 import { S3Error } from '../../../src/shared/client/index.js';
 import { applyPlan, HOLD_POLICY, makePlan, type Plan, type Target } from '../../../src/shared/provision/index.js';
 import { fileOf, policyOf, statement } from './file-of.js';
@@ -88,6 +89,7 @@ export function serverWith(more: Export, { credentials = { accessKey: 'root' }, 
     alias: { url: 'http://server' },
     listBuckets: () => Promise.resolve([]),
     identify: () => Promise.resolve(minio ? 'minio' : 'mts'),
+    request: () => Promise.resolve({ body: Readable.from([Buffer.from('{"enabled": false}')]) }),
   };
   return { target: { iam, admin, s3 } as unknown as Target, requests };
 }

@@ -1,4 +1,5 @@
 /** Named policies and their attachments. */
+import { tryParseJson } from '../../../shared/base/index.js';
 import { isAboutBucket } from '../../../shared/policy/index.js';
 import {
   attachPolicies,
@@ -33,11 +34,12 @@ export async function policyInfo({ changes }: AdminContext, request: AdminReques
   return { bytes: Buffer.from(JSON.stringify(value, null, 1)), contentType: 'application/json' };
 }
 
-export async function addPolicy({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function addPolicy({ changes, sites }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const name = requiredParameter(request, 'name');
   const document = await readPlainBytes(request);
   // A syntax error has another error code than an invalid policy.
   parseMembers(document);
+  await sites.checkPolicy(tryParseJson(Buffer.from(document).toString()));
   await changes.make((draft) => {
     refuseExisting(request, draft.directory.policy(name) !== undefined, `The policy ${name}`);
     return putPolicy(draft, name, document);

@@ -3,7 +3,7 @@ import { bucketSiteState } from '../../../shared/bucket/index.js';
 import { isS3Error } from '../../../shared/client/index.js';
 import type { SiteContext } from '../context.js';
 import { RESTORED, type Entry } from '../outbox.js';
-import type { Peer } from '../peer.js';
+import { policyFor, type Peer } from '../peer.js';
 import { timeMs, wireTime, type SiteState } from '../state.js';
 import { compareSetting, differs, remoteDocument, type ComparedBucket } from './compare.js';
 import { bucketOn, changeSiteState, findBucket, isLive, remoteIdentity } from './identity.js';
@@ -139,15 +139,18 @@ async function sendSetting(
 
 /** Without a time in `more`, it overrides whatever MinIO has. */
 export async function putSetting(
-  { client }: Peer,
+  peer: Peer,
   bucket: string,
   setting: Setting,
   bytes: Uint8Array | undefined,
   more: object = {},
 ): Promise<void> {
+  const { client } = peer;
+  const encoded = encodeMember(setting.member, bytes);
+  const value = setting.type === 'policy-config' ? await policyFor(peer, encoded, bucket) : encoded;
   const change = { type: wireType(setting), bucket, updatedAt: wireTime(0), ...more };
   try {
-    await client.put('peer/bucket-meta', { ...change, [setting.member]: encodeMember(setting.member, bytes) });
+    await client.put('peer/bucket-meta', { ...change, [setting.member]: value });
   } catch (error) {
     // MinIO refuses to merge its lifecycle configuration into one without rules.
     const isEmpty = setting.type === 'lc-config' && canonicalSetting(setting, bytes) === '';

@@ -22,7 +22,7 @@ import {
   type BucketSettings,
   type LifecycleRule,
 } from '../../../shared/bucket/index.js';
-import { canonicalJson } from '../canonical.js';
+import { canonicalPolicy } from '../canonical.js';
 import { SiteError } from '../errors.js';
 import { replicatesExpiry, wireTime, type SiteState } from '../state.js';
 
@@ -66,7 +66,7 @@ export const SETTINGS = [
     member: 'policy',
     listed: 'policy',
     time: 'policyTimestamp',
-    canonical: (bytes) => canonicalJson(jsonOf(bytes)),
+    canonical: (bytes) => canonicalPolicy(jsonOf(bytes), true),
   }),
   row({
     type: 'tags',

@@ -6,7 +6,7 @@ import { createHmac } from 'node:crypto';
 import { errorMessage } from '../../../shared/base/index.js';
 import { setUserStatus, SITE_ACCESS_KEY, updateAccessKey, type Directory, type IdentityKind } from '../../iam/index.js';
 import { namesIn, parseDocument, pathOf, sessionPolicyOf, tokenClaims, type Account } from '../../iam/index.js';
-import { canonicalJson } from '../canonical.js';
+import { canonicalJson, canonicalPolicy } from '../canonical.js';
 import type { SiteContext } from '../context.js';
 import type { SiteInfo } from '../messages.js';
 import { FORWARDED } from '../outbox.js';
@@ -63,7 +63,7 @@ export function* ownIdentities(
     content,
   });
   for (const [name, { document, updatedAt = '' }] of directory.storedPolicies)
-    yield one('policy', name, updatedAt, canonicalJson(document));
+    yield one('policy', name, updatedAt, canonicalPolicy(document));
   for (const [name, user] of directory.users) yield one('user', name, user.updatedAt, accountContent(user, siteSecret));
   for (const [name, group] of directory.groups)
     yield one('group', name, group.updatedAt, groupContent(group.isEnabled, group.members));
@@ -88,7 +88,7 @@ function peerIdentity(info: SiteInfo, { kind, name }: IdentitySubject): PeerIden
   if (kind === 'policy') {
     const found = info.Policies.get(name);
     const adoption = (): IdentityChange => policyChange(name, found?.policy);
-    return found && { atMs: timeMs(found.updatedAt), content: canonicalJson(found.policy), adoption };
+    return found && { atMs: timeMs(found.updatedAt), content: canonicalPolicy(found.policy), adoption };
   }
   if (kind === 'group') {
     const found = info.GroupDescMap.get(name);

@@ -1,7 +1,7 @@
 /** Sends the current state of one identity to one peer. */
 import { isRejectionStatus } from '../../../shared/base/index.js';
 import { isS3Error } from '../../../shared/client/index.js';
-import { isExternalGroup } from '../../../shared/policy/index.js';
+import { isExternalGroup, isMisreadByMinio, PolicyError } from '../../../shared/policy/index.js';
 import {
   accountOf,
   attachmentOf,
@@ -19,7 +19,7 @@ import {
 import type { SiteContext } from '../context.js';
 import { readMessage, userInfoSchema } from '../messages.js';
 import { FORWARDED, type Entry } from '../outbox.js';
-import type { Peer } from '../peer.js';
+import { policyFor, type Peer } from '../peer.js';
 import { timeMs, wireTime } from '../state.js';
 import { creationTimeMs, isCredential } from './precedence.js';
 
@@ -28,6 +28,10 @@ export const REVOKED_CLAIM = 'mtsRevoked';
 /** Longer than the clock skew that signatures allow, because MinIO refuses expired credentials. */
 const REVOKED_LIFETIME_MS = 20 * 60_000;
 const NEVER = '1970-01-01T00:00:00Z';
+const DENY_ALL = {
+  Version: '2012-10-17',
+  Statement: [{ Effect: 'Deny', Action: ['s3:*'], Resource: ['arn:aws:s3:::*'] }],
+};
 const USER_TYPES = { user: 0, external: 1 };
 
 interface Sending {
@@ -80,8 +84,12 @@ function ignoreMissing(error: unknown): void {
 }
 
 const SENDERS: Readonly<Record<IdentityKind, (sending: Sending) => Promise<void>>> = {
-  policy: ({ entry: { name }, document, send }) =>
-    send({ type: 'policy', name, policy: document === undefined ? null : policyDocumentOf(document) }),
+  policy: async ({ peer, entry: { name }, document, send }) =>
+    send({
+      type: 'policy',
+      name,
+      policy: document === undefined ? null : await policyFor(peer, policyDocumentOf(document)),
+    }),
   user: sendUser,
   group: sendGroup,
   attachedToUser: (sending) => sendMapping(sending, USER_TYPES.user, false),
@@ -171,7 +179,20 @@ async function sendGroup(sending: Sending): Promise<void> {
   }
 }
 
-async function sendAccessKey({ context, peer, entry, document, send }: Sending): Promise<void> {
+async function sendAccessKey(sending: Sending): Promise<void> {
+  const { peer, entry, document } = sending;
+  const account = document && accountOf(document, entry.name);
+  const policy = await policyFor(peer, account && sessionPolicyOf(account.sessionToken)).catch(
+    async (error: unknown) => {
+      // The key must not keep a former policy, secret or status on a peer that cannot store its policy.
+      if (error instanceof PolicyError) await sendKeyWith(sending, DENY_ALL);
+      throw error;
+    },
+  );
+  await sendKeyWith(sending, policy);
+}
+
+async function sendKeyWith({ context, peer, entry, document, send }: Sending, policy: unknown): Promise<void> {
   const accessKey = entry.name;
   const account = document && accountOf(document, accessKey);
   const change = (member: object, isFollowUp = false): Promise<void> =>
@@ -181,7 +202,7 @@ async function sendAccessKey({ context, peer, entry, document, send }: Sending):
   // MinIO refuses a key that has expired.
   if (!peer.isMts && (account.expiresMs ?? Infinity) <= context.clock.now()) return remove().catch(ignoreMissing);
   const { sessionPolicy: _, ...claims } = tokenClaims(account.sessionToken);
-  const fields = keyFields(account);
+  const fields = keyFields(account, policy);
   const create = { crSvcAccCreate: { ...fields, parent: account.parent, groups: account.groups, claims } };
   try {
     await change(create);
@@ -201,14 +222,17 @@ async function sendAccessKey({ context, peer, entry, document, send }: Sending):
   if (!peer.isMts && !account.isEnabled) await change({ crSvcAccUpdate: fields }, true);
 }
 
-function keyFields({ accessKey, secretKey, isEnabled, name, description, expiresMs, sessionToken }: Account): object {
+function keyFields(
+  { accessKey, secretKey, isEnabled, name, description, expiresMs }: Account,
+  policy: unknown,
+): object {
   return {
     accessKey,
     secretKey,
     status: isEnabled ? 'on' : 'off',
     name,
     description,
-    sessionPolicy: sessionPolicyOf(sessionToken) ?? null,
+    sessionPolicy: policy ?? null,
     expiration: expiresMs === undefined ? NEVER : wireTime(expiresMs),
   };
 }
@@ -235,6 +259,8 @@ async function sendTemporary({ context, peer, entry, document, send }: Sending):
   const { secretKey, sessionToken, parent, groups, expiresMs = 0 } = account;
   // Credentials from before this site joined were signed with its root secret, which no peer can verify.
   if (expiresMs <= nowMs || openToken(sessionToken, siteSecret) === undefined) return;
+  // These credentials would have more permissions there, and their policy is part of the signed token.
+  if (!peer.isMts && isMisreadByMinio(sessionPolicyOf(sessionToken))) return;
   const stsCredential = { accessKey, secretKey, sessionToken, parentUser: parent };
   await send({ type: 'sts-account', stsCredential, mts: { groups } }).catch(ignoreUnverified);
 }

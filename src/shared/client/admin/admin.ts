@@ -332,7 +332,8 @@ export class Admin {
    */
   async importBuckets(archive: Buffer, bucket: string): Promise<Readonly<Record<string, BucketImport>>> {
     const { requireKnownRules, settingsOfBucket } = await import('./bucket-archive.js');
-    const body = await settingsOfBucket(archive, bucket);
+    const { withStorablePolicies } = await import('../policy-writes.js');
+    const body = await withStorablePolicies(this.s3, await settingsOfBucket(archive, bucket));
     await requireKnownRules(this.s3, body);
     const answer = await this.#text(await this.#call('PUT', 'import-bucket-metadata', { query: { bucket }, body }));
     return (JSON.parse(answer) as { readonly buckets?: Readonly<Record<string, BucketImport>> }).buckets ?? {};

@@ -2,6 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { responseBytes } from '../admin/response.js';
 import { isS3Error, S3Error } from '../errors.js';
+import { writePolicy } from '../policy-writes.js';
 import type { Query } from '../sign.js';
 import type { IdentityCalls } from './calls.js';
 import type { Directory } from './policies.js';
@@ -83,17 +84,35 @@ export class AccessKeys {
 
   async create(key: NewAccessKey, directory: Directory = 'builtin'): Promise<Credentials> {
     const path = directory === 'ldap' ? 'idp/ldap/add-service-account' : 'add-service-account';
-    const body = await this.calls.seal(key);
-    const answer = await this.calls.sealed<{ readonly credentials: Credentials }>('PUT', path, { body });
-    return answer?.credentials ?? { accessKey: key.accessKey, secretKey: key.secretKey };
+    let made: Credentials = { accessKey: key.accessKey, secretKey: key.secretKey };
+    await writePolicy(this.calls.s3, textOf(key.policy), {
+      isNew: true,
+      isRestriction: true,
+      read: () => this.#ownPolicy(made.accessKey),
+      write: async (text) => {
+        const body = await this.calls.seal({ ...key, policy: documentOf(text) });
+        made =
+          (await this.calls.sealed<{ readonly credentials: Credentials }>('PUT', path, { body }))?.credentials ?? made;
+      },
+      restore: () => this.remove(made.accessKey),
+    });
+    return made;
   }
 
   async edit(accessKey: string, change: AccessKeyChange): Promise<void> {
-    const body = await this.calls.seal({
-      ...change,
-      newPolicy: change.newPolicy ?? (await this.#policyToRepeat(accessKey)),
+    const send = async (fields: AccessKeyChange): Promise<void> => {
+      await this.calls.bytes('POST', 'update-service-account', {
+        query: { accessKey },
+        body: await this.calls.seal(fields),
+      });
+    };
+    if (change.newPolicy === undefined) return send({ ...change, newPolicy: await this.#policyToRepeat(accessKey) });
+    await writePolicy(this.calls.s3, textOf(change.newPolicy), {
+      isRestriction: true,
+      read: () => this.#ownPolicy(accessKey),
+      write: (text) => send({ ...change, newPolicy: documentOf(text) }),
+      restore: (text) => send({ newPolicy: documentOf(text) ?? {} }),
     });
-    await this.calls.bytes('POST', 'update-service-account', { query: { accessKey }, body });
   }
 
   async remove(accessKey: string): Promise<void> {
@@ -159,6 +178,12 @@ export class AccessKeys {
     await this.calls.bytes('POST', `revoke-tokens/${directory}`, { query });
   }
 
+  /** Empty for a key that has all permissions of its owner. */
+  async #ownPolicy(accessKey: string): Promise<string> {
+    const { impliedPolicy, policy } = await this.serviceAccount(accessKey);
+    return impliedPolicy ? '' : policy;
+  }
+
   /** MinIO removes a policy that an update omits, which gives the key all permissions of its owner. mts keeps it. */
   async #policyToRepeat(accessKey: string): Promise<object | undefined> {
     try {
@@ -189,6 +214,9 @@ export class AccessKeys {
     return details;
   }
 }
+
+const textOf = (policy: object | undefined): string => (policy === undefined ? '' : JSON.stringify(policy));
+const documentOf = (text: string): object | undefined => (text === '' ? undefined : (JSON.parse(text) as object));
 
 const CAPITALS = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ';
 const LETTERS = `${CAPITALS}abcdefghijklmnopqrstuvwxyz`;

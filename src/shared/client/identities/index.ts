@@ -3,6 +3,7 @@ import { errorMessage } from '../../base/index.js';
 import { writeZip, type SealKind } from '../../encoding/index.js';
 import { responseBytes } from '../admin/response.js';
 import { isS3Error } from '../errors.js';
+import { withStorablePolicies } from '../policy-writes.js';
 import type { S3 } from '../s3.js';
 import { AccessKeys } from './access-keys.js';
 import { archiveReader, withKeyDetails, type ArchiveReader } from './archive.js';
@@ -87,7 +88,8 @@ export class Identities {
     return report;
   }
 
-  async #send(archive: Buffer): Promise<ImportReport | undefined> {
+  async #send(given: Buffer): Promise<ImportReport | undefined> {
+    const archive = await withStorablePolicies(this.#calls.s3, given);
     try {
       return await this.#calls.json('PUT', 'import-iam-v2', { body: archive });
     } catch (error) {

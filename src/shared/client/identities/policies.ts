@@ -1,5 +1,6 @@
 /** Named policies and their attachment to built-in or LDAP users and groups. */
 import { isS3Error } from '../errors.js';
+import { writePolicy } from '../policy-writes.js';
 import type { IdentityCalls } from './calls.js';
 import type { Simulation, SimulationQuestion } from './simulation.js';
 
@@ -56,7 +57,21 @@ export class Policies {
 
   /** Replaces an existing policy with that name. */
   async create(name: string, document: string): Promise<void> {
-    await this.calls.bytes('PUT', 'add-canned-policy', { query: { name }, body: Buffer.from(document) });
+    const write = (text: string): Promise<unknown> =>
+      this.calls.bytes('PUT', 'add-canned-policy', { query: { name }, body: Buffer.from(text) });
+    const read = (): Promise<string> =>
+      this.info(name).then(
+        ({ Policy }) => JSON.stringify(Policy),
+        (error: unknown) => {
+          if (isS3Error(error, 'XMinioAdminNoSuchPolicy')) return '';
+          throw error;
+        },
+      );
+    await writePolicy(this.calls.s3, document, {
+      read,
+      write,
+      restore: (text) => (text === '' ? this.remove(name) : write(text)),
+    });
   }
 
   async list(): Promise<readonly string[]> {

@@ -1,6 +1,6 @@
 /** The users, groups, policies and access keys of a server, in a form that can be compared with another's. */
 import { shell } from '../../base/index.js';
-import { policyPermissions } from '../../policy/index.js';
+import { comparablePolicy, policyPermissions } from '../../policy/index.js';
 import { Identities, type ExportedEntry } from '../identities/index.js';
 import type { S3 } from '../s3.js';
 
@@ -38,7 +38,7 @@ export async function identitiesOf(s3: S3): Promise<Identity[]> {
     ...read('policies').map(([name, policy]) => ({
       kind: 'policy',
       name,
-      fields: { statements: sorted(policyPermissions(policy)) },
+      fields: { statements: sorted(policyPermissions(comparablePolicy(policy, false))) },
       item: { type: 'policy', name, policy },
     })),
     ...[...users].map(([name, user]) => ({
@@ -77,7 +77,7 @@ function accessKey(name: string, key: ExportedEntry, users: ReadonlyMap<string, 
     user: isOfRoot ? '' : parent,
     secretKey,
     status: statusOf(key),
-    policy: sorted(policyPermissions(sessionPolicy)),
+    policy: sorted(policyPermissions(comparablePolicy(sessionPolicy, false))),
     expiration: String(expirySeconds),
   };
   const item = { type: 'service-account', serviceAccountChange: { crSvcAccCreate: { ...key, accessKey: name } } };

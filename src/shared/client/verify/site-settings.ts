@@ -1,5 +1,5 @@
 /** The settings of a bucket, each as a list of entries that can be compared between two servers. */
-import { policyPermissions } from '../../policy/index.js';
+import { comparablePolicy, policyPermissions } from '../../policy/index.js';
 import { Admin } from '../admin/admin.js';
 import { getBucketDocument } from '../bucket-documents.js';
 import { ReplicationAdmin } from '../replication/index.js';
@@ -31,7 +31,12 @@ const EXPIRATIONS = [
 const TRANSITIONS = ['Transition', 'NoncurrentVersionTransition'];
 
 export const BUCKET_SETTINGS: readonly BucketSetting[] = [
-  { name: 'policy', isExact: true, read: async (at) => policyPermissions(await documentOf(at, 'policy')) },
+  {
+    name: 'policy',
+    isExact: true,
+    read: async (at) =>
+      policyPermissions(comparablePolicy(JSON.parse((await documentOf(at, 'policy')) || 'null'), true)),
+  },
   { name: 'versioning', read: (at) => entriesOf(at, 'versioning', ['MfaDelete']) },
   { name: 'object lock', read: (at) => entriesOf(at, 'object-lock') },
   { name: 'default encryption', read: (at) => entriesOf(at, 'encryption') },

@@ -1,20 +1,20 @@
 /** Finds the settings that a server would refuse or drop, before anything is changed. */
 import { getOrInsert } from '../../base/index.js';
 import { lifecycleDocument } from '../../bucket/index.js';
-import { isS3Error, loadTiers, minioRelease, unknownLifecycleElement, type ServerInfo } from '../../client/index.js';
-import { statementsOf } from '../documents.js';
+import {
+  hasPeerSites,
+  isS3Error,
+  loadTiers,
+  minioRelease,
+  unknownLifecycleElement,
+  type ServerInfo,
+} from '../../client/index.js';
 import type { Target } from '../target.js';
 import { isEmpty, withoutField, type Entries, type Json, type SettingName } from '../types.js';
 import { lifecycleRules } from './risks.js';
 import { rulesOf } from './settings.js';
 
 const ABORT = 'AbortIncompleteMultipartUpload';
-
-/**
- * MinIO RELEASE.2025-01-20 stores a statement without `Action`, and can then neither export nor load its identities.
- * The first release without that fault is not known.
- */
-const NOT_ACTION_SINCE = '2025-10-15';
 
 export class Support {
   readonly warnings = new Set<string>();
@@ -53,23 +53,20 @@ export class Support {
         (await this.#isMinio()) &&
         'MinIO can enable object lock only for a new bucket'
       );
-    if (name === 'policy') return this.#policyObstacle(wanted);
     if (name === 'encryption') return this.#missingKey(wanted);
     if (name === 'notifications') return this.#missingTarget(wanted);
     return name === 'lifecycle' && this.#lifecycleObstacle(wanted);
   }
 
-  async #policyObstacle(wanted: Json): Promise<string | false> {
-    if (statementsOf(wanted).every((statement) => 'Action' in statement)) return false;
-    const release = (await this.#release()) ?? NOT_ACTION_SINCE;
-    return (
-      release < NOT_ACTION_SINCE &&
-      `NotAction is not safe to store on MinIO before RELEASE.${NOT_ACTION_SINCE}; use Action`
-    );
+  /** Undefined for mts, and for a caller who may not ask. */
+  release(): Promise<string | undefined> {
+    return this.#ask('release', () => minioRelease(this.target.s3));
   }
 
-  #release(): Promise<string | undefined> {
-    return this.#ask('release', () => minioRelease(this.target.s3));
+  /** True for a MinIO site, and for a MinIO that does not tell. */
+  async isMinioSite(): Promise<boolean> {
+    if (!(await this.#isMinio())) return false;
+    return (await this.#ask('sites', () => hasPeerSites(this.target.s3))) ?? true;
   }
 
   async #missingKey(wanted: Json): Promise<string | false> {
@@ -103,7 +100,7 @@ export class Support {
   async #lifecycleObstacle(wanted: Json): Promise<string | false> {
     const { s3 } = this.target;
     const rules = lifecycleRules(wanted);
-    const unknown = await unknownLifecycleElement(lifecycleDocument({ rules }), () => this.#release());
+    const unknown = await unknownLifecycleElement(lifecycleDocument({ rules }), () => this.release());
     if (unknown !== undefined) return `${unknown.element} needs MinIO RELEASE.${unknown.since} or later`;
     for (const { tier } of rules.flatMap((rule) => [...rule.transitions, ...rule.noncurrentTransitions])) {
       const tiers = await this.#ask('tiers', async () => new (await loadTiers()).TierCalls(s3).list());

@@ -23,6 +23,7 @@ const HOLD_DOCUMENT = JSON.stringify({
 
 /** Nobody can use credentials with this secret, and the next run sees that they are unfinished. */
 const unknownSecret = (): string => randomBytes(20).toString('hex');
+const UNKNOWN_SECRET = /^[\da-f]{40}$/;
 
 export function policyUpdates(iam: Identities, transition: Transition): PolicyUpdate[] {
   return [...transition.wanted.policies]
@@ -35,7 +36,8 @@ export function policyUpdates(iam: Identities, transition: Transition): PolicyUp
     }));
 }
 
-export function identitySteps(iam: Identities, transition: Transition): Step[] {
+/** @param isMinioSite MinIO does not send what it imports to its peer sites */
+export function identitySteps(iam: Identities, transition: Transition, isMinioSite = false): Step[] {
   const steps: Step[] = [];
   const adder =
     (section: IdentitySection, name: string): Add =>
@@ -43,8 +45,8 @@ export function identitySteps(iam: Identities, transition: Transition): Step[] {
       const needs = actions.flatMap((need) => (typeof need === 'string' ? { action: `admin:${need}` } : need || []));
       steps.push({ stage, subject: `${SECTIONS[section].kind} ${name}`, entry: [section, name], needs, run });
     };
-  for (const name of transition.names('users')) userSteps(iam, transition, name, adder('users', name));
-  for (const name of transition.names('groups')) groupSteps(iam, transition, name, adder('groups', name));
+  for (const name of transition.names('users')) userSteps(iam, transition, name, adder('users', name), isMinioSite);
+  for (const name of transition.names('groups')) groupSteps(iam, transition, name, adder('groups', name), isMinioSite);
   for (const name of transition.names('accessKeys')) keySteps(iam, transition, name, adder('accessKeys', name));
   const removed = transition.names('policies').filter((name) => !transition.wanted.policies.has(name));
   const holds = nameSet(
@@ -75,7 +77,7 @@ function setPolicies(
     : iam.importEntry(`${kind}_mappings`, name, { version: 1, policy: policies.join() });
 }
 
-function userSteps(iam: Identities, transition: Transition, name: string, add: Add): void {
+function userSteps(iam: Identities, transition: Transition, name: string, add: Add, isMinioSite: boolean): void {
   const { current, wanted } = transition;
   const [before, after] = [current.users.get(name), wanted.users.get(name)];
   // A removal takes several writes, of which the first can lift a Deny.
@@ -93,24 +95,53 @@ function userSteps(iam: Identities, transition: Transition, name: string, add: A
   const setsPolicies = !isHeld && attached.join() !== after.policies.join();
   const existing = attached.filter((policy) => current.policies.has(policy));
   if (beginsHold) add('hold', [toAttach(status)], () => attach([...existing, ...transition.holdPolicies(name)]));
+  // An interrupted run may have left `enableOnSites` before its second request.
+  const isUnsent = isMinioSite && !isHeld && status === 'enabled' && UNKNOWN_SECRET.test(before?.secretKey ?? '');
+  const enablesOnSites = isMinioSite && status !== after.status;
   if (setsSecret || setsPolicies)
-    add('attach', [setsSecret && 'CreateUser', setsPolicies && toAttach(status)], async () => {
+    add('attach', [setsSecret && 'CreateUser', (setsPolicies || isUnsent) && toAttach(status)], async () => {
+      if (isUnsent) await attach(existing);
       if (setsSecret) await iam.users.put(name, isLocked ? unknownSecret() : after.secretKey, status);
       if (setsPolicies) await attach(after.policies);
     });
   if (isHeld || isLocked || status !== after.status)
     add(
       'enable',
-      [isHeld && toAttach(status), isLocked && 'CreateUser', status !== after.status && 'EnableUser'],
+      [
+        isHeld && toAttach(status),
+        (isLocked || enablesOnSites) && 'CreateUser',
+        status !== after.status && 'EnableUser',
+        enablesOnSites && toAttach('enabled'),
+      ],
       async () => {
-        if (isHeld) await attach(after.policies.filter((policy) => wanted.policies.has(policy)));
+        const policies = after.policies.filter((policy) => wanted.policies.has(policy));
+        if (isHeld) await attach(policies);
         if (isLocked) await iam.users.put(name, after.secretKey, status);
-        if (status !== after.status) await iam.users.setStatus(name, after.status);
+        if (enablesOnSites) await enableOnSites(iam, name, after.secretKey, policies);
+        else if (status !== after.status) await iam.users.setStatus(name, after.status);
       },
     );
 }
 
-function groupSteps(iam: Identities, { current, wanted }: Transition, name: string, add: Add): void {
+/** The peers still have the user's former policies, so the secret key works only once they have the new ones. */
+async function enableOnSites(
+  iam: Identities,
+  name: string,
+  secretKey: string,
+  policies: readonly string[],
+): Promise<void> {
+  await iam.users.put(name, unknownSecret(), 'enabled');
+  await iam.policies.replace(policies, { user: name });
+  await iam.users.put(name, secretKey, 'enabled');
+}
+
+function groupSteps(
+  iam: Identities,
+  { current, wanted }: Transition,
+  name: string,
+  add: Add,
+  isMinioSite: boolean,
+): void {
   const [before, after] = [current.groups.get(name), wanted.groups.get(name)];
   const joining = without(after?.members, before?.members);
   // The removal of a user has ended their memberships.
@@ -125,15 +156,17 @@ function groupSteps(iam: Identities, { current, wanted }: Transition, name: stri
   if (after === undefined) return add('enable', ['RemoveUserFromGroup'], () => iam.groups.remove(name, []));
   const status = before?.status ?? 'enabled';
   const setsPolicies = (current.attached.groups.get(name) ?? []).join() !== after.policies.join();
+  // MinIO needs no import for a disabled group.
+  const attachedAs = isMinioSite ? 'enabled' : status;
   const needs = [
     before === undefined && 'AddUserToGroup',
-    setsPolicies && toAttach(status),
+    setsPolicies && toAttach(attachedAs),
     status !== after.status && (status === 'enabled' ? 'DisableGroup' : 'EnableGroup'),
   ];
   if (needs.some(Boolean))
     add('attach', needs, async () => {
       if (before === undefined) await iam.groups.add(name, []);
-      if (setsPolicies) await setPolicies(iam, 'group', name, status, after.policies);
+      if (setsPolicies) await setPolicies(iam, 'group', name, attachedAs, after.policies);
       if (status !== after.status) await iam.groups.setStatus(name, after.status);
     });
 }

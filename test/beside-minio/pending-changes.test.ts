@@ -1,0 +1,62 @@
+/** A revocation holds although MinIO shows, or sends to its peers, an older state than it has stored. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+
+import { runMts } from '../support/clients/mts.js';
+import { temporaryFolder } from '../support/folders.js';
+import { OpenIdProvider } from '../support/services/openid-provider.js';
+import { allowing, BUCKET, keyOf, TestSite, WAIT } from '../support/sites/site.js';
+import { MINIO } from './servers.js';
+
+const TIMEOUT = { timeout: 300_000 };
+
+async function mts({ alias }: TestSite, ...words: readonly string[]): Promise<void> {
+  expect(await runMts(words, alias)).toMatchObject({ code: 0 });
+}
+
+it('gives peer sites the policies that a user or group got while it was disabled', TIMEOUT, async () => {
+  using folder = temporaryFolder('pending-changes');
+  await using a = await TestSite.start('a', { program: MINIO });
+  await using b = await TestSite.start('b', { program: MINIO });
+  await a.join(b);
+  const [path, user, member] = [join(folder.toString(), 'storage.json'), keyOf('app'), keyOf('member')];
+  const apply = async (status: string, policy: string): Promise<void> => {
+    const file = {
+      buckets: [{ name: BUCKET }],
+      policies: [
+        { name: 'wide', policy: allowing('ListBucket', 'GetBucketTagging') },
+        { name: 'narrow', policy: allowing('ListBucket') },
+      ],
+      users: [{ ...user, status, policies: [policy] }, member],
+      groups: [{ name: 'staff', status, members: [member.accessKey], policies: [policy] }],
+    };
+    writeFileSync(path, JSON.stringify(file));
+    await mts(a, 'apply', 'a', path);
+  };
+  const onPeer = (): Promise<string[][]> => Promise.all([user, member].map((key) => b.permissions(key)));
+
+  await apply('disabled', 'wide');
+  await apply('enabled', 'wide');
+  expect(await onPeer()).toEqual(Array(2).fill(['list', 'tags']));
+  await apply('disabled', 'wide');
+  await apply('disabled', 'narrow');
+  await apply('enabled', 'narrow');
+  expect(await onPeer()).toEqual([['list'], ['list']]);
+});
+
+it('keeps the status that a provider has got since the start of MinIO', TIMEOUT, async () => {
+  await using provider = await OpenIdProvider.start({}, ['app']);
+  await using minio = await TestSite.start('minio', { program: MINIO });
+  const settings = [`config_url=${provider.settingsUrl}`, 'client_id=app', 'client_secret=secret'];
+  await mts(minio, 'idp', 'openid', 'add', 'minio', 'dex', ...settings);
+  await minio.restartAs(MINIO);
+  for (const verb of ['disable', 'enable']) {
+    await mts(minio, 'idp', 'openid', verb, 'minio', 'dex');
+    await mts(minio, 'idp', 'openid', 'update', 'minio', 'dex', `display_name=${verb}`);
+    await minio.restartAs(MINIO);
+    await expect
+      .poll(() => minio.iam.providers.list('openid'), WAIT)
+      .toContainEqual(expect.objectContaining({ name: 'dex', enabled: verb === 'enable' }));
+  }
+});
