@@ -24,20 +24,20 @@ export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
     '.minio.sys/format.json. An existing file is backed up as format.json.mts-TIME in the same directory. If ' +
     'more than one identity is possible, the command prompts you to choose; without a terminal, it lists the ' +
     'candidates and writes nothing.\n\n' +
+    "Without DRIVE, the command finds this machine's empty drives in the layout of the peer. It creates no directory, " +
+    'and asks for the drives if one is missing, has other contents or may not be mounted.\n\n' +
     'A peer (--from) is a HOST (tried on port 9000, then over SSH), an ALIAS, http://host:9000, user@host[:port]:/path ' +
     "or a local directory. Over SSH, a host's drives are taken from MINIO_VOLUMES in /etc/default/minio, from " +
     'its systemd unit file or from --layout.\n' +
     'For a server without an alias, credentials are read from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD. An SSH ' +
     'password is read from MTS_SSH_PASSWORD. The SSH host key must be in known_hosts.\n\n' +
     'Procedure:\n' +
-    '  1. Stop the local server, mount the new drives and create the directories: mkdir -p /minio-export1 ' +
-    '/minio-export2\n' +
-    '  2. Preview the plan:  mts format rebuild /minio-export1 /minio-export2 --from 192.168.2.151 --dry-run\n' +
-    '  3. Write format.json: mts format rebuild /minio-export1 /minio-export2 --from 192.168.2.151\n' +
-    '  4. Start the server and heal: mts admin heal --recursive ALIAS\n\n' +
+    '  1. Stop the local server, and mount the new drives at their old paths.\n' +
+    '  2. Review the plan and confirm it: mts format rebuild --from 192.168.2.151\n' +
+    '  3. Start the server, and follow the rebuild: mts admin heal\n\n' +
     'Exit status: 0 done or nothing to do, 1 refused (nothing is written) or failed, 130 interrupted.';
   static override args = {
-    drive: argument('local directory of the drive to rebuild', 'list'),
+    drive: argument("local directory of the drive to rebuild [default: this machine's empty drives]", 'optional list'),
   };
   static override flags = {
     from: Flags.string({
@@ -63,6 +63,10 @@ export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
   static override examples = [
     {
       description: 'Rebuild the drives of a replaced machine from another node.',
+      command: '<%= config.bin %> format rebuild --from 192.168.2.151',
+    },
+    {
+      description: 'Rebuild only the named drives.',
       command: '<%= config.bin %> format rebuild /minio-export1 /minio-export2 --from 192.168.2.151',
     },
     {
@@ -94,6 +98,8 @@ export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
       choose: this.canPrompt && !this.flags.yes ? (path, candidates) => this.#choose(path, candidates) : undefined,
     });
     const unwritten = plan.drives.filter(({ isDone }) => !isDone);
+    if (plan.drives.length === 0)
+      return this.say(rebuildObject(plan, [], false), 'Nothing to do: all drives of this machine are formatted.');
     if (!this.flags.json) this.print(await rebuildText(plan, this.paint, this.terminal.columns));
     if (this.flags['dry-run'] || unwritten.length === 0) {
       this.say(

@@ -4,16 +4,16 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { decodeFormatJson } from '../../../src/shared/format/index.js';
-import { sealChunks, writeZip } from '../../../src/shared/encoding/index.js';
 import { applyRebuild, inspectFormats } from '../../../src/cli/offline/index.js';
 import { confirmed } from '../../support/confirmed.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../../support/servers/server-process.js';
-import { withServer, type Reply } from '../../support/doubles/fake-server.js';
+import { withServer } from '../../support/doubles/fake-server.js';
 import { emptyDrive, unpackFixture } from '../../support/fixtures/fixture.js';
 import { reservePort } from '../../support/ports.js';
 import {
   FIXTURES,
   formatFile,
+  minioAnswers,
   prepare,
   tagsOf,
   treeOf,
@@ -139,46 +139,17 @@ describe('format rebuild from the admin API of a running server', () => {
   });
 });
 
-/** MinIO sends the files of the drives that have one, in a zip without a manifest, and names all drives in `info` only. */
-function minioAnswers(endpoints: readonly string[], states: readonly string[]): Reply {
-  const zip = writeZip(
-    endpoints.flatMap((endpoint, index) =>
-      states[index] === 'ok'
-        ? [
-            {
-              name: `${endpoint.replace('http://', '')}/.minio.sys/format.json`,
-              bytes: Buffer.from(machine.formats[index]!),
-            },
-          ]
-        : [],
-    ),
-  );
-  const key = Buffer.alloc(32, 7);
-  const inspected = Buffer.concat([Uint8Array.of(1), key, sealChunks(key, zip)]);
-  const drives = endpoints.map((endpoint, index) => ({
-    endpoint,
-    state: states[index],
-    pool_index: 0,
-    set_index: 0,
-    disk_index: index,
-  }));
-  // In the order of the servers, which is none.
-  const info = {
-    mode: 'online',
-    servers: [
-      { endpoint: 'b', state: 'online', drives: [drives[2], drives[3]] },
-      { endpoint: 'a', state: 'online', drives: [drives[1], drives[0]] },
-    ],
-  };
-  return ({ url }, response) => void response.end(url.includes('/inspect-data') ? inspected : JSON.stringify(info));
-}
-
 describe('format rebuild from the admin API of a real MinIO', () => {
   /** The lost drive was the fourth; `states` are MinIO's words for all four. */
   async function rebuilt(states: readonly string[], host?: string): Promise<string> {
     const endpoints = [0, 1, 2].map((index) => `http://127.0.0.1:9000/mnt/d${index + 1}`);
+    const drives = [...endpoints, `http://127.0.0.2:9000${lost}`].map((endpoint, index) => ({
+      endpoint,
+      state: states[index]!,
+      format: machine.formats[index]!,
+    }));
     let result = '';
-    await withServer([minioAnswers([...endpoints, `http://127.0.0.2:9000${lost}`], states)], async ({ alias }) => {
+    await withServer([minioAnswers(drives)], async ({ alias }) => {
       const plan = await prepare(options({ from: [alias.url], ...(host !== undefined && { host }) }));
       result = Buffer.from(plan.drives[0]!.bytes).toString();
     });

@@ -19,6 +19,8 @@ export interface ClusterOptions {
   readonly drivesPerNode: number;
   /** Default: loopback addresses. */
   readonly network?: 'loopback' | 'namespaces';
+  /** Only for namespaces, where no other test listens. Default: a reserved port. */
+  readonly port?: number;
   readonly env?: Readonly<Record<string, string>>;
   /** Everything over TLS: requests, and what nodes say to each other. */
   readonly isTls?: boolean;
@@ -87,7 +89,7 @@ export class TestCluster implements AsyncDisposable {
   /** Nodes that do not run yet. */
   static async prepare(options: ClusterOptions): Promise<TestCluster> {
     const hosts = options.network === 'namespaces' ? new NamespaceHosts(options.nodes) : new LoopbackHosts();
-    return new TestCluster(options, hosts, await reservePort());
+    return new TestCluster(options, hosts, options.port ?? (await reservePort()));
   }
 
   async startAll(): Promise<void> {

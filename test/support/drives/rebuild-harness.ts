@@ -3,6 +3,8 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { Session, type SshOptions } from '../../../src/cli/operations/index.js';
 import { prepareRebuild, type RebuildPlan } from '../../../src/cli/offline/index.js';
+import { sealChunks, writeZip } from '../../../src/shared/encoding/index.js';
+import type { Reply } from '../doubles/fake-server.js';
 
 /** Of all erasure generations, 4 to 16 drives in one set, in several, in two pools. */
 export const FIXTURES = [
@@ -56,6 +58,49 @@ export async function prepare({
   } finally {
     session.close();
   }
+}
+
+interface ReportedDrive {
+  readonly endpoint: string;
+  /** MinIO's word for it. */
+  readonly state: string;
+  readonly format: string;
+  /** The minor number of its device. */
+  readonly minor?: number | undefined;
+}
+
+/**
+ * The answers for one set of four drives on two servers. MinIO sends the files of the drives that have one, in a zip
+ * without a manifest, and names all drives in `info` only.
+ */
+export function minioAnswers(reported: readonly ReportedDrive[]): Reply {
+  const zip = writeZip(
+    reported
+      .filter(({ state }) => state === 'ok')
+      .map(({ endpoint, format }) => ({
+        name: `${endpoint.replace('http://', '')}/.minio.sys/format.json`,
+        bytes: Buffer.from(format),
+      })),
+  );
+  const key = Buffer.alloc(32, 7);
+  const inspected = Buffer.concat([Uint8Array.of(1), key, sealChunks(key, zip)]);
+  const drives = reported.map(({ endpoint, state, minor }, index) => ({
+    endpoint,
+    state,
+    minor,
+    pool_index: 0,
+    set_index: 0,
+    disk_index: index,
+  }));
+  // In the order of the servers, which is none.
+  const info = {
+    mode: 'online',
+    servers: [
+      { endpoint: 'b', state: 'online', drives: [drives[2], drives[3]] },
+      { endpoint: 'a', state: 'online', drives: [drives[1], drives[0]] },
+    ],
+  };
+  return ({ url }, response) => void response.end(url.includes('/inspect-data') ? inspected : JSON.stringify(info));
 }
 
 export const formatFile = (drive: string): string => join(drive, '.minio.sys', 'format.json');

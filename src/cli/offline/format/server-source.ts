@@ -17,6 +17,8 @@ export interface SeenByServer {
   readonly observations: readonly FormatObservation[];
   /** Drives of each pool in slot order, if the server reported them. */
   readonly layout?: readonly (readonly string[])[] | undefined;
+  /** True if a node has several drives on one file system; undefined if no node reports the devices of two drives. */
+  readonly sharesFileSystem?: boolean | undefined;
 }
 
 const FORMAT_FILE = `/${SYSTEM_VOLUME}/format.json`;
@@ -46,6 +48,7 @@ export async function seeServer(
       observations:
         observations.length > 0 ? observations : [unseen(location, 'missing', 'the server does not report this drive')],
       layout: layoutOf(drives),
+      sharesFileSystem: sharesFileSystem((servers ?? []).map((server) => server.drives ?? [])),
     };
   } catch (error) {
     const reason = limit.aborted ? `no response within ${timeoutMs / 1000} s` : errorMessage(error);
@@ -97,4 +100,11 @@ function layoutOf(drives: readonly WireDrive[]): readonly (readonly string[])[] 
   }
   const isWhole = pools.length > 0 && Object.keys(pools).length === pools.length;
   return isWhole ? pools : undefined;
+}
+
+function sharesFileSystem(nodes: readonly (readonly WireDrive[])[]): boolean | undefined {
+  const devices = nodes
+    .map((drives) => drives.map(({ major = 0, minor = 0 }) => `${major}:${minor}`).filter((device) => device !== '0:0'))
+    .filter(({ length }) => length > 1);
+  return devices.length === 0 ? undefined : devices.some((ofNode) => new Set(ofNode).size < ofNode.length);
 }

@@ -19,18 +19,21 @@ import {
   SYSTEM_VOLUME,
   type FormatJson,
 } from '../../../shared/format/index.js';
-import { systemHosts } from '../../../shared/net/index.js';
-import { ownSetup } from '../format/server-setup.js';
-import { inspectLocations, type SourceAccess } from '../format/sources.js';
+import { ownSetup, type ServerSetup } from '../format/server-setup.js';
+import { inspectLocations, type InspectedLocation, type SourceAccess } from '../format/sources.js';
 import { localAnswer } from '../format/verify-layout.js';
+import { folderOf, isMissedHere, nameInLayout } from './layout-names.js';
+import { findOwnDrives } from './own-drives.js';
 import { peerTables } from './peers.js';
 import { planRebuild } from './plan.js';
+import { refuseRunningServer } from './running-server.js';
 import { openSlotError, parseSlot } from './slots.js';
 import type { DriveSlot, LostDrive, RebuildPlan, RebuildRequest, RebuiltDrive, SlotCandidate } from './types.js';
 import { eachOnce, expandLocations, lookAt, type FormatObservation } from '../format/observation.js';
-import { refuseRunningServer, writeIdentities, type WrittenIdentity } from './write-identity.js';
+import { writeIdentities, type WrittenIdentity } from './write-identity.js';
 
 export interface RebuildOptions {
+  /** Empty to find this machine's unformatted drives in the layout. */
   readonly drives: readonly string[];
   readonly from: readonly string[];
   /** One for each drive, `POOL/SET/DRIVE` from 1, or none. */
@@ -48,30 +51,29 @@ export interface RebuildOptions {
 /** Inspects drives and peers and returns a plan. Writes nothing. Throws a UsageError if anything is uncertain. */
 export async function prepareRebuild(options: RebuildOptions): Promise<RebuildPlan> {
   const { slots, from, access } = options;
-  const paths = expandLocations(options.drives);
+  const named = expandLocations(options.drives);
   if (from.length === 0)
     throw new UsageError(
       'no peer was specified',
       'use --from to specify a peer of the deployment: a host, ALIAS, user@host:/drive, or the directory of ' +
         'another drive',
     );
-  if (slots.length > 0 && slots.length !== paths.length)
+  if (slots.length > 0 && slots.length !== named.length)
     throw new UsageError(
-      `${paths.length} drives but ${slots.length} slots were specified`,
+      `${named.length} drives but ${slots.length} slots were specified`,
       'specify one --slot per drive, in the same order as the drives',
     );
-  const lost = await Promise.all(paths.map(lookAt));
-  const own = await Promise.all(paths.map((path) => realpath(path).catch(() => path)));
-  if (new Set(own).size < own.length)
-    throw new UsageError(
-      'the same directory was specified twice',
-      'specify each drive once. --from takes one value: repeat the flag, or use a range with three dots, as in {1...4}',
-    );
-  for (const path of own) await refuseRunningServer(path);
+  await refuseUnusable(named);
   const setup = await ownSetup(options.environment);
-  const typed = options.layout.length > 0 ? options.layout : setup.drives;
   const seen = await inspectLocations(from, { ...access, layout: options.layout });
-  const all = await eachOnce(seen.flatMap(({ observations }) => observations));
+  const layout = layoutOf(options, setup, seen);
+  const found =
+    named.length > 0 ? undefined : await findOwnDrives({ layout, seen, host: options.host, guards: setup.guards });
+  if (found !== undefined) await refuseUnusable(found.paths);
+  const paths = found?.paths ?? named;
+  const lost = await Promise.all(paths.map(lookAt));
+  const own = await realPaths(paths);
+  const all = await eachOnce([...seen.flatMap(({ observations }) => observations), ...(found?.formatted ?? [])]);
   // `--from /mnt/drive{1...4}` may include the lost drive itself, as does a server that reports it missing.
   const isOwn = await Promise.all(
     all.map(
@@ -81,10 +83,6 @@ export async function prepareRebuild(options: RebuildOptions): Promise<RebuildPl
     ),
   );
   const peers = all.filter((_, index) => isOwn[index] !== true);
-  const reported = typed.length > 0 ? undefined : seen.find(({ layout }) => layout !== undefined)?.layout;
-  const layout =
-    reported ??
-    drivesByPool(typed.length > 0 ? typed : (seen.find(({ volumes }) => volumes !== undefined)?.volumes ?? []));
   const tables = peerTables(peers);
   const drives = await Promise.all(
     lost.map(async (observation, index): Promise<LostDrive> => {
@@ -96,7 +94,8 @@ export async function prepareRebuild(options: RebuildOptions): Promise<RebuildPl
         wanted,
         evidence,
         hasData: await hasData(observation.path),
-        layoutName: await nameInLayout(own[index] ?? '', observation.path, layout.flat(), options.host),
+        layoutName:
+          found?.names[index] ?? (await nameInLayout(own[index] ?? '', observation.path, layout.flat(), options.host)),
       };
     }),
   );
@@ -106,6 +105,31 @@ export async function prepareRebuild(options: RebuildOptions): Promise<RebuildPl
   const warnings = await checkMounts(paths, neighbors, setup.guards);
   const plan = await planWith(options.choose, { lost: drives, peers, peerEvidence: await evidenceOf(peers), layout });
   return { ...plan, warnings: [...plan.warnings, ...warnings] };
+}
+
+const realPaths = (paths: readonly string[]): Promise<string[]> =>
+  Promise.all(paths.map((path) => realpath(path).catch(() => path)));
+
+async function refuseUnusable(paths: readonly string[]): Promise<void> {
+  const real = await realPaths(paths);
+  if (new Set(real).size < real.length)
+    throw new UsageError(
+      'the same directory was specified twice',
+      'specify each drive once. --from takes one value: repeat the flag, or use a range with three dots, as in {1...4}',
+    );
+  for (const path of real) await refuseRunningServer(path);
+}
+
+/** The drives of each pool. A search for drives prefers the peers' layout, because a new machine may have a default one. */
+function layoutOf(
+  { drives, layout }: RebuildOptions,
+  setup: ServerSetup,
+  seen: readonly InspectedLocation[],
+): RebuildRequest['layout'] {
+  if (layout.length > 0) return drivesByPool(layout);
+  if (drives.length > 0 && setup.drives.length > 0) return drivesByPool(setup.drives);
+  const reported = seen.find((each) => each.layout !== undefined)?.layout;
+  return reported ?? drivesByPool(seen.find(({ volumes }) => volumes !== undefined)?.volumes ?? setup.drives);
 }
 
 /** Prompts until every drive has a slot. */
@@ -191,50 +215,4 @@ async function checkMounts(
       response.isRootDevice && !guards.allowRootDrive && !others.some(({ kind }) => kind === 'formatted');
     return isUncertain ? [`${path} is on the root file system. Check that its disk is mounted.`] : [];
   });
-}
-
-/** True if a server reports no identity for a URL that refers to one of these local directories. */
-async function isMissedHere(
-  { path, failure }: FormatObservation,
-  folders: readonly string[],
-  host: string | undefined,
-): Promise<boolean> {
-  if (failure === undefined || !URL.canParse(path) || !folders.map(trimmed).includes(folderOf(path))) return false;
-  return host === undefined ? isOnThisMachine(path) : hostOf(path) === host.toLowerCase();
-}
-
-/** Finds the drive's name in the layout by path and, if several hosts have that path, by this machine's host. */
-async function nameInLayout(
-  real: string,
-  typed: string,
-  names: readonly string[],
-  host: string | undefined,
-): Promise<string | undefined> {
-  const same = names.filter((name) => [real, trimmed(typed)].includes(folderOf(name)));
-  if (host !== undefined) return only(same.filter((name) => hostOf(name) === host.toLowerCase()));
-  if (same.length < 2) return same[0];
-  const isOwn = await Promise.all(same.map(isOnThisMachine));
-  return only(same.filter((_, index) => isOwn[index]));
-}
-
-function trimmed(path: string): string {
-  return path.replace(/(.)\/+$/, '$1');
-}
-
-/** `name`: URL or path. */
-function folderOf(name: string): string {
-  return trimmed(URL.canParse(name) ? decodeURIComponent(new URL(name).pathname) : name);
-}
-
-function hostOf(name: string): string {
-  return URL.canParse(name) ? new URL(name).hostname.replace(/^\[|\]$/g, '') : '';
-}
-
-async function isOnThisMachine(url: string): Promise<boolean> {
-  const addresses = await systemHosts.addressesOf(hostOf(url)).catch((): string[] => []);
-  return addresses.some((address) => systemHosts.isOwnAddress(address));
-}
-
-function only(names: readonly string[]): string | undefined {
-  return names.length === 1 ? names[0] : undefined;
 }

@@ -1,15 +1,12 @@
 /** Writes a drive's identity atomically, and only if nothing has changed since it was inspected. */
 import { randomBytes } from 'node:crypto';
-import { chown, mkdir, open, readdir, readFile, readlink, realpath, rename, rm, stat } from 'node:fs/promises';
+import { chown, mkdir, open, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { silentLog, UsageError } from '../../../shared/base/index.js';
-import { drivesByPool, parseDriveArguments } from '../../../engine/cluster/index.js';
 import { DriveClaims, LocalDrive, requirePosix } from '../../../engine/drive/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
-import { parseListenAddress, systemHosts } from '../../../shared/net/index.js';
 import { syncPath } from '../../../shared/platform/index.js';
 import { lookAt } from '../format/observation.js';
-import { serverSetup, withEnvironmentFile } from '../format/server-setup.js';
 import type { RebuiltDrive } from './types.js';
 
 export interface NewIdentity extends Pick<RebuiltDrive, 'path' | 'driveId' | 'bytes' | 'replaces' | 'isDone'> {
@@ -126,41 +123,4 @@ async function refuseIfChanged({ path, replaces }: Pick<NewIdentity, 'path' | 'r
       `${path} has changed since it was inspected`,
       'a server may be using the drive: check with `mts format inspect`, then retry; nothing was written',
     );
-}
-
-/** A running server formats and heals the drives in its arguments itself, so they must not be changed under it. */
-export async function refuseRunningServer(path: string): Promise<void> {
-  const pids = (await readdir('/proc').catch((): string[] => [])).filter((name) => /^\d+$/.test(name));
-  for (const pid of pids) {
-    const words = (await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => ''))
-      .split('\0')
-      .filter((word) => word !== '');
-    const at = words.indexOf('server');
-    if (at < 0 || !words.slice(0, at).some((word) => /(?:^|\/)(?:minio|mts|run\.js|minio\.js)$/.test(word))) continue;
-    const cwd = await readlink(`/proc/${pid}/cwd`).catch(() => '/');
-    const drives = await foldersOf(pid, words.slice(at + 1));
-    const real = await Promise.all(
-      drives.map(async (drive) => realpath(drive.startsWith('/') ? drive : join(cwd, drive)).catch(() => '')),
-    );
-    if (real.includes(path))
-      throw new UsageError(
-        `${path} is in use by a running server (process ${pid})`,
-        'the server formats and heals an empty drive automatically (see `mts cluster status`); to rebuild it ' +
-          'manually, stop the server first',
-      );
-  }
-}
-
-/** The directories that a server process serves; empty if its arguments are invalid. */
-async function foldersOf(pid: string, words: readonly string[]): Promise<readonly string[]> {
-  const variables = await readFile(`/proc/${pid}/environ`, 'utf8').catch(() => '');
-  const pairs = variables.split('\0').map((entry) => entry.split(/=(.*)/s, 2) as [string, string]);
-  try {
-    const { drives, address } = await serverSetup(words, await withEnvironmentFile(Object.fromEntries(pairs)));
-    if (!drives.some((drive) => drive.includes('://'))) return drivesByPool(drives).flat();
-    const { pools } = await parseDriveArguments(drives, { listen: parseListenAddress(address), hosts: systemHosts });
-    return pools.flatMap((pool) => pool.drives.flatMap(({ path, node }) => (node?.isThisNode === false ? [] : path)));
-  } catch {
-    return [];
-  }
 }

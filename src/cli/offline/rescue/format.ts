@@ -1,7 +1,8 @@
 /** Restores a missing or wrong format.json. This is the only part of rescue that writes to a drive. */
 import type { Confirmed } from '../../../shared/base/index.js';
 import { realpath } from 'node:fs/promises';
-import { refuseRunningServer, writeIdentities, type WrittenIdentity } from '../rebuild/write-identity.js';
+import { refuseRunningServer } from '../rebuild/running-server.js';
+import { writeIdentities, type WrittenIdentity } from '../rebuild/write-identity.js';
 import { planFormats, type FormatPlan } from './format-plan.js';
 import { openRescue } from './open.js';
 
