@@ -136,6 +136,7 @@ export default class Diff extends ObjectCommand<typeof Diff> {
         );
       throw new Failure('Unable to compare.', error);
     }
+    this.sayIfEmpty('No differences.');
   }
 
   async #folder(target: string): Promise<Location> {

@@ -129,6 +129,7 @@ export default class Find extends ObjectCommand<typeof Find> {
     } catch (error) {
       throw error instanceof Failure ? error : new Failure('Unable to find.', error);
     }
+    if (flags.exec === undefined) this.sayIfEmpty('Nothing found.');
   }
 
   async #isFile(location: Location): Promise<boolean> {

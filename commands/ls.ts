@@ -64,6 +64,7 @@ export default class Ls extends ObjectCommand<typeof Ls> {
         this.itemFailed('Unable to list folder.', error);
       }
     }
+    this.sayIfEmpty('Nothing to list.');
   }
 
   /** Lists the contents of a directory or prefix even if the target has no trailing slash. */

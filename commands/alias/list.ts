@@ -20,5 +20,6 @@ export default class AliasList extends MtsCommand<typeof AliasList> {
     const aliases = this.session.aliases.list().filter((alias) => name === undefined || alias.name === name);
     if (name !== undefined && aliases.length === 0) throw unknownAlias(name);
     for (const alias of aliases) this.say(aliasObject(alias, true), aliasBlock(alias));
+    this.sayIfEmpty('No aliases.');
   }
 }

@@ -33,5 +33,6 @@ export default class AnonymousLinks extends MtsCommand<typeof AnonymousLinks> {
         await this.outputReady();
       }
     }
+    this.sayIfEmpty('No public objects.');
   }
 }

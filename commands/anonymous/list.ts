@@ -27,5 +27,6 @@ export default class AnonymousList extends MtsCommand<typeof AnonymousList> {
     const policy = await getBucketPolicy(s3, bucket).catch(failWith(`Unable to list policies of \`${target}\`.`));
     for (const { resource, access } of accessRules(policy, bucket, key))
       this.say({ resource, allow: ACCESS_RULES[access] }, `${resource} => ${ACCESS_RULES[access]}`);
+    this.sayIfEmpty('No anonymous access rules.');
   }
 }

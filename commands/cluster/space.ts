@@ -88,7 +88,10 @@ export default class ClusterSpace extends AdminCommand<typeof ClusterSpace> {
   async #report(result: ReclaimResult, dryRun: boolean): Promise<void> {
     const { reclaimText } = await loadSpaceView();
     const status = result.failures.count === 0 ? 'success' : 'error';
-    this.say({ status, dryRun, ...result, shown: undefined }, reclaimText(result, dryRun));
+    this.say(
+      { status, dryRun, ...result, shown: undefined },
+      reclaimText(result, dryRun) || 'No unused files were found.',
+    );
     for (const reason of result.failures.examples) this.itemFailed('Unable to reclaim everything.', new Error(reason));
   }
 

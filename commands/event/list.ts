@@ -28,5 +28,6 @@ export default class EventList extends MtsCommand<typeof EventList> {
         `${arn}   ${events.join(',')}   Filter: ${filter.join(' ')}`,
       );
     }
+    this.sayIfEmpty('No bucket notifications.');
   }
 }

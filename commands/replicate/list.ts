@@ -30,8 +30,10 @@ export default class ReplicateList extends ReplicationCommand<typeof ReplicateLi
     // The rules can be read without the permission to list targets.
     const targets = this.flags.json ? [] : await admin.targets(bucket).catch(() => []);
     const { status } = this.flags;
+    const shown = rules.filter(({ isEnabled }) => status === undefined || isEnabled === (status === 'enabled'));
+    if (shown.length === 0 && this.sayIfEmpty(`No ${status} replication rules.`)) return;
     if (!this.flags.json) this.print('Rules:');
-    for (const rule of rules.filter(({ isEnabled }) => status === undefined || isEnabled === (status === 'enabled')))
+    for (const rule of shown)
       this.say({ op: '', status: 'success', url: '', rule: ruleJson(rule) }, ruleText(rule, targets));
   }
 }

@@ -45,6 +45,7 @@ export default class RescueLs extends RescueCommand<typeof RescueLs> {
       if (source.bucket === undefined && drives.length === words.length && selects === undefined) {
         for (const bucket of buckets)
           this.say({ status: 'success', type: 'bucket', key: `${bucket}/` }, this.paint.folder(`${bucket}/`));
+        this.sayIfEmpty('No buckets.');
         return;
       }
       let isEmpty = true;
@@ -72,6 +73,7 @@ export default class RescueLs extends RescueCommand<typeof RescueLs> {
           `Unable to list \`${source.bucket}\`.`,
           new Error('no bucket with that name was found on any drive'),
         );
+      this.sayIfEmpty('No objects.');
     } finally {
       await rescue.close();
     }

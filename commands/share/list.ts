@@ -19,5 +19,6 @@ export default class ShareList extends MtsCommand<typeof ShareList> {
       const leftMs = timeLeftMs(link, Date.now());
       this.say(shareObject(link, leftMs), shareBlock(link, leftMs));
     }
+    this.sayIfEmpty('No presigned URLs.');
   }
 }

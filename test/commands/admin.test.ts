@@ -113,7 +113,7 @@ describe('cluster status', () => {
     expect(code).toBe(3);
     expect(objects).toMatchObject([{ health: 'no-reads', drivesOnline: 1, drivesOffline: 3 }]);
     expect((await run('cluster', 'status', 'nosuch')).code).toBe(4);
-    expect((await run('cluster', 'status')).code).toBe(4);
+    expect((await runMts(['cluster', 'status'], {})).code).toBe(4);
   });
 });
 

@@ -31,5 +31,6 @@ export default class AdminAccesskeyList extends AdminCommand<typeof AdminAccessk
     const keys = await accessKeys.list(...keyChoice(names, this.flags)).catch(failWith('Unable to list access keys.'));
     for (const [user, ofUser] of Object.entries(keys).sort(byName))
       this.say(keysOfUserObject(user, ofUser), keysOfUserBlock('User', user, ofUser, Date.now()));
+    this.sayIfEmpty('No access keys.');
   }
 }

@@ -34,5 +34,6 @@ export default class AdminConfigHistory extends SettingsCommand<typeof AdminConf
       (entry) => `RestoreId: ${entry.restoreId}\nDate: ${entry.createTime}\n\n${entry.targets}\n`,
     );
     this.say({ status: 'success', entries }, text.length === 0 ? undefined : text.join('\n'));
+    this.sayIfEmpty('No configuration changes.');
   }
 }

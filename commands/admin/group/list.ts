@@ -13,6 +13,7 @@ export default class AdminGroupList extends AdminCommand<typeof AdminGroupList> 
     const [target = ''] = await this.given();
     const { groups } = await this.identities(target);
     const names = await groups.list().catch(failWith('Unable to list groups.'));
+    if (names.length === 0 && this.sayIfEmpty('No groups.')) return;
     this.say({ status: 'success', ...(names.length > 0 && { groups: names }) }, names.join('\n'));
   }
 }

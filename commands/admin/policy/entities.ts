@@ -5,6 +5,7 @@ import {
   entityFlags,
   EXIT_HELP,
   failWith,
+  hasMappings,
 } from '../../../src/cli/framework/index.js';
 
 export default class AdminPolicyEntities extends AdminCommand<typeof AdminPolicyEntities> {
@@ -29,6 +30,7 @@ export default class AdminPolicyEntities extends AdminCommand<typeof AdminPolicy
     const [target = ''] = await this.given();
     const { policies } = await this.identities(target);
     const result = await policies.entities(this.flags).catch(failWith('Unable to fetch policy attachments.'));
+    if (!hasMappings(result) && this.sayIfEmpty('No policy attachments.')) return;
     this.say({ status: 'success', result }, entitiesText(result));
   }
 }

@@ -16,5 +16,6 @@ export default class AdminPolicyList extends AdminCommand<typeof AdminPolicyList
     const { policies } = await this.identities(target);
     for (const policy of await policies.list().catch(failWith('Unable to list policies.')))
       this.say({ status: 'success', policy, policyInfo: { PolicyName: '', Policy: null }, isGroup: false }, policy);
+    this.sayIfEmpty('No policies.');
   }
 }

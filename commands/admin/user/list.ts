@@ -27,5 +27,6 @@ export default class AdminUserList extends AdminCommand<typeof AdminUserList> {
       ? await groups.policies(all.flatMap(([, { memberOf = [] }]) => memberOf))
       : new Map();
     for (const [name, info] of all) this.say(userObject(name, info, policies), userLine(name, info));
+    this.sayIfEmpty('No users.');
   }
 }

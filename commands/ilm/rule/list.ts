@@ -47,6 +47,7 @@ export default class IlmRuleList extends MtsCommand<typeof IlmRuleList> {
         (!expiry || rule.expiration !== undefined || rule.noncurrent !== undefined) &&
         (!transition || rule.transitions.length + rule.noncurrentTransitions.length > 0),
     );
+    if (rules.length === 0 && this.sayIfEmpty('No such lifecycle rules.')) return;
     if (this.flags.json) this.document({ status: 'success', target, config: lifecycleJson({ rules }), updatedAt });
     else this.print(ruleTables({ rules }, Date.now()));
   }

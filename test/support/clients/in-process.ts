@@ -31,6 +31,8 @@ interface Settings {
   readonly cwd?: string;
   /** The test uses no directory for two scenarios, and has a process of its own, whose heap a transfer may limit. */
   readonly runsTransfers?: boolean;
+  /** Standard output claims to be a terminal. */
+  readonly isTty?: boolean;
 }
 
 let modules: CommandModules | undefined;
@@ -60,7 +62,7 @@ const collector = (chunks: Buffer[]): Writable =>
 export async function runInProcess(
   words: readonly string[],
   environment: Readonly<Record<string, string>>,
-  { home, cwd = process.cwd(), runsTransfers = false }: Settings,
+  { home, cwd = process.cwd(), runsTransfers = false, isTty }: Settings,
 ): Promise<CommandOutput | undefined> {
   const hasOnlyAliases = Object.keys(environment).every((name) =>
     /^(?:MC_HOST_|MTS_CONFIG_DIR$|MTS_ALIAS$)/.test(name),
@@ -81,7 +83,7 @@ export async function runInProcess(
   const inherited = Object.entries(process.env).filter(([name]) => !/^(?:MC|AWS)_/.test(name));
   const replacements = {
     stdin: Readable.from([]),
-    stdout: collector(stdout),
+    stdout: Object.assign(collector(stdout), { isTTY: isTty }),
     stderr: collector(stderr),
     argv: [process.execPath, 'mts', ...words],
     env: { ...Object.fromEntries(inherited), ...environment },

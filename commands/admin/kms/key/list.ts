@@ -12,6 +12,7 @@ export default class AdminKmsKeyList extends AdminCommand<typeof AdminKmsKeyList
     const [target = ''] = await this.given();
     const { admin } = await this.target(target);
     const keys = await admin.kmsKeys().catch(failWith('Unable to list KMS keys'));
+    if (keys.length === 0 && this.sayIfEmpty('No KMS keys.')) return;
     const rows = keys.map((name, index) => [String(index + 1), name]);
     this.say(
       { status: 'success', target, keys },

@@ -17,5 +17,6 @@ export default class AdminUserSshkeyList extends AdminCommand<typeof AdminUserSs
     const { users } = await this.identities(target);
     for (const key of await users.sshKeys(user).catch(failWith('Unable to list the SSH keys.')))
       this.say({ status: 'success', accessKey: user, ...key }, `${key.fingerprint} ${key.type} ${key.comment}`.trim());
+    this.sayIfEmpty('No SSH keys.');
   }
 }

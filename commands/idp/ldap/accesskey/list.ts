@@ -32,5 +32,6 @@ export default class IdpLdapAccesskeyList extends AdminCommand<typeof IdpLdapAcc
       .catch(failWith('Unable to list access keys.'));
     for (const [user, ofUser] of Object.entries(keys).sort(byName))
       this.say({ ...keysOfUserObject(user, ofUser), ldap: true }, keysOfUserBlock('DN', user, ofUser, Date.now()));
+    this.sayIfEmpty('No access keys.');
   }
 }

@@ -5,6 +5,7 @@ import {
   entityFlags,
   EXIT_HELP,
   failWith,
+  hasMappings,
 } from '../../../../src/cli/framework/index.js';
 
 export default class IdpLdapPolicyEntities extends AdminCommand<typeof IdpLdapPolicyEntities> {
@@ -25,6 +26,7 @@ export default class IdpLdapPolicyEntities extends AdminCommand<typeof IdpLdapPo
     const [target = ''] = await this.given();
     const { policies } = await this.identities(target);
     const result = await policies.entities(this.flags, 'ldap').catch(failWith('Unable to fetch policy attachments.'));
+    if (!hasMappings(result) && this.sayIfEmpty('No policy attachments.')) return;
     this.say({ status: 'success', result }, entitiesText(result));
   }
 }

@@ -38,5 +38,6 @@ export default class IdpOpenidAccesskeyList extends AdminCommand<typeof IdpOpeni
       .listOpenId(...keyChoice(names, this.flags), { configName, allConfigs })
       .catch(failWith('Unable to list access keys.'));
     for (const keys of configurations) this.say({ status: 'success', ...keys }, openIdKeysBlock(keys, Date.now()));
+    this.sayIfEmpty('No access keys.');
   }
 }

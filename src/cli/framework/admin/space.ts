@@ -22,11 +22,13 @@ const LABELS: Readonly<Record<SpaceCategory, string>> = {
   foreign: 'Foreign files',
   remainder: 'Remainder',
 };
+const BUCKET_COLUMNS = ['current', 'noncurrent', 'parity', 'overhead', 'orphaned'] as const;
 const BAR_COLUMNS = 20;
 const LISTED_MAX = 10;
 
 const size = (bytes: number): string => `${bytes < 0 ? '-' : ''}${formatSize(Math.abs(bytes))}`;
 const number = (value: number): string => value.toLocaleString('en-US');
+const isUsed = ({ bytes, inodes }: SpaceUse): boolean => bytes !== 0 || inodes !== 0;
 
 /** The first column is aligned left, and the others right. */
 function columns(rows: readonly (readonly string[])[]): string[] {
@@ -45,10 +47,16 @@ export function spaceText({ counted, drives, uncounted }: SpaceReport, alias: st
   if (counted === undefined)
     return ['The use of the disk space is unknown, because no drive is counted:', ...gaps].join('\n');
   const { used, categories, unreadable } = counted;
-  const rows = categories.map(({ category, bytes, inodes }) => {
-    const share = bytes / Math.max(1, used.bytes);
-    return [LABELS[category], size(bytes), number(inodes), `${(share * 100).toFixed(1)}%`, bar(share, BAR_COLUMNS)];
+  // On a shared disk the remainder would dwarf the rest, so the shares are those of the files on the drives.
+  const filesBytes = categories.reduce((sum, { category, bytes }) => sum + (category === 'remainder' ? 0 : bytes), 0);
+  const rows = categories.filter(isUsed).map(({ category, bytes, inodes }) => {
+    const share = bytes / Math.max(1, filesBytes);
+    const shareCells = category === 'remainder' ? [] : [`${(share * 100).toFixed(1)}%`, bar(share, BAR_COLUMNS)];
+    return [LABELS[category], size(bytes), number(inodes), ...shareCells];
   });
+  const advice = adviceLines(counted, alias ?? 'ALIAS');
+  const adviceHeading =
+    alias === undefined ? 'To free space, once mts serves these drives as ALIAS:' : 'To free space:';
   return [
     `${size(used.bytes)} and ${number(used.inodes)} inodes used on ${plural(counted.fileSystems, 'file system')}`,
     `Counted ${formatRoughDuration(counted.ageMs)} ago, on ${counted.drives} of ${plural(drives, 'drive')}`,
@@ -57,25 +65,24 @@ export function spaceText({ counted, drives, uncounted }: SpaceReport, alias: st
     '',
     ...columns([['', 'Size', 'Inodes', 'Share'], ...rows]),
     ...bucketLines(counted),
-    '',
-    alias === undefined ? 'To free space, once mts serves these drives as ALIAS:' : 'To free space:',
-    ...adviceLines(counted, alias ?? 'ALIAS'),
+    ...(advice.length > 0 ? ['', adviceHeading, ...advice] : []),
   ].join('\n');
 }
 
 function bucketLines({ buckets }: Counted): string[] {
   if (buckets.length === 0) return [];
-  const rows = buckets
-    .slice(0, LISTED_MAX)
-    .map(({ bucket, current, noncurrent, parity, overhead, orphaned, inodes }) => [
-      printable(bucket),
-      ...[current, noncurrent, parity, overhead, orphaned].map(size),
-      number(inodes),
-    ]);
+  const shown = buckets.slice(0, LISTED_MAX);
+  const kinds = BUCKET_COLUMNS.filter((kind) => shown.some((each) => each[kind] !== 0));
+  const headings = kinds.map((kind) => kind.charAt(0).toUpperCase() + kind.slice(1));
+  const rows = shown.map((each) => [
+    printable(each.bucket),
+    ...kinds.map((kind) => size(each[kind])),
+    number(each.inodes),
+  ]);
   const more = buckets.length - rows.length;
   return [
     '',
-    ...columns([['Bucket', 'Current', 'Noncurrent', 'Parity', 'Overhead', 'Orphaned', 'Inodes'], ...rows]),
+    ...columns([['Bucket', ...headings, 'Inodes'], ...rows]),
     ...(more > 0 ? [`and ${plural(more, 'smaller bucket')}; --json lists all`] : []),
   ];
 }
@@ -105,16 +112,18 @@ function adviceLines({ categories }: Counted, alias: string): string[] {
   );
 }
 
+/** Empty if nothing was found. */
 export function reclaimText(result: ReclaimResult, isPreview: boolean): string {
   const { leftovers, caches, orphaned, recent, orphans, kept } = result;
-  const amount = ({ bytes, inodes }: SpaceUse): string => `${size(bytes)} in ${plural(inodes, 'inode')}`;
+  const row = (label: string, use: SpaceUse): string[] =>
+    isUsed(use) ? [`${label}, ${size(use.bytes)} in ${plural(use.inodes, 'inode')}`] : [];
   const [removed, moved] = isPreview ? ['To remove', 'To quarantine'] : ['Removed', 'Quarantined'];
   return [
-    `${removed}: MinIO's leftovers, ${amount(leftovers)}`,
-    `${removed}: MinIO's caches, ${amount(caches)}`,
-    `${moved}: orphaned data, ${amount(orphaned)}`,
+    ...row(`${removed}: MinIO's leftovers`, leftovers),
+    ...row(`${removed}: MinIO's caches`, caches),
+    ...row(`${moved}: orphaned data`, orphaned),
     ...(isPreview ? listed(orphans, ({ path, bytes }) => `${path} (${size(bytes)})`) : []),
-    ...(recent.inodes > 0 ? [`Kept: files that are too recent for --older-than, ${amount(recent)}`] : []),
+    ...row('Kept: files that are too recent for --older-than', recent),
     ...(kept.count > 0 ? ['Kept: data that may be in use'] : []),
     ...listed(kept, ({ path, reason }) => `${path}: ${reason}`),
   ].join('\n');

@@ -156,9 +156,15 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     this.#output.line(line);
   }
 
-  /** Says on a terminal that a result is empty. A pipe gets nothing, because scripts count its lines. */
-  protected sayEmpty(text: string): void {
-    if (this.terminal.isTty && !this.flags.json) this.#output.line(text);
+  /**
+   * Says on a terminal that the result is empty, if the command has neither printed nor failed. A pipe gets nothing,
+   * because scripts count its lines. Returns true if it printed.
+   */
+  protected sayIfEmpty(text: string): boolean {
+    const isSaid = this.terminal.isTty && !this.flags.json && this.lineCount === 0 && !process.exitCode;
+    // The sentence is no result, so it bypasses the count of lines.
+    if (isSaid) process.stdout.write(`${text}\n`);
+    return isSaid;
   }
 
   /** Like `say`, on standard error, for information that is not a result. */

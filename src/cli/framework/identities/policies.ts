@@ -48,6 +48,9 @@ export const entityFlags = {
   policy: entityFlag('p', 'list the users and groups that have this policy'),
 };
 
+export const hasMappings = ({ userMappings = [], groupMappings = [], policyMappings = [] }: PolicyEntities): boolean =>
+  userMappings.length + groupMappings.length + policyMappings.length > 0;
+
 export function entitiesText(entities: PolicyEntities): string {
   const { timestamp, userMappings = [], groupMappings = [], policyMappings = [] } = entities;
   const users = userMappings.flatMap(({ user, policies, memberOfMappings = [] }) => {

@@ -55,6 +55,7 @@ export abstract class ProviderCommand<T extends typeof Command> extends AdminCom
     const [alias = ''] = await this.given();
     const { providers } = await this.identities(alias);
     const all = await providers.list(type).catch(failWith(`Unable to list the ${WORDS[type]} configurations.`));
+    if (all.length === 0 && this.sayIfEmpty(`No ${WORDS[type]} configurations.`)) return;
     if (this.flags.json) this.document(all);
     else
       this.print(
