@@ -148,7 +148,6 @@ class History implements AsyncDisposable {
         account === KEY ? ['accesskey', `edit ${alias} ${KEY} --secret-key`] : ['user', `add ${alias} ${account}`];
       await this.#mts(`admin ${noun} ${secret ? `${replacement} ${secret}` : `remove ${alias} ${account}`}`);
       model.setSecret(account, secret);
-      if (secret && account !== KEY) model.set(`${account} is enabled`, true);
       return;
     }
     const fact = random.pick(FACTS.filter((one) => model.exists(one)));
