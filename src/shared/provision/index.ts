@@ -5,7 +5,6 @@
 export { exportServer } from './export.js';
 export { readProvisioningFile, type ProvisioningFile } from './file/read.js';
 export { HOLD_POLICY } from './identities/holds.js';
-export { readIdentities } from './identities/state.js';
 export { applyPlan, makePlan, type Plan } from './plan.js';
 export { applyEdit } from './startup/apply-edit.js';
 export { findDifferences, resolutionOf, type Difference } from './startup/differences.js';
