@@ -19,7 +19,7 @@ export default class Cp extends TransferCommand<typeof Cp> {
   ];
   static override args = {
     source: argument('ALIAS/BUCKET/KEY or prefix, or a local path', 'list'),
-    target: argument('the destination, in the same forms'),
+    target: argument('the destination: ALIAS/BUCKET[/KEY or PREFIX], or a local path'),
   };
   static override flags = {
     ...copyFlags,

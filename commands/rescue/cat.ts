@@ -11,6 +11,7 @@ export default class RescueCat extends RescueCommand<typeof RescueCat> {
     'Writes the newest readable version. All data is verified against its bitrot checksums and, at the end, ' +
     'against the ETag; the command fails on a mismatch. Encrypted objects require MINIO_KMS_SECRET_KEY or ' +
     `MINIO_KMS_KES_* as set on the server, or --enc-c. The drives are not modified. ${EXIT_HELP}`;
+  static override usage = 'rescue cat [FLAGS] DRIVE... BUCKET/KEY';
   static override args = {
     drive: argument('drive directories, followed by BUCKET/KEY', 'list'),
   };

@@ -151,7 +151,9 @@ describe('the default alias', () => {
       'ready --maintenance',
     ];
     for (const line of [...heal, ...others])
-      expect.soft((await mts(line.split(' '), { MC_HOST_only: host })).stderr, line).toContain('needs a TARGET.');
+      expect
+        .soft((await mts(line.split(' '), { MC_HOST_only: host })).stderr, line)
+        .toContain('TARGET. With these flags');
     expect([heal.length > 5, requests]).toEqual([true, []]);
   });
 

@@ -119,7 +119,7 @@ it('plans nothing if all drives of this machine are formatted', async () => {
   expect((await planOf({})).drives).toEqual([]);
 });
 
-it('does not duplicate the identity of a drive that is mounted in the place of the lost one', async () => {
+it('does not duplicate the identity of a drive that is mounted at the path of another', async () => {
   write(formatFile(third), formats[3]!);
   const { drives: planned } = await planOf({});
   expect(planned.map(({ path, bytes }) => [path, Buffer.from(bytes).toString()])).toEqual([[fourth, formats[2]]]);

@@ -1,7 +1,7 @@
 /** The usage line of a command, and the error for a wrong number of arguments. */
 import type { Command } from '@oclif/core';
 import { plural } from '../../../shared/base/index.js';
-import { ArgumentError, isNeeded } from './positionals.js';
+import { ArgumentError, isNeeded, takesDefaultAlias } from './positionals.js';
 
 /** What a command's class and its entry in the manifest have in common. */
 interface Syntax {
@@ -56,7 +56,8 @@ export function argumentError(
   const meanings = missing.map(
     ({ name, declared }) => `  ${name.padEnd(width)}  ${declared.description?.replace(/ \[default: .*/, '')}`,
   );
-  return new ArgumentError(`\`${words}\` needs ${names}.`, undefined, [...meanings, ...usage]);
+  const hint = count === 0 && takesDefaultAlias(command.args, []) ? 'With these flags, it has no default.' : undefined;
+  return new ArgumentError(`\`${words}\` needs ${names}.`, hint, [...meanings, ...usage]);
 }
 
 function withArticle(name: string): string {

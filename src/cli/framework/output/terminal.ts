@@ -4,19 +4,14 @@ import type { ChalkInstance } from 'chalk';
 export interface Terminal {
   /** Results go to a person: progress and colour make sense. */
   readonly isTty: boolean;
-  /** The width for the layout; 80 in a pipe. */
   readonly columns: number;
-  /** The width beyond which a name may be shortened. It is infinite in a pipe, whose reader needs whole names. */
-  readonly cutColumns: number;
   readonly hasColour: boolean;
 }
 
 /** Describes standard output; `noColour` is the flag's value. */
 export function describeTerminal(noColour: boolean): Terminal {
   const isTty = process.stdout.isTTY === true;
-  const columns = process.stdout.columns || 80;
-  const hasColour = isTty && !noColour && !process.env['NO_COLOR'];
-  return { isTty, columns, cutColumns: isTty ? columns : Infinity, hasColour };
+  return { isTty, columns: process.stdout.columns || 80, hasColour: isTty && !noColour && !process.env['NO_COLOR'] };
 }
 
 export type Paint = (text: string) => string;
