@@ -84,6 +84,8 @@ function fieldsOf(value: unknown, names: readonly string[]): Readonly<Record<str
   if (!isRecord(value)) return refuse('expected an object');
   const fields = new Map<string, unknown>();
   for (const [written, member] of Object.entries(value)) {
+    // An unset variable of a template leaves empty text, and without these fields a statement applies to more requests.
+    if (member === '' && /^(?:Condition|Resource)$/i.test(written)) refuse('must not be empty', written);
     if (isUnset(member)) continue;
     const name = names.find((one) => one.toLowerCase() === written.toLowerCase());
     if (name === undefined) return refuse(`MinIO would ignore this field; ${suggestion(written, names)}`, written);

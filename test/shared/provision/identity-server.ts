@@ -56,7 +56,7 @@ interface Options {
   readonly prunes?: boolean;
   readonly credentials?: { readonly accessKey: string; readonly sessionToken?: string };
   /** The server is a MinIO with these answers, and refuses the other questions. */
-  readonly minio?: { readonly info?: object; readonly account?: object };
+  readonly minio?: { readonly info?: object; readonly account?: object; readonly isSite?: boolean };
   /** Replaces the response to a request. */
   readonly responses?: Readonly<Record<string, () => Promise<unknown>>>;
 }
@@ -89,7 +89,8 @@ export function serverWith(more: Export, { credentials = { accessKey: 'root' }, 
     alias: { url: 'http://server' },
     listBuckets: () => Promise.resolve([]),
     identify: () => Promise.resolve(minio ? 'minio' : 'mts'),
-    request: () => Promise.resolve({ body: Readable.from([Buffer.from('{"enabled": false}')]) }),
+    request: () =>
+      Promise.resolve({ body: Readable.from([Buffer.from(JSON.stringify({ enabled: minio?.isSite === true }))]) }),
   };
   return { target: { iam, admin, s3 } as unknown as Target, requests };
 }

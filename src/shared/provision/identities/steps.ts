@@ -1,8 +1,9 @@
 /** The requests that change users, groups and access keys, each in the stage in which it is safe. */
 import { randomBytes } from 'node:crypto';
+import { UsageError } from '../../base/index.js';
 import type { AccountStatus, Identities } from '../../client/index.js';
 import { BUILT_IN_DOCUMENTS } from '../../policy/index.js';
-import { statementsOf, type PolicyUpdate } from '../documents.js';
+import { denialsOf, statementsOf, type PolicyUpdate } from '../documents.js';
 import { inGroupsOf, isEmpty, nameSet, SECTIONS, type Entries, type Json, type Need, type Step } from '../types.js';
 import type { IdentitySection } from './state.js';
 import { without, type Transition } from './transition.js';
@@ -71,10 +72,13 @@ function setPolicies(
   name: string,
   status: AccountStatus,
   policies: readonly string[],
+  isMinioSite: boolean,
 ): Promise<void> {
+  // MinIO deletes the record of an empty text, and its healing then restores the policies that a peer site still has.
+  const none = isMinioSite ? ',' : '';
   return status === 'enabled'
     ? iam.policies.replace(policies, { [kind]: name })
-    : iam.importEntry(`${kind}_mappings`, name, { version: 1, policy: policies.join() });
+    : iam.importEntry(`${kind}_mappings`, name, { version: 1, policy: policies.join() || none });
 }
 
 function userSteps(iam: Identities, transition: Transition, name: string, add: Add, isMinioSite: boolean): void {
@@ -86,7 +90,8 @@ function userSteps(iam: Identities, transition: Transition, name: string, add: A
   if (after === undefined) return add('remove', ['DeleteUser'], () => iam.users.remove(name));
 
   const status = before?.status === 'disabled' ? 'disabled' : after.status;
-  const attach = (policies: readonly string[]): Promise<void> => setPolicies(iam, 'user', name, status, policies);
+  const attach = (policies: readonly string[]): Promise<void> =>
+    setPolicies(iam, 'user', name, status, policies, isMinioSite);
   const attached = current.attached.users.get(name) ?? [];
   const beginsHold = !current.held.has(name) && transition.needsHold(name);
   const isHeld = beginsHold || transition.endsHold(name);
@@ -98,6 +103,7 @@ function userSteps(iam: Identities, transition: Transition, name: string, add: A
   // An interrupted run may have left `enableOnSites` before its second request.
   const isUnsent = isMinioSite && !isHeld && status === 'enabled' && UNKNOWN_SECRET.test(before?.secretKey ?? '');
   const enablesOnSites = isMinioSite && status !== after.status;
+  if (enablesOnSites) checkKeysOnSites(transition, name, existing, after.policies);
   if (setsSecret || setsPolicies)
     add('attach', [setsSecret && 'CreateUser', (setsPolicies || isUnsent) && toAttach(status)], async () => {
       if (isUnsent) await attach(existing);
@@ -121,6 +127,24 @@ function userSteps(iam: Identities, transition: Transition, name: string, add: A
         else if (status !== after.status) await iam.users.setStatus(name, after.status);
       },
     );
+}
+
+/** Throws UsageError if `enableOnSites` would let an access key use on the peers what this run takes from its user. */
+function checkKeysOnSites(
+  transition: Transition,
+  user: string,
+  before: readonly string[],
+  after: readonly string[],
+): void {
+  const { policies, accessKeys } = transition.wanted;
+  const isDenying = (name: string): boolean => denialsOf(policies.get(name)?.policy).length > 0;
+  if (without(before, after).length === 0 && !without(after, before).some(isDenying)) return;
+  for (const [name, key] of accessKeys)
+    if (key.user === user && transition.staysEnabled('accessKeys', name))
+      throw new UsageError(
+        `Nothing was changed, because access key ${name} would have the former policies of ${user} on MinIO's peer sites for a moment.`,
+        `Apply the file with "status: disabled" for ${user} first, and enable the user once the peers show the new policies.`,
+      );
 }
 
 /** The peers still have the user's former policies, so the secret key works only once they have the new ones. */
@@ -166,7 +190,7 @@ function groupSteps(
   if (needs.some(Boolean))
     add('attach', needs, async () => {
       if (before === undefined) await iam.groups.add(name, []);
-      if (setsPolicies) await setPolicies(iam, 'group', name, attachedAs, after.policies);
+      if (setsPolicies) await setPolicies(iam, 'group', name, attachedAs, after.policies, isMinioSite);
       if (status !== after.status) await iam.groups.setStatus(name, after.status);
     });
 }

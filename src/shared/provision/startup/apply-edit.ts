@@ -123,8 +123,10 @@ class EditRun {
     this.#subjects.clear();
     try {
       const plan = await makePlan(target, file);
-      for (const { kind, name, confirmation } of plan.changes)
-        if (confirmation !== undefined) throw this.#note(`${kind} ${name}`, new Error(confirmation));
+      // Startup removes only access keys that are about to expire, which would otherwise never end.
+      for (const { action, kind, name, confirmation } of plan.changes)
+        if (confirmation !== undefined && action !== 'remove')
+          throw this.#note(`${kind} ${name}`, new Error(confirmation));
       for (const warning of plan.warnings) this.#warnings.add(warning);
       await applyPlan(target, file, this.#withStepSubjects(plan), beforeStep);
       for (const { kind, name } of plan.changes) this.#changed.add(`${kind} ${name}`);

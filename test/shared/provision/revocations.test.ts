@@ -1,0 +1,50 @@
+/** Revocations that take effect at another time than the file states, or on another site than the one that got it. */
+import { describe, expect, it } from 'vitest';
+import { minioPolicy } from '../../../src/shared/policy/index.js';
+import { policyOf } from './file-of.js';
+import { ann, DISABLED, key, ownKey, planOf, READ, requestsOf } from './identity-server.js';
+
+describe('a new expiration that the server refuses', () => {
+  it.each([
+    [10, expect.stringContaining('before its expiration') as string],
+    [-10, undefined],
+  ])('needs a confirmation only if it removes the key early (in %i minutes)', async (minutes, confirmation) => {
+    const expiration = new Date(Date.now() + minutes * 60_000).toISOString();
+    expect((await planOf(ownKey(), key({ expiration }))).changes).toMatchObject([{ action: 'remove', confirmation }]);
+  });
+});
+
+describe('a disabled user of a MinIO site', () => {
+  const options = { minio: { info: { services: { ldap: {} } }, isSite: true } };
+
+  it('keeps a record of the removal of their last policy, so that no peer restores it', async () => {
+    expect(await requestsOf(DISABLED, ann({ policies: [] }), options)).toEqual([
+      'import user_mappings ann {version=1 policy=,}',
+    ]);
+  });
+
+  it.each([[['write']], [['read', 'deny']]])(
+    'is not enabled while a key would exceed %j on the peers',
+    async (policies) => {
+      const file = ann({ status: 'enabled', policies });
+      await expect(planOf({ ...DISABLED, ...ownKey() }, file, options)).rejects.toThrow('access key KEY');
+      expect((await planOf({ ...DISABLED, ...ownKey({ status: 'off' }) }, file, options)).changes).toHaveLength(1);
+      expect((await planOf({ ...DISABLED, ...ownKey() }, file)).changes).toHaveLength(1);
+    },
+  );
+
+  it('is enabled with more permissions', async () => {
+    const file = ann({ status: 'enabled', policies: ['read', 'write'] });
+    expect((await planOf({ ...DISABLED, ...ownKey() }, file, options)).changes).toHaveLength(1);
+  });
+});
+
+describe('empty text in a policy for MinIO, as an unset variable of a template leaves it', () => {
+  it.each([{ Condition: '' }, { Action: 'kms:*', Resource: '' }])('does not lift a restriction: %j', (fields) => {
+    expect(() => minioPolicy(policyOf({ ...READ, ...fields }), false)).toThrow('must not be empty');
+  });
+
+  it('is dropped from a field that restricts nothing', () => {
+    expect(minioPolicy(policyOf({ ...READ, Sid: '' }), false).Statement[0]).not.toHaveProperty('Sid');
+  });
+});
