@@ -109,8 +109,10 @@ function statementsOf(written: unknown, isOfBucket: boolean): MinioStatement[] {
     refuse('is not safe to store on MinIO, which cannot load such a policy again; use Action', 'NotAction');
   const actions = textsOf(fields['Action'], 'Action');
   const isOfKms = !isOfBucket && familyOf(actions) === 'kms';
-  const resourcesOf = (name: string): string[] =>
-    within([name], () => storedResources(textsOf(fields[name], name), isOfKms ? KMS : S3));
+  const resourcesOf = (name: string): string[] => {
+    const restricts = (Effect === 'Deny') === (name === 'Resource');
+    return within([name], () => storedResources(textsOf(fields[name], name), isOfKms ? KMS : S3, restricts));
+  };
   const [resources, notResources] = [resourcesOf('Resource'), resourcesOf('NotResource')];
   const principals = within(['Principal'], () => principalsOf(Principal));
   if (!isOfBucket && principals.some((name) => name !== '*'))
@@ -135,9 +137,13 @@ function principalsOf(principal: unknown = {}): string[] {
   return principal === '*' ? ['*'] : textsOf(fieldsOf(principal, ['AWS'])['AWS'], 'AWS');
 }
 
-/** MinIO refused `*` until April 2025, and has stored it as `**` since. It matches an ARN by its pattern alone. */
-function storedResources(resources: readonly string[], prefix: string): string[] {
+/**
+ * MinIO refused `*` until April 2025, and has stored it as `**` since. It matches an ARN by its pattern alone. It reads
+ * `*logs` as `logs`, so such a pattern gets whichever of its two readings grants less.
+ */
+function storedResources(resources: readonly string[], prefix: string, restricts: boolean): string[] {
+  const patternOf = (text: string): string => (restricts && /[^*]/.test(text) ? text : text.slice(1) || '*');
   const named = resources.filter((text) => text !== S3 && text !== `*${S3}`);
   if (named.length === 0 && resources.length > 0) refuse(`${S3} has no bucket name`);
-  return [...new Set(named.map((text) => (text.startsWith('*') ? prefix + (text.slice(1) || '*') : text)))];
+  return [...new Set(named.map((text) => (text.startsWith('*') ? prefix + patternOf(text) : text)))];
 }

@@ -39,6 +39,15 @@ describe('a disabled user of a MinIO site', () => {
   });
 });
 
+it.each([
+  ['Deny', 'Resource', '*secret*'],
+  ['Allow', 'NotResource', '*secret*'],
+  ['Allow', 'Resource', 'secret*'],
+])('gives MinIO the reading of a leading wildcard that grants less: %s with %s', (Effect, field, pattern) => {
+  const { Statement } = minioPolicy(policyOf({ Effect, Action: 's3:GetObject', [field]: '*secret*' }), false);
+  expect(Statement).toMatchObject([{ [field]: [`arn:aws:s3:::${pattern}`] }]);
+});
+
 describe('empty text in a policy for MinIO, as an unset variable of a template leaves it', () => {
   it.each([{ Condition: '' }, { Action: 'kms:*', Resource: '' }])('does not lift a restriction: %j', (fields) => {
     expect(() => minioPolicy(policyOf({ ...READ, ...fields }), false)).toThrow('must not be empty');
