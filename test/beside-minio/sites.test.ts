@@ -63,6 +63,13 @@ describe('mts adds a MinIO site', () => {
 
     const negated = policyOf({ Action: undefined, NotAction: 's3:PutObject' });
     await expect(mts.iam.policies.create('address', JSON.stringify(negated))).rejects.toThrow('NotAction');
+    const Statement = [['a b'], ['a', 'b']].map((prefixes) => ({
+      ...allowing('ListBucket').Statement[0],
+      ...{ Principal: '*', Resource: '*', Condition: { StringEquals: { 's3:prefix': prefixes } } },
+    }));
+    await expect(mts.setSetting('policy', JSON.stringify({ ...negated, Statement }), BUCKET)).rejects.toThrow(
+      /site minio.*duplicate/,
+    );
     const key = await mts.addAccessKey('owner', 'negated-key', policyOf({}));
     await expect.poll(() => minio.permissions(key), WAIT).toEqual(['list']);
     await mts.iam.accessKeys.edit(key.accessKey, { newPolicy: negated });

@@ -1,8 +1,8 @@
 /** Loads the site replication service when this site has peers, or when an administrator calls it. */
-import { errorMessage, scheduleByTimers } from '../../shared/base/index.js';
+import { errorMessage, isStorageError, scheduleByTimers, StorageError, withLimit } from '../../shared/base/index.js';
 import { isSiteRule, replicationDocument, replicationRules, type ReplicationRule } from '../../shared/bucket/index.js';
+import { loadPolicyWrites } from '../../shared/client/index.js';
 import { SITE_REPLICATION_PATH } from '../../shared/format/index.js';
-import { minioPolicy } from '../../shared/policy/index.js';
 import { PeriodicTask } from '../../engine/jobs/index.js';
 import type { SenderRefusal } from '../s3/index.js';
 import type { SiteOptions } from './context.js';
@@ -11,6 +11,7 @@ import { decodeState, type Site } from './state.js';
 
 /** How soon a node notices that another node of the deployment has joined other sites. */
 const CHECK_MS = 30_000;
+const RELEASE_WAIT_MS = 2000;
 
 export class Sites {
   #service: Promise<SiteService> | undefined;
@@ -72,11 +73,22 @@ export class Sites {
     return (await this.service()).senders.refusalOf(sender);
   }
 
-  /** Throws policy-invalid for a policy that a MinIO peer cannot store, because that peer would keep the previous one. */
-  async checkPolicy(document: unknown): Promise<void> {
-    const state = await this.options.recorder.state();
-    if (state !== undefined && (await this.service()).context.clients.hasMinio(state.peers))
-      minioPolicy(document, false);
+  /**
+   * Throws policy-invalid for a policy that a MinIO peer cannot store, because that peer would keep the previous one.
+   * @param bucket undefined for a named policy
+   */
+  async checkPolicy(document: unknown, bucket?: string): Promise<void> {
+    for (const site of await this.peers()) {
+      const { clients } = (await this.service()).context;
+      if (!clients.hasMinio([site])) continue;
+      const [{ policyForMinio }, { s3 }] = [await loadPolicyWrites(), await clients.of(site)];
+      const check = policyForMinio(s3, document, bucket).catch((error: unknown) => {
+        if (isStorageError(error, 'policy-invalid'))
+          throw new StorageError('policy-invalid', `the site ${site.name} cannot store this policy: ${error.message}`);
+      });
+      // A site that does not report its release must not delay a revocation here.
+      await withLimit(check, RELEASE_WAIT_MS);
+    }
   }
 
   /** Whether a client's new rules for a bucket leave the site rules as they are. */

@@ -209,12 +209,12 @@ async function refuseDeniedSetting(
  * as it is: its lifecycle rules or policy could be dangerous without its versioning, object lock or public access block.
  */
 export async function importBuckets(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const { kms, region, events, store } = context;
+  const { kms, region, events, store, sites } = context;
   const report = new ImportReport();
   const archive = archivedBuckets(await readArchiveBody(request), request.query.get('bucket') ?? '', report);
   const existing = new Set((await store.listBuckets()).map(({ name }) => name));
   const draft = new DraftedBuckets(store, new Set([...archive.keys()].filter((name) => !existing.has(name))));
-  const imported = { store: draft, kms, region, events, isImport: true } as const;
+  const imported = { store: draft, kms, region, events, sites, isImport: true } as const;
   const refusals = new Map<string, string>();
   for (const [bucket, files] of archive) {
     await ownTurn();

@@ -1,5 +1,5 @@
 /** `export-iam` and `import-iam`: all users, groups, policies and access keys as a zip file, secrets unencrypted. */
-import { plural, shortened, suggestion } from '../../../shared/base/index.js';
+import { isStorageError, plural, shortened, suggestion } from '../../../shared/base/index.js';
 import { SchemaError, type ZipEntry } from '../../../shared/encoding/index.js';
 import {
   ARCHIVE_KINDS,
@@ -98,8 +98,13 @@ const failureOf = ({ kind, name, policies, outcome }: Imported): unknown => ({
   error: typeof outcome === 'object' ? outcome.failure : '',
 });
 
-async function take({ changes, authority }: AdminContext, request: AdminRequest): Promise<readonly Imported[]> {
+async function take({ changes, authority, sites }: AdminContext, request: AdminRequest): Promise<readonly Imported[]> {
   const archive = await readArchive(await readArchiveBody(request));
+  for (const [name, document] of archive.policies ?? [])
+    await sites.checkPolicy(document).catch((error: unknown) => {
+      if (!isStorageError(error, 'policy-invalid')) throw error;
+      refuseArchive('XMinioAdminInvalidArgument', `the policy ${name}: ${error.message}`);
+    });
   const imported = await changes.make((draft) =>
     importIdentities(draft, archive, grantorOf(authority, request, draft)),
   );

@@ -45,6 +45,7 @@ export function serveWorkers(
     replication.proxied(...(payload as Parameters<Replication['proxied']>)),
   );
   service.handle('sites.deliver', ({ payload }) => sites.deliver((payload as string) || undefined));
+  service.handle('sites.policy', ({ payload }) => sites.checkPolicy(...(payload as [unknown, string])));
   service.handle('sites.sender', ({ payload }) => sites.refusalOf(payload as string));
   serveNotices(service, opened, store.reported);
 }

@@ -29,5 +29,6 @@ export function workerSites(node: Peer): SiteChecks {
       ((await node.call('sites.sender', sender, { deadlineMs: TRANSFER_WAIT_MS })) ?? undefined) as
         | SenderRefusal
         | undefined,
+    checkPolicy: async (...call) => void (await node.call('sites.policy', call, { deadlineMs: TRANSFER_WAIT_MS })),
   };
 }

@@ -12,6 +12,8 @@ export interface SenderRefusal {
 export interface SiteChecks {
   /** @param sender empty for MinIO and earlier releases of mts, which do not name themselves */
   refusalOf(sender: string): Promise<SenderRefusal | undefined>;
+  /** Throws policy-invalid if a peer site cannot store the policy of this bucket. */
+  checkPolicy(document: unknown, bucket: string): Promise<void>;
   /** A request worker passes these requests to its node. */
   keepsSiteRules?(bucket: string, rules: readonly ReplicationRule[]): Promise<boolean>;
 }

@@ -18,7 +18,7 @@ export function getDocument(name: BucketDocumentName, unset: S3ErrorCode): Handl
 }
 
 /** Dependencies for validating documents before they are stored. */
-export interface SettingsContext extends Pick<S3Context, 'kms' | 'region' | 'onPolicy'> {
+export interface SettingsContext extends Pick<S3Context, 'kms' | 'region' | 'onPolicy' | 'sites'> {
   readonly store: Pick<ObjectStore, 'bucketSettings' | 'updateBucket'> & Partial<Pick<ObjectStore, 'configuredTiers'>>;
   readonly events: Pick<EventDispatcher, 'targets'> | undefined;
   /** The settings are imported from another bucket: parts that only MinIO acts on are preserved for it. */

@@ -18,7 +18,7 @@ import { S3Error } from '../errors.js';
 import { xmlResponse, type Handler } from '../handler.js';
 import type { ApplyDocument } from './bucket-document.js';
 
-export const applyBucketPolicy: ApplyDocument = async ({ store, onPolicy, isImport }, bucket, read) => {
+export const applyBucketPolicy: ApplyDocument = async ({ store, onPolicy, isImport, sites }, bucket, read) => {
   const settings = await store.bucketSettings(bucket);
   const bytes = await read();
   const document = validatePolicy(bytes, bucket);
@@ -41,6 +41,7 @@ export const applyBucketPolicy: ApplyDocument = async ({ store, onPolicy, isImpo
       'AccessDenied',
       "The bucket's public access block (BlockPublicPolicy) does not allow a public policy.",
     );
+  if (ofUsers !== undefined) await sites?.checkPolicy(ofUsers, bucket);
   await store.updateBucket(
     bucket,
     new Map([
