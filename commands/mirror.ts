@@ -236,8 +236,8 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     } catch (error) {
       signal.throwIfAborted();
       this.warnOnce(
-        'Keys such as `a/b` beside a key `a`, which MinIO does not list, may have been left out, and removed lifecycle rules are ' +
-          `unknown. The search for them requires admin:InspectData, and has failed: ${errorMessage(error)}`,
+        'Keys such as `a/b` beside a key `a`, which MinIO does not list, may have been left out. The search for them ' +
+          `requires admin:InspectData, and has failed: ${errorMessage(error)}`,
       );
     }
   }

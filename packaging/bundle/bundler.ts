@@ -109,7 +109,7 @@ const withoutInspection: esbuild.Plugin = {
     }));
     build.onLoad({ filter: /./, namespace: 'inspection' }, () => ({
       contents: `const refuse = () => Promise.reject(new Error('This needs the main bundle.'));
-        export { refuse as loadUnlistedKeys, refuse as minioRulesChangedAt };`,
+        export { refuse as loadUnlistedKeys, refuse as minioRulesChange };`,
     }));
   },
 };

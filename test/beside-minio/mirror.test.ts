@@ -63,3 +63,28 @@ it('a rollback keeps a key whose version may have expired by a rule that has bee
   expect((await s3.listObjectsV2({ Bucket })).KeyCount).toBe(2);
   expect(await rollBackNewKey(() => Promise.resolve())).toBe(0);
 });
+
+it('a user who cannot see removed lifecycle rules keeps the copy of a key without old versions, but can roll back', async () => {
+  using programs = new Programs({ m: address(), u: { ...address(), accessKey: 'tenant', secretKey: 'tenant-secret' } });
+  const [s3, Bucket] = [sdkOf(address()), 'tenant'];
+  for (const line of [
+    'mb --with-versioning m/tenant',
+    'admin user add m tenant tenant-secret',
+    'admin policy attach m readwrite --user tenant',
+  ])
+    await programs.ok(`mts ${line}`);
+  await s3.putObject({ Bucket, Key: 'old', Body: 'x' });
+  await sleep(5);
+  const time = new Date().toISOString();
+  await sleep(5);
+  for (const Body of ['1', '2']) await s3.putObject({ Bucket, Key: 'new', Body });
+  await programs.ok(`mts mirror --rewind ${time} --remove u/tenant ./copy`);
+  await programs.shell('echo 0 > copy/new');
+  expect(await programs.run('mts', 'mirror', '--rewind', time, '--remove', 'u/tenant', './copy')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('removed lifecycle rules') as string,
+  });
+  expect(await programs.shell('ls copy | xargs')).toBe('new old\n');
+  await programs.ok(`mts mirror --rewind ${time} u/tenant u/tenant`);
+  expect((await s3.listObjectsV2({ Bucket })).KeyCount).toBe(1);
+});

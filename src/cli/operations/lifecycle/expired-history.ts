@@ -2,20 +2,22 @@
 import { getOrInsert } from '../../../shared/base/index.js';
 import type { LifecycleRule } from '../../../shared/bucket/index.js';
 import { isS3Error, type S3 } from '../../../shared/client/index.js';
-import { minioRulesChangedAt } from './minio-change-time.js';
+import { minioRulesChange } from './minio-change-time.js';
 import { getLifecycle, type BucketRules } from './stored.js';
 
 const DAY_MS = 86_400_000;
 
-const known = new WeakMap<S3, Map<string, Promise<BucketRules | 'denied'>>>();
+type Rules = BucketRules & { readonly isTimeHidden?: true };
+
+const known = new WeakMap<S3, Map<string, Promise<Rules | 'denied'>>>();
 
 /** Requests the rules of a bucket once for each client. A server without lifecycle support has none. */
-export function rulesOf(s3: S3, bucket: string): Promise<BucketRules | 'denied'> {
-  const ofServer = known.get(s3) ?? new Map<string, Promise<BucketRules | 'denied'>>();
+export function rulesOf(s3: S3, bucket: string): Promise<Rules | 'denied'> {
+  const ofServer = known.get(s3) ?? new Map<string, Promise<Rules | 'denied'>>();
   known.set(s3, ofServer);
   return getOrInsert(ofServer, bucket, () =>
     getLifecycle(s3, bucket).then(
-      async (found) => ({ ...found, updatedAt: found.updatedAt ?? (await minioRulesChangedAt(s3, bucket)) }),
+      async (found) => ({ ...found, ...(found.updatedAt === undefined && (await minioRulesChange(s3, bucket))) }),
       (error: unknown) => {
         if (!isS3Error(error) || ![403, 405, 501].includes(error.status)) throw error;
         return error.status === 403 ? 'denied' : { rules: [], updatedAt: undefined };
@@ -32,15 +34,15 @@ interface History {
   readonly hasOlder: boolean;
 }
 
-/** True if the rules have changed since `atMs`, and an earlier one may have removed all versions up to then. */
+/** True if the rules may have changed since `atMs`, and an earlier one may have removed all versions up to then. */
 export function mayHaveHadRule(
-  { updatedAt }: BucketRules,
+  { updatedAt, isTimeHidden }: Rules,
   { count, hasOlder }: History,
   atMs: number,
   nowMs: number,
 ): boolean {
   // A rule takes at least a day, or keeps at least one noncurrent version.
-  return !hasOlder && Date.parse(updatedAt ?? '') > atMs && (nowMs - atMs >= DAY_MS || count > 1);
+  return !hasOlder && (isTimeHidden ?? Date.parse(updatedAt ?? '') > atMs) && (nowMs - atMs >= DAY_MS || count > 1);
 }
 
 /** Returns a rule that may have removed the version that was current at `atMs`. */

@@ -3,18 +3,18 @@ import { isS3Error, loadAdmin, type S3 } from '../../../shared/client/index.js';
 import { decodeBucketMetadata, decodeVersion, entryShardIndex, nsToMs } from '../../../shared/format/index.js';
 import { parseXlMeta, unframeShard, ZERO_TIME_NS } from '../../../shared/format/index.js';
 
-/** Undefined for other servers, for a bucket that never had a rule, and without `admin:InspectData`. */
-export async function minioRulesChangedAt(s3: S3, bucket: string): Promise<string | undefined> {
-  if (!(await s3.runs(['minio']))) return undefined;
+/** Has no time for other servers, and for a bucket that never had a rule. It is hidden without `admin:InspectData`. */
+export async function minioRulesChange(s3: S3, bucket: string): Promise<{ updatedAt?: string; isTimeHidden?: true }> {
+  if (!(await s3.runs(['minio']))) return {};
   const admin = new (await loadAdmin()).Admin(s3);
   const files = await admin.inspect('.minio.sys', `buckets/${bucket}/.metadata.bin/xl.meta`).catch((error: unknown) => {
     if (!isS3Error(error) || (error.status >= 500 && error.status !== 501)) throw error;
-    return [];
   });
+  if (files === undefined) return { isTimeHidden: true };
   const changedNs = changeTimeOf(
     files.flatMap(({ drive, bytes }) => (bytes && drive.endsWith('/xl.meta') ? bytes : [])),
   );
-  return changedNs > ZERO_TIME_NS ? new Date(nsToMs(changedNs)).toISOString() : undefined;
+  return changedNs > ZERO_TIME_NS ? { updatedAt: new Date(nsToMs(changedNs)).toISOString() } : {};
 }
 
 /** If a data shard is missing, the result is the time of the latest change of any bucket setting, which is never earlier. */

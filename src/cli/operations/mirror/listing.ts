@@ -40,6 +40,7 @@ export interface MirrorEntry {
 export interface ListingFilter extends DirectoryFilter {
   /** List the objects as they were at this time. */
   readonly rewindMs?: number | undefined;
+  readonly isRollback?: boolean | undefined;
 }
 
 export const isFolder = (entry: MirrorEntry | undefined): boolean => entry?.sizeBytes === 0 && entry.name.endsWith('/');
@@ -168,7 +169,10 @@ async function* listPrefix(
     await requireVersioning(folder, '--rewind');
     for await (const versions of historiesInOrder(listing)) {
       const [{ key, modifiedAt }] = versions;
-      const [name, found] = [nameOf(key), await versionAt({ ...folder, key }, versions, filter.rewindMs)];
+      const [name, found] = [
+        nameOf(key),
+        await versionAt({ ...folder, key }, versions, filter.rewindMs, filter.isRollback),
+      ];
       if (found === undefined || name === '') continue;
       const entry = found instanceof Error ? { ...BARE, name, obstacle: found } : versionEntry(name, found);
       yield { ...entry, changedMs: modifiedAt.getTime() };

@@ -82,6 +82,7 @@ export class MirrorFilter {
       ...walk,
       skipsDirectory: this.skipsDirectory,
       rewindMs: options.rewindMs,
+      isRollback: options.isRollback,
       reportsVanished: options.isRemoving,
     };
   }

@@ -294,7 +294,11 @@ async function hasTwin(source: Location, target: Location, name: string, options
 }
 
 /** Checks whether one name exists, or returns why that is unknown. A directory does not count for a file's name. */
-async function isThere(folder: Location, name: string, { signal, rewindMs }: MirrorOptions): Promise<boolean | Error> {
+async function isThere(
+  folder: Location,
+  name: string,
+  { signal, rewindMs, isRollback }: MirrorOptions,
+): Promise<boolean | Error> {
   if (folder.kind === 'local') {
     if (refusalOf(name, 0) !== undefined) return false;
     if (folder.keepsLinks === true)
@@ -328,6 +332,6 @@ async function isThere(folder: Location, name: string, { signal, rewindMs }: Mir
   const versions = await historyOf(location, signal);
   if (versions.length === 0 && (await hasObject(true)))
     return new MissingHistory('the server does not list its versions, as MinIO does below a key that has versions');
-  const found = await versionAt(location, versions, rewindMs);
+  const found = await versionAt(location, versions, rewindMs, isRollback);
   return found instanceof Error ? found : found !== undefined;
 }

@@ -30,11 +30,13 @@ export async function requireVersioning({ s3, alias, bucket }: RemoteLocation, f
 /**
  * Returns the version that was current, undefined if the key did not exist, or the reason why that is unknown.
  * @param versions all versions of the key, newest first
+ * @param isRollback a removal then only adds a delete marker, which can be undone
  */
 export async function versionAt(
   { s3, bucket, key }: RemoteLocation,
   versions: readonly VersionEntry[],
   atMs: number,
+  isRollback = false,
 ): Promise<VersionEntry | Error | undefined> {
   const version = versions.find(({ modifiedAt, versionId }) => modifiedAt.getTime() <= atMs || versionId === 'null');
   const isLater = version !== undefined && version.modifiedAt.getTime() > atMs;
@@ -52,9 +54,14 @@ export async function versionAt(
   const history = { key, count: versions.length, hasOlder: version !== undefined };
   const rule = expiringRule(rules, history, atMs, Date.now());
   if (rule !== undefined) return new MissingHistory(`the lifecycle rule \`${rule.id}\` may have expired its version`);
-  return mayHaveHadRule(rules, history, atMs, Date.now())
-    ? new MissingHistory('the lifecycle rules have changed since, and an earlier one may have expired its version')
-    : undefined;
+  if (!mayHaveHadRule(rules, history, atMs, Date.now())) return undefined;
+  if (rules.isTimeHidden !== true)
+    return new MissingHistory(
+      'the lifecycle rules have changed since, and an earlier one may have expired its version',
+    );
+  return isRollback
+    ? undefined
+    : new MissingHistory('MinIO shows removed lifecycle rules only with admin:InspectData', true);
 }
 
 /** The versions that were current at `atMs`. A key whose state is unknown has its latest version, and the reason. */
