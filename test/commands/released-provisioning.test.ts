@@ -25,6 +25,8 @@ it.each([
   ['second', 'second+', 'first', 'extra+', 'first+'],
   ['second+', 'extra', 'second+'],
   ['first', 'first+'],
+  ['first+', 'extra+'],
+  ['extra+'],
 ])('restores nothing that was revoked before the upgrade, in starts with %s and later files', async (...files) => {
   using folder = temporaryFolder('released');
   execFileSync('tar', ['xzf', ARCHIVE, '-C', String(folder)]);

@@ -18,7 +18,7 @@ const replySchema = defineSchema((v) =>
 );
 
 export interface PeerSecrets extends RetiredAccounts {
-  /** False if a site has not responded, which may have removed an account that this one has never seen. */
+  /** False if a site may have revoked something that this one does not know of. */
   readonly isComplete: boolean;
 }
 
@@ -27,31 +27,33 @@ export async function catchUpWithPeers(sites: Sites, names: readonly string[], l
   const peers = await sites.peers();
   const body = Buffer.from(JSON.stringify(names));
   const deadlineMs = performance.now() + WAIT_MS;
-  const replies = peers.map(async (site): Promise<RetiredAccounts | undefined> => {
+  const replies = peers.map(async (site): Promise<PeerSecrets> => {
     const { clients, deploymentId: from } = (await sites.service()).context;
-    let known: RetiredAccounts | undefined;
+    let known: RetiredAccounts = { accounts: [], unknown: [] };
     for (let reason = ''; ; await pause(POLL_MS, undefined)) {
       try {
         const call = { query: { from }, body, timeoutMs: WAIT_MS };
         const bytes = await (await clients.of(site)).call('PUT', 'site-replication/peer/startup', call);
         const reply = validate(replySchema, parseJson(bytes));
-        if (reply.pendingChanges === 0) return reply;
+        if (reply.pendingChanges === 0) return { ...reply, isComplete: true };
         [known, reason] = [reply, `it has ${reply.pendingChanges} changes left to send`];
       } catch (error) {
         // MinIO and release 0.5 keep no retired secret keys.
-        if (isUnknownAdminCall(error)) return { accounts: [], unknown: [] };
+        if (isUnknownAdminCall(error)) return { accounts: [], unknown: [], isComplete: true };
         reason = errorMessage(error);
       }
       if (performance.now() < deadlineMs) continue;
-      const consequence = known === undefined ? ', and creates no user or access key' : '';
-      log.warn(`startup applies its file without the latest changes of site ${site.name}${consequence}`, { reason });
-      return known;
+      log.warn(
+        `startup only takes away and creates buckets, because it lacks the latest changes of site ${site.name}`,
+        { reason },
+      );
+      return { ...known, isComplete: false };
     }
   });
   const all = await Promise.all(replies);
   return {
-    accounts: all.flatMap((reply) => reply?.accounts ?? []),
-    unknown: all.flatMap((reply) => reply?.unknown ?? []),
-    isComplete: !all.includes(undefined),
+    accounts: all.flatMap((reply) => reply.accounts),
+    unknown: all.flatMap((reply) => reply.unknown),
+    isComplete: all.every((reply) => reply.isComplete),
   };
 }

@@ -29,6 +29,8 @@ import { declaredIn, emptyRecord, entriesOf, secretDigester, StoredRecord } from
 import type { Records, StartupRecord } from './stored-record.js';
 
 const DIGESTS_AT_ONCE = 2;
+/** No account has this name. Its digest shows which root password the other digests of the record were made with. */
+const PROBE = '';
 
 export interface StartOptions {
   readonly file: ProvisioningFile;
@@ -73,7 +75,7 @@ export class Start {
     this.isAppliedElsewhere = records?.isFirstStart === false && !records.isOldNewer && records.record.digest === '';
     // An unchanged file needs neither a lock nor a write quorum.
     if (await this.#isUnchanged(records)) {
-      if (records?.isOldNewer) await this.#adoptOldRecord().catch(() => undefined);
+      if (records !== undefined && (await this.#isOutdated(records))) await this.#renewRecord().catch(() => undefined);
       return new Map();
     }
     const peers = await catchUpWithPeers(sites, [...this.#secrets.keys()], log);
@@ -112,11 +114,24 @@ export class Start {
     return isUnchanged;
   }
 
-  /** The digests of release 0.5 cannot show what an edit adds to a document. Its record remains if this fails. */
-  #adoptOldRecord(): Promise<void> {
+  /** The digests of release 0.5 cannot show what an edit adds, and those of another root password match no secret key. */
+  async #isOutdated({ record, isOldNewer }: Records): Promise<boolean> {
+    if (isOldNewer) return true;
+    const digestOf = await secretDigester(this.options.rootSecret, record.salt);
+    return !record.secrets.includes(digestOf(PROBE, ''));
+  }
+
+  /** Records an unchanged file again. The outdated record remains if this fails. */
+  #renewRecord(): Promise<void> {
     return this.#stored.exclusively(async (lock) => {
       const { record, old, isOldNewer } = await this.#stored.read();
-      if (!isOldNewer || old?.files.at(-1) !== this.#digest) return;
+      if (!isOldNewer) {
+        if (record.digest !== (await slowDigest(this.#digest, record.salt))) return;
+        const skipped = new Set(record.entries.flatMap(({ name, isSkipped }) => (isSkipped ? name : [])));
+        const used = [...this.#secrets.keys()].filter((name) => !skipped.has(name));
+        return this.#stored.write(await this.#withSecrets(record, used), lock);
+      }
+      if (old?.files.at(-1) !== this.#digest) return;
       const adopted = {
         ...(await this.#withSecrets(record, [...this.#secrets.keys()])),
         digest: await slowDigest(this.#digest, record.salt),
@@ -129,7 +144,7 @@ export class Start {
 
   async #withSecrets(record: StartupRecord, names: readonly string[]): Promise<StartupRecord> {
     const digestOf = await secretDigester(this.options.rootSecret, record.salt);
-    const added = names.map((name) => digestOf(name, this.#secrets.get(name) ?? ''));
+    const added = [PROBE, ...names].map((name) => digestOf(name, this.#secrets.get(name) ?? ''));
     return { ...record, secrets: [...new Set([...record.secrets, ...added])] };
   }
 
@@ -138,6 +153,7 @@ export class Start {
     differing: ReadonlyMap<string, string>,
     { record, old }: Pick<Records, 'record' | 'old'>,
     peers: PeerSecrets,
+    current: ServerState,
   ) {
     const { file, documents, rootSecret } = this.options;
     const [digestOf, used] = [await secretDigester(rootSecret, record.salt), new Set(record.secrets)];
@@ -153,6 +169,16 @@ export class Start {
       if (secret !== undefined && !retired.has(account.name) && (await wasRetired(account, secret)))
         retired.add(account.name);
     });
+    if (!used.has(digestOf(PROBE, ''))) {
+      // After a change of the root password, nothing shows the secret key of an account that MinIO has removed.
+      const [previous, recorded] = [
+        declaredIn(record, current),
+        new Set([...own.accounts, ...peers.accounts].map(({ name }) => name)),
+      ];
+      for (const section of ACCOUNT_SECTIONS)
+        for (const name of previous[section].keys())
+          if (differing.has(name) && !current[section].has(name) && !recorded.has(name)) retired.add(name);
+    }
     return { retired, unknown: new Set([...own.unknown, ...peers.unknown]) };
   }
 
@@ -167,13 +193,14 @@ export class Start {
     const next = file.declared;
     const { record = emptyRecord(), old, isOldNewer } = records ?? {};
     const differing = differingSecrets(next, current);
-    const { retired, unknown } = await this.#retired(differing, { record, old }, peers);
+    const { retired, unknown } = await this.#retired(differing, { record, old }, peers, current);
     const exists = (name: string): boolean => current.users.has(name) || current.accessKeys.has(name);
     // Replacing a secret key revokes the old one, so only a new account waits for complete knowledge.
     const usable = [...differing.keys()].filter(
       (name) => !retired.has(name) && !unknown.has(name) && (exists(name) || peers.isComplete),
     );
-    const recorded = isOldNewer && old !== undefined ? recordedFile(old, next, current) : declaredIn(record);
+    const own = declaredIn(record, current);
+    const recorded = isOldNewer && old !== undefined ? recordedFile(old, own, next, current) : own;
     const previous = withoutCreated({ current, previous: recorded, next, newSecrets: new Set(usable) });
     const started = { ...record, digest: '', entries: entriesOf(previous), oldFile: old?.files.at(-1) ?? '' };
     const isRecorded =
@@ -186,8 +213,12 @@ export class Start {
       checkRunning();
       return lock.check();
     };
+    // The later change of a document wins on all sites, so a grant would overwrite a peer's undelivered revocation.
+    const withoutGrants = mapEntries(next, (entry, section, name) =>
+      section !== 'buckets' || current.buckets.has(name) || previous.buckets.has(name) ? entry : undefined,
+    );
     const edit = isRecorded
-      ? { previous, newSecrets: new Set(usable) }
+      ? { previous: peers.isComplete ? previous : withoutGrants, newSecrets: new Set(usable) }
       : { previous: next, newSecrets: new Set(usable.filter(exists)) };
     const outcome = await applyEdit({ ...edit, target, file, isTemporary, beforeStep }, current);
     for (const warning of outcome.warnings) log.warn(warning);
@@ -195,15 +226,9 @@ export class Start {
       const after = await readServer(target, NOTHING_DECLARED, isTemporary);
       const unset = differingSecrets(next, after);
       const used = [...this.#secrets.keys()].filter((name) => retired.has(name) || !unset.has(name));
-      // An entry that could not be created is still new for the next edit.
-      const applied = mapEntries(next, (entry, section, name) =>
-        after[section].has(name) || previous[section].has(name) ? entry : undefined,
-      );
+      const entries = entriesOf(next, (section, name) => !after[section].has(name) && !previous[section].has(name));
       const digest = outcome.isIncomplete ? '' : await slowDigest(this.#digest, record.salt);
-      await this.#stored.write(
-        { ...(await this.#withSecrets(started, used)), digest, entries: entriesOf(applied) },
-        lock,
-      );
+      await this.#stored.write({ ...(await this.#withSecrets(started, used)), digest, entries }, lock);
     }
     log.info(`applied ${file.name}: ${plural(outcome.changes, 'change')}`);
     return outcome.skipped;

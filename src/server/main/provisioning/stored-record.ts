@@ -4,7 +4,7 @@ import type { Held } from '../../../engine/cluster/index.js';
 import type { Documents } from '../../../engine/store/index.js';
 import { isRecord } from '../../../shared/base/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
-import { SECTION_NAMES, type Declared, type OldRecord } from '../../../shared/provision/index.js';
+import { SECTION_NAMES, type Declared, type OldRecord, type ServerState } from '../../../shared/provision/index.js';
 import { newSalt, slowDigest } from '../../iam/index.js';
 
 const PATH = 'mts/startup-file.json';
@@ -14,12 +14,20 @@ const LOCK_WAIT_MS = 5000;
 
 type Entry = Readonly<Record<string, unknown>>;
 
+interface RecordedEntry {
+  readonly section: string;
+  readonly name: string;
+  readonly entry: Entry;
+  /** The start could not create the entry. It is new for each later edit, until something else creates it. */
+  readonly isSkipped?: boolean | undefined;
+}
+
 export interface StartupRecord {
   readonly salt: string;
   /** The slow digest of the file. It is empty from the first change until the last, so the next start continues. */
   readonly digest: string;
   /** Without secret keys. */
-  readonly entries: readonly { readonly section: string; readonly name: string; readonly entry: Entry }[];
+  readonly entries: readonly RecordedEntry[];
   /** The secret keys that starts have found in use. MinIO and release 0.5 remove them without telling IAM. */
   readonly secrets: readonly string[];
   /** The last file in the record of release 0.5, which is the newer record once this differs. */
@@ -34,7 +42,12 @@ const RECORD = storedDocument<StartupRecord>({
       salt: v.string(),
       digest: v.string(),
       entries: v.array(
-        v.openFields({ section: v.string(), name: v.string(), entry: v.custom<Entry>(isRecord, 'expected an entry') }),
+        v.openFields({
+          section: v.string(),
+          name: v.string(),
+          entry: v.custom<Entry>(isRecord, 'expected an entry'),
+          isSkipped: v.optional(v.boolean()),
+        }),
       ),
       secrets: v.array(v.string()),
       oldFile: v.string(),
@@ -63,19 +76,26 @@ export const emptyRecord = (): StartupRecord => ({
   oldFile: '',
 });
 
-export const entriesOf = (declared: Declared): StartupRecord['entries'] =>
+export const entriesOf = (
+  declared: Declared,
+  isSkipped?: (section: keyof Declared, name: string) => boolean,
+): StartupRecord['entries'] =>
   SECTION_NAMES.flatMap((section) =>
     [...(declared[section] as ReadonlyMap<string, Entry>)].map(([name, declaredEntry]) => {
       const { secretKey: _, ...entry } = declaredEntry;
-      return { section, name, entry };
+      return { section, name, entry, ...(isSkipped?.(section, name) && { isSkipped: true }) };
     }),
   );
 
-export const declaredIn = ({ entries }: StartupRecord): Declared =>
+export const declaredIn = ({ entries }: StartupRecord, current: ServerState): Declared =>
   Object.fromEntries(
     SECTION_NAMES.map((section) => [
       section,
-      new Map(entries.filter((one) => one.section === section).map(({ name, entry }) => [name, entry])),
+      new Map(
+        entries
+          .filter((one) => one.section === section && (!one.isSkipped || current[section].has(one.name)))
+          .map(({ name, entry }) => [name, entry]),
+      ),
     ]),
   ) as unknown as Declared;
 
