@@ -82,15 +82,18 @@ it('does not restore a user that another server removed, when the root password 
   );
 });
 
-it('does not restore a secret key that another server replaced, after the root password has changed', async () => {
-  using server = deployment();
-  const file = { users: [user('ann', ['readwrite'])] };
-  await server.start(file, ['admin user add srv ann second-secret']);
-  server.forgetRetired();
-  await server.start(file, [], NEW_ROOT);
-  await using srv = await server.open({ ...file, buckets: [{ name: 'more' }] }, NEW_ROOT);
-  await mts({ ann: { ...srv, accessKey: 'ann', secretKey: 'second-secret' } }, 'ls ann');
-});
+it.each(['before', 'with'])(
+  'does not restore a secret key that another server replaced, if the root password changes %s an edit',
+  async (when) => {
+    using server = deployment();
+    const file = { users: [user('ann', ['readwrite'])] };
+    await server.start(file, ['admin user add srv ann second-secret']);
+    server.forgetRetired();
+    if (when === 'before') await server.start(file, [], NEW_ROOT);
+    await using srv = await server.open({ ...file, buckets: [{ name: 'more' }] }, NEW_ROOT);
+    await mts({ ann: { ...srv, accessKey: 'ann', secretKey: 'second-secret' } }, 'ls ann');
+  },
+);
 
 it('creates a removed user with a new secret key, when the root password changes with that edit', async () => {
   using server = deployment();

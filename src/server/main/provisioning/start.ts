@@ -178,6 +178,14 @@ export class Start {
       for (const section of ACCOUNT_SECTIONS)
         for (const name of previous[section].keys())
           if (differing.has(name) && !current[section].has(name) && !recorded.has(name)) retired.add(name);
+      // The digest of the whole file does not depend on that password, and shows whether the edit has kept all secret keys.
+      const rebuilt = mapEntries(declaredIn(record), (entry, section, name) => {
+        const { secretKey } = (file.declared[section].get(name) ?? {}) as { secretKey?: string };
+        return secretKey === undefined ? entry : { ...entry, secretKey };
+      });
+      if (record.digest === (await slowDigest(fileDigest(rebuilt), record.salt)))
+        for (const name of differing.keys())
+          if (previous.users.has(name) || previous.accessKeys.has(name)) retired.add(name);
     }
     return { retired, unknown: new Set([...own.unknown, ...peers.unknown]) };
   }

@@ -87,13 +87,14 @@ export const entriesOf = (
     }),
   );
 
-export const declaredIn = ({ entries }: StartupRecord, current: ServerState): Declared =>
+/** @param current leaves out the skipped entries that this server still lacks */
+export const declaredIn = ({ entries }: StartupRecord, current?: ServerState): Declared =>
   Object.fromEntries(
     SECTION_NAMES.map((section) => [
       section,
       new Map(
         entries
-          .filter((one) => one.section === section && (!one.isSkipped || current[section].has(one.name)))
+          .filter((one) => one.section === section && (!one.isSkipped || current?.[section].has(one.name) !== false))
           .map(({ name, entry }) => [name, entry]),
       ),
     ]),
