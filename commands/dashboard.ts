@@ -5,7 +5,7 @@ import { AdminCommand, defaultAlias, EXIT, EXIT_HELP, Failure } from '../src/cli
 export default class Dashboard extends AdminCommand<typeof Dashboard> {
   static override summary = 'Monitor a cluster and browse its objects in a live terminal dashboard.';
   static override description =
-    'Shows the health, capacity, traffic, busiest clients, background jobs and recent errors of an mts or MinIO ' +
+    'Shows the problems, drives, capacity, traffic, busiest clients, background jobs and recent errors of an mts or MinIO ' +
     'cluster. The browser shows buckets, folders and objects by size, and works with any S3 service.\n' +
     'Keys: arrow keys to move, Tab for the next panel, o for the browser, / to filter, h to heal the selection (after ' +
     'confirmation), t for a live trace, ? for help, q to quit.\n' +
@@ -15,7 +15,7 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
     { description: 'Open the dashboard.', command: '<%= config.bin %> dashboard local' },
     { description: 'Find what takes the space in a bucket.', command: '<%= config.bin %> dashboard local/photos' },
     {
-      description: 'Disable color; states are also shown as letters.',
+      description: 'Disable color; states also differ in their symbols.',
       command: 'NO_COLOR=1 <%= config.bin %> dashboard local',
     },
   ];

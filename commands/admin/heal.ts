@@ -8,6 +8,8 @@ import {
   EXIT,
   EXIT_HELP,
   Failure,
+  hasUnicode,
+  loadHealStatusView,
   loadHealView,
   loadParityUpgrade,
   type AdminTarget,
@@ -22,7 +24,7 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
   static override aliases = ['heal'];
   static override summary = 'Heal objects, or show the status of background healing.';
   static override description =
-    'With only an alias, shows which drives are healing and their progress, and fails if a drive is offline or ' +
+    'With only an alias, shows what is being healed, the time left, and what prevents healing. It fails if a drive is offline or ' +
     'cannot be healed, or if a version is lost. With a bucket, a prefix or -r, ' +
     'checks every object under that path and rebuilds missing or corrupted data. If a heal of the same path is ' +
     'already running, the command attaches to it. Offline drives are skipped. Press Ctrl-C to stop the heal.\n' +
@@ -92,8 +94,8 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
     );
   }
 
-  async #background({ admin }: AdminTarget): Promise<void> {
-    const [{ clusterState }, view] = [await loadCluster(), await loadHealView()];
+  async #background({ admin, alias }: AdminTarget): Promise<void> {
+    const [{ clusterState }, view] = [await loadCluster(), await loadHealStatusView()];
     const [info, background] = await Promise.all([admin.info(this.signal), admin.backgroundHeal(this.signal)]).catch(
       (error: unknown) => {
         throw new Failure('Unable to get background heal status.', error);
@@ -109,7 +111,12 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
     const state = clusterState({ info, background, nowMs: Date.now() });
     this.say(
       { status: 'success', HealInfo: background, ...(state.unreadable && { losses: state.losses }) },
-      view.backgroundHealText(state, passing, this.paint),
+      view.backgroundHealText(state, passing, {
+        alias,
+        width: this.terminal.columns,
+        paint: this.paint,
+        hasUnicode: hasUnicode(),
+      }),
     );
     if (view.unhealableDrives(state).length > 0 || state.unreadable !== undefined) process.exitCode = EXIT.failed;
   }
@@ -168,7 +175,13 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
     const { detail } = step.value;
     this.say(
       view.healSummaryObject(live.tally, durationMs, detail, flags['dry-run']),
-      view.healSummary(live.tally, { durationMs, isDryRun: flags['dry-run'], detail, paint: this.paint }),
+      view.healSummary(live.tally, {
+        durationMs,
+        isDryRun: flags['dry-run'],
+        detail,
+        paint: this.paint,
+        isTty: this.terminal.isTty,
+      }),
     );
     if (detail !== '' || !live.tally.isSuccess(flags['dry-run'])) process.exitCode = EXIT.failed;
   }

@@ -7,11 +7,12 @@ import {
   CLUSTER_EXIT_HELP,
   defaultAlias,
   Failure,
+  hasUnicode,
   loadClusterView,
 } from '../../src/cli/framework/index.js';
 
 export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
-  static override summary = 'Show cluster status: health of nodes, erasure sets and drives, and failure tolerance.';
+  static override summary = 'Show cluster status: health, failure tolerance, and each problem with its next step.';
   static override description =
     'Works with mts and MinIO servers. With --local, inspects drive directories on this machine without a ' +
     'server.\n\n' +
@@ -23,12 +24,14 @@ export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
     target: defaultAlias(['watch', 'interval', 'all'], 'ALIAS, or drive directories with --local', 'optional list'),
   };
   static override flags = {
+    all: Flags.boolean({ description: 'list every node and drive, and which nodes can be stopped' }),
     local: Flags.boolean({ description: 'inspect the given drive directories without a server' }),
     watch: Flags.boolean({ char: 'w', description: 'refresh continuously until you press Ctrl-C' }),
     interval: Flags.integer({ description: 'seconds between refreshes', default: 2, min: 1 }),
   };
   static override examples = [
     { description: 'Show the status of a cluster.', command: '<%= config.bin %> cluster status local' },
+    { description: 'List every node and drive.', command: '<%= config.bin %> cluster status --all local' },
     { description: 'Monitor a healing drive.', command: '<%= config.bin %> cluster status --watch local' },
     {
       description: 'Check drives before starting a server on them.',
@@ -43,9 +46,10 @@ export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
   async run(): Promise<void> {
     const targets = await this.given(1, this.flags.local ? Infinity : 1);
     const look = this.flags.local ? await this.#localLook(targets) : await this.#serverLook(targets[0] ?? '');
+    const alias = this.flags.local ? 'ALIAS' : this.server(targets[0] ?? '').alias;
     for (;;) {
       const state = await look();
-      await this.#show(state);
+      await this.#show(state, alias);
       process.exitCode = CLUSTER_EXIT[state.health];
       if (!this.flags.watch) return;
       await sleep(this.flags.interval * 1000, undefined, { signal: this.signal });
@@ -75,9 +79,12 @@ export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
     return () => localCluster(folders);
   }
 
-  async #show(state: ClusterState): Promise<void> {
+  async #show(state: ClusterState, alias: string): Promise<void> {
     const { clusterObject, clusterText } = await loadClusterView();
-    const text = this.flags.json ? undefined : clusterText(state, this.terminal.columns, this.paint);
+    const style = { alias, width: this.terminal.columns, paint: this.paint, hasUnicode: hasUnicode() };
+    const text = this.flags.json
+      ? undefined
+      : clusterText(state, { ...style, isComplete: this.flags.all, nowMs: Date.now() });
     // On a terminal, each refresh replaces the previous one.
     if (this.flags.watch && this.terminal.isTty && !this.flags.json) this.replaceScreen(text ?? '');
     else this.say(clusterObject(state), this.flags.watch ? `${text ?? ''}\n` : text);

@@ -102,11 +102,11 @@ describe('cluster status', () => {
   it("reports the cluster's health in its exit status", async () => {
     expect(await run('cluster', 'status', 'loc')).toMatchObject({
       code: 0,
-      stdout: expect.stringMatching(/^4 drives online, 0 drives offline, EC:2\n/) as string,
+      stdout: expect.stringMatching(/^HEALTHY .* 4 drives online, 0 drives offline, EC:2\n/) as string,
     });
     expect(await run('cluster', 'status', '--local', ...admin.drives.slice(0, 3))).toMatchObject({
       code: 1,
-      stdout: expect.stringMatching(/^3 drives online, 1 drive offline/) as string,
+      stdout: expect.stringMatching(/^DEGRADED .* 3 drives online, 1 drive offline/) as string,
     });
     expect((await run('cluster', 'status', '--local', ...admin.drives.slice(0, 2))).code).toBe(2);
     const { code, objects } = await run('cluster', 'status', '--json', '--local', ...admin.drives.slice(0, 1));

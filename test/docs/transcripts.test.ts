@@ -1,6 +1,7 @@
 // @module-tag system
 /** The transcripts of the tutorials and of the guides for incidents come from the real program. */
 import { expect, it } from 'vitest';
+import { startNamedCluster } from '../support/docs/named-cluster.js';
 import { Shell } from '../support/docs/transcripts.js';
 
 const runsScripts = true;
@@ -26,8 +27,14 @@ it('the tutorials for one server have current transcripts', async () => {
 
 it('the cluster of the tutorial serves without a node, and rebuilds a drive', async () => {
   await using shell = new Shell();
-  const before = [statusShows('ealthy'), '', () => shell.follow('README.md')];
+  const before = [statusShows('^HEALTHY')];
   await shell.follow('docs/tutorials/cluster.md', { runsScripts, before });
+});
+
+it('the README has a current transcript', async () => {
+  await using shell = new Shell();
+  await shell.run(startNamedCluster(3, 2));
+  await shell.follow('README.md', { before: ['kill ${pid[3]}; wait ${pid[3]}'] });
 });
 
 it('the cluster of the tutorial recovers from the loss of a node', async () => {

@@ -31,11 +31,11 @@ it('names clients and new buckets, and browses through resizing until Ctrl-C', a
     .poll(() => server.status(ROOT, 'GET', '/home/eve/c').then(() => terminal.screen), { interval: 300 })
     .toMatch(/operator 127\.0\.0\.1 +[\d.]+\/s/);
   terminal.keys('o', 'r');
-  await terminal.shows(/^> +725B +100% .* 4 obj +home\//m);
+  await terminal.shows(/^> +725 B +100% .* 4 obj +home\//m);
   terminal.keys('Enter');
-  await terminal.shows(/^> +720B .* ada\/\n +5B .* eve\//m);
+  await terminal.shows(/^> +720 B .* ada\/\n +5 B .* eve\//m);
   terminal.keys('Enter');
-  await terminal.shows(/700B .* 照片\/\n +20B .* cafe\u0301·\[2J/);
+  await terminal.shows(/700 B .* 照片\/\n +20 B .* cafe\u0301·\[2J/);
   terminal.keys('s', 's');
   await terminal.shows(/by name\n.*cafe/);
 
@@ -48,7 +48,7 @@ it('names clients and new buckets, and browses through resizing until Ctrl-C', a
 
   await server.status(ROOT, 'PUT', '/home/eve/d', { body: 'x'.repeat(900) });
   terminal.keys('Left', 'r', 's');
-  await terminal.shows(/^ +905B .* eve\/\n> +720B/m);
+  await terminal.shows(/^ +905 B .* eve\/\n> +720 B/m);
   terminal.keys('o');
   await terminal.shows(/Capacity/);
   terminal.keys('o', 'C-c');
@@ -68,9 +68,9 @@ it(
       Condition: { StringLike: { 's3:prefix': ['', 'ada/*'] } },
     });
     using terminal = open(server, ada, 'prod/home/ada');
-    await terminal.shows([/No cluster status/, /Total: 720B in 3 objects/]);
+    await terminal.shows([/No cluster status/, /Total: 720 B in 3 objects/]);
     terminal.keys('o', 'Left');
-    await terminal.shows([/Total: at least 720B/, /\? +eve\//, /Unable to list home\/eve\/: Access Denied/]);
+    await terminal.shows([/Total: at least 720 B/, /\? +eve\//, /Unable to list home\/eve\/: Access Denied/]);
     terminal.keys('q');
     await terminal.shows(/ended 0/);
     using denied = open(server, ada, 'prod/home/eve');

@@ -66,8 +66,12 @@ function open(
   });
 }
 
-/** The line of a drive: its slot is `machine * 2 - 2 + number`. */
-const driveLine = (slot: number, rest: string): RegExp => new RegExp(`^[ >] ${slot} ${rest}`, 'm');
+/** The drives in slot order, as symbols: in a row each, or in the map. */
+const drives = (...symbols: readonly string[]): RegExp =>
+  new RegExp(
+    `^[ >]1 ${symbols.join('')}|${symbols.map((symbol, slot) => `^[ >] ${slot + 1} ${symbol} .*`).join('\\n')}`,
+    'm',
+  );
 
 describe('the dashboard', () => {
   it(
@@ -78,17 +82,16 @@ describe('the dashboard', () => {
       using large = open(200, 60);
       const both = (wanted: RegExp | readonly RegExp[]): Promise<string[]> =>
         Promise.all([small, large].map((terminal) => terminal.shows(wanted)));
-      const healthy = await both([/6 drives online, 0 drives offline, EC:3, healthy/, ...PANELS]);
+      const healthy = await both([/HEALTHY .*6 drives online, 0 drives offline, EC:3/, ...PANELS]);
       expect(healthy.map((screen) => screen.split('\n')[0]?.length)).toEqual([80, 200]);
-      expect(small.painted).toMatch(/\u001b\[[\d;]*32mO/);
+      expect(small.painted).toMatch(/\u001b\[[\d;]*32m●/);
       await both(/requests +[\d.]+\/s[^]*▁/);
 
       await cluster.node(2).kill();
       await both([
-        /4 drives online, 2 drives offline, EC:3, degraded/,
-        driveLine(3, 'X offline'),
-        driveLine(4, 'X offline'),
-        new RegExp(`X ${cluster.node(2).host}:\\d+ 0/2 offline`),
+        /DEGRADED .*4 drives online, 2 drives offline, EC:3/,
+        drives(...'●●✖✖●●'),
+        new RegExp(`✖ ${cluster.node(2).host}:\\d+ 0/2 offline`),
         /Writes tolerate 0 more drive failures/,
       ]);
       await cluster.node(2).start();
@@ -96,8 +99,8 @@ describe('the dashboard', () => {
 
       cluster.node(3).empty(2);
       // Empty, or being filled again already.
-      await both(driveLine(6, '(U unformatted|H healing|X offline|E faulty)'));
-      await both([/6 drives online, 0 drives offline, EC:3, healthy/, driveLine(6, 'O online')]);
+      await both(drives(...'.....', '[✖◐]'));
+      await both([/HEALTHY .*6 drives online, 0 drives offline, EC:3/, drives(...'●●●●●●')]);
       for (const key of [0, 77, OBJECTS - 1])
         expect(cluster.node(3).has(2, join('photos', `holiday/${key}.jpg`, 'xl.meta'))).toBe(true);
     },
@@ -110,10 +113,10 @@ describe('the dashboard', () => {
     await terminal.shows([
       /SERVER LOST/,
       /http:\/\/[\d.:]+: connection refused\. Retrying; data is from/,
-      /6 drives online/,
+      /Drives \(6\)/,
     ]);
     await cluster.node(3).start();
-    await terminal.shows(/^ mts prod +6 drives online, 0 drives offline, EC:3, healthy +\d\d:/m);
+    await terminal.shows(/^ mts prod +HEALTHY +6 drives online, 0 drives offline, EC:3 +\d\d:/m);
   });
 
   it.each([
@@ -161,11 +164,11 @@ describe('the dashboard', () => {
   it('responds to its keys', { tags: ['long'] }, async () => {
     using terminal = open(80, 24, { env: { NO_COLOR: '1' } });
     // Last of the tests: objects are counted in each scan cycle, and the first one found none.
-    await terminal.shows(/ photos +3\.8MiB +200 obj/);
+    await terminal.shows(/ photos +3\.8 MiB +200 obj/);
     expect(terminal.painted).not.toMatch(/\u001b\[(\d+;)*3[0-7]m/);
 
     terminal.keys('?');
-    await terminal.shows(/heal the selected set, drive[^]*X offline/);
+    await terminal.shows(/heal the selected set, drive[^]*✖ offline/);
     terminal.keys('?');
     await terminal.shows(/▶ Drives \(6\)/);
 
@@ -178,7 +181,7 @@ describe('the dashboard', () => {
     terminal.keys('Tab', 'Tab', 'h');
     await terminal.shows(/Heal bucket photos of prod\?/);
     terminal.keys('n');
-    await terminal.shows(/photos: [\d.]+MiB in 200 objects/);
+    await terminal.shows(/photos: [\d.]+ MiB in 200 objects/);
     terminal.keys('h', 'y');
     await terminal.shows(/Healed bucket photos:/);
 
@@ -194,7 +197,7 @@ describe('the dashboard', () => {
     await terminal.shows(/404 .*HeadObject(?: *\n.*)? \/photo/);
 
     terminal.resize(200, 60);
-    const large = await terminal.shows([/^ mts prod .{185,}$/m, /^>photos +3\.8MiB +200 obj/m, /^tab panel/m]);
+    const large = await terminal.shows([/^ mts prod .{185,}$/m, /^>photos +3\.8 MiB +200 obj/m, /^tab panel/m]);
     expect(large.split('\n')[59]).toMatch(/^tab panel/);
     terminal.resize(50, 10);
     await terminal.shows(/50x10 is too small/);

@@ -1,39 +1,40 @@
 /** The frame as Ink components, and Ink's keys as names. They decide nothing: see `frame.ts` and `reducer.ts`. */
 import { Box, Transform, useInput, type Key } from 'ink';
 import { GAP } from './layout.js';
-import { paintLine } from './line.js';
+import { paintLine, type Looks } from './line.js';
 import type { Frame, Pane } from './frame.js';
 
 interface DashboardProps {
   readonly frame: Frame;
-  readonly hasColour: boolean;
+  readonly looks: Looks;
   readonly onKey: (key: string) => void;
 }
 
-export function Dashboard({ frame, hasColour, onKey }: DashboardProps) {
+export function Dashboard({ frame, looks, onKey }: DashboardProps) {
   useInput((input, key) => keyNames(input, key).forEach(onKey));
   return (
     <Box flexDirection="column">
-      <Panel pane={frame.header} hasColour={hasColour} />
+      <Panel pane={frame.header} looks={looks} />
+      <Panel pane={frame.top} looks={looks} />
       <Box columnGap={GAP}>
         {frame.columns.map((column, index) => (
           <Box key={index} flexDirection="column">
             {column.map((pane) => (
-              <Panel key={pane.key} pane={pane} hasColour={hasColour} />
+              <Panel key={pane.key} pane={pane} looks={looks} />
             ))}
           </Box>
         ))}
       </Box>
-      <Panel pane={frame.footer} hasColour={hasColour} />
+      <Panel pane={frame.footer} looks={looks} />
     </Box>
   );
 }
 
 /** Ink never evicts measured text from its cache, so it gets a constant placeholder for each line. */
-function Panel({ pane, hasColour }: { readonly pane: Pane; readonly hasColour: boolean }) {
+function Panel({ pane, looks }: { readonly pane: Pane; readonly looks: Looks }) {
   return (
     <Box width={pane.width} height={pane.height} flexShrink={0}>
-      <Transform transform={(_, row) => paintLine(pane.lines[row] ?? [], hasColour)}>
+      <Transform transform={(_, row) => paintLine(pane.lines[row] ?? [], looks)}>
         {pane.lines.map(() => '.').join('\n')}
       </Transform>
     </Box>

@@ -3,6 +3,7 @@ import { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import type { Admin } from '../../shared/client/index.js';
+import { hasUnicode } from '../framework/index.js';
 import { loadCluster } from '../operations/index.js';
 import { Folders } from './folders.js';
 import { frameOf } from './frame.js';
@@ -10,7 +11,7 @@ import { Heals } from './heals.js';
 import { followTrace } from './live-trace.js';
 import { reduce, type Action } from './reducer.js';
 import { Screen } from './screen.js';
-import { initialState, POLL_MS, type Effect, type Size, type State } from './state.js';
+import { initialState, pollMs, type Effect, type Size, type State } from './state.js';
 
 /** The timeout for stopping heals on the server. */
 const STOP_HEALS_LIMIT_MS = 5000;
@@ -70,9 +71,12 @@ export async function runDashboard(options: DashboardOptions): Promise<Dashboard
 
 const ignore = (): void => undefined;
 
-async function keepPolling(feed: { poll: () => Promise<State['value']> }, run: DashboardRun): Promise<void> {
+async function keepPolling(
+  feed: { value: State['value']; poll: () => Promise<State['value']> },
+  run: DashboardRun,
+): Promise<void> {
   while (!run.closed.aborted) {
-    const interval = sleep(POLL_MS, undefined, { signal: run.closed }).catch(ignore);
+    const interval = sleep(pollMs(feed.value), undefined, { signal: run.closed }).catch(ignore);
     const value = await feed.poll();
     run.dispatch({ kind: 'value', value, nowMs: Date.now() });
     await interval;
@@ -114,11 +118,11 @@ class DashboardRun {
       import('ink'),
       import('./components.js'),
     ]);
-    const { hasColour } = this.#options;
+    const looks = { hasColour: this.#options.hasColour, hasUnicode: hasUnicode() };
     const element = () =>
       createElement(Dashboard, {
         frame: frameOf(this.#state),
-        hasColour,
+        looks,
         onKey: (key: string) => this.dispatch({ kind: 'key', key }),
       });
     this.#screen.open();

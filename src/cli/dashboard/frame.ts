@@ -1,14 +1,13 @@
 /** Renders the state as the lines that the components display. */
+import { phraseText } from '../../shared/health/status/phrases.js';
+import { summaryOf } from '../../shared/health/status/summary.js';
 import {
-  causeSentence,
   drivesSentence,
   formatRoughDuration,
-  HEALTH_LABELS,
+  HEALTH_TONES,
   replicationSentence,
-  toleranceSentence,
   usageSentence,
 } from '../framework/index.js';
-import { HEALTH_TONES } from './drive-marks.js';
 import { helpLines } from './help.js';
 import { bodyHeight, COLUMNS_MIN, isTooSmall, layoutOf, ROWS_MIN, type PanelBox } from './layout.js';
 import { fit, line, lineWidth, span, spread, type Line } from './line.js';
@@ -21,6 +20,7 @@ import { healingPanel } from './panels/healing.js';
 import { jobsPanel } from './panels/jobs.js';
 import { nodeDetail, nodesPanel } from './panels/nodes.js';
 import type { PanelContent } from './panels/panel.js';
+import { problemsPanel } from './panels/problems.js';
 import { clock, requestDetail, requestsPanel, tracePanel } from './panels/requests.js';
 import { trafficPanel } from './panels/traffic.js';
 import { runningHeals } from './reducer.js';
@@ -36,11 +36,14 @@ export interface Pane {
 
 export interface Frame {
   readonly header: Pane;
+  /** As wide as the screen. */
+  readonly top: Pane;
   readonly columns: readonly (readonly Pane[])[];
   readonly footer: Pane;
 }
 
 const CONTENTS: Readonly<Record<Panel, (state: State, box: PanelBox) => PanelContent>> = {
+  problems: problemsPanel,
   drives: drivesPanel,
   nodes: nodesPanel,
   buckets: bucketsPanel,
@@ -57,7 +60,7 @@ export function frameOf(state: State): Frame {
   if (isTooSmall(state)) return tooSmall(state);
   return {
     header: pane('header', width, 2, headerLines(state)),
-    columns: bodyOf(state),
+    ...bodyOf(state),
     footer: pane('footer', width, 2, footerLines(state)),
   };
 }
@@ -71,17 +74,24 @@ function tooSmall({ columns, rows }: State): Frame {
     `${columns}x${rows} is too small: ${COLUMNS_MIN}x${ROWS_MIN} is required, 80x24 is recommended.`,
     'bad',
   );
-  return { header: pane('header', columns, rows, [words]), columns: [], footer: pane('footer', columns, 0, []) };
+  return {
+    header: pane('header', columns, rows, [words]),
+    top: pane('top', columns, 0, []),
+    columns: [],
+    footer: pane('footer', columns, 0, []),
+  };
 }
 
-function bodyOf(state: State): Pane[][] {
+function bodyOf(state: State): Pick<Frame, 'top' | 'columns'> {
   const whole = { width: state.columns, height: bodyHeight(state) };
-  if (state.view === 'help') return [[titled('help', whole, { title: 'Help', lines: helpLines(state.columns) }, true)]];
-  if (state.view === 'trace') return [[titled('trace', whole, tracePanel(state, whole), true)]];
-  if (state.folder !== undefined) return [[titled('browser', whole, browserPanel(state, state.folder, whole), true)]];
-  return layoutOf(state).map((column) =>
-    column.map((box) => titled(box.panel, box, CONTENTS[box.panel](state, box), box.panel === state.panel)),
-  );
+  const alone = (key: string, content: PanelContent) => ({ top: titled(key, whole, content, true), columns: [] });
+  if (state.view === 'help') return alone('help', { title: 'Help', lines: helpLines() });
+  if (state.view === 'trace') return alone('trace', tracePanel(state, whole));
+  if (state.folder !== undefined) return alone('browser', browserPanel(state, state.folder, whole));
+  const { top, columns } = layoutOf(state);
+  const paneOf = (box: PanelBox): Pane =>
+    titled(box.panel, box, CONTENTS[box.panel](state, box), box.panel === state.panel);
+  return { top: paneOf(top), columns: columns.map((column) => column.map(paneOf)) };
 }
 
 /** The title is a horizontal rule, which separates panels without borders; a marker shows the active one. */
@@ -112,34 +122,25 @@ function headerLines(state: State): Line[] {
       spread([name], time, columns),
       failure === '' ? line('Waiting for the server to respond.') : line(`${shortFailure(failure)}. Retrying.`, 'bad'),
     ];
+  if (failure !== '')
+    return [
+      spread([name, span(' UNKNOWN', 'bad'), lost], time, columns),
+      line(`${shortFailure(failure)}. Retrying; data is from ${clock(atMs)}.`, 'bad'),
+    ];
+  const { level, service, tolerance } = summaryOf(cluster);
   const isScanned = value.buckets.every(({ bytes }) => bytes !== undefined);
-  // The capacity panel has the space of the drives.
-  const usage =
-    isScanned || cluster.objects ? usageSentence({ ...cluster, rawTotalBytes: 0 }) : 'Objects not scanned yet.';
-  const tone = HEALTH_TONES[cluster.health];
-  return [
-    spread(
-      [
-        name,
-        span(' '),
-        span(drivesSentence(cluster), tone),
-        span(`${cluster.parity > 0 ? `, EC:${cluster.parity}` : ''}, `),
-        span(HEALTH_LABELS[cluster.health], tone),
-        ...(cluster.replication === undefined ? [] : [span(`, ${replicationSentence(cluster)}`)]),
-      ],
-      failure === '' ? time : [lost, ...time],
-      columns,
-    ),
-    failure === ''
-      ? [
-          span(
-            `${causeSentence(cluster)} ${toleranceSentence(cluster)} `.trimStart(),
-            cluster.health === 'healthy' ? 'plain' : tone,
-          ),
-          span(usage, 'dim'),
-        ]
-      : line(`${shortFailure(failure)}. Retrying; data is from ${clock(atMs)}.`, 'bad'),
-  ];
+  const usage = usageSentence(isScanned || cluster.objects ? cluster : { ...cluster, objects: undefined });
+  const status = span(` ${level.toUpperCase()} `, HEALTH_TONES[level]);
+  const [words, drives] = [span(` ${phraseText(service)}`), span(` ${drivesSentence(cluster)}`)];
+  const fits = (spans: Line): boolean => lineWidth(spans) <= columns;
+  const isWide = fits([name, status, words, drives, span(' '), ...time]);
+  const first = [name, status, ...(isWide ? [words] : []), drives];
+  // The tolerance of a critical cluster implies the words, so they may be left out.
+  const long = [span(`${phraseText(service)} ${phraseText(tolerance)}`)];
+  let second: Line = !isWide && fits(long) ? long : [span(phraseText(tolerance))];
+  for (const text of [replicationSentence(cluster), usage])
+    if (text !== '' && fits([...second, span(`  ${text}`)])) second = [...second, span(`  ${text}`, 'dim')];
+  return [fits([...first, span(' '), ...time]) ? spread(first, time, columns) : first, second];
 }
 
 /** Shortens `Get "http://host:9000/minio/...": connection refused` to the origin and the reason. */

@@ -1,6 +1,5 @@
-/** The help screen: key bindings and drive state letters. */
-import type { DriveState } from '../operations/index.js';
-import { DRIVE_MARKS } from './drive-marks.js';
+/** The help screen: key bindings and the symbols of drives. */
+import { DRIVE_MARKS } from '../framework/index.js';
 import { line, span, type Line } from './line.js';
 
 const KEYS: readonly (readonly [keys: string, meaning: string])[] = [
@@ -19,35 +18,17 @@ const KEYS: readonly (readonly [keys: string, meaning: string])[] = [
   ['q, ctrl-c', 'quit'],
 ];
 const KEY_COLUMNS = 20;
-const MEANINGS: Readonly<Record<DriveState, string>> = {
-  online: 'online',
-  offline: 'offline',
-  healing: 'healing',
-  unformatted: 'unformatted',
-  foreign: 'from another deployment',
-  doubled: 'duplicate identity',
-  misplaced: 'misplaced',
-  full: 'full',
-  'read-only': 'read-only',
-  denied: 'permission denied',
-  slow: 'slow',
-  faulty: 'faulty (errors)',
-  corrupt: 'corrupt',
-  unknown: 'unknown',
-};
-const LETTER_COLUMNS = 26;
+const SYMBOLS = [
+  [DRIVE_MARKS.online, 'online'],
+  [DRIVE_MARKS.healing, 'being rebuilt, or healing missed writes'],
+  [DRIVE_MARKS.full, 'impaired: full, read-only, slow or misplaced'],
+  [DRIVE_MARKS.offline, 'offline, or not usable'],
+] as const;
 
-export function helpLines(width: number): Line[] {
-  const letters = Object.entries(MEANINGS).map(([state, meaning]): Line => {
-    const { letter, tone } = DRIVE_MARKS[state as DriveState];
-    return [span(`${letter} `, tone), span(meaning.padEnd(LETTER_COLUMNS - 2))];
-  });
-  const perLine = Math.max(1, Math.floor(width / LETTER_COLUMNS));
+export function helpLines(): Line[] {
   return [
     ...KEYS.map(([keys, meaning]): Line => [span(keys.padEnd(KEY_COLUMNS), 'accent'), span(meaning)]),
-    line('Drive states; the number is the space used, or the progress of a healing drive', 'strong'),
-    ...Array.from({ length: Math.ceil(letters.length / perLine) }, (_, index) =>
-      letters.slice(index * perLine, (index + 1) * perLine).flat(),
-    ),
+    line('Drives and nodes; select one to see its exact state', 'strong'),
+    ...SYMBOLS.map(([{ symbol, tone }, meaning]): Line => [span(`${symbol} `, tone), span(meaning)]),
   ];
 }

@@ -1,5 +1,7 @@
-/** The panel layout: two columns between a two-line header and a two-line footer. */
-import { driveGroups, type DriveGroup } from './lists.js';
+/** The panel layout: the problems, and two columns below them, between a two-line header and a two-line footer. */
+import { arrangeDrives, idsOfLine, listHeight, setColumns } from './drive-map.js';
+import { driveGroups, requestItems, type DriveGroup } from './lists.js';
+import { problemLines } from './problem-lines.js';
 import type { Panel, State } from './state.js';
 
 export const COLUMNS_MIN = 60;
@@ -9,10 +11,8 @@ const FOOTER_LINES = 2;
 /** Blank columns between the two. */
 export const GAP = 2;
 
-/** Columns of a drive in the map: ` 12 H100%`. */
-export const CELL_COLUMNS = 9;
 /** The columns of a drive's line in front of its path, if it also shows a usage bar, its capacity and its latency. */
-export const DRIVE_FACTS_COLUMNS = 53;
+export const DRIVE_FACTS_COLUMNS = 52;
 /** Long paths widen the left panels only while the right ones keep this width. */
 const RIGHT_COLUMNS_MIN = 60;
 
@@ -31,13 +31,20 @@ export interface PanelBox {
   readonly height: number;
 }
 
-/** Panels from top to bottom; a single column if a panel is zoomed. */
-export type Layout = readonly (readonly PanelBox[])[];
+export interface Layout {
+  /** The panel above the columns, as wide as the screen: the problems, or the panel that is zoomed. */
+  readonly top: PanelBox;
+  /** Panels from top to bottom. */
+  readonly columns: readonly (readonly PanelBox[])[];
+}
 
-/** A panel's height, including its title: at least `least`; above `wanted` only if no other panel wants the lines. */
+/** A panel's height, including its title, which is always shown. */
 interface PaneRequest {
   readonly panel: Panel;
+  /** It gets these lines before a panel of a higher `rank` gets any. */
   readonly least: number;
+  readonly rank: number;
+  /** It gets these if lines remain. */
   readonly wanted: number;
 }
 
@@ -51,78 +58,118 @@ export function isTooSmall({ columns, rows }: Pick<State, 'columns' | 'rows'>): 
 
 /** More are shown when the panel is zoomed. */
 const JOBS_SHOWN = 4;
-/** With this many lines below the drives and nodes, their column takes more panels, and the graphs get the other. */
-const SPARE_LINES = 34;
-/** Drives become a map if their list would leave the other panels neither this many lines nor half of the column. */
+const CURVE_COUNT = 6;
+/** With this many lines to spare, the left column takes more panels, and the graphs get the other. */
+const SPARE_LINES = 12;
+/** Drives become a map if their list would leave the other panels neither this many lines nor a third of the column. */
 const BELOW_DRIVES_LINES = 18;
+/** The problems leave the columns at least these lines. */
+const COLUMN_LINES_MIN = 8;
 
 export function layoutOf(state: State): Layout {
-  const height = bodyHeight(state);
-  if (state.isZoomed) return [[{ panel: state.panel, width: state.columns, height }]];
-  const { cluster, buckets, jobs } = state.value;
-  const healingDrives = (cluster?.sets ?? []).reduce((sum, { healing }) => sum + healing, 0);
-  const wanted = Math.min(DRIVE_FACTS_COLUMNS + pathColumns(state), state.columns - GAP - RIGHT_COLUMNS_MIN);
-  const left = Math.max(Math.floor((state.columns - GAP) / 2), wanted);
-  const right = state.columns - GAP - left;
-  const linesWith = (perLine: number): number =>
-    allDrives(state).reduce((sum, { drives }) => sum + 1 + Math.ceil(drives.length / perLine), 0);
-  const drivesMax = Math.max(Math.floor(height / 2), height - BELOW_DRIVES_LINES);
-  const driveLines = linesWith(linesWith(1) < drivesMax ? 1 : Math.max(1, Math.floor(left / CELL_COLUMNS)));
+  const body = bodyHeight(state);
+  if (state.isZoomed) return { top: { panel: state.panel, width: state.columns, height: body }, columns: [] };
+  const problemsMax = Math.min(Math.floor(body / 2), body - COLUMN_LINES_MIN - 1);
+  const top = {
+    panel: 'problems',
+    width: state.columns,
+    height: 1 + problemLines(state, problemsMax).lines.length,
+  } as const;
+  const height = body - top.height;
+  const { cluster, buckets, jobs, space, clients = [] } = state.value;
+  const drives = drivesBox(state, height);
   const nodes = cluster?.nodes.length ?? 1;
-  const heals = healingDrives + state.heals.length;
-  const fifth = Math.floor(height / 5);
+  const heals = (cluster?.sets ?? []).reduce((sum, { healing }) => sum + healing, state.heals.length);
+  const running = (jobs ?? []).filter((job) => job.state === 'running').length;
+  const stock: PaneRequest[] = [
+    { panel: 'drives', rank: 0, least: 1 + Math.min(drives.lines, drives.linesMax), wanted: 1 + drives.lines },
+    { panel: 'nodes', rank: 2, least: 2, wanted: 1 + nodes },
+    { panel: 'buckets', rank: 3, least: 2, wanted: 1 + buckets.length },
+    { panel: 'capacity', rank: 1, least: 3, wanted: space?.counted === undefined ? 3 : 4 },
+  ];
   const activity: PaneRequest[] = [
-    { panel: 'healing', least: heals > 0 ? 4 : 3, wanted: 3 + heals },
+    { panel: 'healing', rank: heals > 0 ? 0 : 4, least: heals > 0 ? 1 + Math.min(heals, 3) : 3, wanted: 3 + heals },
     ...(jobs === undefined
       ? []
-      : [{ panel: 'jobs', least: 2, wanted: 1 + Math.min(jobs.length, JOBS_SHOWN) } as const]),
-    { panel: 'requests', least: 2, wanted: fifth },
+      : [
+          {
+            panel: 'jobs',
+            rank: running > 0 ? 0 : 5,
+            least: 2,
+            wanted: 1 + Math.min(jobs.length, JOBS_SHOWN),
+          } as const,
+        ]),
+    {
+      panel: 'requests',
+      rank: 2,
+      least: 2,
+      wanted: 1 + Math.min(2 * requestItems(state).length, Math.floor(height / 5)),
+    },
   ];
-  const isActivityLeft = height - driveLines - nodes >= SPARE_LINES;
-  return [
-    share(height, left, [
-      { panel: 'drives', least: Math.min(drivesMax, 1 + Math.max(1, driveLines)), wanted: 1 + driveLines },
-      { panel: 'nodes', least: 2, wanted: 1 + nodes },
-      { panel: 'buckets', least: 2, wanted: 1 + buckets.length },
-      { panel: 'capacity', least: 3, wanted: fifth - 1 },
-      ...(isActivityLeft ? activity : []),
-    ]),
-    share(height, right, [
-      { panel: 'traffic', least: 4, wanted: 7 },
-      { panel: 'clients', least: 2, wanted: fifth },
-      ...(isActivityLeft ? [] : activity),
-    ]),
+  const load: PaneRequest[] = [
+    { panel: 'traffic', rank: 1, least: 4, wanted: 1 + CURVE_COUNT },
+    { panel: 'clients', rank: 3, least: 2, wanted: 1 + Math.min(clients.length, Math.floor(height / 5)) },
   ];
+  const isActivityLeft = height - stock.reduce((sum, { wanted }) => sum + wanted, 0) >= SPARE_LINES;
+  return {
+    top,
+    columns: [
+      share(height, drives.width, isActivityLeft ? [...stock, ...activity] : stock),
+      share(height, state.columns - GAP - drives.width, isActivityLeft ? load : [...load, ...activity]),
+    ],
+  };
 }
 
-/** Distributes spare lines round-robin to the panels that want more, and gives the rest to the graphs. */
-function share(height: number, width: number, requests: readonly PaneRequest[]): PanelBox[] {
-  const heights = requests.map(({ least }) => least);
-  let left = height - heights.reduce((sum, lines) => sum + lines, 0);
-  while (left > 0) {
-    const wanting = requests.flatMap(({ wanted }, index) => ((heights[index] ?? 0) < wanted ? [index] : []));
-    if (wanting.length === 0) break;
-    for (const index of wanting.slice(0, left)) heights[index] = (heights[index] ?? 0) + 1;
-    left -= Math.min(left, wanting.length);
+/** The width of the left column, and the lines that the drives need in it. */
+function drivesBox(state: State, height: number): Record<'width' | 'lines' | 'linesMax', number> {
+  const groups = allDrives(state);
+  const half = Math.floor((state.columns - GAP) / 2);
+  const linesMax = Math.max(Math.floor((2 * height) / 3) - 1, height - BELOW_DRIVES_LINES);
+  const widest = state.columns - GAP - RIGHT_COLUMNS_MIN;
+  if (listHeight(groups) <= linesMax) {
+    const width = Math.max(half, Math.min(DRIVE_FACTS_COLUMNS + pathColumns(state), widest));
+    return { width, lines: Math.max(1, listHeight(groups)), linesMax };
   }
-  const graphs = requests.findIndex(({ panel }) => panel === 'capacity' || panel === 'traffic');
-  heights[graphs] = (heights[graphs] ?? 0) + left;
-  return requests.map(({ panel }, index) => ({ panel, width, height: heights[index] ?? 0 }));
+  // A map of many sets takes a few more columns if another set then fits on each line.
+  const rounded = Math.ceil(half / setColumns(groups)) * setColumns(groups);
+  const width = groups.length > linesMax && (rounded <= widest || rounded <= half + GAP) ? rounded : half;
+  return { width, lines: arrangeDrives(groups, width, linesMax).length, linesMax };
+}
+
+/** Grants the least heights by rank, then the wanted ones round-robin. The graphs and the last panel get the rest. */
+function share(height: number, width: number, requests: readonly PaneRequest[]): PanelBox[] {
+  const boxes = requests.map((request) => ({ ...request, height: 1 }));
+  let left = height - boxes.length;
+  const grow = (box: (typeof boxes)[number], by: number): void => {
+    const granted = Math.max(0, Math.min(by, left));
+    box.height += granted;
+    left -= granted;
+  };
+  const ranked = [...boxes].sort((a, b) => a.rank - b.rank);
+  for (const box of ranked) grow(box, box.least - 1);
+  while (left > 0 && boxes.some((box) => box.height < box.wanted))
+    for (const box of ranked) grow(box, Math.min(1, box.wanted - box.height));
+  // All curves of the traffic have the same height.
+  for (const box of boxes) if (box.panel === 'traffic') grow(box, left - (left % CURVE_COUNT));
+  for (const box of boxes.slice(-1)) grow(box, left);
+  return boxes.map(({ panel, height: lines }) => ({ panel, width, height: lines }));
 }
 
 export function panelBoxOf(panel: Panel, state: State): PanelBox {
-  return (
-    layoutOf(state)
-      .flat()
-      .find((box) => box.panel === panel) ?? { panel, width: state.columns, height: bodyHeight(state) }
-  );
+  const { top, columns } = layoutOf(state);
+  return columns.flat().find((box) => box.panel === panel) ?? top;
+}
+
+/** Ids by line, as the drives' panel shows them now. */
+export function driveIdLines(state: State): string[][] {
+  const { width, height } = panelBoxOf('drives', state);
+  return arrangeDrives(driveGroups(state), width, height - 1).map(idsOfLine);
 }
 
 export function nextPanel(state: State, step: 1 | -1): Panel {
   const { panel } = state;
-  const shown = layoutOf({ ...state, isZoomed: false })
-    .flat()
-    .map((box) => box.panel);
+  const { top, columns } = layoutOf({ ...state, isZoomed: false });
+  const shown = [top, ...columns.flat()].map((box) => box.panel);
   return shown[(shown.indexOf(panel) + step + shown.length) % shown.length] ?? panel;
 }
 

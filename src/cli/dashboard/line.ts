@@ -2,6 +2,7 @@
  * Screen lines: text spans with a tone each, truncated and padded to a width. The text must be clear without colour.
  */
 import stringWidth from 'string-width';
+import { toAscii } from '../framework/index.js';
 
 export type Tone = 'plain' | 'good' | 'warn' | 'bad' | 'accent' | 'strong' | 'dim' | 'chosen';
 
@@ -28,7 +29,7 @@ export const GRAPHEMES = new Intl.Segmenter('en', { granularity: 'grapheme' });
 
 /** Columns that a text takes. */
 export function widthOf(text: string): number {
-  return /^[\x20-\x7e\u2500-\u259f]*$/.test(text) ? text.length : stringWidth(text);
+  return /^[\x20-\x7e\u2500-\u259f●◐▲✖]*$/.test(text) ? text.length : stringWidth(text);
 }
 
 export function lineWidth(spans: Line): number {
@@ -86,10 +87,20 @@ export function spread(left: Line, right: Line, width: number): Line {
 const COLOURS: Readonly<Partial<Record<Tone, string>>> = { good: '32', warn: '33', bad: '31', accent: '36' };
 const ATTRIBUTES: Readonly<Partial<Record<Tone, string>>> = { strong: '1', dim: '2', chosen: '7' };
 
+/** What the terminal can show. */
+export interface Looks {
+  readonly hasColour: boolean;
+  readonly hasUnicode: boolean;
+}
+
+/** A character without an ASCII form becomes a question mark for each of its columns. */
+const asciiText = (text: string): string => toAscii(text).replace(/[^ -~]+/g, (rest) => '?'.repeat(widthOf(rest)));
+
 /** The line with terminal escape codes. */
-export function paintLine(spans: Line, hasColour: boolean): string {
+export function paintLine(spans: Line, { hasColour, hasUnicode }: Looks): string {
   return spans
-    .map(({ text, tone }) => {
+    .map(({ text: given, tone }) => {
+      const text = hasUnicode ? given : asciiText(given);
       const code = ATTRIBUTES[tone] ?? (hasColour ? COLOURS[tone] : undefined);
       if (code === undefined || text === '') return text;
       return `\u001b[${code}m${text}\u001b[${code === '1' || code === '2' ? '22' : code === '7' ? '27' : '39'}m`;

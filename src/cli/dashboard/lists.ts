@@ -1,9 +1,12 @@
 /** The dashboard's lists: their filtered items and selection. */
+import { byUrgency } from '../../shared/health/status/problem.js';
 import type { BucketSize, DriveView, FolderEntry, NodeView, SeenRequest, SetView } from '../operations/index.js';
 import type { ListName, State } from './state.js';
 
 export interface DriveGroup {
   readonly id: string;
+  /** In the map: the number of the set, after that of its pool if there are several. */
+  readonly label: string;
   /** undefined for drives that have no slot in a set. */
   readonly set: SetView | undefined;
   readonly drives: readonly DriveItem[];
@@ -23,16 +26,20 @@ export function matches(text: string, filter: string): boolean {
     .every((word) => lower.includes(word));
 }
 
+/** The worst sets are first, so that they are visible without scrolling. */
 export function driveGroups({ value, filters }: Pick<State, 'value' | 'filters'>): DriveGroup[] {
   const { sets = [], strays = [] } = value.cluster ?? {};
-  const groups: DriveGroup[] = sets.map((set) => ({
+  const hasPools = sets.some(({ pool }) => pool > 0);
+  const groups: DriveGroup[] = [...sets].sort(byUrgency).map((set) => ({
     id: `set ${set.pool} ${set.set}`,
+    label: `${hasPools ? `${set.pool + 1}.` : ''}${set.set + 1}`,
     set,
     drives: set.drives.map((drive) => ({ id: `drive ${set.pool} ${set.set} ${drive.slot}`, drive })),
   }));
   if (strays.length > 0)
     groups.push({
       id: 'strays',
+      label: '-',
       set: undefined,
       drives: strays.map((drive) => ({ id: `stray ${drive.endpoint}`, drive })),
     });
@@ -48,10 +55,14 @@ export function driveGroups({ value, filters }: Pick<State, 'value' | 'filters'>
 const driveWords = ({ endpoint, state, pool, set, remark }: DriveView): string =>
   `${endpoint} ${state} pool ${pool + 1} set ${set + 1} ${remark}`;
 
+/** Nodes with a problem are first. */
 export function nodeItems({ value, filters }: Pick<State, 'value' | 'filters'>): readonly NodeView[] {
-  return (value.cluster?.nodes ?? []).filter(({ endpoint, state, version, reason }) =>
-    matches(`${endpoint} ${state} ${version} ${reason}`, filters.nodes),
-  );
+  const isWell = ({ state, reason }: NodeView): number => Number(state === 'online' && reason === '');
+  return (value.cluster?.nodes ?? [])
+    .filter(({ endpoint, state, version, reason }) =>
+      matches(`${endpoint} ${state} ${version} ${reason}`, filters.nodes),
+    )
+    .sort((a, b) => isWell(a) - isWell(b));
 }
 
 export function bucketItems({ value, filters }: Pick<State, 'value' | 'filters'>): readonly BucketSize[] {

@@ -1,9 +1,8 @@
 /** A pure function from the state and a key press or update to the next state and its effects. */
 import type { DashboardValue, Folder, SeenRequest } from '../operations/index.js';
 import { onBrowserKey, openBrowser, openFolder, withFolder } from './browser.js';
-import { driveIdLines } from './drive-map.js';
 import { healTarget } from './heal-target.js';
-import { bodyHeight, nextPanel, panelBoxOf } from './layout.js';
+import { bodyHeight, driveIdLines, nextPanel, panelBoxOf } from './layout.js';
 import { chosenId, idsOf } from './lists.js';
 import { listOf, type Effect, type HealJob, type ListName, type State, type Step } from './state.js';
 

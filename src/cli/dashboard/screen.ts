@@ -104,7 +104,7 @@ function cellsOf(line: string): Cell[] {
     if (codes !== undefined) style.apply(codes);
     const { current } = style;
 
-    for (const character of /^[\u0000-\u02ff\u2500-\u259f]*$/.test(text)
+    for (const character of /^[\u0000-\u02ff\u2500-\u259f●◐▲✖]*$/.test(text)
       ? text
       : Array.from(GRAPHEMES.segment(text), ({ segment }) => segment)) {
       const width = widthOf(character);

@@ -2,9 +2,17 @@
 import type { DashboardValue, Folder, SeenRequest } from '../operations/index.js';
 
 /** As often as `cluster status --watch`. */
-export const POLL_MS = 2000;
+const POLL_MS = 2000;
+const DRIVES_PER_POLL = 250;
+
+/** The responses grow with the drives, so a large cluster is polled less often, which bounds the load on both sides. */
+export function pollMs({ cluster }: DashboardValue): number {
+  const drives = cluster === undefined ? 0 : cluster.drivesOnline + cluster.drivesOffline;
+  return POLL_MS * Math.max(1, Math.ceil(drives / DRIVES_PER_POLL));
+}
 
 export type Panel =
+  | 'problems'
   | 'drives'
   | 'nodes'
   | 'buckets'

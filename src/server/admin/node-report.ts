@@ -147,6 +147,8 @@ export interface NodeReport extends HealthReport {
   readonly clockOffsetMs: number | undefined;
   /** The lowest recent round-trip time; undefined if not measured. */
   readonly roundTripMs: number | undefined;
+  /** The time since the connection to it was lost; absent if there never was one. */
+  readonly offlineMs?: number;
   /** MINIO_* variables, secrets hidden. */
   readonly environment: Readonly<Record<string, string>>;
   /** Absent without a KMS. */

@@ -102,7 +102,19 @@ interface PeerNodesFacts {
   readonly now: () => number;
 }
 
+/** Returns a function that gives the time since the peer's connection broke, while it is broken. */
+function watchOutage(peer: Peer, now: () => number): () => number | undefined {
+  let isConnected = peer.state.kind === 'connected';
+  let lostMs: number | undefined;
+  peer.onChange(({ kind }) => {
+    if (isConnected) lostMs = now();
+    isConnected = kind === 'connected';
+  });
+  return () => (isConnected || lostMs === undefined ? undefined : Math.max(0, now() - lostMs));
+}
+
 export function peerNodes({ self, report, peers, statuses, now }: PeerNodesFacts): Nodes {
+  const outages = new Map(peers.map((peer) => [peer, watchOutage(peer, now)]));
   const ask = async (peer: Peer): Promise<NodeReport> => {
     try {
       const answer = (await peer.call('admin.report', null, { deadlineMs: REPORT_MS })) as NodeReport;
@@ -115,7 +127,8 @@ export function peerNodes({ self, report, peers, statuses, now }: PeerNodesFacts
       // Querying the drives of a node that hangs would only add to the wait.
       const drives = own.map((status) => describeDrive(status));
       const why = peer.state.reason === '' ? errorMessage(error) : peer.state.reason;
-      return offlineNode(
+      const offlineMs = outages.get(peer)?.();
+      const offline = offlineNode(
         peer.node,
         why,
         drives.map((drive) => ({
@@ -125,6 +138,7 @@ export function peerNodes({ self, report, peers, statuses, now }: PeerNodesFacts
         })),
         now(),
       );
+      return { ...offline, ...(offlineMs !== undefined && { offlineMs }) };
     }
   };
   return {

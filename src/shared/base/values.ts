@@ -17,6 +17,19 @@ export const isRecord = (value: unknown): value is Record<string, unknown> =>
 /** `1 drive`, `2 drives`. */
 export const plural = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
+/** Replaces `{name}` with its value, and `{count|file|files}` with a number and its noun. */
+export function fillPattern(
+  pattern: string,
+  valueOf: (name: string) => string | number,
+  numberText: (value: number) => string = String,
+): string {
+  return pattern.replace(/\{(\w+)(?:\|([^|}]*)\|([^}]*))?\}/g, (_, name: string, one?: string, many?: string) => {
+    const value = valueOf(name);
+    const shown = typeof value === 'number' ? numberText(value) : value;
+    return one === undefined ? shown : `${shown} ${value === 1 ? one : (many ?? '')}`;
+  });
+}
+
 /** Percent-decodes the text; returns it unchanged if it is not valid percent-encoding. */
 export function tryDecodeUri(text: string): string {
   try {

@@ -9,13 +9,18 @@ import { dashboard } from '../../support/doubles/dashboard-states.js';
 describe('the components', () => {
   it('render the frame as it was laid out', () => {
     const text = renderToString(
-      createElement(Dashboard, { frame: frameOf(dashboard()), hasColour: true, onKey: () => undefined }),
+      createElement(Dashboard, {
+        frame: frameOf(dashboard()),
+        looks: { hasColour: true, hasUnicode: true },
+        onKey: () => undefined,
+      }),
       { columns: 80 },
     );
     const lines = stripVTControlCharacters(text).split('\n');
     expect(lines).toHaveLength(24);
     expect(lines[0]).toContain('mts prod');
-    expect(lines[2]).toMatch(/^▶ Drives \(6\) ─+ {2}─ Traffic/);
+    expect(lines[2]).toMatch(/^─ No known problems ─+$/);
+    expect(lines[5]).toMatch(/^▶ Drives \(6\) ─+ {2}─ Traffic/);
     expect(lines[23]).toMatch(/^tab panel/);
   });
 });

@@ -1,20 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { frameOf } from '../../../src/cli/dashboard/frame.js';
-import { lineWidth, paintLine, plainText, type Line } from '../../../src/cli/dashboard/line.js';
+import { lineWidth, paintLine, plainText } from '../../../src/cli/dashboard/line.js';
 import { reduce } from '../../../src/cli/dashboard/reducer.js';
-import type { State } from '../../../src/cli/dashboard/state.js';
 import { spaceReport } from '../../../src/shared/space/index.js';
-import { dashboard, NOW_MS, request, type Given } from '../../support/doubles/dashboard-states.js';
+import { dashboard, linesOf, NOW_MS, request, type Given } from '../../support/doubles/dashboard-states.js';
 
-/** The screen as lines, columns side by side. */
-function linesOf(state: State): Line[] {
-  const { header, columns, footer } = frameOf(state);
-  const [left = [], right = []] = columns.map((panes) => panes.flatMap(({ lines }) => lines));
-  const body = left.map((line, row): Line =>
-    right.length === 0 ? line : [...line, { text: '  ', tone: 'plain' }, ...(right[row] ?? [])],
-  );
-  return [...header.lines, ...body, ...footer.lines];
-}
 const textOf = (given: Given = {}): string => linesOf(dashboard(given)).map(plainText).join('\n');
 const healing = {
   healing: true,
@@ -47,21 +36,28 @@ describe('the screen of a cluster', () => {
 
   it('begins with the summary line and the remaining failure tolerance', () => {
     expect(textOf()).toMatch(
-      /^ mts prod {2}6 drives online, 0 drives offline, EC:3, healthy .*\nWrites tolerate 2 more drive failures, reads 3\. 19 MiB in 7 objects/,
+      /^ mts prod {2}HEALTHY {2}6 drives online, 0 drives offline, EC:3 .*\nReads and writes work\. Writes tolerate 2 more drive failures, reads 3\./,
     );
-    expect(textOf({ offlineNodes: [2] })).toMatch(/^ mts prod {2}4 drives online, 2 drives offline, EC:3, degraded/);
+    expect(textOf({ offlineNodes: [2] })).toMatch(/^ mts prod {2}DEGRADED {2}4 drives online, 2 drives offline, EC:3/);
   });
 
-  it('shows the state of each drive with a letter, a label and a colour', () => {
-    const state = dashboard({ offlineNodes: [2], drives: { 1: healing } });
+  it('shows the state of each drive with a symbol, a label and a colour', () => {
+    const state = dashboard({ rows: 40, offlineNodes: [2], drives: { 1: healing } });
     const lines = linesOf(state);
     const text = lines.map(plainText);
-    expect(text.find((line) => line.includes('m1:9000/export1'))).toContain('1 O online        25%');
-    expect(text.find((line) => line.includes('m1:9000/export2'))).toContain('2 H healing 25%   25%');
-    expect(text.find((line) => line.includes('m2:9000/export1'))).toContain('3 X offline');
-    expect(text.find((line) => line.includes(' m2:9000 '))).toContain('X m2:9000 0/2 offline');
-    expect(lines.map((line) => paintLine(line, true)).join('')).toContain('\u001b[31mX\u001b[39m');
-    expect(lines.map((line) => paintLine(line, false)).join('')).not.toMatch(/\u001b\[3\dm/);
+    for (const row of [
+      '1 ● m1:9000/export1 25%',
+      '2 ◐ m1:9000/export2 healing 25%',
+      '3 ✖ m2:9000/export1 offline',
+      '✖ m2:9000 0/2 offline',
+    ])
+      expect(text.join('\n')).toContain(row);
+    expect(lines.map((line) => paintLine(line, { hasColour: true, hasUnicode: true })).join('')).toContain(
+      '\u001b[31m✖ \u001b[39m',
+    );
+    expect(lines.map((line) => paintLine(line, { hasColour: false, hasUnicode: true })).join('')).not.toMatch(
+      /\u001b\[3\dm/,
+    );
   });
 
   it('shows the largest shares of the disk space, with their age and coverage', () => {
@@ -78,7 +74,7 @@ describe('the screen of a cluster', () => {
   });
 
   it('shows the heal progress of a drive and the remaining time', () => {
-    expect(textOf({ columns: 120, drives: { 1: healing } })).toMatch(/H m1:9000\/export2 +██░░░░░░ 25% 3m 0s left/);
+    expect(textOf({ columns: 140, drives: { 1: healing } })).toMatch(/◐ m1:9000\/export2 ██░░░░░░ 25% 3m 0s left/);
   });
 
   it('draws a map of many drives where lines for all of them do not fit', () => {
@@ -104,20 +100,20 @@ describe('the screen of a cluster', () => {
       },
     };
     const text = linesOf(many).map(plainText).join('\n');
-    expect(text).toContain('  5 O 25%  6 X     ');
-    expect(text).toContain('Pool 1 set 2');
+    expect(text).toContain('>1 ●●●●●✖●●●●●●●●●●');
+    expect(text).toContain(' 2 ●●●●●✖●●●●●●●●●●');
     expect(
       linesOf({ ...many, columns: 200, rows: 60 })
         .map(plainText)
         .join('\n'),
-    ).toContain('16 O online      ███░░░░░░░  25%');
+    ).toContain('16 ●             ██░░░░░░░  25%');
   });
 
   it('shows traffic as curves, with gaps where there were no requests', () => {
     const text = textOf({ value: { jobs: [] } });
     expect(text).toMatch(/Traffic \(3 in flight\)/);
     expect(text).toMatch(/requests +40\/s +▃+▅+█/);
-    expect(text).toMatch(/bytes in +40KiB\/s +▃+▅+█/);
+    expect(text).toMatch(/bytes in +40 KiB\/s +▃+▅+█/);
     expect(text).toMatch(/p99 +- /);
   });
 
@@ -150,9 +146,9 @@ describe('the screen of a cluster', () => {
       },
     });
     for (const part of [
-      '25% of 4.0GiB',
-      '+1.0GiB/h, full in 3 hours',
-      /ada 10.0.0.7 +12\/s +2.0KiB/,
+      '25% of 4.0 GiB',
+      '+1.0 GiB/h, full in 3 hours',
+      /ada 10.0.0.7 +12\/s +2.0 KiB/,
       '3h 20m left',
       '3m 0s left',
     ])
@@ -163,6 +159,7 @@ describe('the screen of a cluster', () => {
     const unknown = {
       cluster: undefined,
       traffic: undefined,
+      trafficHistory: [undefined],
       healing: undefined,
       scanner: undefined,
       countedMs: undefined,
@@ -174,7 +171,7 @@ describe('the screen of a cluster', () => {
 
   it('lists buckets by size and when they were counted', () => {
     expect(textOf()).toMatch(/Buckets \(2\), scanned 1 minute ago/);
-    expect(textOf()).toMatch(/ photos +2\.9MiB +5 obj +████████/);
+    expect(textOf()).toMatch(/ photos +2\.9 MiB +5 obj +████████/);
   });
 
   it('lists errors and slow requests, each request once', () => {
@@ -207,15 +204,15 @@ describe('the screen of a cluster', () => {
       'Scanner: idle, 4 cycles done, 5 secon',
     );
     expect(textOf({ value: { scanner: undefined } })).toContain('Scanner: status not reported');
-    expect(textOf()).toContain('Background: 12 versions, 3.0MiB');
+    expect(textOf()).toContain('Background: 12 versions, 3.0 MiB');
   });
 
   it('shows the largest replication lag in the header', () => {
     const state = dashboard({ columns: 120 });
     const lag = { endpoint: 'http://m2:9000', buckets: 1, online: false, count: 3, bytes: 90, oldestAgeSeconds: 12 };
     const cluster = { ...state.value.cluster!, replication: [{ ...lag, count: 0, oldestAgeSeconds: 0 }, lag] };
-    const [first] = linesOf({ ...state, value: { ...state.value, cluster } }).map(plainText);
-    expect(first).toContain('replication lag 12 seconds');
+    const [, second] = linesOf({ ...state, value: { ...state.value, cluster } }).map(plainText);
+    expect(second).toContain('replication lag 12 seconds');
   });
 
   it('reports a lost connection, its reason, and the age of the displayed data', () => {
@@ -226,7 +223,7 @@ describe('the screen of a cluster', () => {
       nowMs: NOW_MS + 12_000,
     };
     const [first, second] = linesOf(lost).map(plainText);
-    expect(first).toContain('SERVER LOST 12 seconds ago');
+    expect(first).toContain('UNKNOWN SERVER LOST 12 seconds ago');
     expect(second).toMatch(/^http:\/\/m1:9000: connection refused\. Retrying; data is from \d\d:\d\d:\d\d\./);
   });
 

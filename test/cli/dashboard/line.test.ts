@@ -28,12 +28,16 @@ describe('a line', () => {
   });
 
   it('never lets a name move the cursor or change colours', () => {
-    expect(paintLine(line('evil\u001b[2J\u009b31m\nname\u202e'), true)).toBe('evil·[2J·31m·name·');
+    expect(paintLine(line('evil\u001b[2J\u009b31m\nname\u202e'), { hasColour: true, hasUnicode: true })).toBe(
+      'evil·[2J·31m·name·',
+    );
   });
 
   it('has colours only if enabled, and the selection is visible without them', () => {
     const spans = [span('X', 'bad'), span('chosen', 'chosen')];
-    expect(paintLine(spans, true)).toBe('\u001b[31mX\u001b[39m\u001b[7mchosen\u001b[27m');
-    expect(paintLine(spans, false)).toBe('X\u001b[7mchosen\u001b[27m');
+    expect(paintLine(spans, { hasColour: true, hasUnicode: true })).toBe(
+      '\u001b[31mX\u001b[39m\u001b[7mchosen\u001b[27m',
+    );
+    expect(paintLine(spans, { hasColour: false, hasUnicode: true })).toBe('X\u001b[7mchosen\u001b[27m');
   });
 });

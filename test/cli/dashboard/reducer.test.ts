@@ -21,8 +21,8 @@ function press(
 }
 const after = (keys: readonly string[], given?: Given): State => press(dashboard(given), ...keys).state;
 const textOf = (state: State): string => {
-  const { header, columns, footer } = frameOf(state);
-  return [header, ...columns.flat(), footer].flatMap(({ lines }) => lines.map(plainText)).join('\n');
+  const { header, top, columns, footer } = frameOf(state);
+  return [header, top, ...columns.flat(), footer].flatMap(({ lines }) => lines.map(plainText)).join('\n');
 };
 const job = (more: Partial<HealJob> = {}): HealJob => ({
   target: { label: 'bucket photos', path: 'photos', objectsTotal: 400 },
@@ -39,7 +39,8 @@ describe('keys', () => {
   it('move between panels', () => {
     expect(after(['tab']).panel).toBe('nodes');
     expect(after(['tab', 'tab', 'shift-tab']).panel).toBe('nodes');
-    expect(after(['shift-tab']).panel).toBe('requests');
+    expect(after(['shift-tab']).panel).toBe('problems');
+    expect(after(['shift-tab', 'shift-tab']).panel).toBe('requests');
   });
 
   it('select in lists with arrow and vi keys, and stop at the ends', () => {
@@ -47,7 +48,7 @@ describe('keys', () => {
     expect(chosenId('drives', after(['G']))).toBe('drive 0 0 5');
     expect(chosenId('drives', after(['G', 'down', 'k', 'g']))).toBe('set 0 0');
     expect(chosenId('drives', after(['up', 'left', 'b']))).toBe('set 0 0');
-    expect(chosenId('nodes', after(['tab', 'ctrl-d']))).toBe('m3:9000');
+    expect(chosenId('nodes', after(['tab', 'ctrl-d', 'ctrl-d']))).toBe('m3:9000');
   });
 
   it('move in the map by its lines and cells', () => {
@@ -56,12 +57,15 @@ describe('keys', () => {
     const drives = Array.from({ length: 16 }, (_, slot) => ({ ...set!.drives[0]!, slot }));
     const many = {
       ...state,
-      value: { ...state.value, cluster: { ...state.value.cluster!, sets: [{ ...set!, size: 16, drives }] } },
+      value: {
+        ...state.value,
+        cluster: { ...state.value.cluster!, sets: [0, 1].map((index) => ({ ...set!, set: index, size: 16, drives })) },
+      },
     };
-    // Four drives in a line of 39 columns.
-    expect(chosenId('drives', press(many, 'down', 'right', 'down').state)).toBe('drive 0 0 5');
-    expect(chosenId('drives', press(many, 'down', 'down', 'w', 'up').state)).toBe('drive 0 0 1');
-    expect(chosenId('drives', press(many, 'G', 'right', 'right', 'right', 'right').state)).toBe('drive 0 0 15');
+    // Each set has one line.
+    expect(chosenId('drives', press(many, 'right', 'right', 'down').state)).toBe('drive 0 1 1');
+    expect(chosenId('drives', press(many, 'down', 'w', 'up').state)).toBe('drive 0 0 0');
+    expect(chosenId('drives', press(many, 'G', 'left').state)).toBe('drive 0 0 15');
   });
 
   it('keep the selection when the list changes', () => {
@@ -87,7 +91,7 @@ describe('keys', () => {
   it('show the help and leave it', () => {
     const help = after(['?']);
     expect(textOf(help)).toMatch(/h +heal the selected set/);
-    expect(textOf(help)).toContain('X offline');
+    expect(textOf(help)).toContain('✖ offline');
     expect(press(help, 'h').state).toMatchObject({ view: 'panels', question: undefined });
   });
 
@@ -155,7 +159,7 @@ describe('a heal', () => {
   it('shows its progress and time left, then its end', () => {
     const { target } = job();
     const running = reduce(dashboard({ columns: 160 }), { kind: 'heal', job: job({ target }) }).state;
-    expect(textOf(running)).toContain('Healing bucket photos: 25% 30s left 1.0MiB/s, 100 objects, 3 healed');
+    expect(textOf(running)).toContain('Healing bucket photos: 25% 30s left 1.0 MiB/s, 100 objects, 3 healed');
     const done = reduce(running, {
       kind: 'heal',
       job: job({ target, objects: 400, failed: 1, end: { atMs: NOW_MS + 30_000, failure: '' } }),

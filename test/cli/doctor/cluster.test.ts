@@ -78,7 +78,7 @@ it(
       .poll(findings, WAIT)
       .toContainEqual(expect.objectContaining({ check: 'clock', severity: 'critical', subject }));
     const status = await mtsOn(first, ['cluster', 'status', 'srv']);
-    expect([status.code, status.stdout]).toEqual([1, expect.stringContaining('its clock differs')]);
+    expect([status.code, status.stdout]).toEqual([1, expect.stringMatching(/its\s+clock\s+differs/)]);
     // The node itself now rejects the time in our signatures.
     await expect
       .poll(async () => (await findingsOf(last)).map(lineOf), WAIT)

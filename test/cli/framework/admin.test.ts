@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import type { HealResultItem, TraceLine } from '../../../src/shared/client/admin/types.js';
 import { infoText } from '../../../src/cli/framework/admin/admin-info.js';
 import {
-  backgroundHealText,
   healColour,
   healDrivesLine,
   healItemLine,
@@ -12,6 +11,7 @@ import {
   healSummaryObject,
   HealTally,
 } from '../../../src/cli/framework/admin/heal.js';
+import { backgroundHealText } from '../../../src/cli/framework/admin/heal-status.js';
 import { clusterState } from '../../../src/shared/health/status/cluster-state.js';
 import { chooseMetrics, scrapeYaml } from '../../../src/cli/framework/admin/prometheus.js';
 import { logText } from '../../../src/cli/framework/admin/server-log.js';
@@ -145,6 +145,19 @@ describe('a heal', () => {
     });
   });
 
+  it('reports intact data as a success on a terminal, and as mc does in a pipe', () => {
+    const tally = new HealTally();
+    tally.add(item(OK, OK));
+    const options = { durationMs: 1000, isDryRun: false, detail: '', paint, isTty: true };
+    expect(healSummary(tally, options)).toBe('Checked 1 object in 1s: nothing needs healing.');
+    expect(healSummary(tally, { ...options, isTty: false })).toBe('Healed:\t0/1 object; 0 B in 1s');
+    tally.add(item(['ok', 'missing', 'ok', 'ok'], OK));
+    tally.add(item(['ok', 'ok', 'ok', 'offline'], ['ok', 'ok', 'ok', 'offline']));
+    expect(healSummary(tally, options)).toMatch(
+      /^Checked 3 objects in 1s: 1 intact, 1 healed \(1.0 KiB\), 1 not healed\.\n/,
+    );
+  });
+
   it('fails if a drive is offline, without calling its items missing', () => {
     const states = ['ok', 'ok', 'ok', 'offline'];
     const tally = new HealTally();
@@ -179,11 +192,17 @@ describe('a heal', () => {
       current_object: 'cat.jpg',
     };
     const state = clusterState({ ...cluster({ 2: { healing: true, heal_info } }), nowMs: NOW_MS });
-    expect(backgroundHealText(state, { itemsHealed: 2, bytesHealed: 100 }, paint).split('\n')).toEqual([
-      'Healing 1 drive:',
-      '  ◐ http://m2:9000/export1 (pool 1, set 1): 25.0%',
-      '    40 versions, 1.5 KiB healed; 25 B/s; 3m 0s left',
-      '    at photos/cat.jpg',
+    expect(
+      backgroundHealText(
+        state,
+        { itemsHealed: 2, bytesHealed: 100 },
+        { alias: 'prod', width: 80, paint, hasUnicode: true },
+      ).split('\n'),
+    ).toEqual([
+      'Healing now:',
+      '◐ m2:9000/export1 is being rebuilt: 25%, about 3 minutes left.',
+      '  2 more drives can fail in set 1.',
+      '  40 versions, 1.5 KiB healed; 25 B/s; at photos/cat.jpg',
       'Healed in the background since startup: 2 versions, 100 B',
     ]);
   });

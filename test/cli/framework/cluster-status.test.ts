@@ -1,14 +1,15 @@
-import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
-import { causeSentence } from '../../../src/cli/framework/admin/cluster-summary.js';
 import { clusterState } from '../../../src/shared/health/status/cluster-state.js';
+import type { ClusterState } from '../../../src/shared/health/status/cluster-views.js';
 import { clusterText } from '../../../src/cli/framework/admin/cluster-status.js';
 import { loadPalette } from '../../../src/cli/framework/output/terminal.js';
 import { cluster, NOW_MS } from '../../support/doubles/admin-responses.js';
 
 const plain = await loadPalette(false);
+const render = (state: ClusterState, width = 80, isComplete = false): string =>
+  clusterText(state, { alias: 'prod', width, paint: plain, hasUnicode: true, isComplete, nowMs: NOW_MS });
 const textOf = (width: number, ...args: Parameters<typeof cluster>): string[] =>
-  clusterText(clusterState({ ...cluster(...args), nowMs: NOW_MS }), width, plain).split('\n');
+  render(clusterState({ ...cluster(...args), nowMs: NOW_MS }), width).split('\n');
 const healing = {
   healing: true,
   heal_info: {
@@ -23,17 +24,48 @@ const healing = {
 
 describe('the state of a cluster on a terminal', () => {
   it('begins with the summary line and the remaining failure tolerance', () => {
-    expect(textOf(80).slice(0, 3)).toEqual([
-      '6 drives online, 0 drives offline, EC:3',
+    expect(textOf(80).slice(0, 2)).toEqual([
+      'HEALTHY  Reads and writes work. 6 drives online, 0 drives offline, EC:3',
       'Writes tolerate 2 more drive failures, reads 3.',
-      '19 MiB in 7 objects, 3 buckets; drives 25% full',
     ]);
-    expect(textOf(80, { 0: { state: 'offline' } })[0]).toBe('5 drives online, 1 drive offline, EC:3');
+    expect(textOf(80, { 0: { state: 'offline' } })[0]).toMatch(/^DEGRADED .* 5 drives online, 1 drive offline, EC:3$/);
+  });
+
+  it('says what MinIO does not report, and how to heal it', () => {
+    const text = textOf(400, {}, [2]).join('\n');
+    expect(text).toContain('Lost versions, missed writes and stored parity are unknown: MinIO does not report them.');
+    expect(text).toMatch(/m2:9000 is offline, with 2 drives\.\n.*After the fix, run `mts admin heal -r prod`/);
+    expect(text).not.toContain('No lost versions');
+  });
+
+  it('does not call a server healthy that reports no erasure sets', () => {
+    const state = clusterState({ info: { mode: 'online' }, nowMs: NOW_MS });
+    expect([state.health, render(state)]).toEqual(['degraded', expect.stringMatching(/^UNKNOWN /)]);
+  });
+
+  it('names a set whose drives work but are not used by every node', () => {
+    const { info } = cluster();
+    const servers = info.servers!.map((server) => ({ ...server, mts: { unusedDrives: ['http://m1:9000/export1'] } }));
+    expect(render(clusterState({ info: { ...info, servers }, nowMs: NOW_MS }))).toContain(
+      'do not use all drives of set 1',
+    );
+  });
+
+  it('does not advise to replace drives whose data a read quorum needs', () => {
+    const faulty = { state: 'faulty' };
+    expect(textOf(400, { 0: faulty }).join()).toContain('Replace a failed drive');
+    const text = textOf(400, { 0: faulty, 1: faulty, 2: faulty, 3: faulty }).join();
+    expect([text.includes('Replace'), text.includes('Do not wipe')]).toEqual([false, true]);
+  });
+
+  it('escapes the control characters of a lost key', () => {
+    const unreadable = [{ bucket: 'data', key: 'a\u001b[2J\nb', reason: '' }];
+    expect(render({ ...clusterState({ ...cluster(), nowMs: NOW_MS }), unreadable })).toContain('data/a\\u001b[2J\\nb');
   });
 
   it.each([
-    [0, 'drives 25% full'],
-    [3, 'objects not scanned yet, 3 buckets; drives 25% full'],
+    [0, /^(?![^]*object)/],
+    [3, /^3 buckets, objects not scanned yet\./m],
   ])('does not report zero objects for %i buckets that are not counted yet', (count, sentence) => {
     const answers = cluster();
     const objects = { count: 0, error: 'object usage has not been calculated yet' };
@@ -42,7 +74,7 @@ describe('the state of a cluster on a terminal', () => {
       info: { ...answers.info, buckets: { count }, objects, usage: { size: 0 } },
       nowMs: NOW_MS,
     });
-    expect(clusterText(state, 80, plain).split('\n')[2]).toBe(sentence);
+    expect(render(state)).toMatch(sentence);
   });
 
   it('takes the tolerance and the maintenance decision from the stored parity, and names running moves', () => {
@@ -53,12 +85,14 @@ describe('the state of a cluster on a terminal', () => {
       parities: [...parities, { parity: 0, isReduced: true, versions: 1, bytes: 5 }],
     };
     const mts = { storedParity: [[{ lowest: 1, counted }]], moves: [{ id: 'j', kind: 'rebalance', percent: 40 }] };
-    const text = clusterText(clusterState({ ...answers, info: { ...info, mts }, nowMs: NOW_MS }), 400, plain, NOW_MS);
-    expect(text).toMatch(/reads 1\.[^]*its versions with EC:1 need[^]*rebalance, 40% done/);
+    const text = render(clusterState({ ...answers, info: { ...info, mts }, nowMs: NOW_MS }), 400, true);
+    expect(text).toMatch(
+      /reads 1\.[^]*only EC:1[^]*--upgrade-parity prod[^]*rebalance, 40% done[^]*its versions with EC:1 need/,
+    );
     expect(text).toMatch(
       /EC:1: 2 versions.*\n.*EC:3.*\n.*EC:0: .* reduced redundancy.*\n {2}1 of 1 set counted 1 minute ago/,
     );
-    expect(textOf(200).join('\n')).toContain('Unknown: the tolerance assumes EC:3');
+    expect(textOf(200).join('\n')).toContain('The tolerance assumes EC:3');
   });
 
   it.each([80, 120, 200, 400])('shows the whole advice for a drive in %i columns', (width) => {
@@ -70,36 +104,30 @@ describe('the state of a cluster on a terminal', () => {
     ).toContain(remark);
   });
 
-  it('gives the dashboard a reason for a degraded cluster whose drives are all online', () => {
-    const causeOf = (...args: Parameters<typeof cluster>): string =>
-      causeSentence(clusterState({ ...cluster(...args), nowMs: NOW_MS }));
-    expect([causeOf(), causeOf({ 1: healing })]).toEqual(['', '1 drive healing.']);
-  });
-
   it('reports what must return to regain a quorum', () => {
     const off = { state: 'offline' };
     expect(textOf(80, { 0: off, 1: off, 2: off })[1]).toBe(
-      'Below write quorum: writes fail until 1 more drive is back online. Reads tolerate 0 more drive failures.',
+      'Below write quorum until 1 more drive is back online. Reads tolerate 0 failures.',
     );
     expect(textOf(80, { 0: off, 1: off, 2: off, 3: off, 4: off })[1]).toBe(
-      'Below read quorum: some objects cannot be read until 2 more drives are back online.',
+      'Below read quorum until 2 more drives are back online.',
     );
   });
 
   it('advises to free space if full drives prevent writes', () => {
     const full = { mts: { full: true } };
-    expect(textOf(120, { 0: full, 1: full, 2: full })[1]).toMatch(/^Drives are full: writes fail until you delete/);
+    expect(textOf(120, { 0: full, 1: full, 2: full }).join('\n')).toMatch(
+      /Writes fail.*\nDrives are full[^]*Delete objects/,
+    );
     const readOnly = { mts: { readOnly: true } };
     expect(textOf(120, { 0: full, 1: readOnly, 2: readOnly, 3: readOnly })[1]).toMatch(/^Below write quorum/);
     expect(textOf(120, { 0: full })[1]).toMatch(/^Writes tolerate 1 more/);
   });
 
-  it('shows nodes, sets and drives in 80 columns, remarks below their drive', () => {
-    const remark =
-      'the drive belongs to deployment 0b5e and not to this one; nothing is written to it: give the right drive or empty this one';
-    expect(
-      textOf(80, { 1: healing, 4: { state: 'unknown', mts: { condition: 'foreign', remark } } }, [2]).slice(4),
-    ).toEqual([
+  it('lists nodes, sets and drives with --all', () => {
+    const foreign = { state: 'unknown', mts: { condition: 'foreign' } };
+    const text = render(clusterState({ ...cluster({ 1: healing, 4: foreign }, [2]), nowMs: NOW_MS }), 80, true);
+    expect(text.slice(text.indexOf('Nodes\n')).split('\n')).toEqual([
       'Nodes',
       '  ●  m1:9000  online   up 1 hour  2/2 drives  2025-10-15T17:29:55Z',
       '  ✖  m2:9000  offline             0/2 drives',
@@ -116,28 +144,18 @@ describe('the state of a cluster on a terminal', () => {
       '  tolerates 0 for reads, 0 for writes',
       '  ●  1  http://m1:9000/export1  online       25% of 1000 B  2.0ms',
       '  ◐  2  http://m1:9000/export2  healing 25%  25% of 1000 B  2.0ms',
-      '        40 versions healed, 25 B/s, 3m 0s left, at photos/cat.jpg',
       '  ✖  3  http://m2:9000/export1  offline      25% of 1000 B',
       '  ✖  4  http://m2:9000/export2  offline      25% of 1000 B',
-      '  !  5  http://m3:9000/export1  foreign      25% of 1000 B',
-      '        the drive belongs to deployment 0b5e and not to this one; nothing is',
-      '        written to it: give the right drive or empty this one',
+      '  ✖  5  http://m3:9000/export1  foreign      25% of 1000 B',
       '  ●  6  http://m3:9000/export2  online       25% of 1000 B  2.0ms',
     ]);
   });
 
-  it("puts remarks on the drive's line if there is space", () => {
-    const line = textOf(140, { 1: healing }).find((text) => text.includes('healing 25%'));
-    expect(line).toBe(
-      '  ◐  2  http://m1:9000/export2  healing 25%  25% of 1000 B  2.0ms  40 versions healed, 25 B/s, 3m 0s left, at photos/cat.jpg',
-    );
-  });
-
-  it('never exceeds the terminal width, except for the summary lines', () => {
-    const remark = 'a remark that goes on and on, '.repeat(10);
-    const long = { endpoint: `http://m1.example.org:9000/${'a-very-long-folder/'.repeat(8)}export1`, mts: { remark } };
-    for (const width of [80, 120, 200])
-      for (const line of textOf(width, { 0: long }).slice(3)) expect(stringWidth(line)).toBeLessThanOrEqual(width);
+  it('wraps a long remark, and never cuts a long name', () => {
+    const name = `m1.example.org:9000/${'a-very-long-folder/'.repeat(8)}export1`;
+    const long = { endpoint: `http://${name}`, state: 'faulty', mts: { remark: 'a remark that goes on, '.repeat(10) } };
+    for (const width of [80, 120])
+      expect(textOf(width, { 0: long }).filter((line) => line.length > width)).toEqual([`✖ ${name}`]);
   });
 
   it('reports skewed clocks', () => {
@@ -146,9 +164,7 @@ describe('the state of a cluster on a terminal', () => {
       ...server,
       mts: { clockOffset: [0, 2_500_000_000, -12_000_000][index] ?? 0 },
     }));
-    const lines = clusterText(clusterState({ info: { ...info, servers }, storage, nowMs: NOW_MS }), 100, plain).split(
-      '\n',
-    );
+    const lines = render(clusterState({ info: { ...info, servers }, storage, nowMs: NOW_MS }), 100, true).split('\n');
     expect(lines.filter((line) => line.includes('clock')).map((line) => line.split('clock ')[1])).toEqual([
       '-0.012s',
       '+0.000s',

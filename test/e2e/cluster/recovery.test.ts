@@ -51,5 +51,5 @@ it('shows only root what a waiting node waits for, and rebuilds format.json of t
   for (const node of lost) node.launch();
   await expect
     .poll(async () => (await mtsOn(survivor, ['cluster', 'status', 'srv'])).stdout, WAIT)
-    .toMatch(/^6 drives online.*\n(?!Not started)/);
+    .toMatch(/ 6 drives online.*\n(?!Not started)/);
 }, 360_000);

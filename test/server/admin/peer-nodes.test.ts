@@ -36,8 +36,13 @@ function node(endpoint: string) {
     log,
   });
   let isAway = false;
+  let changed: (state: Peer['state']) => void = () => undefined;
   const away = (): StorageError => new StorageError('drive-not-found', 'm2:9000 does not answer');
-  const peer: Pick<Peer, 'node' | 'state' | 'clockOffsetMs' | 'roundTripMs' | 'call' | 'open'> = {
+  const peer: Pick<Peer, 'node' | 'state' | 'clockOffsetMs' | 'roundTripMs' | 'call' | 'open' | 'onChange'> = {
+    onChange: (listener) => {
+      changed = listener;
+      return () => undefined;
+    },
     node: endpoint,
     state: { kind: 'connected', reason: '' },
     clockOffsetMs: 12,
@@ -73,7 +78,14 @@ function node(endpoint: string) {
       return stream;
     },
   };
-  return { peer: peer as Peer, tracer, log, done, leave: () => (isAway = true) };
+  return {
+    peer: peer as Peer,
+    tracer,
+    log,
+    done,
+    leave: () => (isAway = true),
+    change: (kind: Peer['state']['kind']) => changed({ kind, reason: '' }),
+  };
 }
 
 const drive = {
@@ -144,6 +156,21 @@ describe('the nodes of a cluster', () => {
       ],
     });
     expect(await nodes.announce('freeze')).toEqual([{ host: 'm2:9000', error: 'm2:9000 does not answer' }]);
+  });
+
+  it('are reported with the time since their connection broke', async () => {
+    const other = node('m2:9000');
+    let nowMs = 1000;
+    const report = () => Promise.resolve(reportOf('m1:9000'));
+    const nodes = peerNodes({ self: 'm1:9000', report, peers: [other.peer], statuses: () => [], now: () => nowMs });
+    const ages: (number | undefined)[] = [];
+    other.leave();
+    for (const kind of ['unreachable', 'refused', 'connected', 'unreachable'] as const) {
+      other.change(kind);
+      nowMs += 500;
+      ages.push((await nodes.reports())[1]?.offlineMs);
+    }
+    expect(ages).toEqual([500, 1000, undefined, 500]);
   });
 
   it('apply broadcast changes', async () => {

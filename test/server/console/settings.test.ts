@@ -197,10 +197,13 @@ it('the first page and the overview report unreadable objects and clock skew', a
   for (const node of info.servers) node.mts = { ...node.mts, unreadable, clockOffset: 3600e9 };
   await page.route(/admin\/info$/, (route) => route.fulfill({ json: info }));
   await open('');
-  await page.getByText(/degraded.*1 object cannot be read. The clocks of the servers differ./).waitFor();
+  await page.getByText(/degraded.*1 version is lost \(site\/damaged\).*is online, but impaired/).waitFor();
   expect(await barriers(page)).toEqual([]);
   await keys.press(page.getByRole('link', { name: 'Details' }));
-  await page.getByText('site/damaged').waitFor();
-  expect(await page.getByText('The server is starting.').count()).toBe(0);
+  await page.getByText(/its clock differs/).waitFor();
+  expect(await page.locator('.troubles b').allTextContents()).toEqual([
+    '1 version is lost (site/damaged).',
+    expect.stringContaining('is online, but impaired: its clock differs'),
+  ]);
   await page.unroute(/admin\/info$/);
 });

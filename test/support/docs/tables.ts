@@ -16,7 +16,7 @@ import { toS3Error } from '../../../src/server/s3/errors.js';
 import { operations } from '../../../src/server/s3/operations.js';
 import { SUBSYSTEMS, type Subsystem } from '../../../src/shared/config/index.js';
 import { OWN_SETTINGS, type Treatment } from '../../../src/server/main/settings/known.js';
-import { DRIVE_MARKS } from '../../../src/cli/dashboard/drive-marks.js';
+import { DRIVE_MARKS } from '../../../src/cli/framework/admin/marks.js';
 import { EXIT, EXIT_HELP } from '../../../src/cli/framework/command/exit-codes.js';
 import { readCommands } from './commands.js';
 
@@ -43,7 +43,7 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   'metrics v3': () => metricRows('v3'),
   'exit codes of all': () => Object.values(EXIT).map((status) => [String(status)]),
   'exit codes': exitRows,
-  'drive states': () => Object.entries(DRIVE_MARKS).map(([state, { letter }]) => [code(state), letter]),
+  'drive states': () => Object.entries(DRIVE_MARKS).map(([state, { symbol }]) => [code(state), symbol]),
   honoured: () => settingRows('honoured'),
   refused: () => settingRows('refused'),
   'not served': () => settingRows('not served'),

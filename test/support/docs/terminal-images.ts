@@ -1,34 +1,52 @@
-/** `npm run docs:images`: runs mts in tmux against a server under load, and saves the screens in docs/images. */
+/**
+ * `npm run docs:images`: runs mts in tmux against a cluster under load, and saves the screens and the console's overview
+ * in docs/images. It needs root, for its namespaces.
+ */
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { temporaryFolder } from '../folders.js';
-import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess } from '../servers/server-process.js';
+import { MTS, SECRET_KEY } from '../servers/server-process.js';
+import { logIn, openBrowser, openConsole } from '../clients/browser.js';
 import { Terminal } from '../clients/terminal.js';
 import { request } from '../clients/requester.js';
+import { startNamedCluster, STORE_KEYS, STORE_URL } from './named-cluster.js';
 import { saveScreenshots } from './screenshot.js';
 
+// The script starts again beside the cluster, in namespaces whose processes all end with it.
+const [failingNode] = process.argv.slice(2);
+if (failingNode === undefined) {
+  const script = `ip link set lo up; mount -t tmpfs tmpfs /mnt || exit
+    mkdir /mnt/.bin; ln -s '${MTS}' /mnt/.bin/mts; export HOME=/mnt PATH=/mnt/.bin:$PATH MINIO_SCANNER_CYCLE=20s
+    ${startNamedCluster(4, 4)}
+    "$@" \${pid[3]}`;
+  const again = [process.execPath, ...process.execArgv, import.meta.filename];
+  const namespaces = ['--net', '--pid', '--mount-proc', '--kill-child'];
+  process.exit(
+    spawnSync('unshare', [...namespaces, 'bash', '-c', script, 'bash', ...again], { stdio: 'inherit' }).status ?? 1,
+  );
+}
+
 const KIB = 1024;
-const LOAD_SECONDS = 60;
+const LOAD_SECONDS = 40;
 const FOLDERS = { 2023: 14, 2024: 31, 2025: 52, raw: 90, thumbnails: 4 };
 
-using folder = temporaryFolder('images');
-await using server = await ServerProcess.start([join(folder.toString(), 'drive{1...6}')], {
-  MINIO_SCANNER_CYCLE: '30s',
-});
-const env = { MC_HOST_local: server.url.replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`) };
+const env = { MC_HOST_prod: STORE_URL };
 const screens = new Map<string, string>();
 
 const open = (columns: number, rows: number, ...words: string[]): Terminal =>
   new Terminal([process.execPath, MTS, ...words], { columns, rows, env });
 
+const mts = (...words: string[]): unknown => execFileSync(process.execPath, [MTS, ...words]);
+const imagePath = (name: string): string => join(import.meta.dirname, `../../../docs/images/${name}.png`);
+
 function capture(name: string, terminal: Terminal): void {
-  screens.set(join(import.meta.dirname, `../../../docs/images/${name}.png`), terminal.painted);
+  screens.set(imagePath(name), terminal.painted);
 }
 
 async function send(accessKey: string, method: string, target: string, bytes = 0): Promise<void> {
-  await request(server.port, {
+  await request(9000, {
     method,
     target,
     body: Buffer.alloc(bytes),
@@ -39,10 +57,10 @@ async function send(accessKey: string, method: string, target: string, bytes = 0
 }
 
 async function populate(): Promise<void> {
-  await server.mts('mb', 'srv/photos', 'srv/backups', 'srv/logs');
+  mts('mb', 'prod/photos', 'prod/backups', 'prod/logs');
   for (const user of ['gallery', 'backup', 'logger']) {
-    await server.mts('admin', 'user', 'add', 'srv', user, SECRET_KEY);
-    await server.mts('admin', 'policy', 'attach', 'srv', 'readwrite', '--user', user);
+    mts('admin', 'user', 'add', 'prod', user, SECRET_KEY);
+    mts('admin', 'policy', 'attach', 'prod', 'readwrite', '--user', user);
   }
   for (const [name, count] of Object.entries(FOLDERS))
     for (let index = 0; index < count; index++) await send('gallery', 'PUT', `/photos/${name}/${index}.jpg`, 200 * KIB);
@@ -62,23 +80,24 @@ async function load(): Promise<void> {
 }
 
 async function captureDashboard(): Promise<void> {
-  using terminal = open(120, 36, 'dashboard', 'local');
+  using terminal = open(120, 32, 'dashboard', 'prod');
   await load();
+  await terminal.shows(/Problems \(1\)/);
   capture('dashboard', terminal);
-  using browser = open(80, 18, 'dashboard', 'local/photos');
-  await browser.shows([/Total: \d/, /healthy/]);
+  using browser = open(80, 18, 'dashboard', 'prod/photos');
+  await browser.shows([/Total: \d/, /DEGRADED/]);
   capture('dashboard-browser', browser);
 }
 
 async function captureProgress(): Promise<void> {
-  const source = join(folder.toString(), 'holiday');
+  const source = join('/mnt', 'holiday');
   mkdirSync(source);
   for (let index = 0; index < 200; index++)
     writeFileSync(join(source, `IMG_${1000 + index}.jpg`), Buffer.alloc(60 * KIB));
   for (const [name, size] of Object.entries({ beach: 90, harbor: 40, sunset: 60 }))
     writeFileSync(join(source, `${name}.mov`), Buffer.alloc(size * KIB * KIB));
-  process.chdir(folder.toString());
-  const words = ['mirror', '--limit-upload', '12MiB', 'holiday', 'local/photos/holiday'];
+  process.chdir('/mnt');
+  const words = ['mirror', '--limit-upload', '12MiB', 'holiday', 'prod/photos/holiday'];
   using terminal = new Terminal(
     ['sh', '-c', `clear; echo $ mts ${words.join(' ')}; exec "$@"`, 'sh', process.execPath, MTS, ...words],
     { columns: 120, rows: 14, env },
@@ -87,7 +106,18 @@ async function captureProgress(): Promise<void> {
   capture('progress', terminal);
 }
 
+async function captureConsole(): Promise<void> {
+  await using browser = await openBrowser();
+  const page = await openConsole(browser, 'http://127.0.0.1:9000', { viewport: { width: 1100, height: 680 } });
+  await logIn(page, STORE_KEYS);
+  await page.getByRole('link', { name: 'Cluster', exact: true }).click();
+  await page.getByText('Needs attention').waitFor();
+  await page.screenshot({ path: imagePath('console-cluster') });
+}
+
 await populate();
+execFileSync('nsenter', ['--mount', '--target', failingNode, 'umount', '--lazy', '/mnt/disk2']);
 await captureDashboard();
+await captureConsole();
 await captureProgress();
 await saveScreenshots(screens);

@@ -3,6 +3,8 @@ import type { WireDrive } from '../../../src/shared/client/admin/types.js';
 import { clusterState } from '../../../src/shared/health/status/cluster-state.js';
 import type { DashboardValue, SeenRequest } from '../../../src/cli/operations/cluster/dashboard-feed.js';
 import type { TrafficRates } from '../../../src/shared/health/status/prometheus.js';
+import { frameOf } from '../../../src/cli/dashboard/frame.js';
+import type { Line } from '../../../src/cli/dashboard/line.js';
 import { initialState, type State } from '../../../src/cli/dashboard/state.js';
 import { cluster, NOW_MS } from './admin-responses.js';
 
@@ -61,4 +63,12 @@ export function dashboard({ columns = 80, rows = 24, drives, offlineNodes, value
       ...value,
     },
   );
+}
+
+/** The screen as lines, columns side by side. */
+export function linesOf(state: State): Line[] {
+  const { header, top, columns, footer } = frameOf(state);
+  const [left = [], right = []] = columns.map((panes) => panes.flatMap(({ lines }) => lines));
+  const body = left.map((line, row): Line => [...line, { text: '  ', tone: 'plain' }, ...(right[row] ?? [])]);
+  return [...header.lines, ...top.lines, ...body, ...footer.lines];
 }

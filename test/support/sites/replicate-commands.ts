@@ -83,7 +83,7 @@ export async function replicationLag(source: TestSite, target: TestSite): Promis
     .poll(async () => (await mts('replicate', 'status', url)).stdout, WAIT)
     .toMatch(/Link: offline\n[^]*Backlog: 1 change \(32 B\), oldest [^]*Last error: /);
   expect((await mts('replicate', 'backlog', url, '--full', '--json')).objects).toMatchObject([{ object: 'waiting' }]);
-  const status = await mts('cluster', 'status', source.name);
+  const status = await mts('cluster', 'status', '--all', source.name);
   expect(status.stdout).toMatch(/Replication\n.*offline +1 bucket +lag .* 1 change, 32 B/);
   expect(status.code).toBe(0);
 }

@@ -1,7 +1,7 @@
 /** The entries of a folder with their sizes. */
 import { plural } from '../../../shared/base/index.js';
 import type { Folder, FolderEntry, Tally } from '../../operations/index.js';
-import { endOf, formatPercent, formatTightSize, formatTime } from '../../framework/index.js';
+import { endOf, formatPercent, formatSize, formatTime } from '../../framework/index.js';
 import { bar } from '../bars.js';
 import { COUNTED_MAX } from '../folders.js';
 import type { PanelBox } from '../layout.js';
@@ -68,7 +68,7 @@ function entryRow({ path, tally, object }: FolderEntry, folder: Folder, largest:
   const { total } = folder;
   const share = tally && total && total.accuracy !== 'partial' ? formatPercent(tally.bytes, total.bytes) : '';
   const row = [
-    span((tally ? SIGNS[tally.accuracy] + formatTightSize(tally.bytes) : '?').padStart(8), 'strong'),
+    span((tally ? SIGNS[tally.accuracy] + formatSize(tally.bytes) : '?').padStart(9), 'strong'),
     span(share.padStart(5), 'dim'),
     span(` ${tally ? bar(tally.bytes / largest, barColumns) : ' '.repeat(barColumns)}`, 'accent'),
     span(`${(object ? '' : countText(tally?.objects)).padStart(10)}  `, 'dim'),
@@ -80,7 +80,7 @@ function entryRow({ path, tally, object }: FolderEntry, folder: Folder, largest:
 const tallyText = (tally: Tally | undefined): string =>
   tally === undefined
     ? 'not counted'
-    : `${QUALIFIERS[tally.accuracy]}${formatTightSize(tally.bytes)} in ${plural(tally.objects, 'object')}`;
+    : `${QUALIFIERS[tally.accuracy]}${formatSize(tally.bytes)} in ${plural(tally.objects, 'object')}`;
 
 export function entryDetail(state: State): string {
   const entry = chosenEntry(state);

@@ -1,5 +1,5 @@
 import { plural } from '../../../shared/base/index.js';
-import { formatRoughDuration, formatTightSize } from '../../framework/index.js';
+import { formatRoughDuration, formatSize } from '../../framework/index.js';
 import { bar } from '../bars.js';
 import type { PanelBox } from '../layout.js';
 import { fit, line, span } from '../line.js';
@@ -8,7 +8,7 @@ import type { State } from '../state.js';
 import { countText, emptyList, listTitle, type PanelContent } from './panel.js';
 import { MARK_COLUMNS, rowsAround } from './rows.js';
 
-const SIZE_COLUMNS = 8;
+const SIZE_COLUMNS = 9;
 const COUNT_COLUMNS = 10;
 const BAR_COLUMNS = 8;
 /** Narrower panels omit the bars to leave space for the names. */
@@ -34,7 +34,7 @@ export function bucketsPanel(state: State, { width, height }: PanelBox): PanelCo
             chosen: items.findIndex(({ name }) => name === chosenId('buckets', state)),
             row: ({ name, bytes, objects }) => [
               ...fit(line(name), nameColumns),
-              span((bytes === undefined ? '?' : formatTightSize(bytes)).padStart(SIZE_COLUMNS)),
+              span((bytes === undefined ? '?' : formatSize(bytes)).padStart(SIZE_COLUMNS)),
               span(countText(objects).padStart(COUNT_COLUMNS), 'dim'),
               ...(hasBars && bytes !== undefined
                 ? [span(`  ${bar(largest === 0 ? 0 : bytes / largest, BAR_COLUMNS)}`, 'accent')]
@@ -49,5 +49,5 @@ export function bucketDetail(state: State): string {
   if (bucket === undefined) return '';
   return bucket.bytes === undefined || bucket.objects === undefined
     ? `${bucket.name}: not scanned yet; press o to count its objects`
-    : `${bucket.name}: ${formatTightSize(bucket.bytes)} in ${plural(bucket.objects, 'object')}`;
+    : `${bucket.name}: ${formatSize(bucket.bytes)} in ${plural(bucket.objects, 'object')}`;
 }

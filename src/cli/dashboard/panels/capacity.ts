@@ -1,7 +1,7 @@
 /** How full the cluster is, and how fast it fills. */
 import type { SpaceReport } from '../../../shared/space/index.js';
 import type { Capacity } from '../../operations/index.js';
-import { formatPercent, formatRemaining, formatRoughDuration, formatTightSize } from '../../framework/index.js';
+import { formatPercent, formatRemaining, formatRoughDuration, formatSize } from '../../framework/index.js';
 import { bar, fillTone, graph } from '../bars.js';
 import type { PanelBox } from '../layout.js';
 import { line, span, type Line } from '../line.js';
@@ -12,15 +12,18 @@ const DAY_MS = 86_400_000;
 const SCALE_COLUMNS = 10;
 const SHARES_MAX = 3;
 
-export function capacityPanel({ value: { capacity, space } }: State, { width, height }: PanelBox): PanelContent {
+export function capacityPanel(
+  { value: { capacity, space }, isZoomed }: State,
+  { width, height }: PanelBox,
+): PanelContent {
   if (capacity === undefined) return { title: 'Capacity', lines: [line('Not reported by the drives.', 'dim')] };
   const { usedBytes, freeBytes, history, atMs } = capacity;
   const total = usedBytes + freeBytes;
-  const used = `${formatPercent(usedBytes, total)} of ${formatTightSize(total)}, ${formatTightSize(freeBytes)} free `;
+  const used = `${formatPercent(usedBytes, total)} of ${formatSize(total)}, ${formatSize(freeBytes)} free `;
   const spanMs = atMs - (history[0]?.atMs ?? atMs);
   const shares = shareLines(space).slice(0, Math.max(0, height - 3));
   return {
-    title: spanMs === 0 ? 'Capacity' : `Capacity, last ${formatRemaining(spanMs)}`,
+    title: `Capacity without parity${spanMs === 0 || !isZoomed ? '' : `, last ${formatRemaining(spanMs)}`}`,
     lines: [
       [
         span(used, 'strong'),
@@ -28,7 +31,7 @@ export function capacityPanel({ value: { capacity, space } }: State, { width, he
       ],
       growthLine(capacity),
       ...shares,
-      ...changeGraph(capacity, width - SCALE_COLUMNS, height - 3 - shares.length),
+      ...(isZoomed ? changeGraph(capacity, width - SCALE_COLUMNS, height - 3 - shares.length) : []),
     ],
   };
 }
@@ -46,7 +49,7 @@ function shareLines(space: SpaceReport | undefined): Line[] {
   return [[span(`${formatRemaining(ageMs)} ago${coverage}: `, 'dim'), span(shares.join(', '))]];
 }
 
-const signed = (bytes: number): string => `${bytes < 0 ? '-' : '+'}${formatTightSize(Math.round(Math.abs(bytes)))}`;
+const signed = (bytes: number): string => `${bytes < 0 ? '-' : '+'}${formatSize(Math.round(Math.abs(bytes)))}`;
 
 function growthLine({ bytesPerSecond, freeBytes }: Capacity): Line {
   if (bytesPerSecond === undefined) return line('Measuring the growth.', 'dim');

@@ -21,7 +21,7 @@ export function clientsPanel({ value: { clients, traceFailure } }: State, { widt
           [span(user || 'anonymous'), span(` ${address}`, 'dim')],
           [
             ...(width < WIDE_COLUMNS ? [] : fit(line(` ${operation.replace(/^s3\./, '')}`), 25)),
-            span(rateText(requestsPerSecond).padStart(7) + byteRateText(bytesPerSecond).padStart(10), 'strong'),
+            span(rateText(requestsPerSecond).padStart(7) + byteRateText(bytesPerSecond).padStart(11), 'strong'),
           ],
           width,
         ),

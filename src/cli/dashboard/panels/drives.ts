@@ -1,20 +1,22 @@
-/** Pools, sets and drives: a line or a cell of the map for each drive. */
+/** Pools, sets and drives: a line, or a symbol in the map, for each drive. */
 import { plural } from '../../../shared/base/index.js';
 import { lowestParity } from '../../../shared/health/index.js';
 import {
   distinctNames,
+  driveMark,
   endOf,
   formatCallTime,
   formatPercent,
   formatSize,
   HEALTH_LABELS,
+  HEALTH_TONES,
+  withoutDomain,
 } from '../../framework/index.js';
 import type { DriveView } from '../../operations/index.js';
 import { bar, fillTone } from '../bars.js';
-import { arrangeDrives, idsOfLine, type DriveLine } from '../drive-map.js';
-import { DRIVE_MARKS, HEALTH_TONES } from '../drive-marks.js';
-import { CELL_COLUMNS, DRIVE_FACTS_COLUMNS, firstShown, pathColumns, type PanelBox } from '../layout.js';
-import { fit, span, type Line, type Span } from '../line.js';
+import { arrangeDrives, idsOfLine, labelColumns, setColumns, type DriveLine } from '../drive-map.js';
+import { DRIVE_FACTS_COLUMNS, firstShown, pathColumns, type PanelBox } from '../layout.js';
+import { span, type Line, type Span } from '../line.js';
 import { chosenId, driveGroups, type DriveGroup } from '../lists.js';
 import type { State } from '../state.js';
 import { emptyList, listTitle, type PanelContent } from './panel.js';
@@ -22,7 +24,10 @@ import { marked } from './rows.js';
 
 /** From this width, a set's line also shows its usage and how many failures it tolerates. */
 const WIDE_COLUMNS = 70;
-const BAR_COLUMNS = 10;
+const BAR_COLUMNS = 9;
+const STATE_COLUMNS = 12;
+/** The columns of a drive's line beside its name, if it has only its state or its usage. */
+const BRIEF_COLUMNS = 15;
 /** The host is omitted unless this many columns remain for the directory. */
 const FOLDER_COLUMNS = 6;
 
@@ -34,43 +39,53 @@ export function drivesPanel(state: State, { width, height }: PanelBox): PanelCon
   const at = lines.findIndex((line) => chosen !== undefined && idsOfLine(line).includes(chosen));
   const first = firstShown(lines.length, at, height - 1);
   const hasFacts = width >= Math.max(WIDE_COLUMNS, DRIVE_FACTS_COLUMNS + pathColumns(state));
-  const nameOf = driveNames(state, width - (hasFacts ? DRIVE_FACTS_COLUMNS : 24));
-  return {
-    title: listTitle(
-      'Drives',
-      groups.reduce((sum, { drives }) => sum + drives.length, 0),
-      state.filters.drives,
-    ),
-    lines:
-      lines.length === 0
-        ? emptyList(state.filters.drives, 'The server did not report its drives.')
-        : lines.slice(first, first + height - 1).map((line) => driveLine(line, mark, width, hasFacts, nameOf)),
-  };
-}
-
-/** @param mark id of the row that is marked */
-function driveLine(
-  line: DriveLine,
-  mark: string | undefined,
-  width: number,
-  hasFacts: boolean,
-  nameOf: (endpoint: string) => string,
-): Line {
-  switch (line.kind) {
-    case 'set':
-      return marked(setRow(line.group, width), line.group.id === mark, width);
-    case 'drive':
+  const isList = lines[0]?.kind === 'set';
+  const nameOf = isList ? driveNames(state, width - (hasFacts ? DRIVE_FACTS_COLUMNS : BRIEF_COLUMNS)) : String;
+  const sizes = { label: labelColumns(groups), set: setColumns(groups) };
+  const draw = (line: DriveLine): Line => {
+    if (line.kind === 'set') return marked(setRow(line.group, width), line.group.id === mark, width);
+    if (line.kind === 'drive')
       return marked(
         driveRow(line.item.drive, nameOf(line.item.drive.endpoint), hasFacts),
         line.item.id === mark,
         width,
       );
-    case 'cells':
-      return fit(
-        line.items.flatMap((item) => cell(item.drive, item.id === mark)),
-        width,
-      );
+    const cells = line.groups.flatMap((group) => setCells(group, mark, sizes));
+    const { health } = line.groups[0]?.set ?? {};
+    const hasWord = health !== undefined && lines.length === groups.length;
+    return hasWord ? [...cells, span(` ${HEALTH_LABELS[health]}`, HEALTH_TONES[health])] : cells;
+  };
+  const count = groups.reduce((sum, { drives }) => sum + drives.length, 0);
+  const sets = state.value.cluster?.sets ?? [];
+  const healthy = sets.filter(({ health }) => health === 'healthy').length;
+  return {
+    title:
+      listTitle('Drives', count, state.filters.drives) +
+      (sets.length > 1 ? `, ${healthy}/${sets.length} sets healthy` : ''),
+    lines:
+      lines.length === 0
+        ? emptyList(state.filters.drives, 'The server did not report its drives.')
+        : lines.slice(first, first + height - 1).map(draw),
+  };
+}
+
+/** A set in the map. Neighbouring drives of one tone share a span, which keeps large maps cheap to draw. */
+function setCells(group: DriveGroup, mark: string | undefined, sizes: Record<'label' | 'set', number>): Span[] {
+  const { id, label, set, drives } = group;
+  const cells: Span[] = [];
+  for (const item of drives) {
+    const { symbol, tone: own } = driveMark(item.drive);
+    const tone = item.id === mark ? 'chosen' : own;
+    const text = cells.at(-1)?.tone === tone ? (cells.pop()?.text ?? '') : '';
+    cells.push({ text: text + symbol, tone });
   }
+  const isChosen = id === mark || drives.some((item) => item.id === mark);
+  return [
+    span(isChosen ? '>' : ' ', id === mark ? 'chosen' : 'plain'),
+    span(`${label.padStart(sizes.label)} `, set?.health === 'healthy' ? 'dim' : 'strong'),
+    ...cells,
+    span(' '.repeat(sizes.set - sizes.label - 2 - drives.length)),
+  ];
 }
 
 function setRow({ set }: DriveGroup, width: number): Line {
@@ -96,12 +111,13 @@ function setRow({ set }: DriveGroup, width: number): Line {
 }
 
 function driveRow(drive: DriveView, name: string, hasFacts: boolean): Line {
-  const { letter, tone } = DRIVE_MARKS[drive.state];
-  const state = span(stateText(drive).padEnd(12), tone);
-  const head = [span(`${slotText(drive)} `), span(letter, tone), span(' '), state];
-  if (!hasFacts) return [...head, span(` ${usedText(drive).padStart(4)} `), span(name)];
+  const { symbol, tone } = driveMark(drive);
+  const head = [span(`${slotText(drive)} `), span(`${symbol} `, tone)];
+  const word = drive.state === 'online' ? '' : stateText(drive);
+  if (!hasFacts) return [...head, span(`${name} `), word === '' ? span(usedText(drive), 'dim') : span(word, tone)];
   return [
     ...head,
+    span(word.padEnd(STATE_COLUMNS), tone),
     ...usedBar(drive),
     span(
       ` ${usedText(drive).padStart(4)}${drive.totalBytes === undefined ? '' : ` of ${formatSize(drive.totalBytes)}`}`.padEnd(
@@ -121,25 +137,17 @@ function usedBar({ usedBytes, totalBytes }: DriveView): Span[] {
   ];
 }
 
-/** ` 12 H100%`: healing progress or used space. */
-function cell(drive: DriveView, isMarked: boolean): Span[] {
-  const { letter, tone } = DRIVE_MARKS[drive.state];
-  const number = drive.state === 'healing' ? healedText(drive) : usedText(drive);
-  const text = `${slotText(drive)} ${letter}${number.padStart(4)}`.padEnd(CELL_COLUMNS - 1);
-  return isMarked ? [span(`>${text}`, 'chosen')] : [span(' '), span(text, tone)];
-}
-
 const slotText = ({ slot }: DriveView): string => (slot < 0 ? '-' : String(slot + 1)).padStart(2);
 
-/** Host and directory, without the shared scheme. To fit, drops the port first, then the start of the directory. */
+/** Host and directory, without the shared scheme. To fit, drops the domain first, then the start of the directory. */
 function shortDrive(endpoint: string, width: number): string {
   if (endpoint === '') return '(none)';
   const full = endpoint.replace(/^https?:\/\//, '');
-  const withoutPort = full.replace(/:\d+(?=\/)/, '');
   if (full.length <= width) return full;
-  const host = withoutPort.split('/')[0] ?? '';
-  const isHostShown = withoutPort.length > width && host !== '' && host.length + FOLDER_COLUMNS <= width;
-  return isHostShown ? host + endOf(withoutPort.slice(host.length), width - host.length) : endOf(withoutPort, width);
+  const [address = ''] = full === endpoint ? [] : full.split('/');
+  const host = withoutDomain(address);
+  const path = full.slice(address.length);
+  return host.length + FOLDER_COLUMNS <= width ? host + endOf(path, width - host.length) : endOf(host + path, width);
 }
 
 function usedText({ usedBytes, totalBytes }: DriveView): string {

@@ -1,15 +1,17 @@
 /** Drives being rebuilt, heals started from the dashboard, background healing, and the scanner. */
 import { plural } from '../../../shared/base/index.js';
-import { formatRemaining, formatRoughDuration, formatTightSize } from '../../framework/index.js';
+import { DRIVE_MARKS, formatRemaining, formatRoughDuration, formatSize } from '../../framework/index.js';
 import type { DriveView } from '../../operations/index.js';
 import { bar } from '../bars.js';
 import type { PanelBox } from '../layout.js';
-import { fit, line, span, type Line } from '../line.js';
+import { fit, line, lineWidth, span, type Line } from '../line.js';
 import type { HealJob, State } from '../state.js';
 import { driveNames } from './drives.js';
 import type { PanelContent } from './panel.js';
 
 const BAR_COLUMNS = 8;
+/** Narrower panels have only the name, the percentage and the time left of a drive. */
+const WIDE_COLUMNS = 64;
 
 export function healingPanel(state: State, { width, height }: PanelBox): PanelContent {
   const all = (state.value.cluster?.sets ?? []).flatMap((set) => set.drives);
@@ -20,25 +22,20 @@ export function healingPanel(state: State, { width, height }: PanelBox): PanelCo
   const passing = [
     healing === undefined
       ? 'Background: not reported'
-      : `Background: ${plural(healing.itemsHealed, 'version')}, ${formatTightSize(healing.bytesHealed)}`,
+      : `Background: ${plural(healing.itemsHealed, 'version')}, ${formatSize(healing.bytesHealed)}`,
     ...(itemsFailed > 0 ? [`${itemsFailed} failed`] : []),
     ...(queued > 0 ? [`${queued} queued`] : []),
     ...(missed > 0 ? [`${missed} missed`] : []),
   ].join(', ');
   const lines = [
-    ...drives.map((drive) => driveRow(drive, state, width)),
     ...[...state.heals].reverse().map((job) => jobRow(job, state.nowMs)),
-    ...(state.value.cluster?.unreadable ?? []).map(({ bucket, key }) => line(`Lost: ${bucket}/${key}`, 'bad')),
+    ...drives.slice(0, height).map((drive) => driveRow(drive, state, width)),
     line(passing, itemsFailed > 0 ? 'warn' : 'plain'),
     line(scannerText(state)),
   ];
-  const room = height - 1;
-  // The background healing and scanner lines stay visible, however many drives are being healed.
-  const shown =
-    lines.length <= room ? lines : [...lines.slice(0, Math.max(0, room - 2)), ...lines.slice(-2)].slice(0, room);
   return {
     title: drives.length === 0 ? 'Healing' : `Healing (${plural(drives.length, 'drive')})`,
-    lines: shown.map((one) => fit(one, width)),
+    lines: lines.slice(0, height - 1).map((one) => fit(one, width)),
   };
 }
 
@@ -47,11 +44,19 @@ function driveRow({ endpoint, healing }: DriveView, state: State, width: number)
   const rest = [
     percent === undefined ? 'healing' : `${Math.floor(percent)}%`,
     ...(remainingMs === undefined ? [] : [`${formatRemaining(remainingMs)} left`]),
-    ...(bytesPerSecond > 0 ? [`${formatTightSize(Math.round(bytesPerSecond))}/s`] : []),
+    ...(bytesPerSecond > 0 && width >= WIDE_COLUMNS ? [`${formatSize(Math.round(bytesPerSecond))}/s`] : []),
     ...(itemsFailed > 0 ? [`${itemsFailed} failed`] : []),
   ].join(' ');
-  const name = driveNames(state, Math.max(12, width - BAR_COLUMNS - rest.length - 4))(endpoint);
-  return [span('H ', 'warn'), span(`${name} `), span(bar((percent ?? 0) / 100, BAR_COLUMNS), 'warn'), span(` ${rest}`)];
+  const meter = width < WIDE_COLUMNS ? '' : `${bar((percent ?? 0) / 100, BAR_COLUMNS)} `;
+  const columns = Math.max(12, width - meter.length - rest.length - 3);
+  // The time left matters more than the end of a name, which the problems have in full.
+  const name = line(driveNames(state, columns)(endpoint));
+  return [
+    span(`${DRIVE_MARKS.healing.symbol} `, 'warn'),
+    ...fit(name, Math.min(columns, lineWidth(name))),
+    span(` ${meter}`, 'warn'),
+    span(rest),
+  ];
 }
 
 /** The row of a heal started from the dashboard. */
@@ -74,7 +79,7 @@ function jobRow({ target, startedMs, objects, healed, failed, bytes, end }: Heal
     ...(fraction === undefined || fraction === 0
       ? []
       : [`${formatRemaining((elapsedMs * (1 - fraction)) / fraction)} left`]),
-    `${formatTightSize(Math.round((bytes * 1000) / elapsedMs))}/s`,
+    `${formatSize(Math.round((bytes * 1000) / elapsedMs))}/s`,
   ].join(' ');
   return [span(`Healing ${target.label}: `, 'warn'), span(`${rest}, ${counts}`)];
 }

@@ -1,6 +1,5 @@
-import { formatRoughDuration, stopText } from '../../framework/index.js';
+import { distinctNames, formatRoughDuration, nodeMark, stopText, withoutDomain } from '../../framework/index.js';
 import type { NodeView } from '../../operations/index.js';
-import { NODE_MARKS } from '../drive-marks.js';
 import type { PanelBox } from '../layout.js';
 import { span, type Line } from '../line.js';
 import { chosenId, nodeItems } from '../lists.js';
@@ -10,10 +9,15 @@ import { rowsAround } from './rows.js';
 
 /** A clock offset of at least this much is shown. */
 const CLOCK_WARNING_MS = 1000;
+/** The columns of a row beside the name, up to the end of the uptime. */
+const STATE_COLUMNS = 22;
 
 export function nodesPanel(state: State, { width, height }: PanelBox): PanelContent {
   const items = nodeItems(state);
-  const nameColumns = Math.min(Math.max(0, ...items.map(({ endpoint }) => endpoint.length)), Math.floor(width / 2));
+  const all = (state.value.cluster?.nodes ?? []).map(({ endpoint }) => endpoint);
+  const isWide = all.every(({ length }) => length <= width - STATE_COLUMNS);
+  const nameOf = distinctNames(all, isWide ? String : withoutDomain);
+  const nameColumns = Math.max(0, ...items.map(({ endpoint }) => nameOf(endpoint).length));
   return {
     title: listTitle('Nodes', items.length, state.filters.nodes),
     lines:
@@ -24,22 +28,20 @@ export function nodesPanel(state: State, { width, height }: PanelBox): PanelCont
             width,
             height: height - 1,
             isActive: state.panel === 'nodes',
-            row: (node) => nodeRow(node, nameColumns),
+            row: (node) => nodeRow(node, nameOf(node.endpoint).padEnd(nameColumns)),
             chosen: items.findIndex(({ endpoint }) => endpoint === chosenId('nodes', state)),
           }),
   };
 }
 
-function nodeRow(node: NodeView, nameColumns: number): Line {
-  const { letter, tone } = NODE_MARKS[node.state];
+function nodeRow(node: NodeView, name: string): Line {
+  const { symbol, tone } = nodeMark(node);
   const isOnline = node.state === 'online';
   return [
-    span(`${letter} `, tone),
-    span(`${node.endpoint.padEnd(nameColumns)} `),
+    span(`${symbol} `, tone),
+    span(`${name} `),
     span(`${node.drivesOnline}/${node.drivesTotal} `, node.drivesOnline === node.drivesTotal ? 'plain' : 'warn'),
-    ...(isOnline
-      ? [span(`up ${formatRoughDuration(node.uptimeMs)} `)]
-      : [span(`${node.state} `, tone), span(node.reason)]),
+    ...(isOnline ? [span(`up ${formatRoughDuration(node.uptimeMs)} `)] : [span(`${node.state} `, tone)]),
     ...clock(node),
     span(node.version, 'dim'),
   ];

@@ -1,5 +1,5 @@
 /** The content of a panel. */
-import { formatTightSize } from '../../framework/index.js';
+import { formatSize } from '../../framework/index.js';
 import { line, type Line } from '../line.js';
 
 export interface PanelContent {
@@ -32,4 +32,4 @@ export function countText(objects: number | undefined): string {
 
 export const rateText = (value: number): string =>
   `${value < 10 && value > 0 ? value.toFixed(1) : Math.round(value)}/s`;
-export const byteRateText = (value: number): string => `${formatTightSize(Math.round(value))}/s`;
+export const byteRateText = (value: number): string => `${formatSize(Math.round(value))}/s`;

@@ -3,7 +3,7 @@ import type { TrafficRates } from '../../operations/index.js';
 import { graph } from '../bars.js';
 import type { PanelBox } from '../layout.js';
 import { line, span, type Line, type Tone } from '../line.js';
-import { POLL_MS, type State } from '../state.js';
+import { pollMs, type State } from '../state.js';
 import { byteRateText, rateText, type PanelContent } from './panel.js';
 
 interface Curve {
@@ -23,7 +23,7 @@ const CURVES: readonly Curve[] = [
   { name: 'p50', of: (rates) => rates.p50Ms, show: formatCallTime, tone: 'accent' },
 ];
 const NAME_COLUMNS = 9;
-const VALUE_COLUMNS = 10;
+const VALUE_COLUMNS = 11;
 /** Graphs with this many lines give up one to separate them. */
 const SPACED_LINES = 4;
 /** A short history is stretched to the width, as if it had at least this many samples. */
@@ -56,5 +56,5 @@ export function trafficPanel({ value }: State, { width, height }: PanelBox): Pan
     return [...rows, ...gap];
   });
   const inflight = traffic === undefined ? '' : ` (${traffic.inflight} in flight)`;
-  return { title: `Traffic${inflight}, last ${formatRemaining(samples * POLL_MS)}`, lines };
+  return { title: `Traffic${inflight}, last ${formatRemaining(samples * pollMs(value))}`, lines };
 }

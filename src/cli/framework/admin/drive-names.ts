@@ -6,6 +6,9 @@ export function endOf(text: string, width: number): string {
   return characters.length <= width ? text : `…${characters.slice(characters.length - width + 1).join('')}`;
 }
 
+/** `store-07` of `store-07.example.net:9000`. An IP address stays whole, with its port. */
+export const withoutDomain = (host: string): string => (/^[\d.:]+$|^\[/.test(host) ? host : host.replace(/[.:].*/, ''));
+
 /**
  * Returns `shorten` if it keeps the names distinct. Otherwise the result omits the parts of host names and paths that
  * all names share: `…/mts-0.…/export-1`.

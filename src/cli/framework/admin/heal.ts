@@ -1,12 +1,9 @@
 /** Heal output: mc's colours for an item's state before and after, the progress lines, and the summary. */
 import { escapeControls, plural } from '../../../shared/base/index.js';
 import type { HealResultDrive, HealResultItem } from '../../../shared/client/index.js';
-import type { ClusterState, DriveView } from '../../operations/index.js';
-import { printable } from '../output/printable.js';
 import { formatRemaining } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 import type { Paint, Palette } from '../output/terminal.js';
-import { lossSentence } from './cluster-summary.js';
 
 export type HealColour = 'green' | 'yellow' | 'red' | 'grey';
 
@@ -222,10 +219,13 @@ interface SummaryOptions {
   /** Why the heal stopped early; empty if it completed. */
   readonly detail: string;
   readonly paint: Palette;
+  /** Scripts read mc's line, which says `Healed: 0/12 objects` of intact data. */
+  readonly isTty?: boolean;
 }
 
 /** The heal's totals and, if anything was missing, its findings by drive. */
-export function healSummary(tally: HealTally, { durationMs, isDryRun, detail, paint }: SummaryOptions): string {
+export function healSummary(tally: HealTally, options: SummaryOptions): string {
+  const { durationMs, isDryRun, detail, paint, isTty } = options;
   const healable = tally.objects - tally.objectsWhole - tally.objectsFailed;
   const drives = [...tally.drives]
     .filter(([, { bad }]) => bad > 0)
@@ -244,7 +244,7 @@ export function healSummary(tally: HealTally, { durationMs, isDryRun, detail, pa
     : `Healed:\t${tally.objectsHealed}/${plural(tally.objects, 'object')}; ${formatSize(tally.bytesHealed)} in ${formatRemaining(durationMs)}`;
   return [
     ...(detail === '' ? [] : [paint.bad(`The heal stopped: ${detail}`)]),
-    head,
+    isTty === true ? checkedSentence(tally, options) : head,
     ...(tally.failed > 0 ? [paint.bad(`Failed:\t${plural(tally.failed, 'item')}`)] : []),
     ...(tally.lost > 0 ? [paint.bad(`Lost:\t${plural(tally.lost, 'version')}; see \`mts cluster losses\``)] : []),
     ...(tally.quarantined > 0
@@ -253,6 +253,23 @@ export function healSummary(tally: HealTally, { durationMs, isDryRun, detail, pa
     ...drives,
     ...offline,
   ].join('\n');
+}
+
+function checkedSentence(tally: HealTally, { durationMs, isDryRun, detail, paint }: SummaryOptions): string {
+  const { objects, objectsWhole, objectsHealed, objectsFailed, itemsHealed, bytesHealed } = tally;
+  const checked = `Checked ${plural(objects, 'object')} in ${formatRemaining(durationMs)}`;
+  const isUntouched = [...tally.drives.values()].every(({ bad, skipped }) => bad + skipped === 0);
+  if (detail === '' && tally.failed + itemsHealed === 0 && objectsWhole === objects && isUntouched)
+    return `${checked}: ${paint.good('nothing needs healing')}.`;
+  const rest = objects - objectsWhole - objectsFailed - (isDryRun ? 0 : objectsHealed);
+  const counts = [
+    [objectsWhole, 'intact'],
+    [isDryRun ? 0 : objectsHealed, `healed (${formatSize(bytesHealed)})`],
+    [rest, isDryRun ? 'to heal' : 'not healed'],
+    [objectsFailed, 'failed'],
+  ] as const;
+  const parts = counts.flatMap(([count, words]) => (count > 0 ? `${count} ${words}` : []));
+  return `${checked}${parts.length === 0 ? '' : `: ${parts.join(', ')}`}.`;
 }
 
 export function healSummaryObject(tally: HealTally, durationMs: number, detail: string, isDryRun = false): object {
@@ -272,74 +289,4 @@ export function healSummaryObject(tally: HealTally, durationMs: number, detail: 
     size_healed: tally.bytesHealed,
     duration: Math.round(durationMs / 1000),
   };
-}
-
-/** The background healing status, by drive. */
-export function backgroundHealText(
-  state: ClusterState,
-  background: { readonly itemsHealed: number; readonly bytesHealed: number },
-  paint: Palette,
-): string {
-  const all = state.sets.flatMap((set) => set.drives);
-  const drives = all.filter((drive) => drive.state === 'healing');
-  const faults = unhealableDrives(state).map(
-    ({ endpoint, state: word, remark }) =>
-      `${paint.bad('!')} ${remark.includes(endpoint) ? remark : `drive ${endpoint} is ${word}${remark === '' ? '' : `: ${remark}`}`}`,
-  );
-  const behind = all
-    .filter((drive) => drive.missedChanges > 0 && drive.state !== 'healing' && !isUnhealable(drive))
-    .map(({ endpoint, missedChanges }) => `Healing ${plural(missedChanges, 'missed write')} on ${endpoint}`);
-  const pending = [
-    ...(lossSentence(state) === '' ? [] : [paint.bad(lossSentence(state))]),
-    ...behind,
-    ...(faults.length > 0 ? ['Healing waits until these are fixed:'] : []),
-    ...faults,
-  ];
-  const done =
-    background.itemsHealed === 0
-      ? []
-      : [
-          `Healed in the background since startup: ${plural(background.itemsHealed, 'version')}, ` +
-            `${formatSize(background.bytesHealed)}`,
-        ];
-  if (drives.length === 0)
-    return [...(pending.length > 0 ? pending : ['No active healing is detected for new drives.']), ...done].join('\n');
-  return [
-    `Healing ${plural(drives.length, 'drive')}:`,
-    ...drives.map((drive) => driveBlock(drive, paint)),
-    ...pending,
-    ...done,
-  ].join('\n');
-}
-
-const isUnhealable = ({ isHindered, isWritable, isReadable, missedChanges, state }: DriveView): boolean =>
-  isHindered || (!isWritable && (state !== 'full' || !isReadable || missedChanges > 0));
-
-/** The drives that healing cannot reach or write to. A full drive counts only if it lacks something. */
-export function unhealableDrives({ sets, strays }: ClusterState): DriveView[] {
-  const drives = [...sets.flatMap((set) => (set.isRetired === true ? [] : set.drives)), ...strays];
-  return drives.filter((drive) => drive.endpoint !== '' && isUnhealable(drive));
-}
-
-function driveBlock({ endpoint, pool, set, healing }: DriveView, paint: Palette): string {
-  const {
-    percent,
-    itemsHealed = 0,
-    itemsFailed = 0,
-    bytesHealed = 0,
-    bytesPerSecond = 0,
-    remainingMs,
-    current = '',
-  } = healing ?? {};
-  const rest = [
-    `${plural(itemsHealed, 'version')}, ${formatSize(bytesHealed)} healed`,
-    ...(itemsFailed > 0 ? [paint.bad(`${itemsFailed} failed`)] : []),
-    ...(bytesPerSecond > 0 ? [`${formatSize(Math.round(bytesPerSecond))}/s`] : []),
-    ...(remainingMs === undefined ? [] : [`${formatRemaining(remainingMs)} left`]),
-  ];
-  return [
-    `  ${paint.size('◐')} ${endpoint} (pool ${pool + 1}, set ${set + 1}): ${percent === undefined ? 'healing' : `${percent.toFixed(1)}%`}`,
-    `    ${rest.join('; ')}`,
-    ...(current === '' ? [] : [`    at ${printable(current)}`]),
-  ].join('\n');
 }

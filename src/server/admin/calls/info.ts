@@ -186,6 +186,7 @@ function server(
       ...(report.hasUnknownUploads === true && { unknownUploads: true }),
       ...(report.clockOffsetMs !== undefined && { clockOffset: Math.round(report.clockOffsetMs * 1e6) }),
       ...(report.roundTripMs !== undefined && { roundTrip: Math.round(report.roundTripMs * 1e6) }),
+      ...(report.offlineMs !== undefined && { offlineFor: Math.round(report.offlineMs * 1e6) }),
       ...(report.reason !== '' && { reason: report.reason }),
       scanner: report.scanner,
       background: report.background,

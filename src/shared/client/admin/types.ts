@@ -119,6 +119,8 @@ export interface WireServer {
     readonly unknownUploads?: boolean;
     readonly clockOffset?: number;
     readonly roundTrip?: number;
+    /** The time since the queried node lost its connection to this one. */
+    readonly offlineFor?: number;
     readonly reason?: string;
     readonly scanner?: WireScanner;
     readonly background?: {

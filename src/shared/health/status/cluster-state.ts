@@ -98,9 +98,10 @@ export function summarize(
   const hasWarning =
     parts.nodes.some(({ reason }) => reason !== '') ||
     parts.sets.some((set) => set.health !== 'healthy') ||
+    parts.sets.length === 0 ||
     parts.strays.length > 0 ||
     parts.unreadable !== undefined ||
-    (parts.losses !== undefined && parts.losses.countedMs === undefined);
+    (parts.losses !== undefined && (parts.losses.count > 0 || parts.losses.countedMs === undefined));
   const isCluster = nodes.length > 1 && parts.sets.length > 0 && parts.waitingFor === undefined;
   return {
     ...parts,
@@ -177,10 +178,9 @@ function drivesOf(
   const healing = new Map(
     (background?.sets ?? []).flatMap(({ disks }) => (disks ?? []).map((drive) => [drive.endpoint, drive] as const)),
   );
+  const owners = new Map(listed.map(({ drive, node }) => [drive.endpoint, node]));
   const nodeOf = (endpoint: string): string =>
-    listed.find(({ drive }) => drive.endpoint === endpoint)?.node ??
-    hostOf(endpoint) ??
-    (servers.length === 1 ? (servers[0]?.endpoint ?? '') : '');
+    owners.get(endpoint) ?? hostOf(endpoint) ?? (servers.length === 1 ? (servers[0]?.endpoint ?? '') : '');
   const merged = new Map(listed.map(({ drive }) => [drive.endpoint, drive]));
   for (const disk of storage?.Disks ?? []) merged.set(disk.endpoint, { ...merged.get(disk.endpoint), ...disk });
   return [...merged.values()].map((drive) => {
@@ -246,6 +246,7 @@ function nodeView(server: WireServer, drives: readonly DriveView[], nodes: reado
     reason: fault ?? skew ?? slowness,
     version: server.version ?? '',
     uptimeMs: (server.uptime ?? 0) * 1000,
+    ...(server.mts?.offlineFor !== undefined && { offlineMs: server.mts.offlineFor / 1e6 }),
     clockOffsetMs,
     ...(skew !== undefined && fault === undefined && { isClockSkewed: true }),
     drivesOnline: own.filter(isOnline).length,

@@ -89,6 +89,8 @@ export interface NodeView {
   readonly reason: string;
   readonly version: string;
   readonly uptimeMs: number;
+  /** How long it has been offline; absent unless the queried node saw it leave. */
+  readonly offlineMs?: number;
   /** The node's clock minus the queried node's; undefined if not measured. */
   readonly clockOffsetMs: number | undefined;
   /** The offset is what `reason` reports. */

@@ -1,4 +1,5 @@
 /** Classifies a drive from what the admin API reports of it. */
+import { groupBy } from '../../base/values.js';
 import type { WireDrive, WireHealInfo } from '../../client/admin/types.js';
 import { exhausted, type WriteRefusal } from '../../health/index.js';
 import type { DriveHealing, DriveState, DriveView } from './cluster-views.js';
@@ -8,12 +9,13 @@ const SLOW_FACTOR = 5;
 const SLOW_MIN_MS = 100;
 
 export function slowThresholds(drives: readonly WireDrive[]): (drive: WireDrive) => number {
+  const setOf = (drive: WireDrive): string => `${drive.pool_index} ${drive.set_index}`;
+  const sets = groupBy(drives, setOf);
+  const latencies = new Map(drives.map((drive) => [drive, latencyOf(drive)]));
   return (drive) => {
-    const others = drives
-      .filter(
-        (other) => other !== drive && other.pool_index === drive.pool_index && other.set_index === drive.set_index,
-      )
-      .flatMap((other) => latencyOf(other) ?? [])
+    const others = (sets.get(setOf(drive)) ?? [])
+      .filter((other) => other !== drive)
+      .flatMap((other) => latencies.get(other) ?? [])
       .sort((a, b) => a - b);
     const median = others[Math.floor(others.length / 2)];
     return median === undefined ? Infinity : Math.max(SLOW_MIN_MS, SLOW_FACTOR * median);

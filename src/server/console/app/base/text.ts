@@ -1,4 +1,5 @@
 /** Translation of the console's text into the user's language. */
+import { fillPattern } from '../../../../shared/base/values.js';
 import { Cell } from './cell.js';
 import { LABELS } from './texts/labels.js';
 import { MESSAGES } from './texts/messages.js';
@@ -26,9 +27,9 @@ export const locale = (): string => (language.value === 'zh' ? 'zh-CN' : 'en-GB'
 /** `{name}` stands for a value, `{count|file|files}` for a number with its noun. */
 export function t(text: Text, values: Values = {}): string {
   const pattern: string = language.value === 'zh' ? CHINESE[text] : text;
-  return pattern.replace(/\{(\w+)(?:\|([^|}]*)\|([^}]*))?\}/g, (_, name: string, one?: string, many?: string) => {
-    const value = values[name] ?? '';
-    const shown = typeof value === 'number' ? value.toLocaleString(locale()) : value;
-    return one === undefined ? shown : `${shown} ${value === 1 ? one : (many ?? '')}`;
-  });
+  return fillPattern(
+    pattern,
+    (name) => values[name] ?? '',
+    (value) => value.toLocaleString(locale()),
+  );
 }

@@ -1,16 +1,18 @@
 /** The cluster overview: failure tolerance, problems, and the drives of each erasure set. */
 import type { JSX } from 'preact';
 import type { ClusterState, DriveView, NodeView, SetView } from '../../../../shared/health/status/cluster-views.js';
+import { phrase, phraseText, sentencesText } from '../../../../shared/health/status/phrases.js';
+import { summaryOf } from '../../../../shared/health/status/summary.js';
 import { count, duration, latency, percent, size } from '../base/format.js';
 import type { Loaded } from '../base/load.js';
 import { t } from '../base/text.js';
-import { Icon } from '../ui/icon.js';
 import { Meter } from '../ui/meter.js';
 import { Pending, Problem } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
 import { ReplicationLags } from './replication.js';
 import { Maintenance } from './maintenance.js';
-import { healthLabel, toleranceSentence, driveLabels, type ClusterSnapshot } from './state.js';
+import { Problems } from './problems.js';
+import { healthLabel, driveLabels, LEVEL_TONES, statusTexts, type ClusterSnapshot } from './state.js';
 import { StoredParity } from './stored-parity.js';
 
 export function ClusterMap({ now }: { readonly now: Loaded<ClusterSnapshot> }): JSX.Element {
@@ -22,8 +24,7 @@ export function ClusterMap({ now }: { readonly now: Loaded<ClusterSnapshot> }): 
       {error !== undefined && <Problem error={error} />}
       {problem !== undefined && <Problem error={problem} />}
       <HealthSummary state={state} />
-      <Troubles state={state} />
-      {state.parity > 0 && <StoredParity state={state} />}
+      <Problems state={state} />
       {state.sets.map((set) => (
         <SetMap key={`${set.pool}-${set.set}`} set={set} />
       ))}
@@ -34,6 +35,7 @@ export function ClusterMap({ now }: { readonly now: Loaded<ClusterSnapshot> }): 
         </section>
       )}
       <Nodes nodes={state.nodes} />
+      {state.parity > 0 && <StoredParity state={state} />}
       {state.maintenance !== undefined && <Maintenance decisions={state.maintenance} />}
       {state.replication !== undefined && <ReplicationLags lags={state.replication} />}
     </>
@@ -41,14 +43,14 @@ export function ClusterMap({ now }: { readonly now: Loaded<ClusterSnapshot> }): 
 }
 
 function HealthSummary({ state }: { readonly state: ClusterState }): JSX.Element {
-  const { health, drivesOnline, drivesOffline, objects, usedByObjectsBytes, rawTotalBytes, rawUsedBytes } = state;
-  const { name, tone } = healthLabel(health);
+  const { drivesOnline, drivesOffline, objects, usedByObjectsBytes, rawTotalBytes, rawUsedBytes } = state;
+  const { level, service, tolerance } = summaryOf(state);
   const share = rawTotalBytes === 0 ? 0 : rawUsedBytes / rawTotalBytes;
   return (
-    <section class={`verdict ${tone}`}>
+    <section class={`verdict ${LEVEL_TONES[level]}`}>
       <div>
-        <p class="verdict-word">{name}</p>
-        <p>{toleranceSentence(state)}</p>
+        <p class="verdict-word">{phraseText(phrase(level), statusTexts())}</p>
+        <p>{sentencesText([service, tolerance], statusTexts())}</p>
       </div>
       <dl>
         <div>
@@ -78,80 +80,6 @@ function HealthSummary({ state }: { readonly state: ClusterState }): JSX.Element
         </div>
       </dl>
     </section>
-  );
-}
-
-/** Each problem with its remedy. */
-function Troubles({ state }: { readonly state: ClusterState }): JSX.Element | null {
-  const drives = [...state.sets.flatMap((set) => set.drives), ...state.strays].filter(
-    (drive) => drive.state !== 'online' || drive.isHindered || drive.missedChanges > 0,
-  );
-  const nodes = state.nodes.filter(({ state: word, reason }) => word !== 'online' || reason !== '');
-  const { unreadable = [], warnings = [] } = state;
-  if (drives.length + nodes.length + unreadable.length + warnings.length === 0) return null;
-  return (
-    <section>
-      <h2>{t('Needs attention')}</h2>
-      <ul class="troubles">
-        {nodes.map((node) => (
-          <li key={node.endpoint} class={node.state === 'online' ? 'warn' : 'bad'}>
-            <Icon name="warning" />
-            <div>
-              <b>{node.endpoint}</b>
-              {node.state === 'offline' && (
-                <p>{t('The server is unreachable. Check that it is running and that the network is up.')}</p>
-              )}
-              {node.state === 'initializing' && <p>{t('The server is starting.')}</p>}
-              {node.isClockSkewed === true && <p>{t('The clocks of the servers differ.')}</p>}
-              {node.reason !== '' && <p class="hint">{node.reason}</p>}
-            </div>
-          </li>
-        ))}
-        {drives.map((drive) => (
-          <Trouble key={`${drive.pool}-${drive.set}-${drive.slot}-${drive.endpoint}`} drive={drive} />
-        ))}
-        {unreadable.map(({ bucket, key, reason }) => (
-          <li key={`${bucket}/${key}`} class="bad">
-            <Icon name="warning" />
-            <div>
-              <b>{`${bucket}/${key}`}</b>
-              <p>{t('The object cannot be read. mts cluster losses shows how to restore it.')}</p>
-              <p class="hint">{reason}</p>
-            </div>
-          </li>
-        ))}
-        {warnings.map((warning) => (
-          <li key={warning} class="warn">
-            <Icon name="warning" />
-            <p>{warning}</p>
-          </li>
-        ))}
-      </ul>
-    </section>
-  );
-}
-
-function Trouble({ drive }: { readonly drive: DriveView }): JSX.Element {
-  const { state, endpoint, remark, healing, missedChanges } = drive;
-  const { name, tone, advice } = driveLabels(state);
-  // The general advice assumes that the server uses or formats the drive. The remark says why it does not.
-  const isExplained = (state === 'misplaced' || state === 'unformatted') && !drive.isWritable && remark !== '';
-  return (
-    <li class={tone}>
-      <Icon name={state === 'healing' ? 'heal' : 'warning'} />
-      <div>
-        <b>{endpoint === '' ? t('Slot {number}', { number: drive.slot + 1 }) : endpoint}</b>{' '}
-        <span class="badge">{name}</span>
-        {advice !== '' && !isExplained && <p>{advice}</p>}
-        {missedChanges > 0 && (
-          <p>{t('{count|missed write is|missed writes are} queued for healing.', { count: missedChanges })}</p>
-        )}
-        {remark !== '' && (missedChanges === 0 || !drive.isWritable) && <p class="hint">{remark}</p>}
-        {healing?.percent !== undefined && (
-          <Meter label={t('Healing progress')} value={healing.percent / 100} tone="good" />
-        )}
-      </div>
-    </li>
   );
 }
 

@@ -5,10 +5,11 @@ import { storedData } from '../../../../shared/health/status/stored-data.js';
 import { duration, size } from '../base/format.js';
 import { t } from '../base/text.js';
 
-export function StoredParity({ state }: { readonly state: ClusterState }): JSX.Element {
-  const { parities, sets, countedSets, countedMs, lowestParity } = storedData(state);
+export function StoredParity({ state }: { readonly state: ClusterState }): JSX.Element | null {
+  const { parities, sets, countedSets, countedMs } = storedData(state);
+  if (countedMs === undefined || parities.length === 0) return null;
   return (
-    <section>
+    <section class="set">
       <h2>{t('Stored parity')}</h2>
       <ul>
         {parities.map(({ parity, isReduced, versions, bytes }) => (
@@ -19,21 +20,12 @@ export function StoredParity({ state }: { readonly state: ClusterState }): JSX.E
         ))}
       </ul>
       <p class="hint">
-        {countedMs === undefined
-          ? t('Not counted yet: older versions may tolerate fewer failures.')
-          : t('{counted} of {sets|erasure set|erasure sets} counted {age} ago.', {
-              counted: countedSets,
-              sets,
-              age: duration(Math.max(0, Date.now() - countedMs)),
-            })}
+        {t('{counted} of {sets|erasure set|erasure sets} counted {age} ago.', {
+          counted: countedSets,
+          sets,
+          age: duration(Math.max(0, Date.now() - countedMs)),
+        })}
       </p>
-      {lowestParity < state.parity && (
-        <p>
-          {t('The tolerance is that of EC:{parity}. Raise it with mts admin heal --upgrade-parity.', {
-            parity: lowestParity,
-          })}
-        </p>
-      )}
     </section>
   );
 }

@@ -290,7 +290,6 @@ export const LABELS = {
   'Size of {name} relative to the largest bucket': '{name} 相对于最大存储桶的大小',
   'Skip all': '全部跳过',
   'Skip to content': '跳到主要内容',
-  'Slot {number}': '槽位 {number}',
   slow: '缓慢',
   'Smaller than': '小于',
   'Start healing': '开始修复',

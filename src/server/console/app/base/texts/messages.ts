@@ -21,8 +21,6 @@ export const MESSAGES = {
     '允许匿名访问存储桶的一部分。此操作会修改存储桶策略。',
   'Allows retention periods and legal holds. Requires versioning and cannot be disabled later.':
     '支持保留期限和依法保留。需要版本控制，启用后无法关闭。',
-  'Another drive has the same ID, so this one receives no writes. Remove the duplicate.':
-    '另一块磁盘具有相同的 ID，因此不会写入此磁盘。请移除重复的磁盘。',
   'Anyone can list and download all objects without credentials.': '任何人无需凭证即可列出和下载所有对象。',
   'Anyone can list and download these objects.': '任何人都可以列出和下载这些对象。',
   'Anyone can list, download, upload, overwrite and delete objects without credentials.':
@@ -87,7 +85,6 @@ export const MESSAGES = {
   'Disable the website?': '要停用网站吗？',
   'Disable user {name}?': '禁用用户 {name}？',
   'Drag files or folders here to upload them.': '将文件或文件夹拖到此处即可上传。',
-  'Drives are full. Writes fail until you delete objects or add space.': '磁盘已满。删除对象或增加空间后才能写入。',
   'Empty the quarantine?': '清空隔离区？',
   'Every line must start with {name}.': '每一行都必须以 {name} 开头。',
   'Except the newest {count|noncurrent version|noncurrent versions}': '最新的 {count} 个非当前版本除外',
@@ -104,7 +101,6 @@ export const MESSAGES = {
     '监管模式：在 {time} 之前，只有具备 s3:BypassGovernanceRetention 权限的用户才能删除该版本或缩短其保留期限。',
   'Healing is not available on a single drive, which has no parity.': '单磁盘部署没有校验数据，无法修复。',
   'The disk space has not been counted.': '尚未统计磁盘空间。',
-  '{count|missed write is|missed writes are} queued for healing.': '{count} 次遗漏的写入等待修复。',
   'In your time zone, between 15 minutes and 365 days from now.': '使用您所在的时区，须在 15 分钟至 365 天之后。',
   'LDAP users and groups are listed only while a policy is attached to them.': '仅列出已附加策略的 LDAP 用户和用户组。',
   'Limited access depends on the object or on a condition. The policy simulator decides a single request.':
@@ -136,8 +132,6 @@ export const MESSAGES = {
     '可使用字母、数字、连字符和下划线。存储桶规则通过此名称引用目标。',
   'Lifecycle rules and policy conditions that refer to this tag will no longer match.':
     '引用此标签的生命周期规则和策略条件将不再匹配。',
-  'mts uses the drive in this position, but MinIO would reject it. Restore the original drive order before starting MinIO.':
-    'mts 可以在此位置使用该磁盘，但 MinIO 会拒绝。启动 MinIO 前请恢复原有的磁盘顺序。',
   'New object versions are not locked by default.': '新的对象版本默认不锁定。',
   'New objects are no longer encrypted by default. Existing objects stay encrypted.':
     '新对象将不再默认加密。现有对象保持加密。',
@@ -189,20 +183,14 @@ export const MESSAGES = {
     '提供匿名用户可读取的对象。服务器必须使用 --website-address 启动。',
   'Some of the files cannot be read. Nothing was uploaded.': '部分文件无法读取，未上传任何内容。',
   'Some versions were not deleted: {reason}': '部分版本未被删除：{reason}',
-  'The clocks of the servers differ.': '各服务器的时钟不一致。',
   'The cluster status is unknown: {reason}': '集群状态未知：{reason}',
   'The key can then do only what both this policy and its user allow.':
     '该密钥只能执行此策略及其所属用户都允许的操作。',
   'The key then has all permissions of its user.': '此后该密钥将拥有其所属用户的全部权限。',
-  'The object cannot be read. mts cluster losses shows how to restore it.':
-    '无法读取该对象。mts cluster losses 会显示恢复方法。',
   'Stored parity': '已存储数据的校验级别',
   'EC:{parity}: {versions|version|versions}, {size}': 'EC:{parity}：{versions} 个版本，{size}',
   'Reduced redundancy is outside the tolerance.': '低冗余存储不计入容错能力。',
-  'Not counted yet: older versions may tolerate fewer failures.': '尚未统计：较早版本可容忍的故障数可能更少。',
   '{counted} of {sets|erasure set|erasure sets} counted {age} ago.': '{age}前已统计 {sets} 个纠删集中的 {counted} 个。',
-  'The tolerance is that of EC:{parity}. Raise it with mts admin heal --upgrade-parity.':
-    '容错能力取决于 EC:{parity}。可使用 mts admin heal --upgrade-parity 提高。',
   'The other statements of the bucket policy still apply.': '存储桶策略中的其他语句仍然有效。',
   'The retention ended on {time}.': '保留期已于 {time} 结束。',
   'The site has {count|routing rule|routing rules}. Edit rules with mts website set.':
@@ -212,8 +200,6 @@ export const MESSAGES = {
   'Send object events to a webhook, message queue or database.': '将对象事件发送到 Webhook、消息队列或数据库。',
   'Session expires: {time}. Server version: {version}.': '会话过期时间：{time}。服务器版本：{version}。',
   'Set the quota to {size}?': '将配额设为 {size}？',
-  'Some objects are unreadable until {count|more drive is|more drives are} online.':
-    '还需 {count} 块磁盘上线，部分对象才能读取。',
   'Still counting…': '仍在统计…',
   'Stop only one server at a time.': '每次只能停止一台服务器。',
   'Stopped.': '已停止。',
@@ -233,26 +219,9 @@ export const MESSAGES = {
     '服务器响应前连接已断开。请检查更改是否已生效。',
   'The current custom policy is discarded, including its Deny statements.':
     '当前的自定义策略（包括其中的 Deny 语句）将被清除。',
-  'The directory is empty and has no format.json. If the drive should contain data, mount it; otherwise the server formats it automatically.':
-    '该目录为空且没有 format.json。如果磁盘上应有数据，请挂载磁盘；否则服务器会自动格式化。',
-  'The drive belongs to another deployment and receives no writes. Mount the correct drive.':
-    '该磁盘属于其他部署，不会被写入。请挂载正确的磁盘。',
-  'The drive has no free space. Delete objects or add a pool.': '该磁盘没有可用空间。请删除对象或添加存储池。',
-  'The drive is being rebuilt from the rest of its erasure set. No action is needed.':
-    '正在根据纠删集中的其他磁盘重建该磁盘，无需操作。',
-  'The drive is much slower than the rest of its erasure set. Check its SMART data and replace it before it fails.':
-    '该磁盘明显慢于纠删集中的其他磁盘。请检查 SMART 数据，并在故障前更换。',
-  'The drive is unreachable. Check that it is mounted and its server is running. If it has failed, mount an empty drive at the same path; healing starts automatically.':
-    '无法访问该磁盘。请检查磁盘是否已挂载、所在服务器是否在运行。如果磁盘已损坏，请在同一路径挂载空磁盘，修复将自动开始。',
-  'The drive returns errors or has not responded for 30 seconds. Replace it with an empty drive at the same path.':
-    '该磁盘返回错误或已 30 秒无响应。请在同一路径更换为空磁盘。',
   'The file cannot be read. Select it again.': '无法读取该文件。请重新选择。',
-  'The file system is mounted read-only, which often indicates a failing disk. Check the kernel log.':
-    '文件系统以只读方式挂载，这通常表示磁盘即将故障。请检查内核日志。',
   'The folder is empty.': '文件夹是空的。',
   'The folder {name} already exists.': '文件夹 {name} 已存在。',
-  'The format.json on this drive is corrupted. The server restores it if enough other drives are online.':
-    '该磁盘的 format.json 已损坏。在线磁盘足够时，服务器会自动恢复。',
   'The group is disabled. Deleting it restores the access of its members.':
     '该用户组已禁用。删除后，其成员将恢复访问权限。',
   'The identity provider did not complete the login.': '身份提供商未完成登录。',
@@ -274,11 +243,6 @@ export const MESSAGES = {
   'The scanner heals objects in the background. Start healing here to check all objects now.':
     '扫描器会在后台修复对象。也可以在此立即检查所有对象。',
   'The selection contains no objects.': '所选项目中没有对象。',
-  'The server cannot write to some files on this drive. Change their owner to the user that runs the server.':
-    '服务器无法写入该磁盘上的部分文件。请将其所有者改为运行服务器的用户。',
-  'The server is starting.': '服务器正在启动。',
-  'The server is unreachable. Check that it is running and that the network is up.':
-    '无法连接该服务器。请检查服务器是否在运行、网络是否正常。',
   'The server is unreachable. Reconnecting…': '无法连接服务器，正在重新连接…',
   'The settings of each target, including its secrets, are permanently deleted.':
     '每个目标的设置（包括密钥）都将被永久删除。',
@@ -337,10 +301,6 @@ export const MESSAGES = {
   'Without s3:ForceDeleteBucket, you can delete this bucket only when it is empty.':
     '没有 s3:ForceDeleteBucket 权限时，只能删除空存储桶。',
   'Write each condition value as KEY=VALUE.': '每个条件值的格式应为 KEY=VALUE。',
-  'Writes fail until {count|more drive is|more drives are} online. Reads still work.':
-    '还需 {count} 块磁盘上线才能写入。读取不受影响。',
-  'Writes tolerate {writes|more drive failure|more drive failures}; reads tolerate {reads}.':
-    '写入还可容忍 {writes} 块磁盘故障，读取还可容忍 {reads} 块。',
   'You are a member, so you cannot enable it again yourself.': '您是该用户组的成员，因此无法自行重新启用它。',
   'You are not allowed to change this.': '您无权更改此项。',
   'You are not allowed to list this folder.': '您无权列出此文件夹。',
@@ -363,8 +323,6 @@ export const MESSAGES = {
     '已检查 {looked} 项，已修复 {healed} 项，{failed} 项仍处于降级状态。',
   '{name} is still defined by environment variables. Remove it there.':
     '{name} 仍由环境变量定义。请在环境变量中将其移除。',
-  '{count|drive is|drives are} offline.': '{count} 块磁盘离线。',
-  '{count|object|objects} cannot be read.': '{count} 个对象无法读取。',
   'Your password is your secret key. Clients that use it, your other sessions and your shared URLs stop working. Your access keys are not affected.':
     '密码即您的私有密钥。使用它的客户端、您的其他会话以及您分享的 URL 都将失效。您创建的访问密钥不受影响。',
   'Your password was changed.': '密码已修改。',

@@ -1,0 +1,13 @@
+/** Line breaks for sentences that contain names and commands. */
+
+/** Breaks only between words, so a name is never cut. A `command` stays on one line if it fits one. */
+export function wrapWords(text: string, width: number, widthOf: (text: string) => number): string[] {
+  const units = text.match(/`mts [^`]*`\S*|[^ ]+/g) ?? [];
+  const lines: string[] = [];
+  for (const word of units.flatMap((unit) => (widthOf(unit) > width ? unit.split(' ') : unit))) {
+    const longer = `${lines.at(-1)} ${word}`;
+    if (lines.length === 0 || widthOf(longer) > width) lines.push(word);
+    else lines[lines.length - 1] = longer;
+  }
+  return lines;
+}

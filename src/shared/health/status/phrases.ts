@@ -1,0 +1,169 @@
+/** The wording of the cluster status. A phrase stays data until it is shown, so that the console can translate it. */
+import { fillPattern } from '../../base/values.js';
+
+/** `{name}` stands for a value, `{count|drive|drives}` for a number with its noun. */
+const ENGLISH = {
+  space: ' ',
+  comma: ', ',
+  sentence: '{text}.',
+  explained: '{text}: {detail}.',
+  named: '{text} ({names})',
+  more: '{names} and {count} more',
+  seconds: '{count|second|seconds}',
+  minutes: '{count|minute|minutes}',
+  hours: '{count|hour|hours}',
+  days: '{count|day|days}',
+  set: 'set {numbers}',
+  sets: 'sets {numbers}',
+  setsOfPool: '{sets} of pool {pool}',
+  setCount: '{count} sets',
+
+  healthy: 'healthy',
+  degraded: 'degraded',
+  critical: 'critical',
+  unknown: 'unknown',
+  serving: 'Reads and writes work.',
+  servingWithLosses: 'Some data is lost.',
+  writesFail: 'Writes fail.',
+  someWritesFail: 'Some writes fail.',
+  readsFail: 'Reads fail.',
+  someReadsFail: 'Some reads fail.',
+  noLayout: 'No erasure sets are known.',
+  toleranceUnknown: 'The failure tolerance is unknown.',
+  tolerance: 'Writes tolerate {writes|more drive failure|more drive failures}, reads {reads}.',
+  noParity: 'There is no parity, so a drive failure loses data.',
+  waitingForNodes: 'Not started: waiting for {names}.',
+  waitingForDrives: 'Not started: waiting for usable drives.',
+  belowReadQuorum: 'Below read quorum until {count|more drive is|more drives are} back online.',
+  belowReadQuorumRebuilding: 'Below read quorum until {count|more drive is|more drives are} back online or rebuilt.',
+  belowWriteQuorum:
+    'Below write quorum until {count|more drive is|more drives are} back online. Reads tolerate {reads|failure|failures}.',
+  belowWriteQuorumRefusing:
+    'Below write quorum until {count|more drive is|more drives are} writable again. Reads tolerate {reads|failure|failures}.',
+  outOfSpace: 'Drives are full. Reads and deletions work.',
+
+  is: '{name} is {state}',
+  nodesAre: '{count} nodes are {state}',
+  drivesAre: '{count} drives are {state}',
+  offlineFor: '{name} has been offline for {age}',
+  withDrives: '{text}, with {count|drive|drives}',
+  missing: '{count|drive is|drives are} missing',
+  percent: '{text}: {percent}%',
+  timeLeft: '{text}, about {time} left',
+  lost: '{count|version is|versions are} lost',
+  lostAtLeast: 'At least {count|version is|versions are} lost',
+  lossesUnread: 'The list of lost versions could not be read in time',
+  unusedDrives: 'Some nodes do not use all drives of {sets}',
+  lowParity: 'Some versions have only EC:{parity}',
+  earlierParity: 'Open uploads or uncounted versions may have the earlier parity EC:{parity}',
+  targetOffline: 'Replication target {name} is offline',
+  targetFailing: 'Replication to {name} is failing',
+  isolated: 'Warning: the server is isolated (--isolated), and changes nothing outside its drives',
+  warning: 'Warning',
+
+  offline: 'offline',
+  starting: 'starting',
+  impaired: 'online, but impaired',
+  unformatted: 'unformatted',
+  foreign: 'foreign',
+  doubled: 'a duplicate',
+  misplaced: 'misplaced',
+  healing: 'being rebuilt',
+  full: 'full',
+  'read-only': 'read-only',
+  denied: 'denying access',
+  slow: 'slow',
+  faulty: 'faulty',
+  corrupt: 'corrupt',
+  unrecognized: 'in an unknown state',
+  hindered: 'impossible to heal',
+  behind: 'healing {count|missed write|missed writes}',
+
+  canFail: '{count|more drive|more drives} can fail in {sets}.',
+  nextStopsWrites: 'The next drive failure stops writes in {sets}.',
+  nextStopsReads: 'The next drive failure stops reads in {sets}.',
+  setWritesFail: 'Writes fail in {sets}.',
+  setReadsFail: 'Reads fail in {sets}.',
+  setFull: 'New objects go to other pools instead of {sets}.',
+  keepDrives: 'Do not wipe a failed drive: its data is needed.',
+  retired: 'The pool is decommissioned, so no request is affected.',
+  lostEffect: 'Healing cannot fix that.',
+  healFailures: '{count|version|versions} could not be healed so far.',
+  lowParityEffect: 'That limits the tolerance.',
+  backlog: '{count|change is|changes are} waiting, the oldest for {age}.',
+
+  startNode: 'Start the node, or repair its network.',
+  startNodes: 'Start the nodes, or repair their network.',
+  readLog: 'If this lasts, read the log of the node.',
+  mountOrReplace: 'Check the mount. Replace a failed drive with an empty one at the same path.',
+  mount: 'Check the mount and the kernel log.',
+  mountOrFormat: 'Mount the drive if it has data; the server formats an empty replacement.',
+  mountCorrect: 'Mount the correct drive at each path; `mts format inspect {alias}` identifies them.',
+  freeSpace: 'Delete objects or add a pool; `mts cluster space {alias}` shows what takes the space.',
+  remount: 'Check the kernel log, then remount or replace the drive.',
+  chown: "Give the drive's files to the server's user.",
+  checkSmart: 'Check the SMART data, and replace a drive before it fails.',
+  runDoctor: 'Run `mts doctor {alias}`.',
+  listLosses: 'Restore from a backup: see `mts cluster losses {alias}`.',
+  upgradeParity: 'Run `mts admin heal --upgrade-parity {alias}` to rewrite them to EC:{parity}.',
+  checkTarget: 'Check the target and the network to it.',
+  follow: 'Follow it with `mts admin heal {alias}`.',
+  thenFollow: 'After the fix, check `mts admin heal {alias}`.',
+  thenHeal: 'After the fix, run `mts admin heal -r {alias}`.',
+
+  unknownOnMinio:
+    'Lost versions, missed writes and stored parity are unknown: MinIO does not report them. The tolerance assumes EC:{parity}.',
+  unknownStoredData: 'Lost versions and stored parity are unknown. The tolerance assumes EC:{parity}.',
+  uncountedParity: 'Stored parity is not counted yet: older versions may tolerate fewer failures.',
+  reducedRedundancy: '{count|version has|versions have} reduced redundancy, outside the tolerance.',
+};
+
+export type PhraseId = keyof typeof ENGLISH;
+export type Translation = Readonly<Record<PhraseId, string>>;
+
+/** A list is shown with commas. */
+export type PhraseValue = string | number | Phrase | readonly string[];
+
+export interface Phrase {
+  readonly id: PhraseId;
+  readonly values: Readonly<Record<string, PhraseValue>>;
+}
+
+export const phrase = (id: PhraseId, values: Phrase['values'] = {}): Phrase => ({ id, values });
+
+export function phraseText({ id, values }: Phrase, texts: Translation = ENGLISH): string {
+  const plain = (value: PhraseValue): string | number =>
+    typeof value !== 'object' ? value : 'id' in value ? phraseText(value, texts) : value.join(texts.comma);
+  return fillPattern(texts[id], (name) => plain(values[name] ?? ''));
+}
+
+export const sentencesText = (phrases: readonly Phrase[], texts: Translation = ENGLISH): string =>
+  phrases.map((one) => phraseText(one, texts)).join(texts.space);
+
+/** The largest unit of which there are at least two, so that rounding stays below a quarter. */
+export function durationPhrase(ms: number): Phrase {
+  const units = [
+    ['days', 86_400_000],
+    ['hours', 3_600_000],
+    ['minutes', 60_000],
+  ] as const;
+  const [id, size] = units.find(([, unitMs]) => ms >= 2 * unitMs) ?? (['seconds', 1000] as const);
+  return phrase(id, { count: Math.max(1, Math.round(ms / size)) });
+}
+
+/** `a, b and 5 more`. */
+export function namesPhrase(names: readonly string[], shown: number, total = names.length): PhraseValue {
+  const first = names.slice(0, shown);
+  return total > first.length ? phrase('more', { names: first, count: total - first.length }) : first;
+}
+
+/** `1-8` and `11`, for ascending numbers. */
+export function numberRanges(numbers: readonly number[]): string[] {
+  const ranges: [first: number, last: number][] = [];
+  for (const number of numbers) {
+    const last = ranges.at(-1);
+    if (last?.[1] === number - 1) last[1] = number;
+    else ranges.push([number, number]);
+  }
+  return ranges.map(([first, last]) => (first === last ? String(first) : `${first}-${last}`));
+}

@@ -1,0 +1,91 @@
+/** One problem of a cluster, and what it means for the erasure sets that it affects. */
+import type { ClusterState, SetView } from './cluster-views.js';
+import { numberRanges, phrase, phraseText, sentencesText, type Phrase, type Translation } from './phrases.js';
+
+export interface Problem {
+  readonly kind: 'node' | 'drive' | 'rebuild' | 'missed-writes' | 'loss' | 'parity' | 'replication' | 'warning';
+  /** `critical`: something has failed, or requests fail. */
+  readonly severity: 'critical' | 'warning';
+  /** The endpoints of its nodes and drives. Each drive belongs to at most one problem. */
+  readonly subjects: readonly string[];
+  /** The drive failures that its worst set still tolerates, by which problems of one severity are ordered. */
+  readonly failuresLeft: number;
+  /** A clause. */
+  readonly cause: Phrase;
+  /** The server's explanation, which is always in English; empty if there is none. */
+  readonly detail: string;
+  /** `detail` has a more exact remedy than `remedy`. */
+  readonly isExplained?: boolean;
+  readonly effects: readonly Phrase[];
+  readonly remedy?: Phrase | undefined;
+  /** The command that shows or starts the healing. */
+  readonly followUp?: Phrase | undefined;
+  readonly percent?: number | undefined;
+}
+
+export interface ProblemContext {
+  readonly state: ClusterState;
+  /** As it is written in commands. */
+  readonly alias: string;
+  /** The most names that a problem lists. */
+  readonly namesShown: number;
+}
+
+export interface ProblemText {
+  readonly cause: string;
+  /** The consequence and the next step; may be empty. */
+  readonly advice: string;
+}
+
+/** A translation keeps the general remedy, because its reader may not understand the server's. */
+export function problemText(problem: Problem, texts?: Translation): ProblemText {
+  const { cause, detail, isExplained, effects, remedy, followUp } = problem;
+  const steps = [isExplained === true && texts === undefined ? undefined : remedy, followUp];
+  return {
+    cause: phraseText(phrase(detail === '' ? 'sentence' : 'explained', { text: cause, detail }), texts).replace(
+      /\.\.$/,
+      '.',
+    ),
+    advice: sentencesText([...effects, ...steps.filter((step) => step !== undefined)], texts),
+  };
+}
+
+const failuresLeftIn = (set: SetView): number => Math.min(set.readFailuresLeft, set.writeFailuresLeft);
+
+/** Orders the sets that are not healthy first, and among them those that tolerate the least. */
+export function byUrgency(a: SetView, b: SetView): number {
+  const rank = (set: SetView): number => (set.health === 'healthy' ? Number.MAX_SAFE_INTEGER : failuresLeftIn(set));
+  return rank(a) - rank(b);
+}
+
+const RANGES_SHOWN = 3;
+
+/** `set 3`, `sets 1-8 of pool 2`, or only their number. */
+export function setsPhrase(sets: readonly SetView[], state: ClusterState): Phrase {
+  const pool = sets[0]?.pool ?? 0;
+  const numbers = numberRanges(sets.map(({ set }) => set + 1));
+  if (numbers.length > RANGES_SHOWN || sets.some((set) => set.pool !== pool))
+    return phrase('setCount', { count: sets.length });
+  const named = phrase(sets.length === 1 ? 'set' : 'sets', { numbers });
+  return state.sets.some((set) => set.pool > 0) ? phrase('setsOfPool', { sets: named, pool: pool + 1 }) : named;
+}
+
+/** The state of the worst of the sets. */
+export function impactOn(affected: readonly SetView[], state: ClusterState): Pick<Problem, 'failuresLeft' | 'effects'> {
+  const sets = affected.filter(({ isRetired }) => isRetired !== true);
+  if (sets.length === 0 || state.waitingFor !== undefined)
+    return { failuresLeft: Infinity, effects: affected.length > sets.length ? [phrase('retired')] : [] };
+  const failuresLeft = Math.min(...sets.map(failuresLeftIn));
+  const isServing = state.health === 'healthy' || state.health === 'degraded';
+  const cases = [
+    ['setReadsFail', (set: SetView) => set.readFailuresLeft < 0],
+    [isServing ? 'setFull' : 'setWritesFail', (set: SetView) => set.writeFailuresLeft < 0],
+    ['nextStopsReads', (set: SetView) => set.readFailuresLeft === 0],
+    ['nextStopsWrites', (set: SetView) => set.writeFailuresLeft === 0],
+  ] as const;
+  const [id, applies] = cases.find(([, test]) => sets.some(test)) ?? (['canFail', () => true] as const);
+  return {
+    failuresLeft,
+    effects: [phrase(id, { sets: setsPhrase(sets.filter(applies), state), count: failuresLeft })],
+  };
+}

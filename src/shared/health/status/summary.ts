@@ -1,0 +1,72 @@
+/** The first words of every view of a cluster: whether it works, how much more can fail, and what is not known. */
+import { sum } from '../../base/values.js';
+import type { ClusterState, SetView } from './cluster-views.js';
+import { namesPhrase, phrase, type Phrase } from './phrases.js';
+import { storedData } from './stored-data.js';
+
+export interface Summary {
+  readonly level: 'healthy' | 'degraded' | 'critical' | 'unknown';
+  /** What clients experience. */
+  readonly service: Phrase;
+  /** How many more drives can fail, or how many must return. */
+  readonly tolerance: Phrase;
+}
+
+export function summaryOf(state: ClusterState): Summary {
+  const { health, waitingFor, isOutOfSpace, readFailuresLeft: reads, writeFailuresLeft: writes } = state;
+  const sets = state.sets.filter(({ isRetired }) => isRetired !== true);
+  const critical = (service: Phrase, tolerance: Phrase): Summary => ({ level: 'critical', service, tolerance });
+  if (waitingFor !== undefined)
+    return critical(
+      phrase('readsFail'),
+      phrase(waitingFor.length === 0 ? 'waitingForDrives' : 'waitingForNodes', { names: namesPhrase(waitingFor, 2) }),
+    );
+  if (sets.length === 0)
+    return { level: 'unknown', service: phrase('noLayout'), tolerance: phrase('toleranceUnknown') };
+  if (health === 'no-reads') {
+    const short = sets.filter(({ readFailuresLeft }) => readFailuresLeft < 0);
+    return critical(
+      phrase(short.length === sets.length ? 'readsFail' : 'someReadsFail'),
+      phrase(short.some(({ healing }) => healing > 0) ? 'belowReadQuorumRebuilding' : 'belowReadQuorum', {
+        count: -sum(short.map(({ readFailuresLeft }) => readFailuresLeft)),
+      }),
+    );
+  }
+  if (health === 'no-writes') {
+    const short = sets.filter(({ writeFailuresLeft }) => writeFailuresLeft < 0);
+    const service = phrase(short.length === sets.length ? 'writesFail' : 'someWritesFail');
+    if (isOutOfSpace) return critical(service, phrase('outOfSpace'));
+    const isRefusing = short.some(({ drives }) =>
+      drives.some(({ refusesWrites = 'full' }) => refusesWrites !== 'full'),
+    );
+    const values = { count: sum(short.map(lackingForWrites)), reads };
+    return critical(service, phrase(isRefusing ? 'belowWriteQuorumRefusing' : 'belowWriteQuorum', values));
+  }
+  return {
+    level: health,
+    service: phrase(storedData(state).lost > 0 ? 'servingWithLosses' : 'serving'),
+    tolerance: sets.every(({ parity }) => parity === 0) ? phrase('noParity') : phrase('tolerance', { reads, writes }),
+  };
+}
+
+/** Full drives are a problem of their own, which no returning drive solves. */
+function lackingForWrites({ writeFailuresLeft, drives }: SetView): number {
+  return Math.max(0, -writeFailuresLeft - drives.filter(({ refusesWrites }) => refusesWrites === 'full').length);
+}
+
+/** MinIO's versions are release dates. */
+export const isMinio = ({ nodes }: ClusterState): boolean =>
+  nodes.some(({ version }) => /^(?:\d{4}-\d\d-|DEVELOPMENT)/.test(version));
+
+/** What the summary and the list of problems cannot cover. */
+export function caveatsOf(state: ClusterState): Phrase[] {
+  const { parity, losses, waitingFor } = state;
+  if (parity === 0 || waitingFor !== undefined || state.sets.length === 0) return [];
+  if (losses === undefined) return [phrase(isMinio(state) ? 'unknownOnMinio' : 'unknownStoredData', { parity })];
+  const { parities, sets, countedSets } = storedData(state);
+  const reduced = sum(parities.flatMap(({ isReduced, versions }) => (isReduced ? versions : [])));
+  return [
+    ...(countedSets < sets ? [phrase('uncountedParity')] : []),
+    ...(reduced > 0 ? [phrase('reducedRedundancy', { count: reduced })] : []),
+  ];
+}
