@@ -3,7 +3,7 @@ import { clusterState } from '../../../src/shared/health/status/cluster-state.js
 import type { ClusterState } from '../../../src/shared/health/status/cluster-views.js';
 import { clusterText } from '../../../src/cli/framework/admin/cluster-status.js';
 import { loadPalette } from '../../../src/cli/framework/output/terminal.js';
-import { cluster, NOW_MS } from '../../support/doubles/admin-responses.js';
+import { cluster, NOW_MS, wireDrive } from '../../support/doubles/admin-responses.js';
 
 const plain = await loadPalette(false);
 const render = (state: ClusterState, width = 80, isComplete = false): string =>
@@ -36,6 +36,9 @@ describe('the state of a cluster on a terminal', () => {
     expect(text).toContain('Lost versions, missed writes and stored parity are unknown: MinIO does not report them.');
     expect(text).toMatch(/m2:9000 is offline, with 2 drives\.\n.*After the fix, run `mts admin heal -r prod`/);
     expect(text).not.toContain('No lost versions');
+    const { path: _, ...pathless } = wireDrive(0, { state: 'offline' });
+    const state = clusterState({ info: cluster({}, [1]).info, storage: { Disks: [pathless] }, nowMs: NOW_MS });
+    expect(render(state)).toMatch(/m1:9000 +✖ \/export1/);
   });
 
   it('does not call a server healthy that reports no erasure sets', () => {

@@ -3,7 +3,7 @@
  * in docs/images. It needs root, for its namespaces.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -15,12 +15,11 @@ import { startNamedCluster, STORE_KEYS, STORE_URL } from './named-cluster.js';
 import { saveScreenshots } from './screenshot.js';
 
 // The script starts again beside the cluster, in namespaces whose processes all end with it.
-const [failingNode] = process.argv.slice(2);
-if (failingNode === undefined) {
+if (!process.argv.includes('--inside')) {
   const script = `ip link set lo up; mount -t tmpfs tmpfs /mnt || exit
     mkdir /mnt/.bin; ln -s '${MTS}' /mnt/.bin/mts; export HOME=/mnt PATH=/mnt/.bin:$PATH MINIO_SCANNER_CYCLE=20s
-    ${startNamedCluster(4, 4)}
-    "$@" \${pid[3]}`;
+    ${startNamedCluster(3, 2)}
+    "$@" --inside`;
   const again = [process.execPath, ...process.execArgv, import.meta.filename];
   const namespaces = ['--net', '--pid', '--mount-proc', '--kill-child'];
   process.exit(
@@ -29,7 +28,7 @@ if (failingNode === undefined) {
 }
 
 const KIB = 1024;
-const LOAD_SECONDS = 40;
+const LOAD_SECONDS = 30;
 const FOLDERS = { 2023: 14, 2024: 31, 2025: 52, raw: 90, thumbnails: 4 };
 
 const env = { MC_HOST_prod: STORE_URL };
@@ -116,7 +115,8 @@ async function captureConsole(): Promise<void> {
 }
 
 await populate();
-execFileSync('nsenter', ['--mount', '--target', failingNode, 'umount', '--lazy', '/mnt/disk2']);
+execFileSync('umount', ['--lazy', '/mnt/store3/disk2']);
+rmdirSync('/mnt/store3/disk2');
 await captureDashboard();
 await captureConsole();
 await captureProgress();

@@ -49,7 +49,8 @@ export function driveView(
   return {
     endpoint: drive.endpoint,
     node,
-    path: drive.path ?? drive.endpoint,
+    // MinIO reports only the endpoint of an offline drive.
+    path: (drive.path ?? drive.endpoint).replace(/^https?:\/\/[^/]*/, ''),
     pool: drive.pool_index,
     set: drive.set_index,
     slot: drive.disk_index,
