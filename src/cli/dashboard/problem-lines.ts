@@ -8,7 +8,7 @@ import { problemMark, wrapWords } from '../framework/index.js';
 import { line, span, widthOf, wrapText, type Line } from './line.js';
 import type { State } from './state.js';
 
-export interface ProblemLines {
+interface ProblemLines {
   readonly count: number;
   readonly lines: readonly Line[];
 }

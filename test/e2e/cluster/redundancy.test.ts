@@ -56,7 +56,7 @@ const clientOf = ({ url }: TestNode): S3Client =>
 function statusOf({ url }: TestNode): Promise<string> {
   const env = { ...process.env, MC_HOST_local: url.replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`) };
   return new Promise((resolve) =>
-    execFile(process.execPath, [MTS, 'cluster', 'status', 'local'], { env }, (_, stdout) =>
+    execFile(process.execPath, [MTS, 'cluster', 'status', '--all', 'local'], { env }, (_, stdout) =>
       resolve(stdout.replace(/\s+/g, ' ')),
     ),
   );

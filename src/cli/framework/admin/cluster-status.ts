@@ -18,7 +18,7 @@ const SCREEN_LINES = 23;
 const MAP_LINES = 8;
 const PROBLEMS_ON_SCREEN = 3;
 
-export interface StatusOptions extends StatusStyle {
+interface StatusOptions extends StatusStyle {
   /** Lists every node and drive. */
   readonly isComplete: boolean;
   readonly nowMs: number;

@@ -122,7 +122,7 @@ export type PhraseId = keyof typeof ENGLISH;
 export type Translation = Readonly<Record<PhraseId, string>>;
 
 /** A list is shown with commas. */
-export type PhraseValue = string | number | Phrase | readonly string[];
+type PhraseValue = string | number | Phrase | readonly string[];
 
 export interface Phrase {
   readonly id: PhraseId;

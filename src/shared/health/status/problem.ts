@@ -31,7 +31,7 @@ export interface ProblemContext {
   readonly namesShown: number;
 }
 
-export interface ProblemText {
+interface ProblemText {
   readonly cause: string;
   /** The consequence and the next step; may be empty. */
   readonly advice: string;
