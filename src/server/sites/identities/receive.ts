@@ -27,6 +27,7 @@ import type { IdentityItem } from '../messages.js';
 import { FORWARDED } from '../outbox.js';
 import { skippingRefusal, type RefusableItem } from '../refusals.js';
 import { SKEW_MS, timeMs, type SiteState } from '../state.js';
+import { writeKeepingDisabled } from './keep-disabled.js';
 import { creationTimeMs, documentTimeMs, isCredential, revokes, withCreationTime, type Lineage } from './precedence.js';
 import { REVOKED_CLAIM } from './send.js';
 
@@ -98,7 +99,7 @@ interface Sender extends Lineage {
 /**
  * The later change wins. `sentMs` is 0 for a change without a time, which applies unless this site has an undelivered
  * change or a recent removal of the identity. Between mts sites, the removal of a user or access key also wins against
- * every change that was made without knowing of it.
+ * every change that was made without knowing of it, and a disabled status survives such a change.
  */
 export async function applyIdentity(
   { changes, outbox, known, clients }: SiteContext,
@@ -127,8 +128,11 @@ export async function applyIdentity(
     if (!isUnseenRemoval && (await outbox.overrides(peers, subject, sentMs))) return;
     const atMs = sentMs || draft.nowMs;
     const createdMs = sender?.createdMs ?? own.createdMs ?? atMs;
-    const write: Draft['write'] = (at, document) =>
-      draft.write(at, at === path && isCredential(kind) ? withCreationTime(document, createdMs) : document);
+    const write: Draft['write'] = (at, document) => {
+      if (at !== path || !isCredential(kind)) return draft.write(at, document);
+      const dated = withCreationTime(document, createdMs);
+      return source ? writeKeepingDisabled(draft, { outbox, peers, source, subject }, dated) : draft.write(at, dated);
+    };
     await apply({ ...draft, write, updatedAt: new Date(atMs).toISOString() });
     const isPresent = (await draft.read(path)) !== undefined;
     const holder = source ?? clients.soleMinio(peers);

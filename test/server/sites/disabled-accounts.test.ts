@@ -1,0 +1,45 @@
+// @module-tag long
+/** An account that is disabled on one site while a disconnected site changes it. */
+import { expect, it } from 'vitest';
+
+import { Member, shortenTimers } from '../../support/models/sites/member.js';
+import { keyOf, setPolicy, WAIT, type Key } from '../../support/sites/site.js';
+
+const rotated = (key: Key): Key => ({ ...key, secretKey: 'a-new-secret' });
+
+it('keeps an account disabled whose secret key a disconnected site replaces later', async () => {
+  shortenTimers();
+  await using a = await Member.start('a');
+  await using b = await Member.start('b');
+  await a.join([b]);
+  const [user, owner, key] = [keyOf('ada'), keyOf('bob'), keyOf('key')];
+  const accepted = (...keys: Key[]): Promise<boolean[]> =>
+    Promise.all([a, b].flatMap((site) => keys.map((one) => site.accepts(one))));
+  for (const one of [user, owner]) {
+    await a.putUser(one);
+    await setPolicy(a.s3, one.accessKey, 'readwrite');
+  }
+  await a.addKey('bob', key);
+  await expect.poll(() => accepted(user, key), WAIT).not.toContain(false);
+
+  a.gateway.isCut = b.gateway.isCut = true;
+  await a.iam.users.setStatus('ada', 'disabled');
+  await a.editKey('key', { newStatus: 'off' });
+  await b.putUser(rotated(user));
+  await b.editKey('key', { newSecretKey: rotated(key).secretKey });
+  // Identities are delivered in the order of their kinds, so this one shows that the user has arrived.
+  await b.iam.groups.add('marker', ['bob']);
+  a.gateway.isCut = b.gateway.isCut = false;
+  await expect.poll(() => a.iam.groups.list(), WAIT).toContain('marker');
+  expect(await a.accepts(rotated(user))).toBe(false);
+  await expect.poll(() => accepted(user, key, rotated(user), rotated(key)), WAIT).not.toContain(true);
+
+  // An administrator who repeats the command after the sites have agreed enables the account with its new secret key.
+  const enable = async (): Promise<boolean[]> => {
+    await b.iam.users.setStatus('ada', 'enabled');
+    await b.editKey('key', { newStatus: 'on' });
+    return accepted(rotated(user), rotated(key));
+  };
+  await expect.poll(enable, WAIT).not.toContain(false);
+  expect(await accepted(user, key)).not.toContain(true);
+});
