@@ -192,12 +192,12 @@ export class Identities {
     });
   }
 
-  /** Detects and loads unannounced changes. Returns their paths. Throws store errors. */
-  async refresh(): Promise<readonly string[]> {
+  /** Detects and loads unannounced changes under these prefixes. Returns their paths. Throws store errors. */
+  async refresh(folders: readonly string[] = [...RIGHTS, ...ACCOUNTS]): Promise<readonly string[]> {
     await this.whole();
     const listed = new Map<string, string>();
-    const gone = new Set(this.#tags.keys());
-    for (const folder of [...RIGHTS, ...ACCOUNTS]) {
+    const gone = new Set([...this.#tags.keys()].filter((path) => folders.some((folder) => path.startsWith(folder))));
+    for (const folder of folders) {
       for await (const { path, tag } of this.documents.list(folder)) {
         gone.delete(path);
         if (this.#tags.get(path) !== tag) listed.set(path, tag);

@@ -2,7 +2,7 @@
 import { beforeEach, expect, it, vi } from 'vitest';
 
 import { silentLog } from '../../../src/shared/base/index.js';
-import { Identities } from '../../../src/server/iam/index.js';
+import { Changes, Identities } from '../../../src/server/iam/index.js';
 import { FailingDocuments } from '../../support/doubles/failing-documents.js';
 
 const ALICE = 'users/alice/identity.json';
@@ -76,4 +76,29 @@ it('retries an announced deletion until it can be read', async () => {
 it('does not track access keys that were looked up and do not exist', async () => {
   expect(await identities.look('mistyped')).toBe(false);
   expect(await identities.refresh()).toEqual([]);
+});
+
+it("loads a user's unannounced credentials before a removal, and lists all users only for an unknown one", async () => {
+  const changes = new Changes({
+    identities,
+    documents,
+    root: 'root',
+    clock: Date,
+    refresh: async (folders) => void (await identities.refresh(folders)),
+    exclusively: () => Promise.reject(new Error('nothing is changed')),
+    announce: () => Promise.resolve(),
+  });
+  documents.stored.set(ALICE, JSON.stringify(alice('on')));
+  await changes.prepareRemoval('alice');
+  expect(identities.directory().users.has('alice')).toBe(true);
+
+  for (const folder of ['service-accounts', 'sts']) {
+    const credentials = { accessKey: folder, secretKey: 'a-secret-key', parentUser: 'alice' };
+    documents.stored.set(`${folder}/${folder}/identity.json`, JSON.stringify({ version: 1, credentials }));
+  }
+  const list = vi.spyOn(documents, 'list');
+  await changes.prepareRemoval('alice');
+  expect(identities.directory().derivedFrom('alice').toSorted()).toEqual(['service-accounts', 'sts']);
+  expect(identities.directory().users.has('alice')).toBe(true);
+  expect(list.mock.calls.flat().filter((folder) => folder.includes('users'))).toEqual([]);
 });

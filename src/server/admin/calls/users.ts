@@ -62,10 +62,10 @@ export async function deleteUser({ changes }: AdminContext, request: AdminReques
   const name = requiredParameter(request, 'accessKey');
   refuseOneself(request, name);
   // The user's temporary credentials are removed too, and other processes do not announce those that they issue.
-  await changes.latest();
+  await changes.prepareRemoval(name);
   await changes.make((draft) => removeUser(draft, name));
   // Temporary credentials are issued without a lock, so more may have been stored meanwhile.
-  if ((await changes.latest()).derivedFrom(name).length > 0)
+  if ((await changes.latestDependents()).derivedFrom(name).length > 0)
     await changes.make(async (draft) => {
       if (!draft.directory.users.has(name)) await removeDerived(draft, draft.directory.derivedFrom(name));
     });

@@ -28,8 +28,8 @@ interface ChangesOptions {
   readonly clock: Pick<Clock, 'now'>;
   /** Runs work while no other server changes identities.  */
   readonly exclusively: <T>(work: (lock: Held) => Promise<T>) => Promise<T>;
-  /** Loads unannounced changes by other processes. Throws store errors. */
-  readonly refresh: () => Promise<void>;
+  /** Loads unannounced changes by other processes, by default under all prefixes. Throws store errors. */
+  readonly refresh: (folders?: readonly string[]) => Promise<void>;
   /** Resolves when all other serving processes have reloaded these documents. */
   readonly announce: (paths: readonly string[]) => Promise<void>;
   /** Throws if the requester of a change may no longer make it. */
@@ -66,6 +66,20 @@ export class Changes {
   async latest(): Promise<Directory> {
     await this.options.refresh();
     return this.directory();
+  }
+
+  /**
+   * Like `latest`, but only for what ends with a user: memberships, access keys and temporary credentials. Listing all
+   * users for each removal would take quadratic time for many removals.
+   */
+  async latestDependents(): Promise<Directory> {
+    await this.options.refresh(['groups/', 'service-accounts/', 'sts/']);
+    return this.directory();
+  }
+
+  /** Loads what ends with a user, and the user too if this node has missed their creation. Throws store errors. */
+  async prepareRemoval(user: string): Promise<void> {
+    await ((await this.directory()).users.has(user) ? this.latestDependents() : this.latest());
   }
 
   /** The paths of temporary credentials that `latest` lacks because they cannot be read. */

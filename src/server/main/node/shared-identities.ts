@@ -37,9 +37,9 @@ export function shareIdentities(options: Options): SharedIdentities {
   };
   void timed(identities.load());
   let isFailing = false;
-  const refresh = async (): Promise<void> => {
+  const refresh = async (folders?: readonly string[]): Promise<void> => {
     try {
-      const changed = await timed(identities.refresh());
+      const changed = await timed(identities.refresh(folders));
       isFailing = false;
       if (changed.length > 0) await workers?.reloadDocuments(whole(changed));
     } catch (error) {
@@ -58,7 +58,7 @@ export function shareIdentities(options: Options): SharedIdentities {
   caches.follow(IDENTITIES, {
     reload: (paths) => identities.reload(paths),
     isBehind: () => identities.unreadable('').length > 0,
-    reloadAll: refresh,
+    reloadAll: () => refresh(),
   });
   return {
     changes: new Changes({

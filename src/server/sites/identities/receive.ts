@@ -58,7 +58,7 @@ export async function receiveIdentity(
     throw new SiteError(`The change is dated ${item.updatedAt}, which is in the future; check the clocks of the sites`);
   const sentMs = from === '' ? await context.clients.minioTime(state.peers, shownMs) : shownMs;
   // A user's temporary credentials are removed too, and other processes do not announce those that they issue.
-  if (item.iamUser?.isDeleteReq === true) await context.changes.latest();
+  if (item.iamUser?.isDeleteReq === true) await context.changes.prepareRemoval(item.iamUser.accessKey);
   const sender = from === '' ? undefined : { from, removedMs, createdMs };
   const apply = async (): Promise<void> => applyIdentity(context, state, await changeIn(context, item), sentMs, sender);
   if (sender !== undefined || !isSiteKey) return apply();
