@@ -1,7 +1,7 @@
 /** What the parts of site replication share in a node's main process. */
 import type { Clock, Log } from '../../shared/base/index.js';
 import type { Kms } from '../../engine/content/index.js';
-import type { Changes, IamDocuments, Sources, SourceSettings } from '../iam/index.js';
+import type { Changes, IamDocuments, RetiredSecrets, Sources, SourceSettings } from '../iam/index.js';
 import type { Replication } from '../replication/index.js';
 import type { Store, Documents, GuardedChanges } from '../../engine/store/index.js';
 import type { DeletionLog } from './deletion-log.js';
@@ -24,6 +24,7 @@ export interface SiteOptions {
   readonly store: Omit<Store, keyof GuardedChanges>;
   readonly changes: Changes;
   readonly identityDocuments: Pick<IamDocuments, 'read'>;
+  readonly retiredSecrets: Pick<RetiredSecrets, 'of'>;
   readonly replication: Replication;
   readonly sources: () => Sources;
   readonly sourceSettings: () => SourceSettings;

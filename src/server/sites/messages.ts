@@ -11,6 +11,7 @@ import { SETTINGS, wireType } from './buckets/settings.js';
 import { EXCHANGE_STEPS } from './epochs.js';
 import { SiteError } from './errors.js';
 import { ENDPOINT_FORMAT, isEndpoint, siteFields, SITES_MAX, sitesField, timeField, wireObject } from './state.js';
+import { retiredAccountSchema } from '../iam/index.js';
 
 /** Throws a SiteError that names the field and never quotes a secret. */
 export function readMessage<Output>(
@@ -190,6 +191,8 @@ export const identityItemSchema = defineSchema((v) => {
         groups: v.nullish(v.array(v.string())),
         /** All SSH public keys of a user. */
         sshKeys: v.optional(v.array(v.string())),
+        /** The digests of the secret keys that the account has had there; empty if it has had no other. */
+        retired: v.optional(v.array(retiredAccountSchema(v))),
         /** The sender's deployment ID. */
         from: text(v),
         /** The last removal of this identity that the sender knows. */

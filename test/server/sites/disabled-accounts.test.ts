@@ -1,5 +1,5 @@
 // @module-tag long
-/** An account that is disabled on one site while a disconnected site changes it. */
+/** An account that is disabled or gets a new secret key on one site while a disconnected site changes it. */
 import { expect, it } from 'vitest';
 
 import { Member, shortenTimers } from '../../support/models/sites/member.js';
@@ -7,7 +7,7 @@ import { keyOf, setPolicy, WAIT, type Key } from '../../support/sites/site.js';
 
 const rotated = (key: Key): Key => ({ ...key, secretKey: 'a-new-secret' });
 
-it('keeps an account disabled whose secret key a disconnected site replaces later', async () => {
+it('keeps the disabled status and the new secret key of an account that a disconnected site changes later', async () => {
   shortenTimers();
   await using a = await Member.start('a');
   await using b = await Member.start('b');
@@ -42,4 +42,21 @@ it('keeps an account disabled whose secret key a disconnected site replaces late
   };
   await expect.poll(enable, WAIT).not.toContain(false);
   expect(await accepted(user, key)).not.toContain(true);
+
+  // The later changes carry the secret keys that the other site has replaced meanwhile.
+  const newest = (one: Key): Key => ({ ...one, secretKey: 'the-newest-secret' });
+  a.gateway.isCut = b.gateway.isCut = true;
+  await a.putUser(newest(user));
+  await a.editKey('key', { newSecretKey: newest(key).secretKey });
+  await b.iam.users.setStatus('ada', 'disabled');
+  await b.iam.users.setStatus('ada', 'enabled');
+  await b.editKey('key', { newDescription: 'edited' });
+  a.gateway.isCut = b.gateway.isCut = false;
+  await expect.poll(async () => (await a.iam.accessKeys.serviceAccount('key')).description, WAIT).toBe('edited');
+  await expect.poll(() => accepted(newest(user), newest(key)), WAIT).not.toContain(false);
+  expect(await accepted(rotated(user), rotated(key))).not.toContain(true);
+
+  // An administrator can still return to an earlier secret key.
+  await b.putUser(user);
+  await expect.poll(() => accepted(user), WAIT).not.toContain(false);
 });

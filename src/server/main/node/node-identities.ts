@@ -4,6 +4,7 @@ import type { IdentitySync } from '../../admin/index.js';
 import type { Log } from '../../../shared/base/index.js';
 import { sourceSettings, type Authority, type Changes, type RootUser } from '../../iam/index.js';
 import type { Replication } from '../../replication/index.js';
+import { RetiredSecrets } from '../../iam/index.js';
 import { Sites } from '../../sites/index.js';
 import type { Store, Documents } from '../../../engine/store/index.js';
 import { Closing } from '../closing.js';
@@ -54,6 +55,7 @@ export function openNodeIdentities(settings: S3Settings, tools: Tools): NodeIden
     recorder: open.recorder,
     changes: changes.through(open.unrecorded),
     identityDocuments: open.unrecorded,
+    retiredSecrets: new RetiredSecrets(tools.documents),
     sources: open.authority.sources,
     sourceSettings: () => sourceSettings(tools.served.atStart),
     region: () => regionIn(tools.served.atStart),

@@ -27,7 +27,7 @@ import type { IdentityItem } from '../messages.js';
 import { FORWARDED } from '../outbox.js';
 import { skippingRefusal, type RefusableItem } from '../refusals.js';
 import { SKEW_MS, timeMs, type SiteState } from '../state.js';
-import { writeKeepingDisabled } from './keep-disabled.js';
+import { withCurrentSecret, writeKeepingRevocations } from './missed-revocations.js';
 import { creationTimeMs, documentTimeMs, isCredential, revokes, withCreationTime, type Lineage } from './precedence.js';
 import { REVOKED_CLAIM } from './send.js';
 
@@ -59,8 +59,10 @@ export async function receiveIdentity(
   const sentMs = from === '' ? await context.clients.minioTime(state.peers, shownMs) : shownMs;
   // A user's temporary credentials are removed too, and other processes do not announce those that they issue.
   if (item.iamUser?.isDeleteReq === true) await context.changes.prepareRemoval(item.iamUser.accessKey);
-  const sender = from === '' ? undefined : { from, removedMs, createdMs };
-  const apply = async (): Promise<void> => applyIdentity(context, state, await changeIn(context, item), sentMs, sender);
+  const amended = await withCurrentSecret(context, item);
+  const sender = from === '' ? undefined : { from, removedMs, createdMs, missesSecret: amended !== undefined };
+  const apply = async (): Promise<void> =>
+    applyIdentity(context, state, await changeIn(context, amended ?? item), sentMs, sender);
   if (sender !== undefined || !isSiteKey) return apply();
   await skippingRefusal(context, context.clients.possibleMinios(state.peers), refusableItem(item), () =>
     apply().catch((error: unknown) => {
@@ -94,12 +96,14 @@ function refusableItem(item: IdentityItem): RefusableItem {
 
 interface Sender extends Lineage {
   readonly from: string;
+  /** It has sent a secret key that this site has replaced. */
+  readonly missesSecret?: boolean;
 }
 
 /**
  * The later change wins. `sentMs` is 0 for a change without a time, which applies unless this site has an undelivered
  * change or a recent removal of the identity. Between mts sites, the removal of a user or access key also wins against
- * every change that was made without knowing of it, and a disabled status survives such a change.
+ * every change that was made without knowing of it, and a disabled status and a new secret key survive such a change.
  */
 export async function applyIdentity(
   { changes, outbox, known, clients }: SiteContext,
@@ -131,7 +135,9 @@ export async function applyIdentity(
     const write: Draft['write'] = (at, document) => {
       if (at !== path || !isCredential(kind)) return draft.write(at, document);
       const dated = withCreationTime(document, createdMs);
-      return source ? writeKeepingDisabled(draft, { outbox, peers, source, subject }, dated) : draft.write(at, dated);
+      if (source === undefined) return draft.write(at, dated);
+      const keepsSecret = sender?.missesSecret === true;
+      return writeKeepingRevocations(draft, { outbox, peers, source, subject, keepsSecret }, dated);
     };
     await apply({ ...draft, write, updatedAt: new Date(atMs).toISOString() });
     const isPresent = (await draft.read(path)) !== undefined;

@@ -55,12 +55,15 @@ export async function sendIdentity(
 ): Promise<void> {
   const { kind, name, detail } = entry;
   const removedMs = (await context.outbox.tombstone(entry))?.removedMs ?? 0;
+  const hasSecret = peer.isMts && isCredential(kind) && document !== undefined;
+  const history = hasSecret ? await context.retiredSecrets.of([name]) : undefined;
+  const retired = history?.unknown.length === 0 ? history.accounts : undefined;
   const deliver = (state: Document | undefined, atMs: number): Promise<void> => {
     const send: Sending['send'] = (item, isFollowUp = false) =>
       peer.client.put('peer/iam-item', {
         ...item,
         updatedAt: wireTime(isFollowUp ? 0 : peer.clock.toPeer(atMs)),
-        mts: { ...item.mts, from: context.deploymentId, removedMs, createdMs: state && creationTimeMs(state) },
+        mts: { ...item.mts, from: context.deploymentId, removedMs, retired, createdMs: state && creationTimeMs(state) },
       });
     const sent = SENDERS[kind as IdentityKind]({ context, peer, entry, document: state, send });
     return state === undefined ? sent.catch(ignoreMissing) : sent;

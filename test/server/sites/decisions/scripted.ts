@@ -177,6 +177,7 @@ export class Scripted {
         outbox,
         documents,
         identityDocuments,
+        retiredSecrets: { of: () => Promise.resolve({ accounts: [], unknown: [] }) },
         signal,
       },
       changes: new Changes({
