@@ -183,3 +183,13 @@ it.each<[string, Scene]>([
     /the server of this machine \(\w+:9000\) is running; nothing was written/,
   );
 });
+
+it.each<[string, () => Scene]>([
+  ['empty', () => ({})],
+  ['formatted', () => write(formatFile(third), formats[2]!)],
+  ['named', () => ({ drives: [third, fourth] })],
+])('refuses a disk that is mounted at two paths: %s', async (_, arrange) => {
+  const stat = vi.mocked(promises.stat).getMockImplementation()!;
+  vi.mocked(promises.stat).mockImplementation((path, options) => stat(path === fourth ? third : path, options));
+  await expect(planOf(arrange())).rejects.toThrow(`${third} and ${fourth} are the same directory`);
+});

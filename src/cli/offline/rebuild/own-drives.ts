@@ -8,6 +8,7 @@ import { deploymentKey, lookAt, type FormatObservation } from '../format/observa
 import type { InspectedLocation } from '../format/sources.js';
 import { folderOf, hostOf, isThisMachine } from './layout-names.js';
 import { describe, peerTables } from './peers.js';
+import { refuseSameDirectory } from './same-directory.js';
 import type { RebuildRequest } from './types.js';
 
 interface Search {
@@ -49,6 +50,7 @@ export async function findOwnDrives(search: Search): Promise<OwnDrives> {
   const observations = search.seen.flatMap((each) => each.observations);
   const deployments = peerTables(observations).map(deploymentKey);
   const names = stoppedOnly(await ownNames(search, observations), observations);
+  await refuseSameDirectory(names.map(folderOf));
   const drives = await Promise.all(names.map(async (name) => ({ name, observation: await lookAt(folderOf(name)) })));
   const formatted = drives.flatMap(({ name, observation }) => {
     const { path, format } = observation;

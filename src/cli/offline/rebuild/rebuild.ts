@@ -27,6 +27,7 @@ import { findOwnDrives } from './own-drives.js';
 import { peerTables } from './peers.js';
 import { planRebuild } from './plan.js';
 import { refuseRunningServer } from './running-server.js';
+import { refuseSameDirectory } from './same-directory.js';
 import { openSlotError, parseSlot } from './slots.js';
 import type { DriveSlot, LostDrive, RebuildPlan, RebuildRequest, RebuiltDrive, SlotCandidate } from './types.js';
 import { eachOnce, expandLocations, lookAt, type FormatObservation } from '../format/observation.js';
@@ -117,6 +118,7 @@ async function refuseUnusable(paths: readonly string[]): Promise<void> {
       'the same directory was specified twice',
       'specify each drive once. --from takes one value: repeat the flag, or use a range with three dots, as in {1...4}',
     );
+  await refuseSameDirectory(paths);
   for (const path of real) await refuseRunningServer(path);
 }
 

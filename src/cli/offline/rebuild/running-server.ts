@@ -1,10 +1,11 @@
 /** Finds a process of mts or MinIO that serves a directory. */
-import { readdir, readFile, readlink, stat } from 'node:fs/promises';
+import { readdir, readFile, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { UsageError } from '../../../shared/base/index.js';
 import { drivesByPool, parseDriveArguments } from '../../../engine/cluster/index.js';
 import { parseListenAddress, systemHosts } from '../../../shared/net/index.js';
 import { serverSetup, withEnvironmentFile } from '../format/server-setup.js';
+import { identityOf } from './same-directory.js';
 
 /** A running server formats and heals the drives in its arguments itself, so they must not be changed under it. */
 export async function refuseRunningServer(path: string): Promise<void> {
@@ -46,14 +47,6 @@ async function foldersOf(pid: string, words: readonly string[]): Promise<readonl
   } catch {
     return [];
   }
-}
-
-/** The device and inode of a directory; undefined if it cannot be reached. */
-function identityOf(path: string): Promise<string | undefined> {
-  return stat(path, { bigint: true }).then(
-    ({ dev, ino }) => `${dev}:${ino}`,
-    () => undefined,
-  );
 }
 
 /** A process in another network namespace has addresses of its own, and so is another node of the layout. */
