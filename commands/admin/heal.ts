@@ -96,8 +96,14 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
 
   async #background({ admin, alias }: AdminTarget): Promise<void> {
     const [{ clusterState }, view] = [await loadCluster(), await loadHealStatusView()];
-    const [info, background] = await Promise.all([admin.info(this.signal), admin.backgroundHeal(this.signal)]).catch(
-      (error: unknown) => {
+    const style = { alias, width: this.terminal.columns, paint: this.paint, hasUnicode: hasUnicode() };
+    const requested = admin.info(this.signal);
+    const [info, background] = await Promise.all([requested, admin.backgroundHeal(this.signal)]).catch(
+      async (error: unknown) => {
+        // MinIO reports an internal error if its peers are offline, and only the server information names them.
+        const known = await requested.then((info) => clusterState({ info, nowMs: Date.now() })).catch(() => undefined);
+        if (known !== undefined && !this.flags.json && view.unhealableDrives(known).length > 0)
+          this.print(view.backgroundHealText(known, { itemsHealed: 0, bytesHealed: 0 }, style));
         throw new Failure('Unable to get background heal status.', error);
       },
     );
@@ -111,12 +117,7 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
     const state = clusterState({ info, background, nowMs: Date.now() });
     this.say(
       { status: 'success', HealInfo: background, ...(state.unreadable && { losses: state.losses }) },
-      view.backgroundHealText(state, passing, {
-        alias,
-        width: this.terminal.columns,
-        paint: this.paint,
-        hasUnicode: hasUnicode(),
-      }),
+      view.backgroundHealText(state, passing, style),
     );
     if (view.unhealableDrives(state).length > 0 || state.unreadable !== undefined) process.exitCode = EXIT.failed;
   }

@@ -85,7 +85,7 @@ export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
   ];
 
   async run(): Promise<void> {
-    const drives = await this.given();
+    const drives = await this.givenNonEmpty();
     const { from = [], slot = [], layout = [], host } = this.flags;
     const plan = await prepareRebuild({
       drives,

@@ -32,7 +32,7 @@ export default class RescueFormat extends RescueCommand<typeof RescueFormat> {
 
   async run(): Promise<void> {
     const { applyFormats, prepareFormats } = await loadRescue();
-    const plan = await prepareFormats(await this.given(), this.flags['deployment-id']);
+    const plan = await prepareFormats(await this.givenNonEmpty(), this.flags['deployment-id']);
     const unwritten = plan.drives.filter(({ isDone }) => !isDone);
     if (!this.flags.json) this.print(await this.#planText(plan));
     if (this.flags['dry-run'] || unwritten.length === 0) {

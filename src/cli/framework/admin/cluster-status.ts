@@ -17,6 +17,7 @@ const SCREEN_LINES = 23;
 /** If the problems fill the screen anyway, the map may take this many lines. */
 const MAP_LINES = 8;
 const PROBLEMS_ON_SCREEN = 3;
+const NODES_SHOWN = 2;
 
 interface StatusOptions extends StatusStyle {
   /** Lists every node and drive. */
@@ -84,12 +85,15 @@ function noteSentences(state: ClusterState, nowMs: number): string[][] {
 /** The reasons are left to the problems if there are any, and otherwise to --all if they differ among the nodes. */
 function stopSentence(decisions: readonly StopDecision[] | undefined, hasProblems: boolean): string {
   if (decisions === undefined || decisions.length === 0) return '';
-  const stoppable = decisions.filter(({ canStop }) => canStop).length;
+  const stoppable = decisions.flatMap(({ canStop, node }) => (canStop ? node : []));
   if (decisions.every(({ obstacles }) => obstacles[0]?.kind === 'unknown'))
     return 'It is unknown whether a node can be stopped.';
   const [sentence = '', ...others] = maintenanceSentences(decisions);
-  if (others.length === 0 && (!hasProblems || stoppable > 0)) return sentence;
-  return stoppable === 0 ? 'No node can be stopped now.' : `Only ${stoppable} of the nodes can be stopped now.`;
+  if (others.length === 0 && (!hasProblems || stoppable.length > 0)) return sentence;
+  if (stoppable.length === 0) return 'No node can be stopped now.';
+  const more = stoppable.length - NODES_SHOWN;
+  const names = `${stoppable.slice(0, NODES_SHOWN).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+  return `Only ${names} can be stopped now${stoppable.length > 1 ? ', one at a time' : ''}.`;
 }
 
 /** The status as a JSON object. */

@@ -2,7 +2,7 @@
 
 /** Breaks only between words, so a name is never cut. A `command` stays on one line if it fits one. */
 export function wrapWords(text: string, width: number, widthOf: (text: string) => number): string[] {
-  const units = text.match(/`mts [^`]*`\S*|[^ ]+/g) ?? [];
+  const units = text.match(/`[^`]*`\S*|[^ ]+/g) ?? [];
   const lines: string[] = [];
   for (const word of units.flatMap((unit) => (widthOf(unit) > width ? unit.split(' ') : unit))) {
     const longer = `${lines.at(-1)} ${word}`;

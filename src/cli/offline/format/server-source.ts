@@ -79,7 +79,13 @@ function observationsOf(
   });
   const silent = drives
     .filter((drive) => !reported.has(drive))
-    .map(({ endpoint, state }) => unseen(endpoint, conditionOf(state), `the server reports: ${state}`));
+    .map(({ endpoint, state }) =>
+      unseen(
+        endpoint,
+        conditionOf(state),
+        state === 'ok' ? 'the server did not send its format.json' : `the server reports: ${state}`,
+      ),
+    );
   return [...seen, ...silent];
 }
 

@@ -91,8 +91,8 @@ const SEEN_MAX = 50;
 /** The scanner updates usage at most once a minute. */
 const USAGE_EVERY_MS = 15_000;
 const RECONNECT_MS = 2000;
-/** A server that does not respond within this time is considered offline. */
-const POLL_LIMIT_MS = 10_000;
+/** A server that does not respond within this time is considered offline. MinIO takes 10 s without a quorum. */
+const POLL_LIMIT_MS = 15_000;
 
 export class DashboardFeed {
   readonly #admin: Admin;

@@ -1,7 +1,7 @@
 /** The problems of nodes and drives. Those with the same cause are one problem, and an offline node has its drives. */
 import { groupBy, sum } from '../../base/values.js';
 import type { ClusterState, DriveState, DriveView, NodeView, SetView } from './cluster-views.js';
-import { isOnline } from './health-facts.js';
+import { isCompleteWithout, isOnline } from './health-facts.js';
 import { durationPhrase, namesPhrase, phrase, type Phrase, type PhraseId } from './phrases.js';
 import { byUrgency, impactOn, type Problem, type ProblemContext } from './problem.js';
 import { isMinio } from './summary.js';
@@ -116,14 +116,25 @@ const REMEDIES: Readonly<Partial<Record<Condition, PhraseId>>> = {
   hindered: 'runDoctor',
 };
 
-/** The remark without the drive's name and state, which the cause has. */
+/** MinIO's states of an offline drive that a replacement would not fix. */
+const MINIO_REMEDIES = new Map<string, PhraseId>([
+  ['permission-denied', 'chown'],
+  ['root-mount', 'mount'],
+]);
+
+/** The conditions for which an operator may replace a drive. */
+const REPLACEABLE: ReadonlySet<Condition> = new Set(['offline', 'faulty', 'corrupt', 'read-only', 'slow']);
+
+/** The remark without the drive's name and state, which the cause has. A command is quoted to mark where it ends. */
 function driveDetail(drive: DriveView): string {
   const { remark, endpoint } = drive;
   if (/^missed \d+ writes?;/.test(remark) || (conditionOf(drive) === 'healing' && drive.healing !== undefined))
     return '';
   return remark
     .replace(`drive ${endpoint} is ${conditionOf(drive)}: `, '')
-    .replaceAll(`drive ${endpoint} `, 'the drive ');
+    .replace(`drive ${endpoint} is offline: `, '')
+    .replaceAll(`drive ${endpoint} `, 'the drive ')
+    .replace(/: ((?:chattr|chmod|chown) -R .*)$/, ': `$1`');
 }
 
 /** `store-1:9000/mnt/disk3`. A drive on the same node as the one before it has only its path. */
@@ -159,22 +170,23 @@ function driveProblem(drives: readonly DriveView[], context: ProblemContext): Pr
       },
     ];
   }
-  // Without a read quorum, nothing could rebuild a replacement.
+  // A replacement is rebuilt from the other drives, so a version that they lack would be lost.
+  const excluded = new Set(drives);
   const isNeeded =
-    (condition === 'offline' || condition === 'faulty') &&
+    REPLACEABLE.has(condition) &&
     first.endpoint !== '' &&
-    setsWith(drives, state).some(({ readFailuresLeft, isRetired }) => readFailuresLeft < 0 && isRetired !== true);
+    setsWith(drives, state).some((set) => set.isRetired !== true && !isCompleteWithout(set, excluded));
+  const remedy = MINIO_REMEDIES.get(detail) ?? (isNeeded ? 'mount' : REMEDIES[condition]) ?? 'runDoctor';
   return [
     {
       ...common,
       kind: 'drive',
+      // A remark is written without knowledge of the other drives, and may end with the advice to replace this one.
+      ...(isNeeded && { detail: detail.replace(/,? or [a-z ]*\breplace [a-z ]*$/, '') }),
       effects: [...impact.effects, ...(isNeeded ? [phrase('keepDrives')] : [])],
       // The remarks on a failed drive have a remedy only after a semicolon; the others are error messages.
       isExplained: detail.includes('; ') || (detail !== '' && isOnline(first)),
-      remedy:
-        first.endpoint === ''
-          ? undefined
-          : phrase(isNeeded ? 'mount' : (REMEDIES[condition] ?? 'runDoctor'), { alias }),
+      remedy: first.endpoint === '' ? undefined : phrase(remedy, { alias }),
       followUp: first.endpoint === '' || isOnline(first) ? undefined : afterRepair(context),
     },
   ];

@@ -7,6 +7,15 @@ export function isOnline({ isReadable, isWritable, refusesWrites }: DriveView): 
   return isReadable || isWritable || refusesWrites !== undefined;
 }
 
+/**
+ * True if the set's other drives have enough shards of every version. A drive that missed writes does not count, and
+ * a version with a lower parity needs more drives, so the set may lack this although it has a read quorum.
+ */
+export function isCompleteWithout(set: SetView, excluded: ReadonlySet<DriveView> = new Set()): boolean {
+  const current = set.drives.filter((drive) => drive.isReadable && drive.missedChanges === 0 && !excluded.has(drive));
+  return current.length >= set.size - Math.min(set.parity, set.stored?.lowest ?? set.parity);
+}
+
 function driveFacts(drive: DriveView): DriveFacts {
   const { endpoint, node, isReadable, refusesWrites, missedChanges, isHindered, healing, catchUpMs } = drive;
   return {

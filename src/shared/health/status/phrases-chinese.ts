@@ -27,6 +27,7 @@ export const CHINESE_STATUS: Translation = {
   someWritesFail: '部分写入失败。',
   readsFail: '读取失败。',
   someReadsFail: '部分读取失败。',
+  someReadsMayFail: '部分读取可能失败。',
   noLayout: '没有已知的纠删集。',
   toleranceUnknown: '容错能力未知。',
   tolerance: '写入还可容忍 {writes} 块磁盘故障，读取还可容忍 {reads} 块。',

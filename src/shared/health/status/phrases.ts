@@ -28,6 +28,7 @@ const ENGLISH = {
   someWritesFail: 'Some writes fail.',
   readsFail: 'Reads fail.',
   someReadsFail: 'Some reads fail.',
+  someReadsMayFail: 'Some reads may fail.',
   noLayout: 'No erasure sets are known.',
   toleranceUnknown: 'The failure tolerance is unknown.',
   tolerance: 'Writes tolerate {writes|more drive failure|more drive failures}, reads {reads}.',

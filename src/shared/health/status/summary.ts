@@ -1,6 +1,7 @@
 /** The first words of every view of a cluster: whether it works, how much more can fail, and what is not known. */
 import { sum } from '../../base/values.js';
 import type { ClusterState, SetView } from './cluster-views.js';
+import { isCompleteWithout } from './health-facts.js';
 import { namesPhrase, phrase, type Phrase } from './phrases.js';
 import { storedData } from './stored-data.js';
 
@@ -42,9 +43,10 @@ export function summaryOf(state: ClusterState): Summary {
     const values = { count: sum(short.map(lackingForWrites)), reads };
     return critical(service, phrase(isRefusing ? 'belowWriteQuorumRefusing' : 'belowWriteQuorum', values));
   }
+  const isIncomplete = sets.some((set) => set.drives.some(({ isReadable }) => !isReadable) && !isCompleteWithout(set));
   return {
     level: health,
-    service: phrase(storedData(state).lost > 0 ? 'servingWithLosses' : 'serving'),
+    service: phrase(storedData(state).lost > 0 ? 'servingWithLosses' : isIncomplete ? 'someReadsMayFail' : 'serving'),
     tolerance: sets.every(({ parity }) => parity === 0) ? phrase('noParity') : phrase('tolerance', { reads, writes }),
   };
 }

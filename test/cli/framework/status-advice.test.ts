@@ -1,0 +1,127 @@
+/** The next steps that the status names must be safe to follow literally. */
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { clusterText } from '../../../src/cli/framework/admin/cluster-status.js';
+import { NO_COLOURS } from '../../../src/cli/framework/output/terminal.js';
+import { Admin } from '../../../src/shared/client/admin/admin.js';
+import { DashboardFeed } from '../../../src/cli/operations/cluster/dashboard-feed.js';
+import type { ServerInfo, WireDrive } from '../../../src/shared/client/admin/types.js';
+import { clusterState } from '../../../src/shared/health/status/cluster-state.js';
+import { runMts } from '../../support/clients/mts.js';
+import { NOW_MS } from '../../support/doubles/admin-responses.js';
+import { nodeName, serverInfoOf, type Deployment, type DriveFault } from '../../support/doubles/deployments.js';
+import { answer, withServer, type Reply } from '../../support/doubles/fake-server.js';
+
+const SIX: Deployment = { pools: [{ nodes: 3, sets: 1, setSize: 6 }], parity: 3 };
+const KEEP = 'Do not wipe a failed drive';
+const style = { alias: 'prod', width: 80, paint: NO_COLOURS, hasUnicode: true, isComplete: false, nowMs: NOW_MS };
+
+const screenOf = (info: ServerInfo): string => clusterText(clusterState({ info, nowMs: NOW_MS }), style);
+const textOf = (info: ServerInfo): string => screenOf(info).replace(/\s+/g, ' ');
+
+/** The drives of the first nodes have the fault. */
+const withFault = (fault: DriveFault, nodes = 1): ServerInfo =>
+  serverInfoOf({ ...SIX, fault: (drive) => (drive % 3 < nodes ? fault : undefined) });
+
+/** The drives of the last node missed writes. */
+function withMissedWrites(info: ServerInfo): ServerInfo {
+  const drives = info.servers![2]!.drives!.map(({ endpoint }) => ({ endpoint, missed: 5 }));
+  const journal = [{ poolIndex: 0, setIndex: 0, drives }];
+  return { ...info, servers: info.servers!.map((server) => ({ ...server, mts: { ...server.mts, journal } })) };
+}
+
+function withFirstDrive(change: (endpoint: string) => Partial<WireDrive>): ServerInfo {
+  const info = serverInfoOf(SIX);
+  const [first, ...others] = info.servers!;
+  const drives = first!.drives!.map((drive, index) => (index === 0 ? { ...drive, ...change(drive.endpoint) } : drive));
+  return { ...info, servers: [{ ...first!, drives }, ...others] };
+}
+
+describe.each(['failed', 'faulty', 'read-only'] as const)('the advice for %s drives', (fault) => {
+  it('is to replace them if the other drives have every version', () => {
+    const text = textOf(withFault(fault));
+    expect(text).toMatch(/replace/i);
+    expect(text).not.toContain(KEEP);
+    expect(text).toContain('Reads and writes work.');
+  });
+
+  it.each([
+    ['missed writes', withMissedWrites(withFault(fault))],
+    ['are too few for the lowest parity', { ...withFault(fault), mts: { storedParity: [[{ lowest: 1 }]] } }],
+    ['are below read quorum', withFault(fault, 2)],
+  ])('is to keep them if the other drives %s', (_, info) => {
+    expect(textOf(info)).toContain(KEEP);
+    expect(textOf(info)).not.toMatch(/replace/i);
+  });
+});
+
+it('does not say that reads work if recent writes are on too few online drives', () => {
+  expect(textOf(withMissedWrites(withFault('failed')))).toMatch(/^DEGRADED Some reads may fail\./);
+  expect(textOf(withMissedWrites(serverInfoOf(SIX)))).toMatch(/^DEGRADED Reads and writes work\./);
+});
+
+it.each([
+  ['permission-denied', "Give the drive's files to the server's user."],
+  ['root-mount', 'Check the mount and the kernel log.'],
+])('does not advise replacing a drive that MinIO reports as %s', (state, remedy) => {
+  const text = textOf(withFirstDrive(() => ({ state })));
+  expect(text).toContain(remedy);
+  expect(text).not.toMatch(/replace/i);
+});
+
+it('keeps a command of the server on one line, apart from the punctuation', () => {
+  const reason =
+    'cannot read .minio.sys/format.json: EACCES; the file mode denies access; run: chmod -R u+rwX /mnt/disk1';
+  const info = withFirstDrive((endpoint) => ({
+    state: 'faulty',
+    mts: { remark: `drive ${endpoint} is offline: ${reason}` },
+  }));
+  expect(screenOf(info)).toContain('`chmod -R u+rwX /mnt/disk1`.');
+  expect(textOf(info)).toContain('is faulty: cannot read');
+});
+
+it('names the nodes that can be stopped if not all can', () => {
+  expect(textOf(withFault('failed'))).toContain(`Only ${nodeName(0)} can be stopped now.`);
+});
+
+const withoutQuorum: Reply = (asked, response) => {
+  const info = JSON.stringify(serverInfoOf({ ...SIX, offlineNodes: [1, 2] }));
+  (asked.url.includes('/info') ? answer(200, info) : answer(400, '{"Code":"XMinioError"}'))(asked, response);
+};
+
+it('admin heal names the offline nodes if the server cannot report its healing without them', async () => {
+  await withServer([withoutQuorum], async ({ alias }) => {
+    const result = await runMts(['admin', 'heal', 'x'], { MC_HOST_x: alias.url.replace('//', '//access:secretkey@') });
+    expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining('background heal status') as string });
+    expect(result.stdout).toContain('2 nodes are offline');
+  });
+});
+
+it.each(['format rebuild --from . --dry-run', 'rescue format --dry-run'])(
+  '%s does not take an empty argument for the working directory',
+  async (line) => {
+    const [topic = '', command = '', ...flags] = line.split(' ');
+    expect(await runMts([topic, command, '', ...flags], {})).toMatchObject({
+      stderr: expect.stringContaining('An argument is empty.') as string,
+    });
+  },
+);
+
+it('the dashboard waits for a MinIO without a quorum, which responds after more than 10 seconds', async () => {
+  const timers: { readonly ms: number; readonly controller: AbortController }[] = [];
+  const timeout = vi.spyOn(AbortSignal, 'timeout').mockImplementation((ms) => {
+    const controller = new AbortController();
+    timers.push({ ms, controller });
+    return controller.signal;
+  });
+  onTestFinished(() => timeout.mockRestore());
+  const reply: Reply = (asked, response) => {
+    for (const { ms, controller } of timers) if (ms <= 12_000) controller.abort();
+    withoutQuorum(asked, response);
+  };
+  await withServer([reply], async (s3) => {
+    expect(await new DashboardFeed(new Admin(s3)).poll()).toMatchObject({
+      failure: '',
+      cluster: { health: 'no-reads' },
+    });
+  });
+});
