@@ -23,8 +23,8 @@ function apply(caller: string, file: object, flags = ''): Promise<Ended> {
   return mts(caller, `apply ${flags}t ${path}`);
 }
 
-async function applied(caller: string, file: object): Promise<Ended> {
-  const ended = await apply(caller, file);
+async function applied(caller: string, file: object, flags = ''): Promise<Ended> {
+  const ended = await apply(caller, file, flags);
   expect(ended.code, ended.stderr).toBe(0);
   return ended;
 }
@@ -186,7 +186,7 @@ it.each([
   await applied('root', file('never', 'readwrite'));
   expect(await statusOf('ending')).toBe(200);
   const ended = file(new Date(Date.now() + offsetMs), 'readwrite', 'diagnostics');
-  await applied('root', ended);
+  await applied('root', ended, offsetMs > 0 ? '--yes ' : '');
   expect(await statusOf('ending')).toBe(403);
   expect((await applied('root', ended)).stdout).toContain('No changes');
 });

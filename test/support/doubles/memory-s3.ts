@@ -101,6 +101,7 @@ export class MemoryS3 {
   }
 
   plainUrl = (bucket: string, key: string): string => `${this.alias.url}/${bucket}/${key}`;
+  identify = (): Promise<string> => later(() => 'other');
   runs = (): Promise<boolean> => later(() => false);
   encryptionStamp = (): string => '';
   tagsOf = (): Promise<object> => later(() => ({ team: 'a b' }));
