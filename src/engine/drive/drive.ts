@@ -21,6 +21,8 @@ export interface DriveInfo {
   readonly freeInodes: number;
   /** `st_dev` of the path: two drives with the same value share a file system. */
   readonly deviceId: number;
+  /** The same for the datasets of a ZFS pool or the subvolumes of a Btrfs file system. Older nodes do not report it. */
+  readonly diskId?: string | undefined;
   /** `st_ino` of the path: the same for two paths to one directory. */
   readonly folderInode: number;
   /** True if the path is on the same device as `/`, as an empty mount point would be. */

@@ -140,7 +140,7 @@ export async function withDriveTimeout<T>(work: Promise<T>): Promise<T | 'late' 
 }
 
 export function spaceOf(info: DriveInfo): DriveSpace {
-  const { usedBytes, freeBytes, totalInodes, freeInodes, deviceId, isRootDevice, fileSystem } = info;
+  const { usedBytes, freeBytes, totalInodes, freeInodes, deviceId, diskId, isRootDevice, fileSystem } = info;
   // As in MinIO, blocks reserved for root are neither used nor free, so the total excludes them.
   return {
     totalBytes: usedBytes + freeBytes,
@@ -149,6 +149,7 @@ export function spaceOf(info: DriveInfo): DriveSpace {
     usedInodes: totalInodes - freeInodes,
     freeInodes,
     deviceId,
+    ...(diskId !== undefined && { diskId }),
     isRootDevice,
     fileSystem,
   };

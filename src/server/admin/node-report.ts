@@ -24,7 +24,7 @@ import { withoutSharedDisks } from '../../shared/health/index.js';
 
 export interface DriveSpace extends Pick<
   DriveInfo,
-  'totalBytes' | 'usedBytes' | 'freeBytes' | 'freeInodes' | 'deviceId' | 'isRootDevice' | 'fileSystem'
+  'totalBytes' | 'usedBytes' | 'freeBytes' | 'freeInodes' | 'deviceId' | 'diskId' | 'isRootDevice' | 'fileSystem'
 > {
   readonly usedInodes: number;
 }
@@ -258,6 +258,6 @@ export function hostOf(endpoint: string): string | undefined {
 /** The drives whose space adds up to that of the deployment. */
 export function countedDrives(reports: readonly NodeReport[]): DriveReport[] {
   return reports.flatMap(({ drives }) =>
-    withoutSharedDisks(drives, ({ poolIndex, space }) => [poolIndex, space && String(space.deviceId)]),
+    withoutSharedDisks(drives, ({ poolIndex, space }) => [poolIndex, space && String(space.diskId ?? space.deviceId)]),
   );
 }

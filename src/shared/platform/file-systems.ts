@@ -20,6 +20,18 @@ export interface FileSystem {
   readonly keepsOrder?: boolean;
   /** Removing a file waits for the device, because no journal defers the freeing of its blocks. */
   readonly freesSynchronously?: boolean;
+  /** Names the ZFS pool or the Btrfs file system, whose datasets have their own `st_dev` but share their free space. */
+  readonly diskId?: string;
+}
+
+/** The sizes of a file system. Blocks that are reserved for root are neither used nor free. */
+export function bytesOfFileSystem(
+  usage: Pick<fs.StatsFs, 'blocks' | 'bfree' | 'bavail' | 'bsize'> & { readonly frsize?: number },
+): { readonly totalBytes: number; readonly usedBytes: number; readonly freeBytes: number } {
+  const { blocks, bfree, bavail, bsize, frsize = 0 } = usage;
+  // On virtiofs, `bsize` is only the transfer size. Older versions of Node.js do not report the unit of the counts.
+  const unit = frsize > 0 ? frsize : bsize;
+  return { totalBytes: blocks * unit, usedBytes: (blocks - bfree) * unit, freeBytes: bavail * unit };
 }
 
 /** ext2 and ext3 have the same number. */
@@ -49,8 +61,29 @@ export function fileSystemAt(path: string): FileSystem {
   const known = KNOWN.get(type);
   if (known === undefined) return { name: mountType(deviceOf(path)) ?? UNKNOWN_FILE_SYSTEM.name, isKnown: false };
   const lacksJournal = type === EXT4 && !hasJournal(deviceOf(path));
-  return { ...known, isKnown: true, ...(lacksJournal && { keepsOrder: false, freesSynchronously: true }) };
+  const diskId = ['btrfs', 'zfs'].includes(known.name) ? diskIdOf(fs.realpathSync(path), mountInfo()) : undefined;
+  return {
+    ...known,
+    isKnown: true,
+    ...(lacksJournal && { keepsOrder: false, freesSynchronously: true }),
+    ...(diskId !== undefined && { diskId }),
+  };
 }
+
+/** The `diskId` of a real path, given the text of `/proc/self/mountinfo`. A Btrfs subvolume need not be a mount. */
+export function diskIdOf(path: string, mounts: string): string | undefined {
+  let nearest = { point: '', type: '', source: '' };
+  for (const line of mounts.split('\n')) {
+    const [, escaped, type = '', source = ''] = /^(?:\S+ ){4}(\S+) .* - (\S+) (\S+)/.exec(line) ?? [];
+    const point = escaped?.replace(/\\(\d{3})/g, (_, octal: string) => String.fromCharCode(parseInt(octal, 8)));
+    if (point === undefined || point.length < nearest.point.length) continue;
+    if (point === '/' || `${path}/`.startsWith(`${point}/`)) nearest = { point, type, source };
+  }
+  if (nearest.type === 'zfs') return `zfs:${nearest.source.replace(/\/.*/, '')}`;
+  return nearest.type === 'btrfs' ? `btrfs:${nearest.source}` : undefined;
+}
+
+const mountInfo = (): string => kernelText(() => '/proc/self/mountinfo');
 
 /** Linux packs 12 bits of the major number above 8 bits of the minor, whose upper bits come on top. */
 function deviceOf(path: string): string {
@@ -60,7 +93,7 @@ function deviceOf(path: string): string {
 
 /** All FUSE file systems share one `f_type`, but the mount table tells them apart. */
 function mountType(device: string): string | undefined {
-  const mounts = kernelText(() => '/proc/self/mountinfo').split('\n');
+  const mounts = mountInfo().split('\n');
   return / - (\S+)/.exec(mounts.find((line) => line.split(' ')[2] === device) ?? '')?.[1];
 }
 

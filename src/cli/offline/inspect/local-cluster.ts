@@ -6,6 +6,7 @@ import { loadCluster, type ClusterState, type DriveState, type DriveView } from 
 import { withMissingObjects } from './missing-objects.js';
 import type { DriveCondition, FormatReport } from '../format/findings.js';
 import { inspectFormats } from '../format/report.js';
+import { bytesOfFileSystem } from '../../../shared/platform/index.js';
 
 /**
  * Inspects the directories (`/data{1...4}` is expanded); the deployment's other drives count as offline. Assumes
@@ -61,11 +62,10 @@ const FULL_FRACTION = 0.99;
 
 async function viewOf(drive: FormatReport['drives'][number]): Promise<DriveView> {
   const space = await statfs(drive.path).then(
-    ({ bsize, blocks, bfree, bavail }) => ({
-      totalBytes: (blocks - bfree + bavail) * bsize,
-      usedBytes: (blocks - bfree) * bsize,
-      freeBytes: bavail * bsize,
-    }),
+    (usage) => {
+      const { usedBytes, freeBytes } = bytesOfFileSystem(usage);
+      return { totalBytes: usedBytes + freeBytes, usedBytes, freeBytes };
+    },
     () => undefined,
   );
   const isWritable = await access(drive.path, constants.W_OK).then(

@@ -15,7 +15,7 @@ import { basename, dirname } from 'node:path';
 
 import { compareKeys, StorageError } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
-import { renameSync } from '../../../shared/platform/index.js';
+import { bytesOfFileSystem, renameSync } from '../../../shared/platform/index.js';
 import { LIVENESS_PROBE_PATH, type DriveInfo, type VolumeInfo } from '../drive.js';
 import { guarded, isErrno } from '../failures.js';
 import { entriesIn, hasEntry } from './files/entries.js';
@@ -58,15 +58,14 @@ export class Volumes {
       const fs = statfsSync(root.path);
       const { dev: deviceId, ino: directoryInode } = statSync(root.path);
       return {
-        totalBytes: fs.blocks * fs.bsize,
-        freeBytes: fs.bavail * fs.bsize,
-        usedBytes: (fs.blocks - fs.bfree) * fs.bsize,
+        ...bytesOfFileSystem(fs),
         totalInodes: fs.files,
         freeInodes: fs.ffree,
         deviceId,
         folderInode: directoryInode,
         isRootDevice: deviceId === statSync('/').dev,
         fileSystem: root.fileSystem.name,
+        ...(root.fileSystem.diskId !== undefined && { diskId: root.fileSystem.diskId }),
         ...writeAccess(root.tmp),
         ...(existsSync(`${root.path}/${SYSTEM_VOLUME}/${LIVENESS_PROBE_PATH}`) && { isKnocked: true }),
       };

@@ -9,6 +9,7 @@ import { rejectedChanges } from '../read-only.js';
 import type { Store } from '../store.js';
 import { FsStore } from './fs-store.js';
 import { NO_HEALING } from './no-healing.js';
+import { bytesOfFileSystem } from '../../../shared/platform/index.js';
 
 /** The format of a drive without erasure coding; undefined if the directory is not one. */
 export async function fsFormatOf(root: string): Promise<FormatJson | undefined> {
@@ -50,8 +51,8 @@ export function openFsStore(root: string, reason: string): Store {
     listBuckets: () => fs.listBuckets(),
     // Nothing can be written, and nothing counts the objects.
     async capacity() {
-      const { blocks, bfree, bsize } = await statfs(root);
-      return { totalBytes: blocks * bsize, usedBytes: (blocks - bfree) * bsize, availableBytes: 0 };
+      const { totalBytes, usedBytes } = bytesOfFileSystem(await statfs(root));
+      return { totalBytes, usedBytes, availableBytes: 0 };
     },
     bucketSettings: (bucket) => fs.bucketSettings(bucket),
     stat: (bucket, key, options) => fs.stat(bucket, key, options),

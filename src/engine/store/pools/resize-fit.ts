@@ -21,7 +21,12 @@ const poolsOf = (sets: readonly PlannedSet[]): PlannedSet[][] => [
 
 /** A drive that was not measured is assumed to have a disk of its own. */
 function diskOf({ endpoint, disk }: PlannedDrive, nodeOf: NodeOf): string {
-  return disk === undefined ? endpoint : `${nodeOf(endpoint)} ${disk.deviceId}`;
+  return disk === undefined ? endpoint : `${nodeOf(endpoint)} ${disk.diskId ?? disk.deviceId}`;
+}
+
+/** The drives that report the same used space have the same value. ZFS reports it for each dataset. */
+function usageOf(drive: PlannedDrive, nodeOf: NodeOf): string {
+  return `${diskOf(drive, nodeOf)} ${drive.disk?.diskId?.startsWith('zfs:') === true ? drive.disk.deviceId : ''}`;
 }
 
 /** Sums a value for each drive of these sets by disk, and returns the sum for the disk of any drive. */
@@ -29,13 +34,14 @@ function perDisk<Set extends PlannedSet>(
   sets: readonly Set[],
   nodeOf: NodeOf,
   valueOf: (set: Set) => number,
+  keyOf = diskOf,
 ): (drive: PlannedDrive) => number {
   const sums = new Map<string, number>();
   for (const set of sets) {
     const value = valueOf(set);
-    for (const disk of set.drives.map((drive) => diskOf(drive, nodeOf))) sums.set(disk, (sums.get(disk) ?? 0) + value);
+    for (const disk of set.drives.map((drive) => keyOf(drive, nodeOf))) sums.set(disk, (sums.get(disk) ?? 0) + value);
   }
-  return (drive) => sums.get(diskOf(drive, nodeOf)) ?? 0;
+  return (drive) => sums.get(keyOf(drive, nodeOf)) ?? 0;
 }
 
 /** Keys spread evenly over the drives of a pool, so the smallest limits it. Infinity if none was measured. */
@@ -47,8 +53,9 @@ export function summarizeLayout(sets: readonly PlannedSet[], nodeOf: NodeOf): La
   const drives = sets.flatMap((set) => set.drives);
   const pools = poolsOf(sets);
   const sharing = perDisk(sets, nodeOf, () => 1);
+  const sharingUsage = perDisk(sets, nodeOf, () => 1, usageOf);
   const sizeOf = (drive: PlannedDrive): number =>
-    ((drive.disk?.usedBytes ?? 0) + (drive.disk?.freeBytes ?? 0)) / sharing(drive);
+    (drive.disk?.usedBytes ?? 0) / sharingUsage(drive) + (drive.disk?.freeBytes ?? 0) / sharing(drive);
   const tolerated = (locate: (drive: PlannedDrive) => string): { reads: number; writes: number } => ({
     reads: least(sets.map((set) => toleratedFailures(set.drives.map(locate), dataShardsOf(set)))),
     writes: least(
@@ -89,7 +96,7 @@ export function estimateByUsage(
   inUse: readonly PlannedSet[],
   nodeOf: NodeOf,
 ): SourceSet[] {
-  const sharing = perDisk(inUse, nodeOf, () => 1);
+  const sharing = perDisk(inUse, nodeOf, () => 1, usageOf);
   return sources.map((set) => {
     const shares = set.drives.flatMap((drive) => (drive.disk ? drive.disk.usedBytes / sharing(drive) : []));
     const shardBytes = shares.length === 0 ? 0 : least(shares);

@@ -59,7 +59,7 @@ export interface PlannedSet {
   readonly drives: readonly {
     readonly endpoint: string;
     /** Undefined if the drive could not be measured. */
-    readonly disk: Pick<DriveInfo, 'deviceId' | 'usedBytes' | 'freeBytes'> | undefined;
+    readonly disk: Pick<DriveInfo, 'deviceId' | 'diskId' | 'usedBytes' | 'freeBytes'> | undefined;
   }[];
 }
 

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
 import { isErrno } from '../../../shared/base/index.js';
 import type { DriveSpeed, DriveSpeedQuery } from './speed.js';
+import { bytesOfFileSystem } from '../../../shared/platform/index.js';
 
 const WASM_PAGE_BYTES = 65_536;
 
@@ -22,8 +23,8 @@ function create(path: string): number {
 }
 
 function measure(): DriveSpeed {
-  const { bavail, bsize } = statfsSync(folder);
-  if (fileBytes > (bavail * bsize) / 2) throw new Error('the test file would take more than half of the free space');
+  const { freeBytes } = bytesOfFileSystem(statfsSync(folder));
+  if (fileBytes > freeBytes / 2) throw new Error('the test file would take more than half of the free space');
   // Direct I/O needs aligned memory, which a Buffer is not.
   const pages = Math.ceil(blockBytes / WASM_PAGE_BYTES);
   const memory = new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });

@@ -6,6 +6,7 @@ import { errorMessage, isErrno } from '../../../shared/base/index.js';
 import { checkSubmounts, isHiddenName, mountTable, RESIZE_MARK } from '../../../engine/cluster/index.js';
 import type { DriveInfo } from '../../../engine/drive/index.js';
 import { decodeFormatJson, SYSTEM_VOLUME, type FormatJson } from '../../../shared/format/index.js';
+import { bytesOfFileSystem, fileSystemAt } from '../../../shared/platform/index.js';
 
 export interface NewDrivesQuery {
   readonly drives: readonly {
@@ -23,7 +24,7 @@ export interface NewDrivesQuery {
 
 export interface NewDrive {
   readonly endpoint: string;
-  readonly disk?: Pick<DriveInfo, 'deviceId' | 'usedBytes' | 'freeBytes' | 'isRootDevice'>;
+  readonly disk?: Pick<DriveInfo, 'deviceId' | 'diskId' | 'usedBytes' | 'freeBytes' | 'isRootDevice'>;
   /** Why it cannot be used. */
   readonly problem?: string;
 }
@@ -60,13 +61,10 @@ async function examine(
     await mkdir(dirname(file), { recursive: true });
     await writeFile(file, query.mark, { flush: true });
   }
-  const [{ bsize, blocks, bfree, bavail }, { dev }, root] = await Promise.all([
-    statfs(existing),
-    stat(existing),
-    stat('/'),
-  ]);
-  const space = { usedBytes: (blocks - bfree) * bsize, freeBytes: bavail * bsize };
-  return { endpoint, disk: { ...space, deviceId: dev, isRootDevice: dev === root.dev } };
+  const [usage, { dev }, root] = await Promise.all([statfs(existing), stat(existing), stat('/')]);
+  const { usedBytes, freeBytes } = bytesOfFileSystem(usage);
+  const { diskId } = fileSystemAt(existing);
+  return { endpoint, disk: { usedBytes, freeBytes, deviceId: dev, diskId, isRootDevice: dev === root.dev } };
 }
 
 /** The path without symbolic links, and the longest part of it that exists. */

@@ -252,6 +252,16 @@ describe('the fit', () => {
     expect(shortages(sources, targets, nodeOf).map(({ missingBytes }) => missingBytes)).toEqual(missing);
   });
 
+  it('counts the free space of the datasets of one ZFS pool once, and their used space apart', () => {
+    const apart = setOf('2:100:600 3:100:600', 0);
+    const drives = apart.drives.map(({ endpoint, disk }) => ({ endpoint, disk: { ...disk!, diskId: 'zfs:tank' } }));
+    const shared = { ...apart, drives };
+    expect([apart, shared].map((set) => shortages([source], [set], nodeOf).length)).toEqual([0, 1]);
+    expect([apart, shared].map((set) => summarizeLayout([set], nodeOf).capacityBytes)).toEqual([1400, 800]);
+    expect(summarizeLayout([{ ...shared, parity: 1 }], nodeOf).tolerance.drives.reads).toBe(0);
+    expect(estimateByUsage([holding(shared, {})], [shared], nodeOf)[0]!.contents.bytes).toBe(200);
+  });
+
   it('is estimated from the emptiest measured disk, which the layouts share equally', () => {
     const sets = [holding(setOf('1:600:0 2:800:0 3', 1, 0), { objects: 5 }), holding(setOf('4', 0, 0), {})];
     expect(estimateByUsage(sets, [...sets, setOf('1:600:0', 0)], nodeOf).map(({ contents }) => contents)).toEqual([

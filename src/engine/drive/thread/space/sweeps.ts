@@ -9,6 +9,7 @@ import type { SweepOptions, SweepStep } from '../../space.js';
 import { checkPath } from '../files/names.js';
 import type { DriveRoot } from '../files/root.js';
 import { Allocation, runSlice, type Steps } from './allocation.js';
+import { bytesOfFileSystem } from '../../../../shared/platform/index.js';
 
 /** By path in `.minio.sys`. The first match applies. */
 const KINDS: readonly (readonly [RegExp, SpaceKind])[] = [
@@ -131,13 +132,13 @@ function remove(path: string, stats: Stats): boolean {
 }
 
 function fileSystemUse(path: string): FileSystemUse {
-  const { blocks, bfree, bsize, files, ffree } = statfsSync(path);
+  const usage = statfsSync(path);
   // Device numbers belong to the kernel, which containers share although their host names differ.
   const kernel = unlessErrno(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8'), 'ENOENT', 'EACCES');
   return {
     id: `${kernel?.trim() ?? hostname()}/${statSync(path).dev}`,
-    bytes: (blocks - bfree) * bsize,
-    inodes: Math.max(0, files - ffree),
+    bytes: bytesOfFileSystem(usage).usedBytes,
+    inodes: Math.max(0, usage.files - usage.ffree),
     atMs: Date.now(),
   };
 }
