@@ -1,5 +1,5 @@
 /** Starts, cancels and resumes jobs, and runs this node's share of them. */
-import { errorMessage, isStorageError, pause, type Random } from '../../shared/base/index.js';
+import { errorMessage, isStorageError, pause, StorageError, type Random } from '../../shared/base/index.js';
 import { allSets } from '../cluster/index.js';
 import { isTransient, tryLease, JOBS_PREFIX, type JobContext } from './context.js';
 import { paramsDocument, type JobEntry } from './documents.js';
@@ -214,7 +214,11 @@ export class JobManager implements Jobs {
         const entries = await readIndex(context);
         return entries.some((one) => one.run === run && one.attempt === attempt && one.state === 'running');
       },
-      work: async (task) => (await this.#kind(entry.kind)).run(task, await this.#job(entry)),
+      work: async (task) => {
+        const kind = await this.#kind(entry.kind);
+        if (kind.waitsFor !== undefined) requireTurn(await readIndex(context), entry, kind.waitsFor);
+        return kind.run(task, await this.#job(entry));
+      },
       onEnded: () => this.wake(),
     });
   }
@@ -306,6 +310,17 @@ function find(entries: readonly JobEntry[], id: string): JobEntry {
   const entry = entries.find((one) => one.id === id);
   if (entry === undefined) throw new JobError('job-not-found', `There is no job with the ID ${JSON.stringify(id)}`);
   return entry;
+}
+
+/** Throws timed-out, after which the task waits. The index is ordered under its lock, so no two jobs wait for each other. */
+function requireTurn(entries: readonly JobEntry[], { run }: JobEntry, kinds: readonly string[]): void {
+  const earlier = entries.slice(entries.findIndex((one) => one.run === run) + 1);
+  const other = earlier.find((one) => isActive(one) && kinds.includes(one.kind));
+  if (other !== undefined)
+    throw new StorageError(
+      'timed-out',
+      `Waiting for job ${other.id} (${other.description}) to end, because keys could be missed while both run`,
+    );
 }
 
 function refuseConflicts(entries: readonly JobEntry[], { id, exclusive }: JobEntry): void {

@@ -56,6 +56,8 @@ export interface JobKind<Params = unknown, State = unknown> {
   /** Validate the stored `params` and `Task.state`. No task runs from a document that does not match. */
   readonly paramsSchema?: StoredSchema<Params>;
   readonly stateSchema?: StoredSchema<State>;
+  /** No task runs while a job of one of these kinds is active that was started or resumed before this one. */
+  readonly waitsFor?: readonly string[];
   /**
    * Called by `start` and `resume` before the job is recorded as running, while no other job can start. An error
    * rejects that call. Must not call `start`, `cancel` or `resume`.

@@ -75,6 +75,8 @@ const STATES = {
 export class Resync {
   constructor(private readonly options: ResyncOptions) {
     const kind: JobKind<Params> = {
+      // A key that moves to another pool could escape the walk.
+      waitsFor: ['decommission', 'rebalance'],
       paramsSchema: (v) =>
         v.openFields({
           bucket: v.string(),

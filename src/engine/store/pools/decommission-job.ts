@@ -38,6 +38,7 @@ import { copyQueueFiles, onlineDrives } from './queue-files.js';
 import {
   ATTEMPTS,
   MOVE_CONCURRENCY,
+  SET_WALKERS,
   drainKey,
   isForLackOfSpace,
   prepareBuckets,
@@ -73,6 +74,7 @@ export function decommissionJob(context: MoveContext): JobKind<DecommissionParam
   return {
     paramsSchema: (v) => v.openFields({ pools: v.array(v.string()) }),
     stateSchema: (v) => v.string(),
+    waitsFor: SET_WALKERS,
     begin: ({ id, params }) => closePools(context, params.pools, context.adopting.has(id)),
     run: (task) => drainSet(context, task),
     async finish({ params }, status) {

@@ -20,6 +20,7 @@ import { isRunning } from './decommission-job.js';
 import { listedBytes } from './pool-contents.js';
 import { readNewestPoolList, readRebalance, updateRebalance } from './pool-list.js';
 import {
+  SET_WALKERS,
   ATTEMPTS,
   MOVE_CONCURRENCY,
   drainKey,
@@ -54,6 +55,7 @@ class GoalReached extends Error {}
 
 export function rebalanceJob(context: MoveContext): JobKind<RebalanceParams, TaskState> {
   return {
+    waitsFor: SET_WALKERS,
     paramsSchema: (v) =>
       v.openFields({
         id: v.string(),

@@ -37,6 +37,9 @@ const RETRY_PAUSE_MS = 700;
 /** Covers requests that read the earlier state just before it expired. */
 const EXPIRY_MARGIN_MS = 2000;
 
+/** The jobs that walk each set by itself and do not exclude a move. They would miss a key that moves behind their walk. */
+export const SET_WALKERS = ['replication-resync'];
+
 export interface Failure extends FailedItem {
   readonly bytes: number;
   readonly error: StorageError;
