@@ -28,3 +28,4 @@ export * from './types.js';
 export type { TierActivity, TierEvent, TransitionCount } from './tier/types.js';
 export type { QuotaLedger, QuotaLedgers } from './buckets/quota.js';
 export type { HealNotices } from './context.js';
+export { DROPPED_PREFIX } from './repair/quarantine-entry.js';

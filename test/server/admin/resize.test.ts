@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSy
 import { dirname, join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 
+import { DROPPED_PREFIX } from '../../../src/engine/store/index.js';
 import type { ResizeRequest } from '../../../src/engine/store/pools/types.js';
 import type { AdminContext, AdminRequest } from '../../../src/server/admin/context.js';
 import { examineDrives, type NewDrive, type NewDrivesQuery } from '../../../src/server/admin/resize/new-drives.js';
@@ -72,6 +73,8 @@ describe('a step', () => {
     readonly silentNodes?: readonly string[];
     readonly reports?: readonly object[];
     readonly quarantinedIn?: readonly number[];
+    readonly quarantineId?: string;
+    readonly losses?: number;
     readonly isDistributed?: boolean;
     readonly query?: string;
   }
@@ -124,7 +127,13 @@ describe('a step', () => {
         isDistributed: server.isDistributed,
         reports: () => Promise.resolve(reports.map((one) => ({ drives: [], ...one }))),
       },
-      healing: { quarantine: { list: () => Promise.resolve(quarantinedIn.map((poolIndex) => ({ poolIndex }))) } },
+      healing: {
+        quarantine: {
+          list: () =>
+            Promise.resolve(quarantinedIn.map((poolIndex) => ({ poolIndex, id: server.quarantineId ?? 'id' }))),
+        },
+        losses: { summary: () => Promise.resolve({ count: server.losses ?? 0 }) },
+      },
     };
     const request = {
       body: () => Promise.resolve(Buffer.from(JSON.stringify({ drives: wanted.split(' ') }))),
@@ -234,7 +243,13 @@ describe('a step', () => {
     ],
     [`http://${PEER}/new`, { ...CLUSTER, reports: [queue(SELF, 0)] }, []],
     ['/new', { reports: [queue(SELF, 1)] }, []],
-    ['/new', { args: '/old resize-to /new', quarantinedIn: [0, 0, 1] }, ['The quarantine has 2 versions']],
+    [
+      '/new',
+      { args: '/old resize-to /new', quarantinedIn: [0, 0, 1] },
+      ['remains of 2 unreadable versions, which cannot move'],
+    ],
+    ['/new', { quarantinedIn: [0], quarantineId: DROPPED_PREFIX }, ['restore any that you need']],
+    ['/new', { losses: 3 }, ['lists 3 lost versions']],
     ['/old', { args: '/old resize-to /new', quarantinedIn: [0] }, []],
   ])('to %s with %j warns of %j', async (wanted, server, warnings) => {
     expect((await step('plan', wanted, server)).status).toMatchObject({ warnings: containing(warnings) });

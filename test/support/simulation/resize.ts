@@ -64,6 +64,8 @@ class ResizeDrill {
   readonly #kept: string[] = [];
   #target: Side = 'added';
   #full: Disk | undefined;
+  /** An upload that stays open throughout. */
+  #uploadId = '';
 
   constructor(private readonly cluster: Cluster) {
     const chance = (this.#chance = cluster.world.chance);
@@ -119,6 +121,9 @@ class ResizeDrill {
       const { versionId, modTimeNs } = await this.#must((store) => store.put('kept', key, body(bytes), options));
       this.#kept.push([key, versionId, modTimeNs, md5(bytes)].join());
     }
+    this.#uploadId = (
+      await this.#must((store) => store.createUpload('kept', 'open', { metaUser: new Map() }))
+    ).uploadId;
     // The slower drives finish their writes before the first power cut.
     await this.#clients.sleep(200);
   }
@@ -131,7 +136,7 @@ class ResizeDrill {
     if (fault === 'reverse') this.#target = other(this.#target);
     else if (fault === 'alone') await this.#tryAlone();
     else if (fault === 'finish') await this.#finish();
-    else if (fault === 'full') (this.#full = diskOf(this.#target)).fill();
+    else if (fault === 'full') (this.#full = diskOf(chance.is(0.6) ? this.#target : other(this.#target))).fill();
     else if (fault === 'power') {
       const names = chance.is(0.5) ? cluster.members! : [chance.pick(cluster.members!)];
       for (const name of names) cluster.kill(name, { losesPower: true });
@@ -202,6 +207,7 @@ class ResizeDrill {
       for (const bucket of BUCKETS) for (const key of KEYS) await clients.get(this.cluster.serving[0]!, bucket, key);
     };
     if (parity === undefined) return readAll();
+    await this.#must((store) => store.uploadInfo('kept', 'open', this.#uploadId));
     await clients.withoutFailures('after the resize', readAll);
     for (const bucket of ['kept', 'plain', 'versioned'])
       for (const version of (await this.#must((store) => store.listVersions(bucket, ALL))).versions)

@@ -213,9 +213,16 @@ function checkTwice(args: readonly string[]): void {
 /** True for a directory in a drive's root that no server lists as a bucket or uses itself. */
 export const isHiddenName = (name: string): boolean => name.startsWith('.') && !name.endsWith('.sys');
 
-const REUSE_HINT =
-  'to reuse a disk, give the new layout a directory beside the old drive, or, if that drive is the root of its mount, ' +
-  'a hidden directory inside it, as in /mnt/disk{1...6}/.mts; to keep a whole pool, see docs/guides/pools.md';
+/** It suggests a name that none of the drives has. */
+const reuseHint = (drives: readonly DriveEndpoint[]): string => {
+  const taken = new Set(drives.flatMap(({ path }) => path.split(/[\\/]/)));
+  let name = '.mts';
+  for (let number = 2; taken.has(name); number++) name = `.mts${number}`;
+  return (
+    'to reuse a disk, give the new layout a directory beside the old drive, or, if that drive is the root of its mount, ' +
+    `a hidden directory inside it, as in /mnt/disk{1...6}/${name}; to keep a whole pool, see docs/guides/pools.md`
+  );
+};
 
 function checkOverlap(pools: readonly PoolLayout[]): void {
   const drives = pools.flatMap((pool) => pool.drives.map((drive) => ({ ...drive, isAdded: pool.isAdded })));
@@ -224,7 +231,7 @@ function checkOverlap(pools: readonly PoolLayout[]): void {
   for (const drive of drives) {
     const key = keyOf(drive, drive.path);
     if (seen.has(key) && seen.get(key)?.isAdded !== drive.isAdded)
-      throw new UsageError(`drive ${drive.name} is in both the current and the new layout`, REUSE_HINT);
+      throw new UsageError(`drive ${drive.name} is in both the current and the new layout`, reuseHint(drives));
     if (seen.has(key))
       throw new UsageError(
         `duplicate endpoints found: drive ${drive.name} is specified twice`,
@@ -240,7 +247,7 @@ function checkOverlap(pools: readonly PoolLayout[]): void {
       if (parent === undefined || (isReuse && isHiddenName(path.slice(end + 1).split(sep)[0] ?? ''))) continue;
       throw new UsageError(
         `drive ${drive.name} is inside drive ${parent.name}, where it would appear as a bucket`,
-        isReuse ? REUSE_HINT : 'specify drives that are not nested',
+        isReuse ? reuseHint(drives) : 'specify drives that are not nested',
       );
     }
   }

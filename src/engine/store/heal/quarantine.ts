@@ -25,7 +25,7 @@ import {
   SYSTEM_VOLUME,
   type XlVersionEntry,
 } from '../../../shared/format/index.js';
-import { locate, lockName, objectRef, withLock, type StoreContext } from '../context.js';
+import { isClosedPool, locate, lockName, objectRef, withLock, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
 import { changeDrive, type LockedObject } from './change-drive.js';
 import type { Remnant, DanglingVersion } from '../repair/heal-options.js';
@@ -44,6 +44,7 @@ import { restoreOrphan } from '../repair/quarantine-orphans.js';
 import type { HealSubject } from '../repair/survey.js';
 import type { Quarantine, QuarantinedObject, RestoreHooks } from './types.js';
 import { dataDirsBeside } from '../repair/unreadable.js';
+import { moveWritten } from '../transfer/move-key.js';
 
 /** Two checks at least this far apart must agree, on a version at least this old. */
 const RECHECK_MS = 10 * 60_000;
@@ -188,7 +189,7 @@ export class DriveQuarantine implements Quarantine {
             `are in ${DIRECTORY}/${id} of ${SYSTEM_VOLUME} on ${drives.map(({ endpoint }) => endpoint).join(', ')}`,
         );
       }
-      if (id.startsWith(DROPPED_PREFIX)) return this.#restoreDropped(drives, id, info, hooks);
+      if (id.startsWith(DROPPED_PREFIX)) return this.#restoreDropped({ set, drives }, id, info, hooks);
       const subject = { volume: info.bucket, path: encodeObjectPath(info.object) };
       await withLock(this.context, `${subject.volume}/${subject.path}`, async (lock) => {
         await rejectIfExists(set, subject, info, { id, drives });
@@ -257,7 +258,12 @@ export class DriveQuarantine implements Quarantine {
   }
 
   /** Replaces nothing: if another version has its ID by now, it gets a new one. The entry stays until all is done. */
-  async #restoreDropped(drives: readonly Drive[], id: string, info: EntryInfo, hooks: RestoreHooks): Promise<void> {
+  async #restoreDropped(
+    { set, drives }: { readonly set: ErasureSet; readonly drives: readonly Drive[] },
+    id: string,
+    info: EntryInfo,
+    hooks: RestoreHooks,
+  ): Promise<void> {
     const { context } = this;
     const { bucket, object: key } = info;
     const ref = objectRef(bucket, key);
@@ -270,8 +276,17 @@ export class DriveQuarantine implements Quarantine {
       const holder = await find(info.versionId);
       const isTaken = holder !== undefined && DROPPED_PREFIX + idOf({ subject, entry: holder.entry }) !== id;
       const versionId = isTaken ? newId : info.versionId;
-      for (const drive of drives) await this.#restoreOnDrive({ subject, lock }, drive, id, versionId);
-      if ((await find(versionId))?.version.kind === 'object') return versionId;
+      // An earlier attempt may have moved the version to another pool, and its entry then has no data.
+      const { poolIndex } = (isTaken ? await find(versionId) : holder)?.set ?? set;
+      if (poolIndex === set.poolIndex)
+        for (const drive of drives) await this.#restoreOnDrive({ subject, lock }, drive, id, versionId);
+      const restored = await find(versionId);
+      if (restored?.version.kind === 'object') {
+        // A decommission may have passed the key already.
+        if (isClosedPool(await context.leavingPools(), restored.set.poolIndex))
+          await moveWritten(context, { ref, set: restored.queried, lock }, versionId);
+        return versionId;
+      }
       const message = `Too few drives have ${bucket}/${key} in their quarantine: bring all drives online, then retry`;
       throw new StorageError('read-quorum', message, { bucket, key });
     });

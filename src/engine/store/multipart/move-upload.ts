@@ -3,7 +3,7 @@
  * has no record and is therefore invisible. The record follows under the upload's lock, and then the source is removed.
  */
 import { StorageError } from '../../../shared/base/index.js';
-import { withCurrentDrives, type ErasureSet, type Held } from '../../cluster/index.js';
+import { withCurrentDrives, type ErasureSet, type Held, type SetChooser } from '../../cluster/index.js';
 import { SYSTEM_VOLUME, findName, type ObjectVersion } from '../../../shared/format/index.js';
 import { inUse, objectRef, setWithSpace, underLock, withLock, type ObjectRef, type StoreContext } from '../context.js';
 import { readParts, type AgreedPart } from './part-metas.js';
@@ -79,7 +79,8 @@ async function chooseTarget(context: StoreContext, source: Upload): Promise<Uplo
   const ref = source.ref.bucket === '' ? { ...source.ref, path: equivalentKey(context, source) } : source.ref;
   const size = [...(await readParts(context, source)).values()].reduce((sum, { meta }) => sum + meta.size, 0);
   const set = await setWithSpace(context, ref, size, { preferred: [], except: source.set.poolIndex });
-  if (source.ref.bucket === '' && !determinesSet(context, source.set, set))
+  const choosers = context.deployment.pools.flatMap((pool) => (pool.index === set.poolIndex ? pool.setIndexOf : []));
+  if (source.ref.bucket === '' && !determinesSet(context, source.set, choosers))
     throw unmovable(source.directory, 'was begun by MinIO, which does not record its key, so its new set is unknown');
   const { erasure, metaSys } = shapeFor(set, ref, findName(version.metaUser, 'x-amz-storage-class'));
   const kept = [...version.metaSys].filter(([name]) => name.toLowerCase() !== 'x-minio-internal-erasure-upgraded');
@@ -101,10 +102,10 @@ function equivalentKey(context: StoreContext, { set, directory }: Upload): strin
   return keysOf(context, set).next().value ?? directory;
 }
 
-/** True if the number of sets in the target's pool divides that of the source's pool. */
-export function determinesSet(context: StoreContext, from: ErasureSet, to: ErasureSet): boolean {
-  const pool = context.deployment.pools[to.poolIndex];
-  return [...keysOf(context, from)].every((key) => pool?.setIndexOf(key) === to.setIndex);
+/** True if all keys of the set belong to one set in each of these pools, as when its number of sets divides the source's. */
+export function determinesSet(context: StoreContext, from: ErasureSet, to: readonly SetChooser[]): boolean {
+  const keys = [...keysOf(context, from)];
+  return to.every((setIndexOf) => new Set(keys.map((key) => setIndexOf(key))).size === 1);
 }
 
 function unmovable(directory: string, reason: string): StorageError {

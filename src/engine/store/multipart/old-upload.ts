@@ -13,7 +13,7 @@ import {
   uploadUuid,
   type ObjectVersion,
 } from '../../../shared/format/index.js';
-import type { Held } from '../../cluster/index.js';
+import type { Held, SetChooser } from '../../cluster/index.js';
 import { objectRef, withLock, type ObjectRef, type StoreContext } from '../context.js';
 import { findSuccessor, healParts, isOldUpload, successorDirectory } from './resume.js';
 import {
@@ -43,7 +43,9 @@ export async function movableDirectory(context: StoreContext, location: Location
   return withLock(context, uploadLock(upload), async (lock) => {
     if ((await findUploadIn(context, upload)) === undefined) return undefined;
     const existing = await findSuccessor(context, upload);
-    const reason = existing === undefined ? await unmovableReason(context, upload) : undefined;
+    const leaving = await context.leavingPools();
+    const targets = context.deployment.pools.flatMap((pool) => (leaving.has(pool.index) ? [] : pool.setIndexOf));
+    const reason = existing === undefined ? unmovableReason(context, upload, targets) : undefined;
     if (reason !== undefined) {
       // It never expires, and without its key it cannot be aborted, so it must not hold up the decommission.
       context.log.warn(`a multipart upload from before 2021 stays in the decommissioned pool: ${reason}`, {
@@ -86,16 +88,29 @@ async function continuesOldUpload(context: StoreContext, { ref, set, directory }
   return found.some((version) => version !== undefined);
 }
 
-async function unmovableReason(context: StoreContext, { ref, set, version }: Upload): Promise<string | undefined> {
-  if ([...version.metaSys.keys()].some((name) => /encryption|compression/i.test(name)))
+function unmovableReason(context: StoreContext, upload: Upload, targets: readonly SetChooser[]): string | undefined {
+  if ([...upload.version.metaSys.keys()].some((name) => /encryption|compression/i.test(name)))
     return 'it is encrypted or compressed, so it cannot be continued';
-  const leaving = await context.leavingPools();
-  const isSetKnown =
-    ref.bucket !== '' ||
-    context.deployment.pools.every(
-      ({ index, sets }) => leaving.has(index) || sets.some((other) => determinesSet(context, set, other)),
-    );
-  return isSetKnown ? undefined : 'its key is not recorded, so its new erasure set is unknown';
+  return isSetKnown(context, upload, targets)
+    ? undefined
+    : 'its key is not recorded, so its new erasure set is unknown';
+}
+
+function isSetKnown(context: StoreContext, { ref, set }: Upload, targets: readonly SetChooser[]): boolean {
+  return ref.bucket !== '' || determinesSet(context, set, targets);
+}
+
+/** What a move to these pools would do with the upload. It changes nothing. Throws read-quorum. */
+export async function fateOfUpload(
+  context: StoreContext,
+  location: Location,
+  targets: readonly SetChooser[],
+): Promise<'moves' | 'stays' | 'stops-move'> {
+  const upload = await uploadAt(context, location);
+  if (upload === undefined) return 'moves';
+  if (!isOldUpload(upload)) return isSetKnown(context, upload, targets) ? 'moves' : 'stops-move';
+  const isContinued = (await findSuccessor(context, upload)) !== undefined;
+  return isContinued || unmovableReason(context, upload, targets) === undefined ? 'moves' : 'stays';
 }
 
 /** Returns the successor, with every part that can still be read. The client must upload the others again. */

@@ -189,7 +189,7 @@ function firstPool(context: StoreContext): StoreContext {
 }
 
 /** A context in which one pool is the whole deployment. */
-function withPool(context: Omit<StoreContext, 'deployment' | 'leavingPools'>, pool: Pool): StoreContext {
+export function withPool(context: Omit<StoreContext, 'deployment' | 'leavingPools'>, pool: Pool): StoreContext {
   const deployment = { id: '', pools: [pool] };
   return { ...context, deployment, inUse: undefined, leavingPools: () => Promise.resolve(new Map()) };
 }

@@ -1,6 +1,6 @@
 /** Plans and starts a resize, which decommissions the pools of one layout. Its state is that of the pool list. */
-import { formatSize, orUndefined, plural, sum } from '../../../shared/base/index.js';
-import { markDrives, type ErasureSet, type Pool } from '../../cluster/index.js';
+import { formatSize, groupBy, orUndefined, plural, sum } from '../../../shared/base/index.js';
+import { markDrives, setChooser, type ErasureSet, type Pool, type SetChooser } from '../../cluster/index.js';
 import {
   NO_DECOMMISSION,
   SYSTEM_VOLUME,
@@ -17,6 +17,7 @@ import { COUNTING_MS, countSet, driveInfos, noContents } from './move-plan.js';
 import { isListedByMinio, readNewestPoolList, updatePoolList } from './pool-list.js';
 import { onlineDrives } from './queue-files.js';
 import { estimateByUsage, shortages, summarizeLayout, type SourceSet } from './resize-fit.js';
+import { obstaclesIn, reserveSpace } from './resize-obstacles.js';
 import { prepareBuckets, propagateState, type MoveContext } from './set-drain.js';
 import { PoolError, type MovePlan, type PlannedSet, type ResizeRequest } from './types.js';
 
@@ -87,6 +88,11 @@ export async function planResize(context: MoveContext, request: ResizeRequest): 
         `${others.length > 0 ? `, and ${plural(others.length, 'other disk')} up to as much` : ''}; ` +
         'delete data, or use more or larger disks',
     );
+  const inSources = from.filter(({ index }) => states.some((state) => state.index === index && !isEmptied(state)));
+  const obstacles = await obstaclesIn(context, inSources, choosersOf(context, request));
+  // A move that has begun continues with whatever it can move.
+  (isMidway ? warnings : problems).push(...obstacles.stops);
+  warnings.push(...obstacles.warnings);
   for (const pool of target === 'added' && !isMidway ? to : [])
     if (await orUndefined(isListedByMinio(context, pool), 'read-quorum', 'metadata-corrupt'))
       problems.push(
@@ -103,6 +109,14 @@ export async function planResize(context: MoveContext, request: ResizeRequest): 
   if (job?.state === 'running' && stage === 'ready') warnings.push('Objects are moving in the opposite direction');
   const isDecided = worst !== undefined || unmeasured.length === 0;
   return { ...common, move: { ...total, ...(isDecided && { fits: worst === undefined }) }, problems, warnings };
+}
+
+function choosersOf(context: MoveContext, request: ResizeRequest): SetChooser[] {
+  const { target } = request;
+  if (typeof target === 'string') return layoutsOf(context, request).to.map(({ setIndexOf }) => setIndexOf);
+  // New pools are formatted with this algorithm.
+  const pools = [...groupBy(target, ({ pool }) => String(pool)).values()];
+  return pools.map((sets) => setChooser('SIPMOD+PARITY', context.deployment.id, sets.length));
 }
 
 /** A job that waits for such drives may be unable to store the reason. */
@@ -154,9 +168,10 @@ async function countSources(
 export function startResize(context: MoveContext, request: ResizeRequest, moves: Decommissions): Promise<ResizePlan> {
   return withLock(context, `${SYSTEM_VOLUME}/mts/resize.lock`, async (lock) => {
     const plan = await planResize(context, request);
-    if (plan.stage === 'planned' || plan.move === undefined || plan.problems.length > 0) return plan;
+    if (plan.move === undefined || plan.problems.length > 0) return plan;
     request.signal?.throwIfAborted();
     const { from, to } = layoutsOf(context, request);
+    if (plan.stage === 'planned') return reserveSpace(context, from).then(() => plan);
     const opposite = (await statesOf(context, to)).find(isRunning);
     if (opposite !== undefined) await moves.cancel(opposite.index);
     await lock.check();

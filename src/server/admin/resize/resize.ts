@@ -12,7 +12,7 @@ import {
 import { Settings } from '../../../shared/config/index.js';
 import type { ResizePlan, ResizeStatus } from '../../../shared/health/index.js';
 import { systemHosts } from '../../../shared/net/index.js';
-import type { PlannedSet } from '../../../engine/store/index.js';
+import { DROPPED_PREFIX, type PlannedSet } from '../../../engine/store/index.js';
 import type { AdminContext, AdminRequest } from '../context.js';
 import { invalidArgument } from '../errors.js';
 import { readPlain, textsIn } from '../sealed.js';
@@ -142,9 +142,14 @@ function argumentWarnings({ layout }: AdminContext, steps: ResizeArguments, { st
 
 /** What is kept on single drives, and is therefore not moved, or only once. */
 async function leftBehind({ healing, nodes }: AdminContext, steps: ResizeArguments): Promise<string[]> {
-  const [reports, quarantine] = await Promise.all([nodes.reports(), healing.quarantine.list()]);
+  const [reports, quarantine, losses] = await Promise.all([
+    nodes.reports(),
+    healing.quarantine.list(),
+    healing.losses.summary(),
+  ]);
   const staying = targetPools(steps).map((pool) => steps.layout.pools.indexOf(pool));
-  const quarantined = quarantine.filter(({ poolIndex }) => !staying.includes(poolIndex)).length;
+  const quarantined = quarantine.filter(({ poolIndex }) => !staying.includes(poolIndex));
+  const intact = quarantined.filter(({ id }) => id.startsWith(DROPPED_PREFIX)).length;
   const warnings = reports.flatMap(({ endpoint, eventTargets, recordTargets }) => {
     const queues = Object.values({ ...eventTargets, ...recordTargets });
     const isLeaving = nodes.isDistributed && !steps.to.nodes.includes(endpoint);
@@ -152,9 +157,20 @@ async function leftBehind({ healing, nodes }: AdminContext, steps: ResizeArgumen
       ? `Node ${endpoint} has undelivered events; those that it queues after the move must be delivered before it is stopped`
       : [];
   });
-  if (quarantined > 0)
+  if (intact > 0)
     warnings.push(
-      `The quarantine has ${plural(quarantined, 'version')} that will not move; restore any that you need before the move`,
+      `The quarantine has ${plural(intact, 'version')} from site replication that will not move; restore any that ` +
+        'you need before the last restart',
+    );
+  if (quarantined.length > intact)
+    warnings.push(
+      `The quarantine has the remains of ${plural(quarantined.length - intact, 'unreadable version')}, which cannot ` +
+        'move, in or out of the quarantine; to keep them, copy .minio.sys/mts/quarantine from each old drive',
+    );
+  if (losses.count > 0)
+    warnings.push(
+      `\`mts cluster losses\` lists ${plural(losses.count, 'lost version')}. Their remains do not move, and can stop ` +
+        'the move at its end; restore the versions from a backup, or acknowledge their loss',
     );
   return warnings;
 }
