@@ -22,6 +22,10 @@ const DOCUMENTS_WARNING =
   'Entries below .minio.sys are users, policies or all settings of a bucket. Once acknowledged, they count as deleted: ' +
   'their Deny rules, versioning and encryption end. Stop clients first, then restore those that were not deleted on purpose.';
 
+const REMAINS_HEADING =
+  '\nProbably deleted, and not counted as lost. Restore one only if you know that it should exist; --acknowledge removes ' +
+  'them from this list.';
+
 const nameOf = ({ bucket, key }: LostVersion): string => `${bucket}/${key}`;
 const isDocument = ({ bucket }: LostVersion): boolean => bucket === '.minio.sys';
 
@@ -30,6 +34,7 @@ export default class ClusterLosses extends AdminCommand<typeof ClusterLosses> {
   static override description =
     'A version is lost if too few drives have it for a read or a heal. It stays on the list, and the cluster is not ' +
     'healthy, until you restore it or acknowledge its loss.\n\n' +
+    'Remains of versions that MinIO has probably deleted are shown apart. They affect neither --keys nor the exit code.\n\n' +
     '--keys prints only the keys whose current version is lost, so that a restore replaces nothing newer. They are ' +
     'relative to the bucket if you name one.\n\n' +
     'Exits with 1 if the command fails or, without --keys and --acknowledge, if a version is lost.';
@@ -61,21 +66,30 @@ export default class ClusterLosses extends AdminCommand<typeof ClusterLosses> {
     const { admin, alias, path } = await this.target(text);
     const { keys, keys0, acknowledge, json } = this.flags;
     if (json && (keys || keys0)) throw new UsageError('--keys cannot be combined with --json.');
-    const all = await readLosses(admin);
+    const all = await readLosses(admin, 'lost');
     const folder = path.replace(/([^/])$/, '$1/');
-    const lost = all.filter((version) => nameOf(version) === path || nameOf(version).startsWith(folder));
+    const isMeant = (version: LostVersion): boolean => nameOf(version) === path || nameOf(version).startsWith(folder);
+    const lost = all.filter(isMeant);
     if (keys || keys0) return this.#printKeys(lost, path === '' ? nameOf : ({ key }) => key);
-    for (const version of lost) {
-      this.say({ status: 'success', ...version }, lineOf(version));
-      await this.outputReady();
-    }
+    const remains = (await readLosses(admin, 'deleted')).filter(isMeant);
+    await this.#printVersions(lost);
     if (lost.length === 0) {
       const elsewhere = all.length === 0 ? '' : ` in \`${text}\`; ${all.length} elsewhere`;
       if (!json) this.print(`No lost versions are known${elsewhere}.`);
-    } else if (acknowledge) await this.#acknowledge(admin, lost);
-    else {
+    }
+    if (remains.length > 0 && !json) this.print(REMAINS_HEADING);
+    await this.#printVersions(remains);
+    if (acknowledge && lost.length + remains.length > 0) await this.#acknowledge(admin, [...lost, ...remains]);
+    else if (lost.length > 0) {
       if (!json) this.print(adviceOn(lost, alias, text));
       process.exitCode = EXIT.failed;
+    }
+  }
+
+  async #printVersions(versions: readonly LostVersion[]): Promise<void> {
+    for (const version of versions) {
+      this.say({ status: 'success', ...version }, lineOf(version));
+      await this.outputReady();
     }
   }
 
@@ -110,17 +124,20 @@ export default class ClusterLosses extends AdminCommand<typeof ClusterLosses> {
 }
 
 /** Sorted by name. */
-async function readLosses(admin: Admin): Promise<LostVersion[]> {
+async function readLosses(admin: Admin, kind: 'lost' | 'deleted'): Promise<LostVersion[]> {
   const byId = new Map<string, LostVersion>();
   try {
-    for (let page = await admin.listLosses(''); ; page = await admin.listLosses(page.next)) {
+    for (let page = await admin.listLosses('', kind); ; page = await admin.listLosses(page.next, kind)) {
       for (const version of page.versions) byId.set(version.id, { ...byId.get(version.id), ...version });
       if (page.next === undefined) break;
     }
   } catch (error) {
     throw new Failure('Unable to list the lost versions.', isUnknownAdminCall(error) ? new Error(NO_LIST) : error);
   }
-  return [...byId.values()].sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
+  // A server of release 0.5 ignores the kind.
+  return [...byId.values()]
+    .filter(({ isProbablyDeleted = false }) => isProbablyDeleted === (kind === 'deleted'))
+    .sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
 }
 
 function lineOf(version: LostVersion): string {

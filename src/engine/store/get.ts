@@ -1,5 +1,5 @@
 /** GetObject and HeadObject: the version that the drives agree on, and its bytes. */
-import { StorageError } from '../../shared/base/index.js';
+import { isStorageError, StorageError } from '../../shared/base/index.js';
 import type { ErasureSet } from '../cluster/index.js';
 import { LEGACY_DATA_DIR, tierOf, type ObjectVersion } from '../../shared/format/index.js';
 import { locate, objectRef, requireLocated, type ObjectRef, type StoreContext } from './context.js';
@@ -45,7 +45,7 @@ export async function openObject(
   if (isLegacy(found)) found = await requireLocated(context, ref, { inline: true, queryAll: true });
   for (let tries = 1; ; tries++) {
     const info = objectInfo(ref, found);
-    if (describeTier(info) !== undefined) return openOnTier(context, info, options.signal);
+    if (describeTier(info) !== undefined) return openOnTier(context, found.set, ref, info, options.signal);
     const stored = await storedVersionOf(found, info, ref.bucket, ref.path);
     const opened =
       openInline(context, found.set, stored, info, options.signal) ??
@@ -57,7 +57,7 @@ export async function openObject(
     const isSame = identityOf(next.entry) === identityOf(found.entry);
     if ((isSame && tries > 1) || tries === OPEN_TRIES_MAX) {
       // The restored copy is lost, but the tier still has the data.
-      if (tierOf(info) !== undefined) return openOnTier(context, info, options.signal);
+      if (tierOf(info) !== undefined) return openOnTier(context, found.set, ref, info, options.signal);
       throw unreadable(ref, info);
     }
     found = next;
@@ -65,14 +65,28 @@ export async function openObject(
 }
 
 /** Opens an object whose metadata is on the drives and whose data is on a tier. */
-function openOnTier({ tiers }: StoreContext, info: ObjectInfo, signal: AbortSignal | undefined): OpenedObject {
+function openOnTier(
+  { tiers, notices }: StoreContext,
+  set: ErasureSet,
+  { bucket, path }: ObjectRef,
+  info: ObjectInfo,
+  signal: AbortSignal | undefined,
+): OpenedObject {
   const read = tiers && tierReader(tiers, info, signal);
+  async function* reporting(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
+    try {
+      yield* chunks;
+    } catch (error) {
+      if (isStorageError(error, 'tier-data-lost')) notices.damaged(set, bucket, path, 'deep');
+      throw error;
+    }
+  }
   return {
     info,
     read: (range = { start: 0, length: info.size }) => {
       checkRange(info.size, range);
       if (read === undefined) throw lostCopyError(info) ?? new Error('assertion failed: its data is on a tier');
-      return read(range);
+      return reporting(read(range));
     },
     close: () => undefined,
   };

@@ -17,6 +17,7 @@ export type { StoredVersion } from './read/drive-shard.js';
 export { EtagCheck, etagOf } from './read/etag-check.js';
 export { heldStripes, salvagedRanges } from './read/held-stripes.js';
 export { areStripesProven, checkStripe } from './read/parity.js';
+export type { DocumentLoss, LostDocuments } from './losses/lost-documents.js';
 export { lostCopyError, requireOnDrives, describeTier } from './read/tiers.js';
 export type { RecordedChange } from './write/change-recorder.js';
 export { walkSet, type WalkedKey } from './list/walk-set.js';

@@ -167,7 +167,7 @@ export function createStore(options: StoreOptions): Store {
     speeds,
     visitorsOf: (scan) => openVisitors(hooks, scan, settings, context.log),
   });
-  const followers = { activity, quotas, tiering, checked };
+  const followers = { activity, quotas, tiering, checked, healing };
   return {
     ...changesOf(buckets, admission, followers),
     locker: context.locker,
@@ -246,7 +246,8 @@ function changesOf(
     quotas,
     tiering,
     checked,
-  }: { activity: Activity; quotas: Quotas; tiering: StoreTiering; checked: RecentlyChecked },
+    healing,
+  }: { activity: Activity; quotas: Quotas; tiering: StoreTiering; checked: RecentlyChecked; healing: StoreHealing },
 ): GuardedChanges {
   return {
     makeBucket: activity.changing((bucket, make) => buckets.create(bucket, make)),
@@ -261,6 +262,7 @@ function changesOf(
       quotas.bucketDeleted(bucket);
       tiering.notify(bucket, '');
       checked.invalidate(bucket);
+      await healing.losses.forgetBucket(bucket);
     }),
     put: activity.changing(tiering.following('write', admission.put)),
     delete: activity.changing(tiering.following('deletion', admission.delete)),

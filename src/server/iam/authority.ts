@@ -5,6 +5,7 @@ import {
   evaluate,
   isExplicitDenial,
   isNoPolicy,
+  lostDocumentMessage,
   parsePolicy,
   ROOT_RESULT,
   type AccessRequest,
@@ -218,7 +219,11 @@ export class Authority {
   #evaluateUser(requester: Requester, options: AccessRequest): AccessResult {
     if (requester.isRoot) return ROOT_RESULT;
     if (this.identities.directory().isSuspended(requester.user)) return { decision: 'denied', cause: 'suspended' };
-    const own = this.policiesOf(requester);
+    const directory = this.identities.directory();
+    const names = this.#policyNamesOf(requester);
+    const lost = directory.lossAffecting(requester.user, requester.groups, names);
+    if (lost !== undefined) return { decision: 'denied', cause: 'lost', lost };
+    const own = directory.policies(names);
     return own.length === 0 ? { decision: 'denied', cause: 'no-policy' } : evaluate(own, options, this.policyRules);
   }
 
@@ -230,15 +235,19 @@ export class Authority {
    * The policies of a user who is not suspended, without a session policy.
    * A role has only its own policies. Otherwise attached policies apply or, if none, those named in the claims.
    */
-  policiesOf({ user, groups, claims }: Pick<Requester, 'user' | 'groups' | 'claims'>): readonly Policy[] {
+  policiesOf(who: Pick<Requester, 'user' | 'groups' | 'claims'>): readonly Policy[] {
+    return this.identities.directory().policies(this.#policyNamesOf(who));
+  }
+
+  #policyNamesOf({ user, groups, claims }: Pick<Requester, 'user' | 'groups' | 'claims'>): readonly string[] {
     const directory = this.identities.directory();
     const role = claims['roleArn'];
     if (typeof role === 'string') {
       const provider = this.sources().providerOf(role);
-      return directory.policies(provider?.roleArn === role ? provider.rolePolicies : []);
+      return provider?.roleArn === role ? provider.rolePolicies : [];
     }
     const attached = directory.attachedTo(user, groups);
-    return directory.policies(attached.length > 0 ? attached : namesIn(claims[this.#policyClaim]));
+    return attached.length > 0 ? attached : namesIn(claims[this.#policyClaim]);
   }
 
   /** Whether the requester may act on the access keys of their own user, which needs no policy that allows it. */
@@ -286,6 +295,9 @@ export class Authority {
     const directory = this.identities.directory();
     if (user === this.root.accessKey || directory.account(user) !== undefined)
       refuseExternalUser(`The name ${JSON.stringify(user)} of this identity belongs to a built-in account`);
+    // Credentials that omitted a lost policy would keep the permissions that it denied.
+    const lost = directory.lossAffecting(user, who.groups, who.policies ?? this.#policyNamesOf(who));
+    if (lost !== undefined) throw new StorageError('outsider-denied', lostDocumentMessage(lost));
     const names = who.policies?.filter((name) => directory.policies([name]).length > 0);
     const policies = names === undefined ? this.policiesOf(who) : directory.policies(names);
     if (policies.length === 0)

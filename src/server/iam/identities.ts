@@ -16,11 +16,26 @@ import { Directory } from './accounts/directory.js';
 import { parseDocumentOrTombstone, pathOf, type Document } from './accounts/documents.js';
 import { sessionPolicyOf } from './accounts/session-token.js';
 import { unshared, type Guard } from '../../engine/cluster/index.js';
+import type { DocumentLoss } from '../../engine/store/index.js';
+
+interface Listed {
+  readonly path: string;
+  readonly tag: string;
+}
 
 /** Documents below `.minio.sys/config/iam/`. */
 export interface IamDocuments {
   /** Lists the documents under a prefix, unordered. The tag changes with every write. */
-  list(folder: string): AsyncIterable<{ readonly path: string; readonly tag: string }>;
+  list(folder: string): AsyncIterable<Listed>;
+  /** Absent where the drives keep no remains of lost documents. */
+  readonly losses?:
+    | {
+        /** Also lists the documents on which the drives disagree, with an empty tag. */
+        list(folder: string): Promise<readonly Listed[]>;
+        /** For a document that is missing or unreadable. */
+        of(path: string): Promise<DocumentLoss | undefined>;
+      }
+    | undefined;
   /** Decrypts if necessary. Returns undefined if the document or its key is missing. Throws store errors. */
   read(path: string): Promise<Uint8Array | undefined>;
   write(path: string, bytes: Uint8Array, guard: Guard): Promise<void>;
@@ -34,6 +49,9 @@ export interface IamDocuments {
 const RIGHTS = ['policies/', 'groups/', 'policydb/groups/'];
 /** An account is loaded after its dependencies: its policies and its parent user. */
 const ACCOUNTS = ['policydb/users/', 'policydb/sts-users/', 'users/', 'service-accounts/', 'sts/'];
+
+/** Without one of these documents, its users could have more permissions than with it. */
+const RESTRICTING = /^(?:policies|policydb)\//;
 
 const READ_AT_ONCE = 32;
 const RETRY_MS = 1000;
@@ -139,7 +157,7 @@ export class Identities {
   async unusable(): Promise<readonly string[]> {
     await this.whole();
     const suspects = new Set([...this.#ignored, ...this.#unreadable]);
-    const stored: string[] = [];
+    const stored = [...this.#directory.losses].flatMap(([path, loss]) => (loss === 'lost' ? path : []));
     for (const folder of [...RIGHTS, ...ACCOUNTS]) {
       if (folder === 'sts/' || ![...suspects].some((path) => path.startsWith(folder))) continue;
       for await (const { path } of this.documents.list(folder)) if (suspects.has(path)) stored.push(path);
@@ -198,9 +216,9 @@ export class Identities {
     const listed = new Map<string, string>();
     const gone = new Set([...this.#tags.keys()].filter((path) => folders.some((folder) => path.startsWith(folder))));
     for (const folder of folders) {
-      for await (const { path, tag } of this.documents.list(folder)) {
+      for await (const { path, tag } of this.#list(folder)) {
         gone.delete(path);
-        if (this.#tags.get(path) !== tag) listed.set(path, tag);
+        if (tag === '' || this.#tags.get(path) !== tag) listed.set(path, tag);
       }
     }
     for (const path of gone) this.#tags.set(path, UNLISTED);
@@ -233,10 +251,35 @@ export class Identities {
     }
   }
 
+  async *#list(folder: string): AsyncGenerator<Listed, void> {
+    const { losses } = this.documents;
+    yield* losses !== undefined && RESTRICTING.test(folder) ? await losses.list(folder) : this.documents.list(folder);
+  }
+
+  /** A lost policy or attachment does not fail the load, so that it affects only its own users. */
+  async #readOne(
+    path: string,
+    isSuspect: boolean,
+  ): Promise<{ bytes?: Uint8Array | undefined; loss?: DocumentLoss | undefined }> {
+    const losses = RESTRICTING.test(path) ? this.documents.losses : undefined;
+    let bytes;
+    try {
+      bytes = await this.documents.read(path);
+    } catch (error) {
+      const loss = isStorageError(error, 'read-quorum') ? await losses?.of(path) : undefined;
+      if (loss === 'lost' || loss === 'settled') return { loss };
+      throw error;
+    }
+    const loss = bytes === undefined && isSuspect ? await losses?.of(path) : undefined;
+    // The document may have been restored between the two reads.
+    return loss === undefined && bytes === undefined && isSuspect ? this.#readOne(path, false) : { bytes, loss };
+  }
+
   async #read(folder: string): Promise<void> {
-    await forEachParallel(this.documents.list(folder), READ_AT_ONCE, async ({ path, tag }) => {
+    await forEachParallel(this.#list(folder), READ_AT_ONCE, async ({ path, tag }) => {
       this.#tags.set(path, tag);
-      if (!(await this.#learn(path))) this.log.warn(`the IAM document ${path} cannot be read and is ignored`, { path });
+      if (!(await this.#learn(path)) && tag !== '')
+        this.log.warn(`the IAM document ${path} cannot be read and is ignored`, { path });
     });
   }
 
@@ -246,12 +289,16 @@ export class Identities {
     const reading = before
       .catch(() => false)
       .then(async () => {
-        const bytes = await this.documents.read(path);
+        // A missing document may be lost if it was there before, or if no listing has shown its absence yet.
+        const isSuspect = tag === '' || this.#tags.has(path) || !this.#isComplete;
+        const { bytes, loss } = await this.#readOne(path, isSuspect && RESTRICTING.test(path));
         const isUsable = this.#directory.learn(path, bytes === undefined ? undefined : parseDocumentOrTombstone(bytes));
+        if (loss === 'lost' || loss === 'doubtful') this.#directory.losses.set(path, loss);
+        else this.#directory.losses.delete(path);
         this.#unreadable.delete(path);
-        if (tag === undefined) this.#trackUnlisted(path, bytes !== undefined);
+        if (tag === undefined) this.#trackUnlisted(path, bytes !== undefined || this.#directory.losses.has(path));
         else this.#tags.set(path, tag);
-        if (isUsable || !this.#tags.has(path)) this.#ignored.delete(path);
+        if (isUsable || loss !== undefined || !this.#tags.has(path)) this.#ignored.delete(path);
         else this.#ignored.add(path);
         if (isUsable) this.#reportPolicy(path);
         return isUsable;

@@ -157,7 +157,8 @@ export class OverloadError extends S3Error {
 }
 
 /** @param reason one sentence for traces and the audit log */
-export const accessDenied = (reason: string): S3Error => new S3Error('AccessDenied', undefined, { reason });
+export const accessDenied = (reason: string, message?: string): S3Error =>
+  new S3Error('AccessDenied', message, { reason });
 
 /** A failure as traces and the audit log show it. */
 export function recordedText(error: unknown): string | undefined {

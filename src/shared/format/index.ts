@@ -56,7 +56,7 @@ export { encodeTierConfig, parseTierConfig, type Tier, type TierRemote } from '.
 export { decodeXlJson } from './xl-json.js';
 export { briefOf, entryInBrief, isBrief, readBrief, type BriefObject } from './xl-meta/brief.js';
 export { decodeVersion } from './xl-meta/decode-record.js';
-export { encodeVersion, signatureOfVersion, withLegacyMetadata } from './xl-meta/encode-record.js';
+export { encodeVersion, isWrittenByMts, signatureOfVersion, withLegacyMetadata } from './xl-meta/encode-record.js';
 export {
   parseXlMeta,
   parseXlMetaIndex,

@@ -12,6 +12,7 @@ const CAUSES = {
   session: 'the policy of the access key or session does not allow it',
   'no-policy': 'the requester has no policy',
   suspended: 'the user, or one of their groups, is disabled',
+  lost: 'a policy or policy attachment of the requester is lost',
   credentials: 'the credentials are disabled or have expired',
   'public-access-block': "the bucket's public access block (RestrictPublicBuckets) forbids anonymous requests",
 } as const;
@@ -22,12 +23,26 @@ export interface AccessResult {
   readonly cause?: keyof typeof CAUSES;
   /** The statement that made the decision, or an Allow that would apply but for the condition `unmet`. */
   readonly by?: { readonly policy: Policy; readonly statement: Statement; readonly unmet?: Condition };
+  /** With the cause `lost`: the path of that document below `config/iam/`. */
+  readonly lost?: string;
 }
 
 export const ROOT_RESULT: AccessResult = { decision: 'allowed', cause: 'root' };
 
-/** True if a Deny statement applies, as opposed to a lack of permission. */
-export const isExplicitDenial = ({ by }: AccessResult): boolean => by?.statement.isDeny === true;
+/** True if a Deny statement applies, or may have been lost, as opposed to a lack of permission. */
+export const isExplicitDenial = ({ by, cause }: AccessResult): boolean =>
+  by?.statement.isDeny === true || cause === 'lost';
+
+/** What a user is told whose requests are denied because of a lost policy or attachment. */
+export function lostDocumentMessage(path: string): string {
+  const [, policy] = /^policies\/(.*)\/policy\.json$/.exec(path) ?? [];
+  const [subject, command] =
+    policy === undefined ? ['A policy attachment', 'attach'] : [`The policy ${JSON.stringify(policy)}`, 'create'];
+  return (
+    `${subject} of this user is lost from the drives, so all requests are denied. An administrator can restore it with ` +
+    `"mts admin policy ${command}", or accept its loss with "mts cluster losses --acknowledge ALIAS/.minio.sys/config/iam/${path}".`
+  );
+}
 
 export interface CitedStatement {
   /** `policy` for a named policy, `session` for that of an access key or session, or `bucket`. */

@@ -3,7 +3,14 @@
  * identities that they apply to. It does no I/O and knows no particular user.
  */
 export type { AccessRequest, Decision } from './access-request.js';
-export { citedStatement, explain, isExplicitDenial, ROOT_RESULT, type AccessResult } from './access-result.js';
+export {
+  citedStatement,
+  explain,
+  isExplicitDenial,
+  lostDocumentMessage,
+  ROOT_RESULT,
+  type AccessResult,
+} from './access-result.js';
 export { hasKey, isConditionKey, unknownConditionKey, UPLOAD_KEYS } from './action-keys.js';
 export { ACTION_NAMES, isBucketAction, unknownAction } from './actions.js';
 export { AWS_ACTION_OF_OPERATION } from './aws-actions.js';

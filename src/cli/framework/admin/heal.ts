@@ -24,10 +24,13 @@ export function healItemName({ bucket, object, versionId }: HealResultItem): str
   return versionId === undefined || versionId === '' || versionId === 'null' ? name : `${name} (${versionId})`;
 }
 
+/** True for the remains of a deletion or a failed write, which need no healing. */
+const isRemains = ({ mts }: HealResultItem): boolean => mts?.isRemains === true;
+
 /** True if the item needed healing and was not healed. */
 export function hasFailed(item: HealResultItem): boolean {
   const outcome = item.mts?.outcome;
-  if (outcome !== undefined) return outcome === 'failed' || outcome === 'dangling';
+  if (outcome !== undefined) return outcome === 'failed' || (outcome === 'dangling' && !isRemains(item));
   return (
     healColour(item, after(item)) === 'red' ||
     (item.detail ?? '') !== '' ||
@@ -106,6 +109,7 @@ export function healItemObject(item: HealResultItem): object {
     size: item.objectSize ?? 0,
     ...(item.mts?.outcome !== undefined && { outcome: item.mts.outcome }),
     ...(item.mts?.isLost === true && { lost: true }),
+    ...(isRemains(item) && { remains: true }),
   };
 }
 
@@ -122,6 +126,7 @@ export class HealTally {
   objectsFailed = 0;
   failed = 0;
   lost = 0;
+  remains = 0;
   quarantined = 0;
   bytes = 0;
   bytesHealed = 0;
@@ -135,6 +140,7 @@ export class HealTally {
     const isObject = item.type === 'object';
     const isHealed = wasHealed(item);
     this.items++;
+    if (isRemains(item)) return void this.remains++;
     this.objects += Number(isObject);
     this.bytes += item.objectSize ?? 0;
     this.current = escapeControls(healItemName(item));
@@ -247,6 +253,7 @@ export function healSummary(tally: HealTally, options: SummaryOptions): string {
     isTty === true ? checkedSentence(tally, options) : head,
     ...(tally.failed > 0 ? [paint.bad(`Failed:\t${plural(tally.failed, 'item')}`)] : []),
     ...(tally.lost > 0 ? [paint.bad(`Lost:\t${plural(tally.lost, 'version')}; see \`mts cluster losses\``)] : []),
+    ...(tally.remains > 0 ? [`Remains of deletions:\t${plural(tally.remains, 'version')}; no action is needed`] : []),
     ...(tally.quarantined > 0
       ? [`In quarantine:\t${plural(tally.quarantined, 'version')}; see \`mts admin quarantine list\``]
       : []),

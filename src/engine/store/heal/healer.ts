@@ -26,7 +26,7 @@ export interface HealerOptions {
   readonly context: StoreContext;
   readonly quarantine: DriveQuarantine;
   readonly problems: DriveProblems;
-  readonly losses: Pick<LossList, 'assess'>;
+  readonly losses: Pick<LossList, 'assess' | 'checkTiers'>;
 }
 
 export class Healer {
@@ -55,8 +55,15 @@ export class Healer {
         ...(remove && { onRemnant: (remnant) => quarantine.putRemnant(remnant) }),
       },
     );
-    const shown = items.filter(({ isFreeVersion }) => isFreeVersion !== true);
+    const checked = scan === 'normal' ? items : await this.checkTiers({ set, ...name }, items, isDryRun);
+    const shown = checked.filter(({ isFreeVersion }) => isFreeVersion !== true);
     return isDryRun ? Promise.all(shown.map((item) => withRemoval(set, name, item))) : shown;
+  }
+
+  /** Adds what the tiers report to the items of a key. The scanner omits this, because a request to a tier can cost money. */
+  checkTiers(location: Omit<HealSubject, 'context'>, items: HealItem[], isDryRun = false): Promise<HealItem[]> {
+    const { context, losses } = this.options;
+    return losses.checkTiers({ ...location, context }, items, isDryRun);
   }
 
   /** A background heal: dangling versions are quarantined only after a delay. */

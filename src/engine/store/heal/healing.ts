@@ -4,7 +4,7 @@ import { encodeObjectPath } from '../../../shared/format/index.js';
 import type { StoredParity } from '../../../shared/health/index.js';
 import { allSets, type Deployment, type ErasureSet } from '../../cluster/index.js';
 import type { Activity } from '../activity.js';
-import { isComplete, type StoreContext } from '../context.js';
+import { inUse, isComplete, type StoreContext } from '../context.js';
 import { keysOfSet } from '../list/set-keys.js';
 import { LossList } from '../losses/loss-list.js';
 import { outcomeOf } from '../outcomes.js';
@@ -122,7 +122,10 @@ export class StoreHealing implements Healing {
       notices,
       queue,
       schedule,
-      heal: ({ set, volume, path, scan }) => healer.inBackground({ set, volume, path }, { scan }),
+      heal: async ({ set, volume, path, scan }) => {
+        const items = await healer.inBackground({ set, volume, path }, { scan });
+        return scan === 'normal' ? items : healer.checkTiers({ set, volume, path }, items);
+      },
       onFailure,
     }));
     const generations = (this.#generations = new Generations({
@@ -295,10 +298,11 @@ export class StoreHealing implements Healing {
     }
   }
 
-  /** Detects buckets that were manually deleted from a drive, without checking each object. */
+  /** Detects buckets that were manually deleted from a drive, or whose creation was interrupted, without checking each object. */
   async #findLostBuckets(signal: AbortSignal): Promise<void> {
+    const inUseNow = allSets(inUse(this.options.context));
     for (const set of allSets(this.#deployment)) {
-      const { incomplete, belowQuorum } = await missingDirectories(set);
+      const { incomplete, belowQuorum } = await missingDirectories(set, inUseNow.includes(set) ? inUseNow[0] : set);
       for (const bucket of incomplete) await this.#healer.bucket(bucket);
       if (isComplete(set)) await outcomeOf(this.#checkVanished(set, belowQuorum, signal));
     }

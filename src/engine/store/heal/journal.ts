@@ -249,9 +249,9 @@ export class Journal {
 }
 
 /** True if a version needs no more work on a drive. Lost and dangling versions are left to the scanner. */
-function isHealed({ outcome, drives, isLost, isUndecided }: HealItem, slot: number): boolean {
+function isHealed({ outcome, drives, isLost, isRemains, isUndecided }: HealItem, slot: number): boolean {
   if (isLost === true || isUndecided === true) return isLost === true;
-  if (outcome === 'failed') return drives[slot]?.before !== 'ok' && drives[slot]?.after === 'ok';
+  if (outcome === 'failed' && isRemains !== true) return drives[slot]?.before !== 'ok' && drives[slot]?.after === 'ok';
   return outcome !== 'skipped' && outcome !== 'healable';
 }
 

@@ -22,12 +22,12 @@ export function tally(result: readonly HealItem[] | HealFailure, slot: number): 
   const [unchanged, changes]: [Count[], Count[]] = [[], []];
   const failures: HealFailure[] = [];
   const lost: HealFailure[] = [];
-  for (const { isLost, isUndecided, drives, outcome, size, bucket, object, versionId, reason } of result) {
+  for (const { isLost, isRemains, isUndecided, drives, outcome, size, bucket, object, versionId, reason } of result) {
     const drive = drives[slot];
     if (isLost === true) {
       unchanged.push({ ItemsFailed: 1, BytesFailed: size });
       lost.push({ bucket, object, versionId, reason: `it is lost: ${reason}` });
-    } else if (outcome === 'skipped' || (outcome === 'dangling' && isUndecided !== true))
+    } else if (outcome === 'skipped' || isRemains === true || (outcome === 'dangling' && isUndecided !== true))
       unchanged.push({ ItemsSkipped: 1, BytesSkipped: size });
     else if (drive?.after === 'ok' && (outcome !== 'failed' || drive.before !== 'ok'))
       (drive.before === 'ok' ? unchanged : changes).push({ ItemsHealed: 1, BytesDone: size });

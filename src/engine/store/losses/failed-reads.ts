@@ -1,8 +1,18 @@
 /** Reports the reads that fail although every drive is online. */
 import { isStorageError } from '../../../shared/base/index.js';
-import { setFor } from '../../cluster/index.js';
+import { setFor, type ErasureSet } from '../../cluster/index.js';
 import { encodeObjectPath } from '../../../shared/format/index.js';
 import { isComplete, type StoreContext } from '../context.js';
+
+/** Queues a heal of each key that a job could not read. The heal lists what is lost. */
+export function reportUnreadable(
+  { notices }: Pick<StoreContext, 'notices'>,
+  set: ErasureSet,
+  failures: readonly { readonly bucket: string; readonly key: string; readonly error: unknown }[],
+): void {
+  for (const { bucket, key, error } of isComplete(set) ? failures : [])
+    if (isStorageError(error, 'read-quorum')) notices.damaged(set, bucket, encodeObjectPath(key), 'deep');
+}
 
 /** Wraps a read so that a quorum failure with all drives online queues a heal of the key, which reports it. */
 export function reportingUnreadable<Args extends readonly unknown[], Result>(

@@ -1,18 +1,25 @@
 /** The list of lost versions. Every heal reports to it, and a version leaves it when it is restored or acknowledged. */
-import { mapInOrder, orUndefined, withLimit } from '../../../shared/base/index.js';
-import { decodeObjectPath, encodeObjectPath, SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import { mapInOrder, withLimit } from '../../../shared/base/index.js';
+import {
+  decodeObjectPath,
+  encodeObjectPath,
+  SYSTEM_VOLUME,
+  type XlVersionEntry,
+} from '../../../shared/format/index.js';
 import { LOSS_PAGE_SIZE, type LossPage, type LossSummary, type LostVersion } from '../../../shared/health/index.js';
 import { setFor } from '../../cluster/index.js';
 import { inUse, type ObjectRef, type StoreContext } from '../context.js';
 import type { Assessment, Loss, ObjectHealOptions } from '../repair/heal-options.js';
-import { hashOf } from '../repair/quarantine-entry.js';
+import type { HealItem } from '../repair/types.js';
 import type { HealSubject, Survey } from '../repair/survey.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import type { Outcome } from '../quorum.js';
 import { lossMarkOf } from '../read/missed-by.js';
-import { LossRecords, type LossRecord, type RecordState } from './records.js';
-import { contentOf, standingOf } from './standing.js';
-import { diagnose } from '../repair/diagnosis.js';
+import { lossId, LossRecords, type LossRecord } from './records.js';
+import { LostDocuments } from './lost-documents.js';
+import { contentOf, isMisfiledDeletion, standingOf } from './standing.js';
+import { checkTiers } from './tier-check.js';
+import { diagnose, PROBABLY_DELETED } from '../repair/diagnosis.js';
 import { documentsOf, type Documents } from '../documents.js';
 
 const CONCURRENCY = 8;
@@ -26,10 +33,11 @@ const REST_FACTOR = 5;
 
 /** The scanner writes these documents again, and MinIO its caches, so their loss costs nothing. */
 const DERIVED =
-  /^(?:mts\/(?:(?:scanner|inventory|parity)\.json$|jobs\/scanner\/|losses\/closed\/)|buckets\/(?:.*\/)?\.(?:usage|bloomcycle|background-heal))/;
+  /^(?:mts\/(?:(?:scanner|inventory|parity)\.json$|jobs\/scanner\/|losses\/(?:closed|deleted)\/)|buckets\/(?:.*\/)?\.(?:usage|bloomcycle|background-heal))/;
 
-const lossId = (volume: string, path: string, versionId: string, modTimeNs: bigint): string =>
-  hashOf(`${volume}/${path}\0${versionId}\0${modTimeNs}`);
+type ListedState = 'open' | 'deleted';
+
+const listOf = ({ isProbablyDeleted }: LossRecord): ListedState => (isProbablyDeleted === true ? 'deleted' : 'open');
 
 /** True if an unreadable version need not be kept: it was acknowledged or restored, or is derived. Throws read-quorum. */
 export async function isLossSettled(
@@ -44,6 +52,7 @@ export async function isLossSettled(
 }
 
 export class LossList implements Losses {
+  readonly documents: LostDocuments;
   readonly #records: LossRecords;
   /** They were found by a dry run, or while nothing could be written. */
   readonly #unsaved = new Map<string, LossRecord>();
@@ -57,6 +66,7 @@ export class LossList implements Losses {
     objects: Documents,
   ) {
     this.#records = new LossRecords(context, objects);
+    this.documents = new LostDocuments(context, objects, this.#records);
   }
 
   /** Lists the lost versions of a key before its heal removes any trace of them. The caller holds the key's lock. */
@@ -70,26 +80,29 @@ export class LossList implements Losses {
     const lost = new Map<string, Loss>();
     // Each has its record if that is not stored yet.
     const harmless = new Map<string, LossRecord | undefined>();
-    for (const { entry, isLost, reason, mayBeDeleted } of await diagnose(subject, look)) {
+    for (const { entry, isLost, reason, mayBeDeleted, isProbablyDeleted } of await diagnose(subject, look)) {
       const { versionId = '', modTimeNs = 0n } = entry?.header ?? {};
       const record: LossRecord = {
-        id: lossId(volume, path, versionId, modTimeNs),
-        bucket: volume,
-        key: decodeObjectPath(path),
-        versionId,
-        ...contentOf(entry),
-        reason,
-        foundMs: this.context.clock.now(),
-        modTimeNs: String(modTimeNs),
+        ...this.#recordOf(subject, entry, reason),
+        isProbablyDeleted,
         isBitrot:
           scan !== 'normal' &&
           look.versions.some(({ state, data }) => state.versionId === versionId && data.includes('corrupt')),
       };
-      const known = isDerived ? undefined : await this.#stateOf(record.id);
+      const known = isDerived ? undefined : await this.#records.stateOf(record.id);
       if (known === 'harmless') harmless.set(versionId, undefined);
       else if (known === undefined && !isLost) harmless.set(versionId, record);
-      else lost.set(versionId, { reason, state: known ?? (isDerived ? 'derived' : await this.#add(record, isDryRun)) });
-      const [mark, state] = [entry && lossMarkOf(subject, modTimeNs), lost.get(versionId)?.state];
+      else if (known === 'deleted')
+        lost.set(versionId, { reason: PROBABLY_DELETED, state: 'open', isProbablyDeleted: true });
+      else if (known !== undefined || isDerived) lost.set(versionId, { reason, state: known ?? 'derived' });
+      else
+        lost.set(versionId, {
+          reason,
+          state: await this.#add(record, isDryRun),
+          isProbablyDeleted: isProbablyDeleted === true,
+        });
+      const [mark, loss] = [entry && lossMarkOf(subject, modTimeNs), lost.get(versionId)];
+      const state = loss?.isProbablyDeleted === true ? undefined : loss?.state;
       if (mark === undefined || state === undefined || isDryRun) continue;
       // The remains of a user whom MinIO deleted must not lock out all others.
       if (mayBeDeleted === true && state !== 'closed' && path.startsWith('config/')) continue;
@@ -106,17 +119,73 @@ export class LossList implements Losses {
     return { lost, harmless: new Set(harmless.keys()), keep };
   }
 
+  /** Lists the versions of a healed key whose data is missing from their tier, and returns the items with that result. */
+  async checkTiers(subject: HealSubject, items: HealItem[], isDryRun: boolean): Promise<HealItem[]> {
+    const { tiers } = this.context;
+    if (tiers === undefined || !items.some(({ isOnTier }) => isOnTier === true)) return items;
+    const results = new Map<string, Partial<HealItem>>();
+    for (const { entry, data, reason } of await checkTiers(tiers, subject)) {
+      const record = { ...this.#recordOf(subject, entry, reason), isOnTier: true };
+      if (data === 'unknown') {
+        results.set(record.versionId, { reason: `its data was not checked: ${reason}` });
+        continue;
+      }
+      const known = await this.#records.stateOf(record.id);
+      if (data === 'missing') {
+        if (known === undefined) await this.#add(record, isDryRun);
+        results.set(record.versionId, { outcome: 'failed', reason, isLost: true, isAccepted: known === 'closed' });
+      } else if (!isDryRun) {
+        this.#unsaved.delete(record.id);
+        if (known === 'open' || known === 'closed') await outcomeOf(this.#records.remove(known, record.id));
+      }
+    }
+    return items.map((item) => ({ ...item, ...results.get(item.versionId) }));
+  }
+
+  /** Takes the versions and settings of a deleted bucket off the list. Never rejects, and waits at most a second. */
+  async forgetBucket(name: string): Promise<void> {
+    const deletedMs = this.context.clock.now();
+    const isMeant = ({ bucket, key, foundMs }: LossRecord): boolean =>
+      foundMs <= deletedMs && (bucket === name || (bucket === SYSTEM_VOLUME && key.startsWith(`buckets/${name}/`)));
+    for (const record of this.#unsaved.values()) if (isMeant(record)) this.#unsaved.delete(record.id);
+    const forget = async (): Promise<void> => {
+      for (const state of ['open', 'deleted'] as const)
+        for await (const id of this.#records.ids(state)) {
+          if (this.#isClosed) return;
+          const record = await this.#records.read(state, id);
+          if (record !== undefined && isMeant(record)) await this.#records.remove(state, id);
+        }
+    };
+    await withLimit(outcomeOf(forget()), SUMMARY_WAIT_MS);
+  }
+
+  #recordOf({ volume, path }: HealSubject, entry: XlVersionEntry | undefined, reason: string): LossRecord {
+    const { versionId = '', modTimeNs = 0n } = entry?.header ?? {};
+    return {
+      id: lossId(volume, path, versionId, modTimeNs),
+      bucket: volume,
+      key: decodeObjectPath(path),
+      versionId,
+      ...contentOf(entry),
+      reason,
+      foundMs: this.context.clock.now(),
+      modTimeNs: String(modTimeNs),
+      isBitrot: false,
+    };
+  }
+
   unsaved(): LostVersion[] {
     return [...this.#unsaved.values()].map((record) => shown(record));
   }
 
-  async list(after: string): Promise<LossPage> {
+  async list(after: string, kind: 'lost' | 'deleted' = 'lost'): Promise<LossPage> {
+    const state = kind === 'lost' ? 'open' : kind;
     if (after === '') await this.#saveRemaining();
     const ids: string[] = [];
-    for await (const id of this.#records.ids('open', after)) if (ids.push(id) === LOSS_PAGE_SIZE) break;
-    if (ids.length > 0 && this.#summary.count === 0) this.#summary = UNKNOWN;
+    for await (const id of this.#records.ids(state, after)) if (ids.push(id) === LOSS_PAGE_SIZE) break;
+    if (state === 'open' && ids.length > 0 && this.#summary.count === 0) this.#summary = UNKNOWN;
     const versions: LostVersion[] = [];
-    for await (const version of mapInOrder(ids, CONCURRENCY, (id) => this.#review(id)))
+    for await (const version of mapInOrder(ids, CONCURRENCY, (id) => this.#review(state, id)))
       if (version) versions.push(version);
     const next = ids[LOSS_PAGE_SIZE - 1];
     return { versions, ...(next !== undefined && { next }) };
@@ -136,11 +205,13 @@ export class LossList implements Losses {
     if (count === 0 && this.context.clock.now() - countedMs > EMPTY_AGE_MAX_MS / 2) await this.summary();
   }
 
-  async acknowledge(ids: readonly string[]): Promise<number> {
+  async acknowledge(ids: readonly string[], onClosed?: (version: LostVersion) => void): Promise<number> {
     const closeOne = async (id: string): Promise<number> => {
-      const record = this.#unsaved.get(id) ?? (await this.#records.read('open', id));
+      const record =
+        this.#unsaved.get(id) ?? (await this.#records.read('open', id)) ?? (await this.#records.read('deleted', id));
       if (record === undefined) return 0;
       await this.#close(record);
+      onClosed?.(shown(record));
       this.context.log.warn('the loss of a version was acknowledged', { ...shown(record) });
       return 1;
     };
@@ -153,7 +224,7 @@ export class LossList implements Losses {
   /** Tries again to store the records that only this process has. */
   async #saveRemaining(): Promise<void> {
     for (const record of this.#unsaved.values()) {
-      const isKnown = (await this.#stateOf(record.id)) !== undefined;
+      const isKnown = (await this.#records.stateOf(record.id)) !== undefined;
       if (!isKnown && !(await outcomeOf(this.#records.write('open', record))).ok) return;
       this.#unsaved.delete(record.id);
     }
@@ -178,16 +249,9 @@ export class LossList implements Losses {
     if (!hasRemains || standing === 'repaired') await this.#records.remove('closed', record.id);
   }
 
-  /** A record is closed before its open form is removed, so this order misses neither. */
-  async #stateOf(id: string): Promise<RecordState | 'harmless' | undefined> {
-    for (const state of ['open', 'closed'] as const) {
-      const record = await orUndefined(this.#records.read(state, id), 'read-quorum');
-      if (record !== undefined) return record.isHarmless === true ? 'harmless' : state;
-    }
-    return undefined;
-  }
-
   async #add(record: LossRecord, isDryRun: boolean): Promise<'open' | 'unsaved'> {
+    if (record.isProbablyDeleted === true)
+      return !isDryRun && (await outcomeOf(this.#records.write('deleted', record))).ok ? 'open' : 'unsaved';
     if (!this.#unsaved.has(record.id))
       this.context.log.error('a version is lost; "mts cluster losses" shows how to restore it', { ...shown(record) });
     if (!isDryRun && (await outcomeOf(this.#records.write('open', record))).ok) {
@@ -199,20 +263,25 @@ export class LossList implements Losses {
   }
 
   /** Undefined if the version is no longer lost. Its record then goes, now or in a later review. */
-  async #review(id: string): Promise<LostVersion | undefined> {
-    const record = await this.#records.read('open', id);
+  async #review(state: ListedState, id: string): Promise<LostVersion | undefined> {
+    const record = await this.#records.read(state, id);
     if (record === undefined) return undefined;
+    if (await isMisfiledDeletion(this.context, record)) {
+      const moved = { ...record, reason: PROBABLY_DELETED, isProbablyDeleted: true };
+      await outcomeOf(this.#records.write('deleted', moved).then(() => this.#records.remove('open', id)));
+      return undefined;
+    }
     const { standing, hasRemains } = await standingOf(this.context, record);
     if (standing !== 'repaired' && standing !== 'replaced')
       return shown(record, standing === 'unknown' ? undefined : standing === 'current');
     if (standing === 'repaired') await this.#heal(record);
-    await outcomeOf(standing === 'replaced' && hasRemains ? this.#close(record) : this.#records.remove('open', id));
+    await outcomeOf(standing === 'replaced' && hasRemains ? this.#close(record) : this.#records.remove(state, id));
     return undefined;
   }
 
   async #close(record: LossRecord): Promise<void> {
     await this.#records.write('closed', record);
-    await this.#records.remove('open', record.id);
+    await this.#records.remove(listOf(record), record.id);
     this.#unsaved.delete(record.id);
     await this.#heal(record);
     await this.#pruneOne(record);
@@ -247,7 +316,7 @@ export class LossList implements Losses {
 }
 
 function shown(
-  { id, bucket, key, versionId, isDeleteMarker, size, reason, foundMs }: LossRecord,
+  { id, bucket, key, versionId, isDeleteMarker, size, reason, foundMs, isProbablyDeleted }: LossRecord,
   isCurrent?: boolean,
 ): LostVersion {
   return {
@@ -260,16 +329,19 @@ function shown(
     reason,
     foundMs,
     ...(isCurrent !== undefined && { isCurrent }),
+    ...(isProbablyDeleted === true && { isProbablyDeleted }),
   };
 }
 
 export interface Losses {
-  /** One page, without the versions that have been restored. Throws read-quorum. */
-  list(after: string): Promise<LossPage>;
+  /** Absent in a store that keeps no list. */
+  readonly documents?: LostDocuments;
+  /** One page of the losses or the probable deletions, without the versions that have been restored. Throws read-quorum. */
+  list(after: string, kind?: 'lost' | 'deleted'): Promise<LossPage>;
   /** Waits at most a second for a current count. Never rejects. */
   summary(): Promise<LossSummary>;
   /** What this node has found but could not add to the stored list yet. */
   unsaved(): LostVersion[];
   /** Takes versions off the list, and returns how many of them were on it. */
-  acknowledge(ids: readonly string[]): Promise<number>;
+  acknowledge(ids: readonly string[], onClosed?: (version: LostVersion) => void): Promise<number>;
 }

@@ -9,6 +9,7 @@ import type { LostVersion } from '../../../shared/health/index.js';
 import { unshared, allSets } from '../../cluster/index.js';
 import { inUse, isComplete, type StoreContext } from '../context.js';
 import { keysOfSet } from '../list/set-keys.js';
+import { hashOf } from '../repair/quarantine-entry.js';
 import type { Documents } from '../documents.js';
 
 export interface LossRecord extends Omit<LostVersion, 'isCurrent'> {
@@ -17,11 +18,17 @@ export interface LossRecord extends Omit<LostVersion, 'isCurrent'> {
   readonly etag: string;
   /** Only a check of the bitrot hashes shows the damage. */
   readonly isBitrot: boolean;
+  /** The drives are intact, but the data is missing from its tier. */
+  readonly isOnTier?: boolean | undefined;
   /** The remains are those of a deletion or of a failed write. */
   readonly isHarmless?: boolean | undefined;
 }
 
-export type RecordState = 'open' | 'closed';
+/** `deleted` has the probable deletions. They are stored apart, so that a count of the losses need not read them. */
+export type RecordState = 'open' | 'deleted' | 'closed';
+
+export const lossId = (volume: string, path: string, versionId: string, modTimeNs: bigint): string =>
+  hashOf(`${volume}/${path}\0${versionId}\0${modTimeNs}`);
 
 const recordDocument = storedDocument<LossRecord>({
   name: 'record of a lost version',
@@ -39,6 +46,8 @@ const recordDocument = storedDocument<LossRecord>({
       modTimeNs: v.pipe(v.string(), v.regex(/^-?\d+$/)),
       etag: v.string(),
       isBitrot: v.boolean(),
+      isOnTier: v.optional(v.boolean()),
+      isProbablyDeleted: v.optional(v.boolean()),
       isHarmless: v.optional(v.boolean()),
     }),
 });
@@ -58,6 +67,15 @@ export class LossRecords {
     const reading = this.objects.load(pathOf(state, id), recordDocument);
     // A record that was lost itself is listed under its own path, and must not hide the others.
     return allSets(inUse(this.context)).every(isComplete) ? orUndefined(reading, 'read-quorum') : reading;
+  }
+
+  /** A record is closed before its open form is removed, so this order misses neither. */
+  async stateOf(id: string): Promise<RecordState | 'harmless' | undefined> {
+    for (const state of ['open', 'closed', 'deleted'] as const) {
+      const record = await orUndefined(this.read(state, id), 'read-quorum');
+      if (record !== undefined) return record.isHarmless === true ? 'harmless' : state;
+    }
+    return undefined;
   }
 
   write(state: RecordState, record: LossRecord): Promise<void> {

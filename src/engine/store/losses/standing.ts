@@ -6,17 +6,22 @@ import {
   isHidden,
   nsToMs,
   NULL_VERSION_ID,
+  parseXlMeta,
+  SYSTEM_VOLUME,
   type XlVersionEntry,
 } from '../../../shared/format/index.js';
-import { halfOf } from '../../cluster/index.js';
+import { halfOf, majorityOf } from '../../cluster/index.js';
 import { setsOf, type StoreContext } from '../context.js';
 import { survey, type HealSubject, type SurveyedVersion } from '../repair/survey.js';
 import type { LossRecord } from './records.js';
-import { isSilent } from '../repair/diagnosis.js';
+import { DOUBT, isDeletableByMinio, isSilent, lacksBucket, mayHaveSettings } from '../repair/diagnosis.js';
+import { onEachDrive } from '../outcomes.js';
+import { DIRECTORY } from '../repair/quarantine-entry.js';
+import { tierLocationOf } from './tier-check.js';
 
 /**
- * `repaired`: the version is readable again. `replaced`: it was overwritten, or its content was written again.
- * Otherwise it is still lost, and is the `current` version of its key, a `noncurrent` one, or `unknown` while drives
+ * `repaired`: the version is readable again. `replaced`: it was overwritten, or its content was written again, or
+ * its bucket was deleted. Otherwise it is still lost, and is the `current` version of its key, a `noncurrent` one, or `unknown` while drives
  * are offline.
  */
 export type Standing = 'repaired' | 'replaced' | 'current' | 'noncurrent' | 'unknown';
@@ -49,14 +54,37 @@ export async function standingOf(
     same.length > 0 ||
     looks.some(({ responses }) => responses.some(({ kind }) => kind !== 'meta' && kind !== 'absent'));
 
+  const isBucketGone = looks.every(
+    ({ responses }) =>
+      responses.every((one) => lacksBucket(one) || isSilent(one)) &&
+      responses.filter(lacksBucket).length >= majorityOf(responses.length),
+  );
+  if (isBucketGone && !(await mayHaveSettings({ context, volume }))) return { standing: 'replaced', hasRemains };
+  // The drives hold the whole record of a tiered version, so its absence is a deletion.
+  if (record.isOnTier === true && !hasRemains) return { standing: 'replaced', hasRemains };
   if (later.some((one) => isIntact(one) && replaces(entryIn(one), record))) return { standing: 'replaced', hasRemains };
-  if (same.some((one) => isIntact(one) && entryIn(one).header.modTimeNs === lostNs)) {
+  const needsTier = record.isOnTier === true && same.some((one) => tierLocationOf(one) !== undefined);
+  if (!needsTier && same.some((one) => isIntact(one) && entryIn(one).header.modTimeNs === lostNs)) {
     const verify = async (subject: HealSubject): Promise<boolean> =>
       (await survey(subject, 'deep', versionId)).versions.some(isIntact);
     if (!isBitrot || (size <= VERIFIED_BYTES_MAX && (await Promise.all(subjects.map(verify))).includes(true)))
       return { standing: 'repaired', hasRemains };
   }
   return { standing: later.length > 0 ? 'noncurrent' : isUnknown ? 'unknown' : 'current', hasRemains };
+}
+
+/** Release 0.5 stored probable deletions as losses. Their remains are on the drives or in the quarantine. */
+export async function isMisfiledDeletion(context: StoreContext, record: LossRecord): Promise<boolean> {
+  if (record.isProbablyDeleted !== undefined || !record.reason.endsWith(DOUBT)) return false;
+  const { bucket, key, id } = record;
+  const path = encodeObjectPath(key);
+  const reads = setsOf(context, { bucket, key, path }).flatMap((set) => [
+    onEachDrive(set, (drive) => drive.readXlMeta(bucket, path, { inline: false }).then(parseXlMeta)),
+    onEachDrive(set, (drive) => drive.readFile(SYSTEM_VOLUME, `${DIRECTORY}/${id}/xl.meta`).then(parseXlMeta)),
+  ]);
+  return (await Promise.all(reads))
+    .flatMap((outcomes) => outcomes.flatMap(({ value }) => value?.versions ?? []))
+    .some((entry) => String(entry.header.modTimeNs) === record.modTimeNs && isDeletableByMinio(bucket, path, entry));
 }
 
 const entryIn = ({ state }: SurveyedVersion): XlVersionEntry =>

@@ -13,6 +13,7 @@ import {
 } from '../../../shared/format/index.js';
 import { PeriodicTask, type JobKind, type JobStatus, type Task } from '../../jobs/index.js';
 import { remainingRanges, walkRange } from '../list/walk-set.js';
+import { reportUnreadable } from '../losses/failed-reads.js';
 import type { SetKey } from '../list/set-keys.js';
 import { storedBytes, type MoveOptions } from '../transfer/move-key.js';
 import { recentDriveInfo } from '../transfer/recent-drive-info.js';
@@ -186,7 +187,9 @@ class SetProgress {
       this.#moving.delete(moving),
     );
     this.#moving.set(moving, (listedBytes(versions) * set.size) / (set.size - set.defaultParity));
-    recordFailures(task, await moving);
+    const failures = await moving;
+    reportUnreadable(context, set, failures);
+    recordFailures(task, failures);
   }
 
   async save(): Promise<void> {

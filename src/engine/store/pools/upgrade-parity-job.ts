@@ -6,6 +6,7 @@ import type { JobKind, JobStatus, Task } from '../../jobs/index.js';
 import { inUse } from '../context.js';
 import { keysOfSet } from '../list/set-keys.js';
 import { walkSet, type WalkedKey } from '../list/walk-set.js';
+import { reportUnreadable } from '../losses/failed-reads.js';
 import { checkObjectName } from '../object-name.js';
 import { storedBytes } from '../transfer/move-key.js';
 import { SAFETY_COPIES, needsUpgrade, settleSafetyCopy, upgradeVersion } from '../transfer/upgrade-parity.js';
@@ -82,6 +83,7 @@ async function upgradeKey(
       });
     });
     if (failures.length > 0) requireAllDrives(set);
+    reportUnreadable(context, set, failures);
     recordFailures(task, failures);
   }
 }

@@ -1,6 +1,13 @@
 /** Decides which unreadable versions of a key are lost, and which are the remains of a deletion or a failed write. */
-import { isStorageError } from '../../../shared/base/index.js';
-import { isHidden, SYSTEM_VOLUME, type XlVersionEntry } from '../../../shared/format/index.js';
+import { isStorageError, unlessStorageError } from '../../../shared/base/index.js';
+import {
+  decodeVersion,
+  entryDataDir,
+  isHidden,
+  isWrittenByMts,
+  SYSTEM_VOLUME,
+  type XlVersionEntry,
+} from '../../../shared/format/index.js';
 import { deleteQuorum, halfOf, majorityOf, setFor, writeQuorum, type ErasureSet } from '../../cluster/index.js';
 import { inUse, withLock } from '../context.js';
 import { unrecoverableReason } from './classify.js';
@@ -17,7 +24,17 @@ export interface Diagnosis {
   readonly reason: string;
   /** It looks the same as a deletion by MinIO that some drives missed. */
   readonly mayBeDeleted?: boolean;
+  /** Such a deletion is also the likelier explanation. */
+  readonly isProbablyDeleted?: boolean;
 }
+
+/** Ends the reason of a loss that looks the same as a deletion by MinIO. */
+export const DOUBT = ' (or MinIO deleted it while those were offline)';
+export const PROBABLY_DELETED =
+  'MinIO probably deleted it while the drives that still have it were offline, or its write failed';
+
+/** The server cannot run without these, so MinIO never deletes them. */
+const PERMANENT = /^(?:config\/config\.json|buckets\/[^/]+\/\.metadata\.bin)$/;
 
 /** What the drives have recorded about a key, by slot. */
 interface Evidence {
@@ -43,6 +60,55 @@ export function hasUnreadable({ versions, responses }: Survey): boolean {
 export async function diagnose(subject: HealSubject, look: Survey): Promise<Diagnosis[]> {
   const evidence = await evidenceOf(subject, look);
   if (evidence === undefined) return [];
+  const found = await diagnoseWith(subject, look, evidence);
+  return Promise.all(
+    found.map(async (one) =>
+      one.isProbablyDeleted === true && !(await showsDamage(subject, look, one.entry))
+        ? { ...one, reason: PROBABLY_DELETED }
+        : { ...one, isProbablyDeleted: false },
+    ),
+  );
+}
+
+/** mts records the drives that miss a deletion, so only what MinIO wrote is expected to leave unexplained remains. */
+export function isDeletableByMinio(volume: string, path: string, entry: XlVersionEntry | undefined): boolean {
+  if (entry === undefined) return volume !== SYSTEM_VOLUME;
+  const version = unlessStorageError(() => decodeVersion(entry), 'metadata-corrupt');
+  return version !== undefined && !isWrittenByMts(version) && !(volume === SYSTEM_VOLUME && PERMANENT.test(path));
+}
+
+/** True if the drives that lack a version are not as a deletion leaves them: they have its data, or lack its bucket. */
+async function showsDamage(
+  subject: HealSubject,
+  { responses }: Survey,
+  entry: XlVersionEntry | undefined,
+): Promise<boolean> {
+  const { set, volume, path } = subject;
+  if (responses.filter(lacksBucket).length >= halfOf(set.size)) return mayHaveSettings(subject);
+  const dataDir = entry && unlessStorageError(() => entryDataDir(entry), 'metadata-corrupt');
+  if (dataDir === undefined) return false;
+  const lists = await onEachDrive(set, (drive) => drive.listDir(volume, path));
+  return lists.filter(({ value }) => value?.includes(`${dataDir}/`)).length >= majorityOf(set.size);
+}
+
+export const lacksBucket = (response: MetaResponse): boolean =>
+  response.kind === 'absent' && response.lacksBucket === true;
+
+/** False if the drives prove that the subject's bucket has no settings, as after its deletion. */
+export async function mayHaveSettings({ context, volume }: Pick<HealSubject, 'context' | 'volume'>): Promise<boolean> {
+  const path = `buckets/${volume}/.metadata.bin`;
+  const looks = await Promise.all(
+    inUse(context).pools.map((pool) =>
+      survey({ context, set: setFor(pool, path), volume: SYSTEM_VOLUME, path }, 'normal'),
+    ),
+  );
+  return looks.some(
+    ({ responses }) =>
+      responses.filter((one) => one.kind === 'absent' && one.isProof).length < majorityOf(responses.length),
+  );
+}
+
+async function diagnoseWith(subject: HealSubject, look: Survey, evidence: Evidence): Promise<Diagnosis[]> {
   const copies = await intactInOtherPools(subject);
   const withoutQuorum = (entry: XlVersionEntry | undefined): Diagnosis | [] => {
     const diagnosis = diagnoseRemains(subject, look.responses, entry, evidence);
@@ -82,7 +148,7 @@ async function intactInOtherPools(subject: HealSubject): Promise<XlVersionEntry[
 }
 
 function diagnoseRemains(
-  { set }: HealSubject,
+  { set, volume, path }: HealSubject,
   responses: readonly MetaResponse[],
   entry: XlVersionEntry | undefined,
   { behind, blank, isObsolete }: Evidence,
@@ -109,17 +175,22 @@ function diagnoseRemains(
 
   const needed = shape === undefined || shape.size === 0 ? halfOf(set.size) : shape.dataShards;
   if (silent > 0 && holders.length + silent >= needed) return undefined;
-  if (entry === undefined) return { entry, isLost: true, reason: 'no drive has readable metadata for it' };
+  // If new and damaged drives could have completed its write quorum, they explain the absence without a deletion.
+  const isProbablyDeleted =
+    holders.length < halfOf(set.size) && set.size - witnesses < quorum && isDeletableByMinio(volume, path, entry);
+  if (entry === undefined)
+    return { entry, isLost: true, isProbablyDeleted, reason: 'no drive has readable metadata for it' };
   const count = held.filter((own) => own !== undefined && identityOf(own) === identityOf(entry)).length;
   // An interrupted parity upgrade leaves two layouts of one version, and its job restores it from a safety copy.
   const inAnyLayout = held.filter((own) => own?.header.modTimeNs === entry.header.modTimeNs).length;
   if (inAnyLayout > count && inAnyLayout >= halfOf(set.size)) return undefined;
   const mayBeDeleted = witnesses > 0 && holders.length < halfOf(set.size);
-  const doubt = mayBeDeleted ? ' (or MinIO deleted it while those were offline)' : '';
+  const doubt = mayBeDeleted ? DOUBT : '';
   return {
     entry,
     isLost: true,
     mayBeDeleted,
+    isProbablyDeleted,
     reason: `it is on only ${count} of ${set.size} drives, ${needed} are required${doubt}`,
   };
 }
@@ -133,7 +204,7 @@ async function evidenceOf(
   { responses }: Survey,
 ): Promise<Evidence | undefined> {
   // A forced deletion of a bucket takes no object locks, so its end is awaited.
-  if (volume !== SYSTEM_VOLUME && responses.some((one) => one.kind === 'absent' && one.lacksBucket === true))
+  if (volume !== SYSTEM_VOLUME && responses.some(lacksBucket))
     await withLock(context, `${SYSTEM_VOLUME}/buckets/${volume}`, () => Promise.resolve());
   const outcomes = await onEachDrive(set, async (drive) => {
     if (responses[set.drives.indexOf(drive)]?.kind === 'meta') await drive.readXlMeta(volume, path, { inline: false });

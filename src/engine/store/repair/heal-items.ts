@@ -4,7 +4,9 @@ import {
   decodeObjectPath,
   decodeVersion,
   findName,
+  isHidden,
   SYSTEM_VOLUME,
+  tierAloneOf,
   type XlVersionEntry,
 } from '../../../shared/format/index.js';
 import { REDUCED_REDUNDANCY } from '../commit/shape.js';
@@ -59,10 +61,14 @@ export function healItems(
       isDeleteMarker: header.type === 'delete-marker',
       ...(header.isFreeVersion && { isFreeVersion: true }),
       ...(storedAs(entry) ?? { size: 0, dataShards: 0, parityShards: 0 }),
+      ...(state.kind === 'agreed' &&
+        state.agreed.version.kind === 'object' &&
+        tierAloneOf(state.agreed.version) !== undefined && { isOnTier: true }),
       drives,
       outcome: result.outcome,
       reason: result.reason,
       ...(result.isUndecided === true && { isUndecided: true }),
+      ...(state.kind === 'dangling' && isHidden(entry) && { isRemains: true }),
     };
   });
 }

@@ -64,7 +64,12 @@ async function assessOnly(subject: HealSubject, options: ObjectHealOptions): Pro
 function withLosses(items: readonly HealItem[], assessment: Assessment | undefined): HealItem[] {
   return items.map((item) => {
     const loss = assessment?.lost.get(item.versionId);
-    if (loss === undefined || loss.state === 'derived') return item;
+    if (loss?.isProbablyDeleted === true)
+      return { ...item, isRemains: true, ...(item.outcome === 'dangling' && { reason: loss.reason }) };
+    if (loss === undefined || loss.state === 'derived') {
+      const isHarmless = loss !== undefined || assessment?.harmless.has(item.versionId) === true;
+      return isHarmless && item.outcome === 'dangling' ? { ...item, isRemains: true } : item;
+    }
     const lost = { ...item, isLost: true, isAccepted: loss.state === 'closed' };
     if (item.outcome !== 'failed') return lost;
     return {

@@ -31,6 +31,8 @@ export interface Loss {
   readonly reason: string;
   /** `open`: it is on the list. `closed`: it was restored or acknowledged. `derived`: the server writes it again. */
   readonly state: 'open' | 'closed' | 'unsaved' | 'derived';
+  /** It is reported as remains, but kept like a lost version. */
+  readonly isProbablyDeleted?: boolean;
 }
 
 /** By version ID, which is empty for unreadable metadata. An unreadable version that it omits is undecided. */

@@ -26,18 +26,33 @@ export async function createMissingDirectory(
   if (drive !== undefined) await lock.on(drive).makeVolume(bucket);
 }
 
-/** Buckets that some drive of this server lacks: `incomplete` if half of the drives have them. */
-export async function missingDirectories(set: ErasureSet): Promise<Record<'incomplete' | 'belowQuorum', string[]>> {
+/**
+ * Buckets that some drive of this server lacks: `incomplete` if half of the drives have them, in this set or in `first`.
+ * A creation begins in the first set, so an interrupted one may have reached no other.
+ */
+export async function missingDirectories(
+  set: ErasureSet,
+  first = set,
+): Promise<Record<'incomplete' | 'belowQuorum', string[]>> {
   if (!set.drives.some((drive) => drive?.isLocal === true)) return { incomplete: [], belowQuorum: [] };
-  const lists = await onEachDrive(set, (drive) => drive.listVolumes());
-  const known = lists.map(({ value }) => value && new Set(value.map(({ name }) => name)));
-  const names = new Set(known.flatMap((list) => [...(list ?? [])]));
+  const known = await volumesOf(set);
+  const ofFirst = first === set ? known : await volumesOf(first);
+  const names = new Set([...known, ...ofFirst].flatMap((list) => [...(list ?? [])]));
   const missing = [...names].filter((name) =>
     known.some((list, slot) => set.drives[slot]?.isLocal === true && list?.has(name) === false),
   );
-  const hasQuorum = (name: string): boolean => known.filter((list) => list?.has(name)).length >= halfOf(set.size);
+  const count = (lists: typeof known, name: string): number => lists.filter((list) => list?.has(name)).length;
+  const hasQuorum = (name: string): boolean => count(known, name) >= halfOf(set.size);
   return {
-    incomplete: missing.filter(hasQuorum),
-    belowQuorum: missing.filter((name) => !hasQuorum(name) && isBucketName(name)),
+    incomplete: missing.filter(
+      (name) => hasQuorum(name) || (count(known, name) === 0 && count(ofFirst, name) >= halfOf(first.size)),
+    ),
+    belowQuorum: missing.filter((name) => count(known, name) > 0 && !hasQuorum(name) && isBucketName(name)),
   };
+}
+
+/** By slot; undefined for a drive that does not respond. */
+async function volumesOf(set: ErasureSet): Promise<(Set<string> | undefined)[]> {
+  const lists = await onEachDrive(set, (drive) => drive.listVolumes());
+  return lists.map(({ value }) => value && new Set(value.map(({ name }) => name)));
 }

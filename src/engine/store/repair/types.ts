@@ -69,10 +69,14 @@ export interface HealItem {
   readonly parityShards: number;
   /** Its owner chose the storage class REDUCED_REDUNDANCY. */
   readonly isReduced?: boolean;
+  /** Only a tier has its data. */
+  readonly isOnTier?: boolean;
   /** No heal can bring it back, and it is or was on the list of lost versions. */
   readonly isLost?: boolean;
   /** It has left that list, because it was restored or its loss was acknowledged. */
   readonly isAccepted?: boolean;
+  /** It is what a deletion or a failed write has left on a few drives, certainly or probably. */
+  readonly isRemains?: boolean;
   /** It is unreadable, and whether it is lost depends on offline drives or on an interrupted write. */
   readonly isUndecided?: boolean;
   /** By slot; for a bucket, the drives of all sets. */

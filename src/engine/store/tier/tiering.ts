@@ -2,9 +2,9 @@
 import { setMaxListeners } from 'node:events';
 import { errorMessage, isStorageError, type Schedule } from '../../../shared/base/index.js';
 import { transitionsAtOnce } from '../../../shared/bucket/index.js';
-import { SYSTEM_VOLUME, tierOf } from '../../../shared/format/index.js';
+import { encodeObjectPath, SYSTEM_VOLUME, tierOf } from '../../../shared/format/index.js';
 import { PeriodicTask } from '../../jobs/index.js';
-import { objectRef, type ObjectRef, type StoreContext } from '../context.js';
+import { isComplete, objectRef, setsOf, type ObjectRef, type StoreContext } from '../context.js';
 import type { SetKey } from '../list/set-keys.js';
 import type { ScanHook } from '../scan/hooks.js';
 import type { ObjectStore } from '../types.js';
@@ -234,7 +234,11 @@ export class StoreTiering implements Tiering {
   }
 
   #warn({ bucket, key }: Pick<ObjectRef, 'bucket' | 'key'>, error: unknown): void {
-    const { clock, log } = this.#context;
+    const { clock, log, notices } = this.#context;
+    if (isStorageError(error, 'tier-data-lost', 'read-quorum') && key !== '') {
+      const ref = { bucket, key, path: encodeObjectPath(key) };
+      for (const set of setsOf(this.#context, ref).filter(isComplete)) notices.damaged(set, bucket, ref.path, 'deep');
+    }
     const { quietUntilMs, suppressed } = this.#warnings;
     if (clock.monotonicMs() < quietUntilMs) return void this.#warnings.suppressed++;
     this.#warnings = { quietUntilMs: clock.monotonicMs() + WARNING_PAUSE_MS, suppressed: 0 };

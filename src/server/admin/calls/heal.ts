@@ -156,6 +156,7 @@ function wireItem({ id, item }: NumberedItem): object {
       outcome: item.outcome,
       isDeleteMarker: item.isDeleteMarker,
       ...(item.isLost === true && item.isAccepted !== true && { isLost: true }),
+      ...(item.isRemains === true && item.outcome === 'dangling' && { isRemains: true }),
     },
   };
 }

@@ -5,6 +5,7 @@ import {
   accountOf,
   attachmentOf,
   groupOf,
+  pathOf,
   policyDocumentOf,
   type Account,
   type Attachment,
@@ -123,6 +124,9 @@ export class Directory {
     members: (name, group) => this.#groups.set(name, group),
   });
 
+  /** By path: the policies and attachments that are lost, or whose remains may be a loss. */
+  readonly losses = new Map<string, 'lost' | 'doubtful'>();
+
   /** Increases with every change. */
   revision = 0;
 
@@ -175,6 +179,29 @@ export class Directory {
       ...((this.#ofUsers.get(user) ?? this.#ofOutsiders.get(user))?.policies ?? []),
       ...groups.flatMap((group) => this.#ofGroups.get(group)?.policies ?? []),
     ];
+  }
+
+  /**
+   * The path of a lost document on which a user's permissions depend. Neither server deletes a policy that is attached
+   * to a built-in user or a group, so doubtful remains of such a policy count as lost.
+   *
+   * @param names of the policies that apply to the user
+   */
+  lossAffecting(user: string, others: readonly string[], names: readonly string[]): string | undefined {
+    if (this.losses.size === 0) return undefined;
+    const groups = [...this.#ownGroups(user), ...others.filter((group) => this.#isEnabled(group))];
+    const attachments = [
+      pathOf.attachedToUser(user),
+      pathOf.attachedToOutsider(user),
+      ...groups.map(pathOf.attachedToGroup),
+    ];
+    const inUse = [this.#ofUsers.get(user), ...groups.map((group) => this.#ofGroups.get(group))].flatMap(
+      (attachment) => attachment?.policies ?? [],
+    );
+    return (
+      [...attachments, ...names.map(pathOf.policy)].find((path) => this.losses.get(path) === 'lost') ??
+      inUse.map(pathOf.policy).find((path) => this.losses.has(path))
+    );
   }
 
   /** Skips missing policies: a deleted one grants nothing and does not affect the others. */

@@ -92,7 +92,7 @@ export class Changes {
     return this.options.identities.unusable();
   }
 
-  /** Makes all processes load documents that have only now become decryptable. */
+  /** Makes all processes load documents that have only now become decryptable, or whose loss was acknowledged. */
   async found(paths: readonly string[]): Promise<void> {
     if (paths.length === 0) return;
     await Promise.all([this.options.identities.learn(paths), this.options.announce(paths)]);

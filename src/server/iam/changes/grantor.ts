@@ -13,7 +13,7 @@ import {
 } from '../../../shared/policy/index.js';
 import type { Directory } from '../accounts/directory.js';
 import { sessionPolicyOf, tokenClaims } from '../accounts/session-token.js';
-import type { Account } from '../accounts/documents.js';
+import { pathOf, type Account } from '../accounts/documents.js';
 import type { Authority, Requester } from '../authority.js';
 import type { AccessKeyInfo, NewAccessKey } from './access-keys.js';
 import type { Draft } from './draft.js';
@@ -93,6 +93,8 @@ export class Grantor {
   checkPolicy(name: string, document: object | undefined): void {
     if (this.#isUnlimited || this.may(document === undefined ? 'admin:DeletePolicy' : 'admin:CreatePolicy')) return;
     const stored = this.draft.directory.policy(name);
+    if (this.draft.directory.losses.has(pathOf.policy(name)))
+      refuse(`The policy ${name} is lost, and replacing it can change the permissions of its holders`);
     if (stored === undefined) {
       if (document !== undefined) this.#checkGrant(`The policy ${name}`, [parsePolicy(document)]);
     } else if (document === undefined || !isSame(stored.policy, parsePolicy(document)))

@@ -19,7 +19,7 @@ import { isRootDisabled, regionIn } from '../settings/index.js';
 import { guardLocalPolicies } from './authorization-guard.js';
 import { followingRootName } from './root-keys.js';
 import type { ServedSettings } from './served-settings.js';
-import type { Documents } from '../../../engine/store/index.js';
+import type { Documents, LostDocuments, Store } from '../../../engine/store/index.js';
 
 /** The prefix of IAM documents. */
 export const IDENTITIES = 'config/iam/';
@@ -41,6 +41,7 @@ export interface IdentitySettings extends RootUser {
 
 interface Tools {
   readonly documents: Documents;
+  readonly store: Pick<Store, 'healing'>;
   readonly served: ServedSettings;
   readonly clock: Clock;
   readonly log: Log;
@@ -63,10 +64,14 @@ export interface OpenIdentities {
 
 export function openIdentities(
   settings: IdentitySettings,
-  { documents: all, served, clock, log, onPolicy, deploymentId, deliverToSites }: Tools,
+  { documents: all, store, served, clock, log, onPolicy, deploymentId, deliverToSites }: Tools,
 ): OpenIdentities {
   const cachedSecret = (name: string): string | undefined => identities.directory().account(name)?.secretKey;
-  const stored = new RetiredSecrets(all).following(below(IDENTITIES, all), cachedSecret, log);
+  const stored = new RetiredSecrets(all).following(
+    below(IDENTITIES, all, store.healing.losses.documents),
+    cachedSecret,
+    log,
+  );
   const unrecorded = followingRootName(stored, {
     current: settings.accessKey,
     former: settings.former?.accessKey,
@@ -124,7 +129,12 @@ export const keysOf = (
 
 export const credentialOf = ({ accessKey, secretKey }: RootUser): string => `${accessKey}:${secretKey}`;
 
-const below = (folder: string, documents: Documents): IamDocuments => ({
+const below = (folder: string, documents: Documents, lost: LostDocuments | undefined): IamDocuments => ({
+  losses: lost && {
+    list: async (prefix) =>
+      [...(await lost.list(folder + prefix))].map(([path, tag]) => ({ path: path.slice(folder.length), tag })),
+    of: (path) => lost.lossOf(folder + path),
+  },
   async *list(prefix) {
     for await (const { path, tag } of documents.list(folder + prefix)) yield { path: path.slice(folder.length), tag };
   },

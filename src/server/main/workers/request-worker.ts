@@ -176,6 +176,7 @@ export class RequestWorker implements WorkerCalls {
     this.#identities = openIdentities(settings, {
       ...common,
       documents,
+      store,
       served,
       log: this.#log,
       deploymentId: this.#opened.deployment.id,

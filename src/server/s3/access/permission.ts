@@ -1,6 +1,12 @@
 /** What handlers and admin calls can ask about the requester's S3 permissions. */
 import type { ObjectInfo } from '../../../engine/store/index.js';
-import { explain, isExplicitDenial, ROOT_RESULT, type AccessResult } from '../../../shared/policy/index.js';
+import {
+  explain,
+  isExplicitDenial,
+  lostDocumentMessage,
+  ROOT_RESULT,
+  type AccessResult,
+} from '../../../shared/policy/index.js';
 import { accessDenied, S3Error } from '../errors.js';
 import type { RequestDetails } from './request-keys.js';
 
@@ -39,7 +45,7 @@ export const resourceOf = (bucket: string, key: string): string => (key === '' ?
 
 /** @param action with its namespace */
 export const denial = (result: AccessResult, action: string, bucket = '', key = ''): S3Error =>
-  accessDenied(explain(result, action, resourceOf(bucket, key)));
+  accessDenied(explain(result, action, resourceOf(bucket, key)), result.lost && lostDocumentMessage(result.lost));
 
 /** Throws AccessDenied unless all actions are allowed. */
 export async function requirePermissions(permission: Permission, actions: readonly string[]): Promise<void> {

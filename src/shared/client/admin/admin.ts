@@ -353,8 +353,8 @@ export class Admin {
     return JSON.parse(await this.#kms('GET', 'status', { 'key-id': keyName ?? '' })) as KmsKeyStatus;
   }
 
-  listLosses(after: string): Promise<LossPage> {
-    return this.#json('GET', 'mts/losses', { query: { after } });
+  listLosses(after: string, kind: 'lost' | 'deleted' = 'lost'): Promise<LossPage> {
+    return this.#json('GET', 'mts/losses', { query: { after, ...(kind === 'deleted' && { kind }) } });
   }
 
   /** Names the versions, so that a loss found meanwhile stays on the list. Returns how many were acknowledged. */

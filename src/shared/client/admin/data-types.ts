@@ -13,6 +13,8 @@ export interface LostVersion {
   readonly foundMs: number;
   /** The key has no later version, so a restore replaces nothing newer. Absent while offline drives could have one. */
   readonly isCurrent?: boolean | undefined;
+  /** It is probably the remains of a deletion or a failed write by MinIO, and counts as no loss. */
+  readonly isProbablyDeleted?: boolean | undefined;
 }
 
 export interface LossPage {

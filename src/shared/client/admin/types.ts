@@ -369,7 +369,12 @@ export interface HealResultItem {
   readonly before: { readonly drives?: readonly HealResultDrive[] | null };
   readonly after: { readonly drives?: readonly HealResultDrive[] | null };
   readonly objectSize?: number;
-  readonly mts?: { readonly outcome?: string; readonly isDeleteMarker?: boolean; readonly isLost?: boolean };
+  readonly mts?: {
+    readonly outcome?: string;
+    readonly isDeleteMarker?: boolean;
+    readonly isLost?: boolean;
+    readonly isRemains?: boolean;
+  };
 }
 
 export interface HealStatus {

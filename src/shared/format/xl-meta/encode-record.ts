@@ -41,6 +41,9 @@ import type { XlVersionEntry, XlVersionHeader } from './types.js';
  */
 const RELEASE_SECONDS = 1_637_795_973;
 
+/** False for a record that MinIO wrote, also after mts has changed or moved it. */
+export const isWrittenByMts = ({ writtenBy }: Version): boolean => writtenBy === RELEASE_SECONDS;
+
 const FAULTY_INDEX_BYTES_MAX = 8 * 1024 * 1024;
 const INDEX_MEMBER = 'PartIdx';
 

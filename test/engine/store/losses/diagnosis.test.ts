@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 
 import { survey } from '../../../../src/engine/store/repair/survey.js';
-import { diagnose, hasUnreadable } from '../../../../src/engine/store/repair/diagnosis.js';
+import { diagnose, hasUnreadable, PROBABLY_DELETED } from '../../../../src/engine/store/repair/diagnosis.js';
 import { putOf } from '../../../support/contracts/drive-samples.js';
 import { BUCKET, content, contextOver, TestSet } from '../../../support/drives/test-set.js';
 import { put, TwoPools } from '../pools/two-pools.js';
@@ -102,7 +102,7 @@ it.each<[string, Case, string?]>([
   ['HC--', { behind: [0] }, DELETED],
   ['HCC-', { behind: [0] }, LOST],
   ['CCCC', {}, NO_METADATA],
-  ['C---', {}, NO_METADATA],
+  ['C---', {}, `lost: ${PROBABLY_DELETED}`],
   ['C---', { behind: [0] }, DELETED],
   ['C---', { behind: [1, 2] }, UNWRITTEN],
   ['CC--', { behind: [0, 1] }, NO_METADATA],

@@ -2,18 +2,18 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { createStore, type HealItem, type Store } from '../../../../src/engine/store/index.js';
+import { createStore, type HealItem, type Store, type Tiers } from '../../../../src/engine/store/index.js';
 import { ManualClock } from '../../../support/doubles/manual-clock.js';
 import { body, finalizeWithMd5, TestSet } from '../../../support/drives/test-set.js';
 
 type HealOptions = Parameters<Store['healing']['heal']>[1];
 
-export async function lossScene(versioning: 'enabled' | 'unversioned' = 'enabled') {
+export async function lossScene(versioning: 'enabled' | 'unversioned' = 'enabled', tiers?: Tiers) {
   const testSet = await TestSet.begin(4);
   const { deployment, locker, random } = testSet.context;
   const [clock, logged] = [new ManualClock(), [] as string[]];
   const log = { info: () => {}, warn: (text: string) => logged.push(text), error: (text: string) => logged.push(text) };
-  const store = createStore({ deployment, locker, clock, random, log });
+  const store = createStore({ deployment, locker, clock, random, log, ...(tiers && { tiers }) });
   await store.makeBucket('data', versioning === 'enabled' ? { versioning } : {});
   const { losses } = store.healing;
   const namesOf = (key: string): string[] => {
@@ -46,7 +46,7 @@ export async function lossScene(versioning: 'enabled' | 'unversioned' = 'enabled
     },
     listed: async () => (await losses.list('')).versions,
     /** The IDs of the stored records. */
-    records(state: 'open' | 'closed'): string[] {
+    records(state: 'open' | 'deleted' | 'closed'): string[] {
       const directories = testSet.paths.map((drive) => join(drive, '.minio.sys/mts/losses', state));
       return [...new Set(directories.filter(existsSync).flatMap((directory) => readdirSync(directory)))];
     },

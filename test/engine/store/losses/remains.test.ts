@@ -1,0 +1,181 @@
+/** What is no loss, or no longer one, and the losses that the drives alone do not show. */
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, vi } from 'vitest';
+
+import { documentsOf } from '../../../../src/engine/store/documents.js';
+import { exportVersion, type Tiers } from '../../../../src/engine/store/index.js';
+import { reportUnreadable } from '../../../../src/engine/store/losses/failed-reads.js';
+import { LossRecords } from '../../../../src/engine/store/losses/records.js';
+import { DOUBT } from '../../../../src/engine/store/repair/diagnosis.js';
+import { missingDirectories } from '../../../../src/engine/store/repair/lost-buckets.js';
+import { StorageError } from '../../../../src/shared/base/index.js';
+import {
+  decodeVersion,
+  encodeVersion,
+  entryShardIndex,
+  parseXlMeta,
+  serializeXlMeta,
+} from '../../../../src/shared/format/index.js';
+import { content } from '../../../support/drives/test-set.js';
+import { until } from '../../../support/wait.js';
+import { BUCKET, TwoPools } from '../pools/two-pools.js';
+import { lossScene, type LossScene } from './scene.js';
+
+const MINIO_RELEASE_SECONDS = 1_737_384_547;
+
+async function putAsMinio(scene: LossScene, size = 100): Promise<void> {
+  await scene.put('key', content(size));
+  for (const file of scene.testSet.paths.map((drive) => join(drive, 'data/key/xl.meta'))) {
+    const meta = parseXlMeta(readFileSync(file));
+    const versions = meta.versions.map((entry) =>
+      encodeVersion(
+        { ...decodeVersion(entry), writtenBy: MINIO_RELEASE_SECONDS },
+        { shardIndex: entryShardIndex(entry) },
+      ),
+    );
+    writeFileSync(file, serializeXlMeta({ ...meta, versions }));
+  }
+}
+
+const counts = async ({ losses }: LossScene): Promise<number[]> => [
+  (await losses.list('')).versions.length,
+  (await losses.list('', 'deleted')).versions.length,
+];
+
+it('shows what MinIO probably deleted apart, and only ever moves it to the quarantine', async () => {
+  await using scene = await lossScene();
+  await putAsMinio(scene);
+  scene.destroy('key');
+  expect((await scene.heal({ isDryRun: true })).at(-1)).toMatchObject({ outcome: 'dangling', isRemains: true });
+  expect([scene.losses.unsaved(), await counts(scene)]).toEqual([[], [0, 0]]);
+  await scene.heal();
+  await scene.testSet.drives[1]!.noteMissed([0], { volume: 'data', path: 'key' });
+  expect([(await scene.heal()).at(-1)?.outcome, await counts(scene)]).toEqual(['dangling', [0, 1]]);
+  expect(await scene.losses.acknowledge(scene.records('deleted'))).toBe(1);
+  expect([await counts(scene), (await scene.store.healing.quarantine.list()).length]).toEqual([[0, 0], 1]);
+});
+
+it.each<[string, (scene: LossScene) => void]>([
+  ['its data is still on the other drives', (scene) => scene.destroy('key/xl.meta')],
+  ['the other drives lack its bucket', (scene) => scene.destroy('')],
+  [
+    'two of the other drives are new',
+    (scene) => {
+      const set = scene.testSet.context.deployment.pools[0]!.sets[0]!;
+      for (const slot of [1, 2]) set.setHealing(set.drives[slot]!, true);
+      scene.destroy('key');
+    },
+  ],
+])('lists the last copy of what MinIO wrote as lost if %s', async (_, damage) => {
+  await using scene = await lossScene();
+  await putAsMinio(scene, 300_000);
+  damage(scene);
+  await scene.heal();
+  expect(await counts(scene)).toEqual([1, 0]);
+});
+
+it.each([false, true])(
+  'reclassifies a record of release 0.5, and keeps its remains (quarantined: %s)',
+  async (remove) => {
+    await using scene = await lossScene();
+    const { context } = scene.testSet;
+    await putAsMinio(scene);
+    scene.destroy('key');
+    await scene.heal({ remove });
+    const records = new LossRecords(context, documentsOf(context));
+    const record = (await records.read('deleted', scene.records('deleted')[0]!))!;
+    await records.remove('deleted', record.id);
+    await records.write('open', {
+      ...record,
+      isProbablyDeleted: undefined,
+      reason: `it is on only 1 of 4 drives${DOUBT}`,
+    });
+    expect(await counts(scene)).toEqual([0, 1]);
+    expect(
+      [await scene.store.healing.quarantine.list(), (await scene.heal()).slice(1)].map(({ length }) => length),
+    ).toEqual(remove ? [1, 0] : [0, 1]);
+  },
+);
+
+it('forgets the losses of a deleted bucket, also if its name is used again', async () => {
+  await using scene = await lossScene();
+  scene.destroy(await scene.put('key', content(100)));
+  await scene.heal();
+  await scene.store.deleteBucket('data', { force: true });
+  await until(() => scene.records('open').length === 0);
+  await scene.store.makeBucket('data', {});
+  expect(await scene.listed()).toEqual([]);
+});
+
+it('keeps the losses of a bucket whose directories are gone until its settings are gone too', async () => {
+  await using scene = await lossScene();
+  scene.destroy(await scene.put('key', content(100)));
+  await scene.heal();
+  const listedWithout = async (path: string): Promise<number> => {
+    for (const drive of scene.testSet.paths) rmSync(join(drive, path), { recursive: true });
+    return (await scene.listed()).length;
+  };
+  expect([await listedWithout('data'), await listedWithout('.minio.sys/buckets/data')]).toEqual([1, 0]);
+});
+
+it('lists data that is missing from a tier until it is back, and nothing while the tier is offline', async () => {
+  let failure: StorageError | undefined = new StorageError('tier-away', 'the tier is offline');
+  const tiers: Tiers = {
+    async *read() {
+      yield await (failure === undefined ? Promise.resolve(new Uint8Array(1)) : Promise.reject(failure));
+    },
+    configured: () => Promise.resolve(new Map()),
+    target: () => Promise.reject(new StorageError('tier-away', 'the tier is offline')),
+  };
+  await using scene = await lossScene('unversioned', tiers);
+  await scene.put('key', content(10));
+  const tier = { 'transition-status': 'complete', 'transition-tier': 'COLD', 'transitioned-object': 'key' };
+  const metaSys = new Map(
+    Object.entries(tier).map(([name, value]) => [`x-minio-internal-${name}`, Buffer.from(value)]),
+  );
+  const onTier = { ...(await scene.store.stat('data', 'key', {})), metaSys };
+  await scene.store.importVersion(exportVersion(scene.store, 'data', onTier), { inPlace: () => onTier });
+  const deepHeal = async (): Promise<unknown> => [
+    (await scene.heal({ scan: 'deep', remove: true })).at(-1)?.outcome,
+    (await scene.listed()).length,
+  ];
+  expect(await deepHeal()).toEqual(['ok', 0]);
+  failure = new StorageError('tier-data-lost', 'the data is missing');
+  expect(await deepHeal()).toEqual(['failed', 1]);
+  failure = undefined;
+  expect(await deepHeal()).toEqual(['ok', 0]);
+
+  failure = new StorageError('tier-data-lost', 'the data is missing');
+  const object = await scene.store.open('data', 'key', {});
+  await expect(object.read()[Symbol.asyncIterator]().next()).rejects.toBe(failure);
+  expect(await until(async () => (await scene.listed())[0])).toMatchObject({ key: 'key', isCurrent: true });
+  await scene.store.delete('data', 'key', {});
+  await scene.store.idle();
+  expect(await scene.listed()).toEqual([]);
+});
+
+it('checks the keys that a job could not read, unless an offline drive explains that', async () => {
+  await using scene = await lossScene();
+  const { context, faulty } = scene.testSet;
+  const damaged = vi.fn<typeof context.notices.damaged>();
+  const set = context.deployment.pools[0]!.sets[0]!;
+  const failures = (['read-quorum', 'storage-full'] as const).map((code) => ({
+    bucket: 'data',
+    key: code,
+    error: new StorageError(code, 'it failed'),
+  }));
+  for (const state of ['online', 'offline'] as const) {
+    faulty[0]!.pretend(state);
+    reportUnreadable({ notices: { ...context.notices, damaged } }, set, failures);
+  }
+  expect(damaged.mock.calls.map((call) => call.slice(1))).toEqual([['data', 'read-quorum', 'deep']]);
+});
+
+it('finds a bucket whose creation reached only the first set', async () => {
+  await using pools = new TwoPools([1, 1]);
+  await pools.store.makeBucket(BUCKET, {});
+  for (const drive of pools.paths(1)) rmSync(join(drive, BUCKET), { recursive: true });
+  const [first, second] = pools.deployment.pools.map(({ sets }) => sets[0]!);
+  expect(await missingDirectories(second!, first)).toEqual({ incomplete: [BUCKET], belowQuorum: [] });
+});
