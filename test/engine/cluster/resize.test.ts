@@ -36,3 +36,12 @@ it('each layout has its own parity, and a setting must suit one of them', () => 
   expect([parities(), parities('EC:6')]).toEqual([[0, 4], [0, 6]]); // prettier-ignore
   expect(() => parities('EC:9')).toThrow('too high');
 });
+
+it.each([
+  ['/a', '/.mts;'],
+  ['/a/.mts', '/.mts2;'],
+])('the refusal to reuse the drive %s suggests a directory that no drive has', async (drive, name) => {
+  await expect(resizeArguments([drive], [drive, '/b'], OPTIONS)).rejects.toMatchObject({
+    hint: expect.stringContaining(name) as string,
+  });
+});
