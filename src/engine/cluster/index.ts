@@ -21,7 +21,9 @@ export {
 } from './layout/endpoints.js';
 export { UnresolvedHostError, type NodeAddress } from './layout/node-addresses.js';
 export { resizeArguments, type ResizeArguments } from './layout/resize-arguments.js';
-export { markDrives, RESIZE_MARK, unmarkDrives } from './identity/resize-mark.js';
+export { isUrl, parseDriveUrl } from './layout/drive-url.js';
+export { bucketsOn, refuseOccupied } from './identity/occupied.js';
+export { finishedMark, markDrives, RESIZE_MARK, unmarkDrives } from './identity/resize-mark.js';
 export { unshared, type Guard, type Held } from './locks/held.js';
 export type * from './locks/locker.js';
 export { ListedLocker, type HeldLock } from './locks/listed-locker.js';

@@ -17,3 +17,4 @@ export { SharedDrive } from './shared-drive.js';
 export { serveDrives } from './remote/serve-drives.js';
 export type { DriveCalls } from './call-meter.js';
 export { requirePosix, WINDOWS_NOTICE } from './platform.js';
+export { isDriveDirectory, nestedDrives, type NestedDrive } from './nested-drives.js';

@@ -2,7 +2,7 @@
  * The composition root: opens each service after its dependencies, and closes them in reverse order. Several servers
  * can run in one process; nothing here is global.
  */
-import { ISOLATED_NOTICE } from '../../shared/base/index.js';
+import { ISOLATED_NOTICE, withLimit } from '../../shared/base/index.js';
 import type { DriveStatus } from '../../engine/cluster/index.js';
 import { EventTargets, type EventDispatcher } from '../events/index.js';
 import type { Certificate, ListenAddress } from '../../shared/net/index.js';
@@ -150,6 +150,8 @@ function noticeOf({ s3, fsDrive }: OpenNode): string | undefined {
   return [s3.isIsolated && ISOLATED_NOTICE, ofDrives].filter(Boolean).join('; ') || undefined;
 }
 
+const OLD_DRIVES_MS = 10_000;
+
 /** Opens the store and everything that keeps its state there. */
 async function openServices(
   config: ProvisionedConfig,
@@ -199,6 +201,12 @@ async function openServices(
     log,
   });
   await store.recover();
+  const ownOldDrives =
+    isReadOnly || (opened.emptiedPools ?? []).length === 0
+      ? undefined
+      : (await import('./node/old-drives.js')).retireOldDrives({ args: config.drives, layout, opened, log });
+  // A failing old disk must not prevent the start.
+  if (ownOldDrives !== undefined) await withLimit(ownOldDrives, OLD_DRIVES_MS);
   if (isFirst(layout)) await store.rememberPools();
   const documents = new Documents(store, keysOf(s3, kms));
   const caches = await openCaches({ documents, peers, workers, clock, random, log }, services);
@@ -257,7 +265,7 @@ async function openServices(
     { opened, drives, locker, store, announceBucket, targets, replication, sites, admission: node.admission },
   );
 
-  const forAdmin = { documents, identities, replication, tiers, settings, targets, records };
+  const forAdmin = { documents, identities, replication, tiers, settings, targets, records, ownOldDrives };
   const { asked, admin } = openAdminApi(config, node, front, forAdmin);
   services.defer(() => admin.close());
   const region = regionIn(served.atStart);
@@ -269,7 +277,8 @@ async function openServices(
 }
 
 type AdminServices = Pick<Services, 'documents' | 'identities' | 'replication'> &
-  Pick<Parameters<typeof openAdmin>[0], 'tiers' | 'settings' | 'targets' | 'records'>;
+  Pick<Parameters<typeof openAdmin>[0], 'tiers' | 'settings' | 'targets' | 'records'> &
+  Pick<Parameters<typeof openAdmin>[0]['layout'], 'ownOldDrives'>;
 
 function openAdminApi(
   {
@@ -282,7 +291,7 @@ function openAdminApi(
   }: ProvisionedConfig,
   node: OpenNode,
   { gate }: RequestRouter,
-  { documents, identities, replication, tiers, settings, targets, records }: AdminServices,
+  { documents, identities, replication, tiers, settings, targets, records, ownOldDrives }: AdminServices,
 ): Pick<Services, 'admin' | 'asked'> {
   const { self, s3, served, isReadOnly, opened, locker, peers, workers, kms, clock, random, log, tracer, traffic } =
     node;
@@ -297,7 +306,7 @@ function openAdminApi(
     environment,
     isReadOnly,
     opened,
-    layout: { args, listen, scheme: node.scheme, setDriveCount, allowRootDrive, rootThresholdBytes },
+    layout: { args, listen, scheme: node.scheme, setDriveCount, allowRootDrive, rootThresholdBytes, ownOldDrives },
     store: clientStore,
     tiers,
     kms,

@@ -75,6 +75,11 @@ describe('a sweep', () => {
     expect(withFile[kind as keyof SpaceTally]?.bytes).toBeGreaterThanOrEqual(5000);
   });
 
+  it('does not take a nested drive for foreign files', async () => {
+    create('.mts/.minio.sys/format.json');
+    expect(await measure()).not.toHaveProperty('foreign');
+  });
+
   it('measures foreign files, each hard link as a share, and neither buckets nor what belongs to the file system', async () => {
     create('bucket/key/xl.meta', 'lost+found/file', 'other/file', 'notes.txt');
     linkSync(at('notes.txt'), at('other/link'));

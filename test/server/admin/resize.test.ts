@@ -117,6 +117,7 @@ describe('a step', () => {
         listen: { host: undefined, port: 9000 },
         scheme: 'http',
         examine,
+        oldDrives: () => Promise.resolve([]),
         ...server.layout,
       },
       health: { self: SELF },

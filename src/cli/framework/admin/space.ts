@@ -102,7 +102,7 @@ function adviceLines({ categories }: Counted, alias: string): string[] {
     leftovers: reclaim,
     caches: reclaim,
     orphaned: reclaim,
-    foreign: 'belong to no object; move them off the drives',
+    foreign: "are not this deployment's, and may be the objects of another; mts leaves them alone",
     remainder: 'is file system metadata, or files outside the drives',
   };
   return categories.flatMap(({ category, bytes, inodes }) =>

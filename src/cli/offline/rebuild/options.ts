@@ -47,7 +47,7 @@ export function optionsOf(
   if (format !== undefined && own === undefined && !tables.some((table) => sharesDrives(table, format))) {
     throw new UsageError(
       `${path} belongs to another deployment (${describe(format)}) and was not modified`,
-      'specify the correct directory; if its data is no longer needed, empty it first',
+      'specify the correct directory, or an empty one',
     );
   }
   if (format !== undefined && format.driveId !== '' && own === undefined)

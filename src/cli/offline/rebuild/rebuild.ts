@@ -22,6 +22,7 @@ import {
 import { ownSetup, type ServerSetup } from '../format/server-setup.js';
 import { inspectLocations, type InspectedLocation, type SourceAccess } from '../format/sources.js';
 import { localAnswer } from '../format/verify-layout.js';
+import { checkContents } from './contents.js';
 import { folderOf, isMissedHere, nameInLayout } from './layout-names.js';
 import { findOwnDrives } from './own-drives.js';
 import { peerTables } from './peers.js';
@@ -104,6 +105,10 @@ export async function prepareRebuild(options: RebuildOptions): Promise<RebuildPl
     .map(folderOf)
     .filter((path) => existsSync(path));
   const warnings = await checkMounts(paths, neighbors, setup.guards);
+  const readable = drives.filter(
+    ({ observation }) => observation.failure?.condition === 'unformatted' || observation.bytes !== undefined,
+  );
+  warnings.push(...(await checkContents(readable, peers, tables[0]?.deploymentId ?? '')));
   const plan = await planWith(options.choose, { lost: drives, peers, peerEvidence: await evidenceOf(peers), layout });
   return { ...plan, warnings: [...plan.warnings, ...warnings] };
 }

@@ -1,9 +1,13 @@
 /** Opens a deployment from its drive arguments. All pools are validated before anything is written. */
+import { basename } from 'node:path';
+
 import { errorMessage, UsageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
+import type { PoolState } from '../../../shared/format/index.js';
+import { bucketsOn, refuseOccupied } from '../identity/occupied.js';
 import { checkPools, type PoolList } from '../identity/known-pools.js';
 import { markDrives, readMark, resizeHint, resizeRefusal, unmarkDrives } from '../identity/resize-mark.js';
-import type { PoolLayout } from '../layout/endpoints.js';
+import { isHiddenName, isOwn, type PoolLayout } from '../layout/endpoints.js';
 import { poolClasses, type StorageClassOptions } from '../parity.js';
 import { isResizing, type Deployment, type Pool } from '../topology.js';
 import { DriveMonitor, type MonitorOptions } from './drive-monitor.js';
@@ -49,6 +53,8 @@ export interface WaitingState {
 
 export interface OpenedDeployment {
   readonly deployment: Deployment;
+  /** The decommissioned pools that the pool list still named at this start, and that the arguments omit. */
+  readonly emptiedPools?: readonly PoolState[];
   /** Every drive given, in the order of the arguments. */
   readonly statuses: () => DriveStatus[];
   /** Finds a drive by the name it has in the arguments. */
@@ -79,6 +85,7 @@ export async function openDeployment(options: OpenDeploymentOptions): Promise<Op
     monitor.start();
     return {
       deployment: { id, pools: started },
+      emptiedPools: emptiedPools(pools),
       statuses: () => pools.flatMap((pool) => pool.statuses()),
       findDrive: (name) => pools.map((pool) => pool.find(name)).find((drive) => drive !== undefined),
       checkDrives: () => monitor.check(),
@@ -153,6 +160,7 @@ async function obstaclesOf(pools: readonly PoolDrives[], options: OpenDeployment
   if (pools.every((pool) => pool.isPlanned)) {
     obstacles.push(...(await checkKnownPools(pools, options)));
     for (const pool of pools) pool.checkMounts(pools);
+    if (obstacles.length === 0 || options.waiting?.isFirst === false) await checkNewDrives(pools, options);
   }
   return obstacles;
 }
@@ -165,6 +173,7 @@ async function checkKnownPools(
   commonDeploymentId(pools);
   const existing = pools.map((pool) => pool.existing());
   const copies = await Promise.all(existing.map(async (pool) => pool && readPoolList?.(pool)));
+  pools.forEach((pool, at) => (pool.list = copies[at]));
   const lists = copies.flatMap((list) => list ?? []);
   if (readPoolList !== undefined) for (const pool of pools) pool.resizeMark = await readMark(pool.members().drives);
   const given = pools.map(({ layout, format, resizeMark }, at) => ({
@@ -180,6 +189,33 @@ async function checkKnownPools(
   if (refusal !== undefined) throw refusal;
   checkPools(given, lists, withoutPools, resizeHint(given));
   return [];
+}
+
+/** Throws a UsageError if one of this node's drives in a new pool holds data of others. */
+async function checkNewDrives(pools: readonly PoolDrives[], { nestedDrives }: OpenDeploymentOptions): Promise<void> {
+  const deploymentId = commonDeploymentId(pools);
+  const members = pools.flatMap((pool) => (pool.format === undefined ? [] : pool.members().drives));
+  for (const { layout, drives } of pools.filter(({ format }) => format === undefined))
+    for (const [position, endpoint] of layout.drives.entries()) {
+      const drive = drives[position];
+      if (drive === undefined || !isOwn(endpoint)) continue;
+      // The plan of a resize accepts hidden directories, which the new drive never reads.
+      const nested = (nestedDrives?.(endpoint) ?? []).filter(
+        ({ path }) => layout.isAdded !== true || !isHiddenName(basename(path)),
+      );
+      await refuseOccupied(drive, { deploymentId, nested, buckets: () => bucketsOn(members) });
+    }
+}
+
+/** Every copy of the list must agree, and none of these pools may be among the given ones. */
+function emptiedPools(pools: readonly PoolDrives[]): PoolState[] {
+  if (pools.some(({ layout }) => layout.isAdded === true)) return [];
+  const entries = pools.flatMap(({ list }) => list?.pools ?? []);
+  const isEmptied = ({ id }: PoolState): boolean =>
+    id !== undefined &&
+    !pools.some(({ format }) => format?.sets[0]?.[0] === id) &&
+    entries.every((entry) => entry.id !== id || entry.decommission?.isComplete === true);
+  return [...new Map(entries.filter(isEmptied).map((entry) => [entry.id, entry])).values()];
 }
 
 /** The new drives of a resize are marked before they are formatted. A layout that may start alone needs no marks. */

@@ -1,6 +1,6 @@
 /** A pool's dependencies on the server. */
 import type { Clock, Random } from '../../../shared/base/index.js';
-import type { DriveClaims } from '../../drive/index.js';
+import type { DriveClaims, NestedDrive } from '../../drive/index.js';
 import type { PlanOptions } from '../identity/root-device.js';
 import type { DriveEndpoint } from '../layout/endpoints.js';
 import type { DriveAccess } from './open-drives.js';
@@ -15,6 +15,8 @@ export interface PoolContext extends DriveAccess, PlanOptions {
    * on the drive's previous device (undefined: unknown), which is not the root device. Returns true if it did.
    */
   readonly remakeFolder?: (endpoint: DriveEndpoint, deviceId: number | undefined) => Promise<boolean>;
+  /** The drives inside the directory of one of this node's drives. */
+  readonly nestedDrives?: (endpoint: DriveEndpoint) => readonly NestedDrive[];
   /** Called when drives of this node have been formatted. */
   readonly onFormatted?: () => void;
   /** Prevents other servers from using this node's drives. */

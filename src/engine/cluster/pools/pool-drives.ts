@@ -2,6 +2,7 @@
 import { errorMessage, UsageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { DrivesMissingError, isCertain, planPool, type PoolPlan } from '../identity/format-plan.js';
+import type { PoolList } from '../identity/known-pools.js';
 import type { FormatResponse, NamedLayout, PoolFormat } from '../identity/pool-format.js';
 import { refuseVanishedMounts } from '../identity/root-device.js';
 import { positionOf, type DrivePlan } from '../identity/slot-plan.js';
@@ -21,6 +22,8 @@ const FORMATTING_MS = 5000;
 export class PoolDrives {
   /** As it was read before the start. */
   resizeMark: string | undefined;
+  /** The pool's copy of the pool list, as it was read before the start. */
+  list: PoolList | undefined;
   readonly #drives: OpenDrives;
   readonly #formats: FormatWriter;
   readonly #slots: PoolSlots;

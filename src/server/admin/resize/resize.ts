@@ -36,7 +36,10 @@ async function takeStep(context: AdminContext, request: AdminRequest, action: 'p
   const { args } = context.layout;
   const { self } = context.health;
   const steps = await resizeArguments(args, wanted, { ...context.layout, hosts: systemHosts, self });
-  if (steps === undefined) return { stage: 'done' };
+  if (steps === undefined) {
+    const oldDrives = await context.layout.oldDrives();
+    return { stage: 'done', ...(oldDrives.length > 0 && { oldDrives }) };
+  }
   const { layout, isReversed, from, both, to } = steps;
   const parity = await targetParity(context, steps);
   const examined = isResizing(context.deployment) ? undefined : await examine(context, steps);

@@ -90,7 +90,18 @@ export interface NodeArguments {
   readonly args: readonly string[];
 }
 
+/** A drive of the layout that a resize has emptied. It has neither `left` nor `problem` if no node has examined it. */
+export interface OldDrive {
+  readonly endpoint: string;
+  /** The files and directories that it holds beside the marker. */
+  readonly left?: readonly string[];
+  readonly problem?: string;
+}
+
 /** `done`: the server has only the wanted layout. */
 export type ResizeStatus =
-  | { readonly stage: 'done' }
+  | {
+      readonly stage: 'done';
+      /** Known from the last restart of a resize until the next one. */ readonly oldDrives?: readonly OldDrive[];
+    }
   | (ResizePlan & Readonly<Record<'from' | 'both' | 'to', NodeArguments>>);

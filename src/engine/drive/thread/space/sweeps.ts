@@ -5,6 +5,7 @@ import { hostname } from 'node:os';
 import { SYSTEM_VOLUME } from '../../../../shared/format/index.js';
 import type { FileSystemUse, SpaceKind } from '../../../../shared/space/index.js';
 import { driveFailure, isErrno, unlessErrno } from '../../failures.js';
+import { isDriveDirectory } from '../../nested-drives.js';
 import type { SweepOptions, SweepStep } from '../../space.js';
 import { checkPath } from '../files/names.js';
 import type { DriveRoot } from '../files/root.js';
@@ -83,7 +84,8 @@ class Sweep {
     const except = new Set(options.except);
     for (const name of files.names(root.path, statSync(root.path))) {
       const path = `${root.path}/${name}`;
-      const stats = NOT_MEASURED.has(name) ? undefined : files.stat(path);
+      // A nested drive is no foreign file: it may be the other layout of a resize.
+      const stats = NOT_MEASURED.has(name) || isDriveDirectory(path) ? undefined : files.stat(path);
       if (stats === undefined) continue;
       if (except.has(name)) files.add('overhead', stats);
       else if (name === SYSTEM_VOLUME) yield* this.#visit('');

@@ -1,0 +1,31 @@
+/** Finds drives inside a directory. A resize puts one there if it reuses a disk whose drive is the root of its mount. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { decodeFormatJson, SYSTEM_VOLUME } from '../../shared/format/index.js';
+
+export interface NestedDrive {
+  readonly path: string;
+  /** Undefined if its format.json is unreadable. */
+  readonly deploymentId: string | undefined;
+}
+
+const formatFile = (directory: string): string => join(directory, SYSTEM_VOLUME, 'format.json');
+
+export const isDriveDirectory = (directory: string): boolean => existsSync(formatFile(directory));
+
+/** Looks one level deep. Throws what the file system throws for the directory itself. */
+export function nestedDrives(directory: string): NestedDrive[] {
+  return readdirSync(directory)
+    .map((name) => join(directory, name))
+    .filter(isDriveDirectory)
+    .map((path) => ({ path, deploymentId: deploymentOf(path) }));
+}
+
+function deploymentOf(directory: string): string | undefined {
+  try {
+    return decodeFormatJson(readFileSync(formatFile(directory))).deploymentId;
+  } catch {
+    return undefined;
+  }
+}
