@@ -1,5 +1,5 @@
 /** Follows the guide to resizing with real processes and verifying clients. Each old disk is a file system that is 60% full. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, type ChildProcess } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, rmSync, statfsSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { S3 } from '@aws-sdk/client-s3';
 import { expect, it, onTestFinished } from 'vitest';
 
-import { runMts } from '../support/clients/mts.js';
+import { runMts, spawnMts } from '../support/clients/mts.js';
 import { temporaryFolder } from '../support/folders.js';
 import { reservePort } from '../support/ports.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
@@ -31,14 +31,14 @@ function scriptOf(title: string): string {
   const [, before, after] = new RegExp(`\\| ${title} \\| \`(.*)\` \\| \`(.*)\``).exec(GUIDE)!;
   const both = `${after!.startsWith('http') ? 'http://alpha:9000' : ''}${before} resize-to`;
   return scriptOf('Three machines to two')
-    .replace('$OLD resize-to', both)
+    .replaceAll('$OLD resize-to', both)
     .replaceAll('$OLD', before!)
     .replaceAll('$NEW', after!);
 }
 
 /** The words of each call of `mts`, as Bash expands them. */
 function commandsOf(script: string): string[][] {
-  const output = execFileSync('bash', ['-ec', `mts() { echo "$@"; }\n${script.replace(/# repeat.*/g, 'REPEAT')}`]);
+  const output = execFileSync('bash', ['-ec', `mts() { echo "$@"; }\n${script}`]);
   return output
     .toString()
     .trim()
@@ -125,11 +125,46 @@ class Machines {
     });
   }
 
+  get alias(): Record<string, string> {
+    return { MC_HOST_srv: `http://${ACCESS_KEY}:${SECRET_KEY}@127.0.0.1:${this.ports[0]}` };
+  }
+
   async mts(...words: readonly string[]): Promise<string> {
-    const MC_HOST_srv = `http://${ACCESS_KEY}:${SECRET_KEY}@127.0.0.1:${this.ports[0]}`;
-    const { code, stdout, stderr } = await runMts(words, { MC_HOST_srv });
+    const { code, stdout, stderr } = await runMts(words, this.alias);
     expect(code, stdout + stderr).toBe(0);
     return stdout;
+  }
+}
+
+/** The command that stays with the operator. */
+class Waiter {
+  output = '';
+  #child: ChildProcess | undefined;
+
+  constructor(
+    private readonly words: readonly string[],
+    private readonly machines: Machines,
+  ) {
+    onTestFinished(() => void this.#child?.kill('SIGKILL'));
+  }
+
+  /** Kills the command if it is running. */
+  startAgain(): void {
+    this.#child?.kill('SIGKILL');
+    const child = (this.#child = spawnMts(this.words, this.machines.alias));
+    this.output = '';
+    for (const stream of [child.stdout, child.stderr])
+      stream?.on('data', (chunk: Buffer) => child === this.#child && (this.output += chunk.toString()));
+  }
+
+  async says(...anyOf: readonly string[]): Promise<void> {
+    const isSaid = (): boolean => anyOf.some((words) => this.output.replaceAll("'", '').includes(words));
+    await until(() => isSaid() || this.output.includes('<ERROR>'), anyOf.join(' or '), { details: () => this.output });
+    expect(isSaid(), this.output).toBe(true);
+  }
+
+  async exitCode(): Promise<number> {
+    return until(() => this.#child?.exitCode ?? undefined, 'the command ends', { details: () => this.output });
   }
 }
 
@@ -204,7 +239,11 @@ async function follow(title: string, parity: number, diskMib: number): Promise<v
   const commands = commandsOf(scriptOf(title)).map((words) =>
     words.map((word) => (word === 'local' ? 'srv' : machines.translate(word))),
   );
-  const [first, last] = [commands[0]!.slice(1), commands.at(-1)!.slice(1)];
+  // The machines have the same lines.
+  const starts = new Set(commands.flatMap(([name, ...args]) => (name === 'server' ? args.join(' ') : [])));
+  const [first = [], both = [], last = []] = [...starts].map((line) => line.split(' '));
+  const resizes = commands.filter(([name]) => name !== 'server');
+  expect([starts.size, resizes.length]).toEqual([3, 1]);
   const [oldDisks, newDisks] = [machines.disks(first), machines.disks(last)];
   // The drives of a single machine are MinIO's.
   await machines.restart(first, first.length === 1 ? MINIO : undefined);
@@ -219,25 +258,32 @@ async function follow(title: string, parity: number, diskMib: number): Promise<v
   await machines.client(-1).putObject({ Bucket: 'events', Key: 'queued', Body: 'x' });
 
   const busy = new BusyClient();
-  let [output, events] = ['', ''];
+  let events = '';
   const target = createServer(
     (request, response) => void text(request).then((body) => response.end(void (events += body))),
   );
   onTestFinished(() => void target.close());
-  for (const words of commands.slice(1)) {
-    if (words[0] === 'server') {
-      expect(output.replaceAll("'", '')).toContain(`mts ${words.join(' ')}\n`);
-      await machines.stop();
-      if (words === commands.at(-1)) target.listen(eventPort, '127.0.0.1');
-      await machines.restart(words.slice(1));
-      continue;
-    }
-    const run = async (): Promise<boolean> => {
-      output = await machines.mts(...words.filter((word) => word !== 'REPEAT'));
-      return !words.includes('REPEAT') || output.includes('All data has moved') || sleep(500, false);
-    };
-    await busy.during(machines.client(-1), until(run));
-  }
+  // The command is killed and started again at each step.
+  const waiter = new Waiter(resizes[0]!, machines);
+  const lineOf = (args: readonly string[]): string => `mts server ${args.join(' ')}\n`;
+  waiter.startAgain();
+  await busy.during(machines.client(-1), waiter.says(lineOf(both)));
+  waiter.startAgain();
+  await waiter.says(lineOf(both));
+  await machines.restart(both);
+  await busy.during(machines.client(-1), waiter.says('The data is moving', 'All data has moved'));
+  waiter.startAgain();
+  await busy.during(machines.client(-1), waiter.says(lineOf(last)));
+  if (title === 'Three machines to two')
+    expect(waiter.output).toContain(`On ${new URL(machines.servers[2]!.url).host}:\n  Leave the server stopped.`);
+  await machines.stop();
+  waiter.startAgain();
+  await waiter.says('connection refused');
+  target.listen(eventPort, '127.0.0.1');
+  await machines.restart(last);
+  await waiter.says('hold only a marker');
+  expect(await waiter.exitCode()).toBe(0);
+  expect(waiter.output).not.toContain('did not move');
   expect(await machines.mts('cluster', 'resize', 'srv', ...last)).toContain('has this layout');
   await machines.client().completeMultipartUpload({ ...upload, MultipartUpload: { Parts: [{ PartNumber: 1, ETag }] } });
   await until(() => events.includes('events/queued'));

@@ -75,4 +75,4 @@ export async function planText(plan: MovePlan): Promise<string> {
   return `${table}\nWould move ${what}.\n${fits ? 'It fits' : 'It does not fit'}: ${space}.`;
 }
 
-export { resizeText } from './resize.js';
+export { doneText, progressText, resizeText, waitingText } from './resize.js';

@@ -2,6 +2,7 @@
 import { plural, sanitize, shell } from '../../../shared/base/index.js';
 import type { JobDetails } from '../../../shared/client/index.js';
 import type { LayoutSummary, NodeArguments, ResizeStatus } from '../../../shared/health/index.js';
+import { formatRemaining } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 import { renderTable } from '../output/table.js';
 import { jobText } from './jobs.js';
@@ -12,6 +13,8 @@ interface Typed {
   readonly alias: string;
   readonly drives: readonly string[];
   readonly starts: boolean;
+  /** The command stays, and takes the further steps itself. */
+  readonly waits?: boolean;
   readonly allowsLowerTolerance: boolean;
 }
 
@@ -37,7 +40,7 @@ export async function resizeText(resize: Resize, job: JobDetails | undefined, ty
     moveText(resize),
     job === undefined ? '' : await jobText(job),
     warnings.map((warning) => `Warning: ${sanitize(warning)}.`).join('\n'),
-    problems.length > 0 ? '' : stepsText(resize, typed),
+    problems.length > 0 ? '' : typed.waits === true ? waitingText(resize, typed) : stepsText(resize, typed),
   ]
     .filter((section) => section !== '')
     .join('\n\n');
@@ -86,5 +89,63 @@ function stepsText({ stage, from, both, to }: Resize, { alias, drives, starts, a
     `${state} Next:`,
     ...steps.map((step, index) => `${index + 1}. ${step}`),
     'MinIO cannot open the drives while the server has both layouts.',
+  ].join('\n');
+}
+
+/** What the operator does next while the command waits. */
+export function waitingText({ stage, from, both, to }: Resize, { alias }: Pick<Typed, 'alias'>): string {
+  if (stage === 'planned')
+    return `The new drives of the running nodes are reserved.\n\n${nodeLines('1 of 2 adds the new layout', both, from, alias)}`;
+  if (stage === 'moved') return `All data has moved.\n\n${nodeLines('2 of 2 drops the other layout', to, both, alias)}`;
+  return 'The data is moving. MinIO cannot open the drives until the second restart.';
+}
+
+function nodeLines(title: string, { nodes, args }: NodeArguments, before: NodeArguments, alias: string): string {
+  const all = [...new Set([...nodes, ...before.nodes])];
+  const line = `  mts server ${quoted(args)}`;
+  const same = 'with the same flags and variables, and these drives (or MINIO_VOLUMES):';
+  const lines =
+    all.length > 1
+      ? [
+          `Stop all nodes, then start them ${same}`,
+          ...all.map((node) => `On ${sanitize(node)}:\n${nodes.includes(node) ? line : '  Leave the server stopped.'}`),
+        ]
+      : [`Restart the server ${same}`, line];
+  if (all.length > Math.max(1, nodes.length))
+    lines.push(`If ${sanitize(alias)} points to a node that leaves, point it to another, and run this command again.`);
+  return [`Restart ${title}.`, ...lines, 'Waiting for the restart.'].join('\n');
+}
+
+export function progressText({ percent, done, etaSeconds, error }: JobDetails): string {
+  return [
+    `Moved ${plural(done.objects, 'version')}, ${formatSize(done.bytes)}${percent === undefined ? '' : ` (${percent}%)`}`,
+    ...(etaSeconds === undefined ? [] : [`time left: ${formatRemaining(etaSeconds * 1000)}`]),
+    ...(error ? [sanitize(error)] : []),
+  ].join('; ');
+}
+
+const LEFT_MAX = 10;
+
+export function doneText({ oldDrives = [] }: Extract<ResizeStatus, { stage: 'done' }>): string {
+  const section = (heading: string, lines: readonly string[]): string[] =>
+    lines.length === 0 ? [] : [heading, ...lines.map((line) => `  ${sanitize(line)}`)];
+  const names = (left: readonly string[]): string =>
+    left.slice(0, LEFT_MAX).join(', ') + (left.length > LEFT_MAX ? ` and ${left.length - LEFT_MAX} more` : '');
+  return [
+    'The deployment has this layout, and no other.',
+    ...section(
+      'These old drives hold only a marker, which prevents a start with the old arguments. Nothing has to be deleted:',
+      oldDrives.flatMap(({ endpoint, left }) => (left?.length === 0 ? endpoint : [])),
+    ),
+    ...section(
+      'These old drives also hold files that did not move, and that the deployment does not use:',
+      oldDrives.flatMap(({ endpoint, left = [] }) => (left.length > 0 ? `${endpoint}: ${names(left)}` : [])),
+    ),
+    ...section(
+      'These old drives were emptied, but no running node has examined what is left on them:',
+      oldDrives.flatMap(({ endpoint, left, problem }) =>
+        left === undefined ? `${endpoint}${problem === undefined ? '' : `: ${problem}`}` : [],
+      ),
+    ),
   ].join('\n');
 }

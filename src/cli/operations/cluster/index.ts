@@ -22,3 +22,4 @@ export { parseMetrics, type MetricFamily, type TrafficRates } from '../../../sha
 export { restartPlan, rollingRestart, type RestartEvent } from './rolling-restart.js';
 export type { StopDecision } from '../../../shared/health/index.js';
 export { isWanted } from './trace-filter.js';
+export { followResize } from './follow-resize.js';
