@@ -1,6 +1,6 @@
 import { errorMessage } from '../src/shared/base/index.js';
 import { isS3Error, isUnsupported } from '../src/shared/client/index.js';
-import { AdminCommand, defaultAlias, EXIT, EXIT_HELP, Failure } from '../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT, EXIT_HELP, Failure, statusFailure } from '../src/cli/framework/index.js';
 
 export default class Dashboard extends AdminCommand<typeof Dashboard> {
   static override summary = 'Monitor a cluster and browse its objects in a live terminal dashboard.';
@@ -38,7 +38,7 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
     const adminFailure = await admin.info(signal).then(
       () => '',
       async (error: unknown) => {
-        const failure = new Failure('Unable to get the cluster status.', error);
+        const failure = statusFailure('Unable to get the cluster status.', error);
         if (isS3Error(error) && error.status >= 500 && !isUnsupported(error)) throw failure;
         // Other S3 services, and users without admin permissions, get the browser alone.
         const listing =

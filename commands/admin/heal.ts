@@ -12,6 +12,7 @@ import {
   loadHealStatusView,
   loadHealView,
   loadParityUpgrade,
+  statusFailure,
   type AdminTarget,
 } from '../../src/cli/framework/index.js';
 
@@ -104,7 +105,7 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
         const known = await requested.then((info) => clusterState({ info, nowMs: Date.now() })).catch(() => undefined);
         if (known !== undefined && !this.flags.json && view.unhealableDrives(known).length > 0)
           this.print(view.backgroundHealText(known, { itemsHealed: 0, bytesHealed: 0 }, style));
-        throw new Failure('Unable to get background heal status.', error);
+        throw statusFailure('Unable to get background heal status.', error);
       },
     );
     const mrf = Object.values(background.mrf ?? {});

@@ -6,9 +6,9 @@ import {
   CLUSTER_EXIT,
   CLUSTER_EXIT_HELP,
   defaultAlias,
-  Failure,
   hasUnicode,
   loadClusterView,
+  statusFailure,
 } from '../../src/cli/framework/index.js';
 
 export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
@@ -64,7 +64,7 @@ export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
       const details = detailSignal(requested, this.signal);
       const [info, storage, background] = await Promise.all([
         requested.catch((error: unknown) => {
-          throw new Failure('Unable to get the cluster status.', error);
+          throw statusFailure('Unable to get the cluster status.', error);
         }),
         // Optional: a single-drive server has no background healing, and old servers have no storage info.
         admin.storageInfo(details).catch(() => undefined),

@@ -53,7 +53,7 @@ export {
   treeFlags,
   walkFlags,
 } from './objects/object-flags.js';
-export { Failure, failureSentence, failWith, parserMessage } from './command/failure.js';
+export { Failure, failureSentence, failWith, parserMessage, statusFailure } from './command/failure.js';
 export { bar, formatListingSize, formatSize, formatTightSize } from './output/size.js';
 export { listingLine, listingObject, locationUrl } from './objects/listing.js';
 export { printable } from './output/printable.js';

@@ -125,3 +125,95 @@ it('the dashboard waits for a MinIO without a quorum, which responds after more 
     });
   });
 });
+
+/** The changes apply to the drives of the same index, counted through the nodes. */
+function withDrives(changes: readonly Partial<WireDrive>[], info = serverInfoOf(SIX)): ServerInfo {
+  let next = 0;
+  const servers = info.servers!.map((server) => ({
+    ...server,
+    drives: server.drives!.map((drive) => ({ ...drive, ...changes[next++] })),
+  }));
+  return { ...info, servers };
+}
+
+describe('the advice to replace a drive', () => {
+  const LAST_RESORT = 'only if it cannot be repaired, and keep it';
+  const faulty = { state: 'faulty' };
+  const readOnly = { mts: { readOnly: true, latency: 1e6 } };
+  const slow = { mts: { latency: 900e6 } };
+  const fast = { mts: { latency: 1e6 } };
+
+  it('is unconditional for the only failed drive of a set whose versions are counted', () => {
+    expect(textOf(withDrives([faulty]))).toContain('Replace a failed drive with an empty one');
+    expect(textOf(withDrives([faulty]))).not.toContain(LAST_RESORT);
+  });
+
+  it('is withheld if the drives with different faults together exceed the parity', () => {
+    const text = textOf(withDrives([readOnly, slow, slow, faulty, fast, fast]));
+    expect(text).toContain(KEEP);
+    expect(text).not.toMatch(/replace/i);
+  });
+
+  it('is withheld if versions with reduced redundancy need the drives', () => {
+    const counted = { atMs: NOW_MS, parities: [{ parity: 1, isReduced: true, versions: 3, bytes: 12 }] };
+    const text = textOf({ ...withFault('failed'), mts: { storedParity: [[{ lowest: 3, counted }]] } });
+    expect(text).toMatch(/^DEGRADED Some reads may fail\./);
+    expect(text).toContain(KEEP);
+    expect(text).not.toMatch(/replace/i);
+  });
+
+  it('is withheld in the remark on each drive, which the dashboard and doctor show', () => {
+    const state = clusterState({ info: withMissedWrites(withFault('failed')), nowMs: NOW_MS });
+    expect(state.sets[0]!.drives[0]!.remark).toMatch(/mount the drive$/);
+  });
+
+  it.each([
+    ['the server does not report the stored parity', { ...withDrives([faulty]), mts: {} }],
+    ['uncounted versions may need one of two failed drives', withFault('failed')],
+  ])('is the last resort if %s', (_, info) => {
+    expect(textOf(info)).toContain(LAST_RESORT);
+  });
+
+  it('is not given for drives without free inodes, which all run out together', () => {
+    const text = textOf(withDrives(Array.from({ length: 6 }, () => ({ used_inodes: 500, free_inodes: 0 }))));
+    expect(text).toContain('no free inodes: delete objects');
+    expect(text).not.toMatch(/replace|delete files/i);
+  });
+
+  it.each([
+    ['foreign', 'it belongs to deployment X; nothing is written to it: attach the correct drive or wipe this one', []],
+    ['doubled', 'it has the same drive ID as /mnt/disk2; wipe that drive to use both', [faulty, faulty]],
+  ] as const)('does not include wiping a %s drive whose data may be needed', (condition, remark, others) => {
+    const text = textOf(withDrives([{ state: 'offline', mts: { condition, remark } }, ...others]));
+    expect(text).toContain(remark.slice(0, 20));
+    expect(text).not.toMatch(/wipe th/);
+  });
+});
+
+describe('a decommissioned pool whose node is offline', () => {
+  const pool = { nodes: 1, sets: 1, setSize: 4 };
+  function withRetired(index: number): ServerInfo {
+    const info = serverInfoOf({ pools: [pool, pool], parity: 2, offlineNodes: [index] });
+    return { ...info, mts: { ...info.mts, retiredPools: [index] } };
+  }
+
+  it('stops writes if it is the first pool, whose nodes grant all locks', () => {
+    expect(textOf(withRetired(0))).toMatch(/^CRITICAL Writes fail\..* locks .*Start the node/);
+    expect(textOf(withRetired(0))).not.toContain('no request is affected');
+  });
+
+  it('affects no request if it is a later pool', () => {
+    expect(textOf(withRetired(1))).toMatch(/^DEGRADED Reads and writes work\..*no request is affected/);
+  });
+});
+
+it.each([
+  ['cluster status', 4],
+  ['admin heal', 1],
+])("%s names the next step if the alias's own node is down", async (command, code) => {
+  let url = '';
+  await withServer([], ({ alias }) => Promise.resolve(void (url = alias.url)));
+  const result = await runMts([...command.split(' '), 'x'], { MC_HOST_x: url.replace('//', '//access:secretkey@') });
+  expect(result.stderr).toContain('connection refused. Start that node, or point an alias at another node');
+  expect(result.code).toBe(code);
+});

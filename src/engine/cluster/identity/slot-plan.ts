@@ -174,8 +174,8 @@ function planDrive(
       return out(
         'foreign',
         `drive ${path} belongs to deployment ${answer.format.deploymentId || 'without an ID'}, not to this ` +
-          `deployment (${format.deploymentId}); nothing is written to it: attach the correct drive or wipe this ` +
-          'one',
+          `deployment (${format.deploymentId}); nothing is written to it: attach the correct drive; wipe this ` +
+          'one only if its own deployment no longer needs it',
       );
     case 'unformatted': {
       if (expected === undefined) {

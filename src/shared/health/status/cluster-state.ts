@@ -3,7 +3,8 @@ import type { BackgroundHeal, ServerInfo, StorageInfo, WireDrive, WireServer } f
 import { clusterHealth, setTolerance, decideStop, type ClusterHealth, type NodeFacts } from '../../health/index.js';
 import type { ClusterState, DriveView, NodeView, SetView } from './cluster-views.js';
 import { driveView, slowThresholds } from './drive-view.js';
-import { isOnline, setFacts } from './health-facts.js';
+import { isOnline, setFacts, setsWithoutLocks } from './health-facts.js';
+import { withSafeRemarks } from './replacement.js';
 import { withoutSharedDisks } from '../disks.js';
 
 export interface ClusterInfo {
@@ -93,7 +94,11 @@ export function summarize(
   const counted = withoutSharedDisks(slots, ({ pool, node, device }) => [pool, device && `${node} ${device}`]);
   const drivesOnline = slots.filter(isOnline).length;
   const facts = { nodes, sets: parts.sets.map(setFacts) };
-  const { health, isOutOfSpace, readFailuresLeft, writeFailuresLeft } = clusterHealth(facts);
+  const ofDrives = clusterHealth(facts);
+  const lacksLocks = ofDrives.canRead && ofDrives.canWrite && setsWithoutLocks(parts).length > 0;
+  const { health, isOutOfSpace, readFailuresLeft, writeFailuresLeft } = lacksLocks
+    ? { ...ofDrives, health: 'no-writes' as const, writeFailuresLeft: -1 }
+    : ofDrives;
   // These need attention, but do not change what the sets tolerate.
   const hasWarning =
     parts.nodes.some(({ reason }) => reason !== '') ||
@@ -127,7 +132,12 @@ export function setView({ drives: given, ...parts }: SetParts, nodes: readonly N
   );
   const tolerance = setTolerance(setFacts({ ...parts, drives }), nodes);
   const hasWarning = tolerance.health === 'healthy' && drives.some(({ state }) => state !== 'online');
-  return { ...parts, ...tolerance, ...(hasWarning && { health: 'degraded' }), drives };
+  return {
+    ...parts,
+    ...tolerance,
+    ...(hasWarning && { health: 'degraded' }),
+    drives: withSafeRemarks({ ...parts, drives }),
+  };
 }
 
 /** MinIO does not report missed writes, and a node of mts says so if it could not read its heal journal in time. */

@@ -92,14 +92,12 @@ function lacking(drive: WireDrive, keepsReserve: boolean): ReturnType<typeof exh
 function remarkOn(drive: WireDrive, state: DriveState, missedChanges: number): string {
   if (state === 'read-only')
     return 'the file system is read-only: check the kernel log for I/O errors, then remount it read-write or replace the drive';
+  // Release 0.5 advises wiping a foreign drive, which its own deployment may need.
   if (drive.mts?.remark !== undefined && (state !== 'denied' || drive.mts.trouble !== undefined))
-    return drive.mts.remark;
+    return drive.mts.remark.replace(/ or wipe this one$/, '');
   if (state === 'denied') return "the server may not write to .minio.sys: give the drive's files to the server's user";
   if (state === 'full' && lacking(drive, true) === 'inodes')
-    return (
-      'the file system has free space but no free inodes: delete files, or replace it with a file system that ' +
-      'has more inodes'
-    );
+    return 'the file system has free space but no free inodes: delete objects with `mts rm`, or add a pool';
   if (missedChanges > 0) {
     const outlook = state === 'full' ? 'free some space so that they can be healed' : 'healing is pending';
     return `missed ${missedChanges} write${missedChanges === 1 ? '' : 's'}; ${outlook}`;

@@ -1,9 +1,10 @@
 /** The problems of nodes and drives. Those with the same cause are one problem, and an offline node has its drives. */
 import { groupBy, sum } from '../../base/values.js';
 import type { ClusterState, DriveState, DriveView, NodeView, SetView } from './cluster-views.js';
-import { isCompleteWithout, isOnline } from './health-facts.js';
+import { isOnline } from './health-facts.js';
 import { durationPhrase, namesPhrase, phrase, type Phrase, type PhraseId } from './phrases.js';
 import { byUrgency, impactOn, type Problem, type ProblemContext } from './problem.js';
+import { DISCARD_ADVICE, isFailing, mayNeedFailingDrives, needsFailingDrives } from './replacement.js';
 import { isMinio } from './summary.js';
 
 export function hardwareProblems(context: ProblemContext): Problem[] {
@@ -21,7 +22,7 @@ export function hardwareProblems(context: ProblemContext): Problem[] {
   );
   const driveGroups = groupBy(
     drives.filter((drive) => conditionOf(drive) !== 'online' && !isOfOfflineNode(drive)),
-    (drive) => `${conditionOf(drive)} ${driveDetail(drive)}`,
+    (drive) => `${conditionOf(drive)} ${driveDetail(drive).replace(DISCARD_ADVICE, '')}`,
   );
   return [
     ...[...nodeGroups.values()].flatMap((group) => nodeProblem(group, ofOfflineNodes, context)),
@@ -150,7 +151,8 @@ function driveProblem(drives: readonly DriveView[], context: ProblemContext): Pr
   const { state, alias } = context;
   const condition = conditionOf(first);
   const detail = driveDetail(first);
-  const impact = impactOn(setsWith(drives, state), state);
+  const sets = setsWith(drives, state);
+  const impact = impactOn(sets, state);
   const common = {
     severity: !isOnline(first) || impact.failuresLeft < 0 ? 'critical' : 'warning',
     subjects: drives.map(({ endpoint }) => endpoint),
@@ -170,20 +172,20 @@ function driveProblem(drives: readonly DriveView[], context: ProblemContext): Pr
       },
     ];
   }
-  // A replacement is rebuilt from the other drives, so a version that they lack would be lost.
-  const excluded = new Set(drives);
-  const isNeeded =
-    REPLACEABLE.has(condition) &&
-    first.endpoint !== '' &&
-    setsWith(drives, state).some((set) => set.isRetired !== true && !isCompleteWithout(set, excluded));
-  const remedy = MINIO_REMEDIES.get(detail) ?? (isNeeded ? 'mount' : REMEDIES[condition]) ?? 'runDoctor';
+  const isAtStake = first.endpoint !== '' && isFailing(first);
+  const isNeeded = isAtStake && sets.some(needsFailingDrives);
+  const isDoubtful = isAtStake && !isNeeded && sets.some((set) => mayNeedFailingDrives(set, state.nodes));
+  const isReplaceable = REPLACEABLE.has(condition) && !MINIO_REMEDIES.has(detail);
+  const isGuarded = isReplaceable && (isNeeded || isDoubtful);
+  const remedy = MINIO_REMEDIES.get(detail) ?? (isGuarded ? 'mount' : REMEDIES[condition]) ?? 'runDoctor';
   return [
     {
       ...common,
       kind: 'drive',
-      // A remark is written without knowledge of the other drives, and may end with the advice to replace this one.
-      ...(isNeeded && { detail: detail.replace(/,? or [a-z ]*\breplace [a-z ]*$/, '') }),
+      // The dashboard may show the cause without the advice that limits it.
+      ...((isNeeded || isGuarded) && { detail: detail.replace(DISCARD_ADVICE, '') }),
       effects: [...impact.effects, ...(isNeeded ? [phrase('keepDrives')] : [])],
+      caution: isDoubtful && (isReplaceable || DISCARD_ADVICE.test(detail)) ? phrase('replaceLast') : undefined,
       // The remarks on a failed drive have a remedy only after a semicolon; the others are error messages.
       isExplained: detail.includes('; ') || (detail !== '' && isOnline(first)),
       remedy: first.endpoint === '' ? undefined : phrase(remedy, { alias }),

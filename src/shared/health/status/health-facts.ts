@@ -1,6 +1,6 @@
 /** Translates the views of a cluster into the input of the health model. */
 import type { DriveFacts, SetFacts } from '../../health/index.js';
-import type { DriveView, SetView } from './cluster-views.js';
+import type { ClusterState, DriveView, SetView } from './cluster-views.js';
 
 /** True if the drive responds, even if it has other problems. */
 export function isOnline({ isReadable, isWritable, refusesWrites }: DriveView): boolean {
@@ -8,12 +8,15 @@ export function isOnline({ isReadable, isWritable, refusesWrites }: DriveView): 
 }
 
 /**
- * True if the set's other drives have enough shards of every version. A drive that missed writes does not count, and
- * a version with a lower parity needs more drives, so the set may lack this although it has a read quorum.
+ * The sets of the first pool with no majority of their nodes online. Those nodes vote on the locks of all pools, even
+ * after a decommission, so writes fail although the drives have a quorum.
  */
-export function isCompleteWithout(set: SetView, excluded: ReadonlySet<DriveView> = new Set()): boolean {
-  const current = set.drives.filter((drive) => drive.isReadable && drive.missedChanges === 0 && !excluded.has(drive));
-  return current.length >= set.size - Math.min(set.parity, set.stored?.lowest ?? set.parity);
+export function setsWithoutLocks({ nodes, sets }: Pick<ClusterState, 'nodes' | 'sets'>): SetView[] {
+  const offline = new Set(nodes.flatMap(({ endpoint, state }) => (state === 'offline' ? endpoint : [])));
+  return sets.filter(({ pool, drives }) => {
+    const voters = [...new Set(pool === 0 ? drives.flatMap(({ node }) => node || []) : [])];
+    return voters.length > 0 && 2 * voters.filter((node) => offline.has(node)).length >= voters.length;
+  });
 }
 
 function driveFacts(drive: DriveView): DriveFacts {

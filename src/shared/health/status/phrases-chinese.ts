@@ -38,6 +38,7 @@ export const CHINESE_STATUS: Translation = {
   belowReadQuorumRebuilding: '不满足读取仲裁，还需 {count} 块磁盘恢复在线或完成重建。',
   belowWriteQuorum: '不满足写入仲裁，还需 {count} 块磁盘恢复在线。读取还可容忍 {reads} 块磁盘故障。',
   belowWriteQuorumRefusing: '不满足写入仲裁，还需 {count} 块磁盘恢复可写。读取还可容忍 {reads} 块磁盘故障。',
+  belowLockQuorum: '存储池 1 的在线节点太少，无法授予锁。读取还可容忍 {reads} 块磁盘故障。',
   outOfSpace: '磁盘已满。读取和删除正常。',
 
   is: '{name} {state}',
@@ -83,6 +84,7 @@ export const CHINESE_STATUS: Translation = {
   setWritesFail: '{sets} 无法写入。',
   setReadsFail: '{sets} 无法读取。',
   setFull: '{sets} 已无法容纳新对象，新对象将写入其他存储池。',
+  locksFail: '写入任何存储池都需要存储池 1 的节点授予锁。',
   keepDrives: '请勿清空故障磁盘：仍需要其中的数据。',
   retired: '该存储池已退役，请求不受影响。',
   lostEffect: '修复无法找回丢失的数据。',
@@ -95,6 +97,7 @@ export const CHINESE_STATUS: Translation = {
   readLog: '如果持续如此，请查看该节点的日志。',
   mountOrReplace: '请检查挂载。如果磁盘已损坏，请在同一路径挂载一块空磁盘。',
   mount: '请检查挂载和内核日志。',
+  replaceLast: '仅在故障磁盘无法修好时才更换，并保留旧磁盘。',
   mountOrFormat: '如果磁盘上有数据，请将其挂载；服务器会格式化空的替换磁盘。',
   mountCorrect: '请在各路径挂载正确的磁盘；可用 `mts format inspect {alias}` 识别磁盘。',
   freeSpace: '请删除对象或添加存储池；`mts cluster space {alias}` 可显示空间占用。',

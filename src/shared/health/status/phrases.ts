@@ -41,6 +41,7 @@ const ENGLISH = {
     'Below write quorum until {count|more drive is|more drives are} back online. Reads tolerate {reads|failure|failures}.',
   belowWriteQuorumRefusing:
     'Below write quorum until {count|more drive is|more drives are} writable again. Reads tolerate {reads|failure|failures}.',
+  belowLockQuorum: 'Too few nodes of pool 1 are online to grant locks. Reads tolerate {reads|failure|failures}.',
   outOfSpace: 'Drives are full. Reads and deletions work.',
 
   is: '{name} is {state}',
@@ -86,6 +87,7 @@ const ENGLISH = {
   setWritesFail: 'Writes fail in {sets}.',
   setReadsFail: 'Reads fail in {sets}.',
   setFull: 'New objects go to other pools instead of {sets}.',
+  locksFail: 'Writes to all pools need locks from the nodes of pool 1.',
   keepDrives: 'Do not wipe a failed drive: its data is needed.',
   retired: 'The pool is decommissioned, so no request is affected.',
   lostEffect: 'Healing cannot fix that.',
@@ -98,6 +100,7 @@ const ENGLISH = {
   readLog: 'If this lasts, read the log of the node.',
   mountOrReplace: 'Check the mount. Replace a failed drive with an empty one at the same path.',
   mount: 'Check the mount and the kernel log.',
+  replaceLast: 'Replace a failed drive only if it cannot be repaired, and keep it.',
   mountOrFormat: 'Mount the drive if it has data; the server formats an empty replacement.',
   mountCorrect: 'Mount the correct drive at each path; `mts format inspect {alias}` identifies them.',
   freeSpace: 'Delete objects or add a pool; `mts cluster space {alias}` shows what takes the space.',

@@ -1,5 +1,6 @@
 /** One problem of a cluster, and what it means for the erasure sets that it affects. */
 import type { ClusterState, SetView } from './cluster-views.js';
+import { setsWithoutLocks } from './health-facts.js';
 import { numberRanges, phrase, phraseText, sentencesText, type Phrase, type Translation } from './phrases.js';
 
 export interface Problem {
@@ -18,6 +19,8 @@ export interface Problem {
   readonly isExplained?: boolean;
   readonly effects: readonly Phrase[];
   readonly remedy?: Phrase | undefined;
+  /** Limits the remedy, whether that is the server's or the general one. */
+  readonly caution?: Phrase | undefined;
   /** The command that shows or starts the healing. */
   readonly followUp?: Phrase | undefined;
   readonly percent?: number | undefined;
@@ -39,8 +42,8 @@ interface ProblemText {
 
 /** A translation keeps the general remedy, because its reader may not understand the server's. */
 export function problemText(problem: Problem, texts?: Translation): ProblemText {
-  const { cause, detail, isExplained, effects, remedy, followUp } = problem;
-  const steps = [isExplained === true && texts === undefined ? undefined : remedy, followUp];
+  const { cause, detail, isExplained, effects, remedy, caution, followUp } = problem;
+  const steps = [isExplained === true && texts === undefined ? undefined : remedy, caution, followUp];
   return {
     cause: phraseText(phrase(detail === '' ? 'sentence' : 'explained', { text: cause, detail }), texts).replace(
       /\.\.$/,
@@ -73,6 +76,13 @@ export function setsPhrase(sets: readonly SetView[], state: ClusterState): Phras
 /** The state of the worst of the sets. */
 export function impactOn(affected: readonly SetView[], state: ClusterState): Pick<Problem, 'failuresLeft' | 'effects'> {
   const sets = affected.filter(({ isRetired }) => isRetired !== true);
+  const isLockBound = (set: SetView): boolean => set.isRetired === true || failuresLeftIn(set) >= 0;
+  if (
+    state.waitingFor === undefined &&
+    affected.every(isLockBound) &&
+    setsWithoutLocks({ ...state, sets: affected }).length > 0
+  )
+    return { failuresLeft: -1, effects: [phrase('locksFail')] };
   if (sets.length === 0 || state.waitingFor !== undefined)
     return { failuresLeft: Infinity, effects: affected.length > sets.length ? [phrase('retired')] : [] };
   const failuresLeft = Math.min(...sets.map(failuresLeftIn));

@@ -1,8 +1,9 @@
 /** The first words of every view of a cluster: whether it works, how much more can fail, and what is not known. */
 import { sum } from '../../base/values.js';
 import type { ClusterState, SetView } from './cluster-views.js';
-import { isCompleteWithout } from './health-facts.js';
+import { setsWithoutLocks } from './health-facts.js';
 import { namesPhrase, phrase, type Phrase } from './phrases.js';
+import { mayLackShards } from './replacement.js';
 import { storedData } from './stored-data.js';
 
 export interface Summary {
@@ -35,6 +36,11 @@ export function summaryOf(state: ClusterState): Summary {
   }
   if (health === 'no-writes') {
     const short = sets.filter(({ writeFailuresLeft }) => writeFailuresLeft < 0);
+    const unlocked = setsWithoutLocks(state);
+    if (short.length === 0 && unlocked.length > 0) {
+      const isAll = unlocked.length === state.sets.filter(({ pool }) => pool === 0).length;
+      return critical(phrase(isAll ? 'writesFail' : 'someWritesFail'), phrase('belowLockQuorum', { reads }));
+    }
     const service = phrase(short.length === sets.length ? 'writesFail' : 'someWritesFail');
     if (isOutOfSpace) return critical(service, phrase('outOfSpace'));
     const isRefusing = short.some(({ drives }) =>
@@ -43,7 +49,7 @@ export function summaryOf(state: ClusterState): Summary {
     const values = { count: sum(short.map(lackingForWrites)), reads };
     return critical(service, phrase(isRefusing ? 'belowWriteQuorumRefusing' : 'belowWriteQuorum', values));
   }
-  const isIncomplete = sets.some((set) => set.drives.some(({ isReadable }) => !isReadable) && !isCompleteWithout(set));
+  const isIncomplete = sets.some(mayLackShards);
   return {
     level: health,
     service: phrase(storedData(state).lost > 0 ? 'servingWithLosses' : isIncomplete ? 'someReadsMayFail' : 'serving'),
