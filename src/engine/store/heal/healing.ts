@@ -302,9 +302,14 @@ export class StoreHealing implements Healing {
   async #findLostBuckets(signal: AbortSignal): Promise<void> {
     const inUseNow = allSets(inUse(this.options.context));
     for (const set of allSets(this.#deployment)) {
-      const { incomplete, belowQuorum } = await missingDirectories(set, inUseNow.includes(set) ? inUseNow[0] : set);
+      const { incomplete, belowQuorum, halfCreated } = await missingDirectories(
+        set,
+        inUseNow.includes(set) ? inUseNow[0] : set,
+      );
       for (const bucket of incomplete) await this.#healer.bucket(bucket);
       if (isComplete(set)) await outcomeOf(this.#checkVanished(set, belowQuorum, signal));
+      // New directories would make lost objects look deleted, so they are created after that check.
+      for (const bucket of halfCreated) await this.#healer.bucket(bucket);
     }
   }
 

@@ -27,27 +27,30 @@ export async function createMissingDirectory(
 }
 
 /**
- * Buckets that some drive of this server lacks: `incomplete` if half of the drives have them, in this set or in `first`.
- * A creation begins in the first set, so an interrupted one may have reached no other.
+ * Buckets that some drive of this server lacks: `incomplete` if half of the set's drives have them. `halfCreated` are
+ * those that have that many drives either in this set or in `first`, with which every set is compared.
  */
 export async function missingDirectories(
   set: ErasureSet,
   first = set,
-): Promise<Record<'incomplete' | 'belowQuorum', string[]>> {
-  if (!set.drives.some((drive) => drive?.isLocal === true)) return { incomplete: [], belowQuorum: [] };
+): Promise<Record<'incomplete' | 'belowQuorum' | 'halfCreated', string[]>> {
+  if (!set.drives.some((drive) => drive?.isLocal === true)) return { incomplete: [], belowQuorum: [], halfCreated: [] };
   const known = await volumesOf(set);
   const ofFirst = first === set ? known : await volumesOf(first);
-  const names = new Set([...known, ...ofFirst].flatMap((list) => [...(list ?? [])]));
-  const missing = [...names].filter((name) =>
+  const namesIn = (lists: typeof known): string[] => [...new Set(lists.flatMap((list) => [...(list ?? [])]))];
+  const hasQuorum = (lists: typeof known, name: string): boolean =>
+    lists.filter((list) => list?.has(name)).length >= halfOf(lists.length);
+  const onlyIn = (having: typeof known, others: typeof known): string[] =>
+    namesIn(having).filter(
+      (name) => hasQuorum(having, name) && !hasQuorum(others, name) && others.every((list) => list !== undefined),
+    );
+  const missing = namesIn(known).filter((name) =>
     known.some((list, slot) => set.drives[slot]?.isLocal === true && list?.has(name) === false),
   );
-  const count = (lists: typeof known, name: string): number => lists.filter((list) => list?.has(name)).length;
-  const hasQuorum = (name: string): boolean => count(known, name) >= halfOf(set.size);
   return {
-    incomplete: missing.filter(
-      (name) => hasQuorum(name) || (count(known, name) === 0 && count(ofFirst, name) >= halfOf(first.size)),
-    ),
-    belowQuorum: missing.filter((name) => count(known, name) > 0 && !hasQuorum(name) && isBucketName(name)),
+    incomplete: missing.filter((name) => hasQuorum(known, name)),
+    belowQuorum: missing.filter((name) => !hasQuorum(known, name) && isBucketName(name)),
+    halfCreated: [...onlyIn(known, ofFirst), ...onlyIn(ofFirst, known)].filter((name) => isBucketName(name)),
   };
 }
 

@@ -172,10 +172,16 @@ it('checks the keys that a job could not read, unless an offline drive explains 
   expect(damaged.mock.calls.map((call) => call.slice(1))).toEqual([['data', 'read-quorum', 'deep']]);
 });
 
-it('finds a bucket whose creation reached only the first set', async () => {
+it.each([
+  [0, 0],
+  [1, 0],
+  [1, 1],
+])('finds a half-created bucket if set %i has it on %i drives', async (pool, count) => {
   await using pools = new TwoPools([1, 1]);
-  await pools.store.makeBucket(BUCKET, {});
-  for (const drive of pools.paths(1)) rmSync(join(drive, BUCKET), { recursive: true });
+  const { store } = pools;
+  await store.makeBucket(BUCKET, {});
+  const directories = pools.paths(pool).map((drive) => join(drive, BUCKET));
+  for (const directory of directories.slice(count)) rmSync(directory, { recursive: true });
   const [first, second] = pools.deployment.pools.map(({ sets }) => sets[0]!);
-  expect(await missingDirectories(second!, first)).toEqual({ incomplete: [BUCKET], belowQuorum: [] });
+  expect(await missingDirectories(second!, first)).toMatchObject({ incomplete: [], halfCreated: [BUCKET] });
 });
