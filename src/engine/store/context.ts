@@ -250,34 +250,20 @@ function isLater(one: Version, other: Version): boolean {
 }
 
 /**
- * A version that leaves a full pool is in both pools for at least this time. Only a slower lookup can have read its new
- * pool before it arrived, and its old pool after it left.
- */
-export const OVERLAP_MS = 100;
-
-/**
  * The result of each pool, in their order. Pools that objects are moving out of are read first: a version that is gone
  * from there is in its destination by then.
  */
 async function queryPools<T>(
   context: StoreContext,
-  look: (pool: Pool) => Promise<T | undefined>,
-): Promise<{ readonly results: readonly PromiseSettledResult<T | undefined>[]; readonly moving: readonly number[] }> {
+  look: (pool: Pool) => Promise<T>,
+): Promise<{ readonly results: readonly PromiseSettledResult<T>[]; readonly moving: readonly number[] }> {
   for (;;) {
     const leaving = await context.leavingPools();
     const { pools } = searched(context);
     const moving = movingPools(leaving);
-    const startedMs = context.clock.monotonicMs();
     const first = pools.map((pool) => (moving.includes(pool.index) ? look(pool) : undefined));
     if (moving.length > 0) await Promise.allSettled(first.filter((lookup) => lookup !== undefined));
-    const lookups = pools.map((pool, index) => ({ pool, lookup: first[index] ?? look(pool) }));
-    let results = await Promise.allSettled(lookups.map(({ lookup }) => lookup));
-    if (context.clock.monotonicMs() - startedMs >= OVERLAP_MS)
-      results = await Promise.allSettled(
-        lookups.map(
-          async ({ pool, lookup }) => (await lookup) ?? (moving.includes(pool.index) ? undefined : look(pool)),
-        ),
-      );
+    const results = await Promise.allSettled(pools.map((pool, index) => first[index] ?? look(pool)));
     if (movingPools(await context.leavingPools()).every((index) => moving.includes(index))) return { results, moving };
   }
 }
@@ -316,16 +302,13 @@ export async function requireLocated(
 /**
  * The set for a write of this key, with its current drives: the set that holds the key, or else one in a pool chosen at
  * random by free space. Throws storage-full, read-quorum.
- *
- * @param ifHeld is given the set that holds the key, and returns the one to use
  */
 export async function setForWrite(
   context: StoreContext,
   ref: ObjectRef,
   size: number | undefined,
-  ifHeld?: (holder: ErasureSet) => Promise<ErasureSet>,
 ): Promise<ErasureSet> {
-  return withCurrentDrives(await chooseSet(context, ref, size, ifHeld));
+  return withCurrentDrives(await chooseSet(context, ref, size));
 }
 
 /** The set for a delete marker, which may be stored with the versions that it hides. */
@@ -342,12 +325,7 @@ export async function setForMarker(context: StoreContext, ref: ObjectRef): Promi
   });
 }
 
-async function chooseSet(
-  context: StoreContext,
-  ref: ObjectRef,
-  size: number | undefined,
-  ifHeld = (holder: ErasureSet): Promise<ErasureSet> => Promise.resolve(holder),
-): Promise<ErasureSet> {
+async function chooseSet(context: StoreContext, ref: ObjectRef, size: number | undefined): Promise<ErasureSet> {
   const { pools } = context.deployment;
   const [only] = pools;
   if (only !== undefined && pools.length === 1) return setFor(only, ref.path);
@@ -359,8 +337,8 @@ async function chooseSet(
   const holder = found !== undefined && !isClosedPool(leaving, found.set.poolIndex) ? found.set : undefined;
   // Servers look for their own objects in the first pool first.
   const first = pools.find((pool) => !leaving.has(pool.index)) ?? only;
-  if (bucket !== SYSTEM_VOLUME || first === undefined)
-    return holder === undefined ? setWithSpace(context, ref, size) : ifHeld(holder);
+  // A key stays in a full pool: with versions in two, a read could return an old one while the other pool is offline.
+  if (bucket !== SYSTEM_VOLUME || first === undefined) return holder ?? setWithSpace(context, ref, size);
   const usual = holder ?? setFor(first, path);
   if (leaving.has(usual.poolIndex)) return usual;
   // A server's objects leave a full pool for one with space. If there is none, the drives' spare files may still take them.

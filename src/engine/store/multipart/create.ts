@@ -1,11 +1,10 @@
 /** CreateMultipartUpload. */
 import { encodeUploadId, uploadName, uploadsFolder } from '../../../shared/format/index.js';
-import { isClosedPool, objectRef, type StoreContext } from '../context.js';
+import { isClosedPool, objectRef, setForWrite, type StoreContext } from '../context.js';
 import { moveUpload } from './move-upload.js';
 import type { UploadInfo } from '../types.js';
 import { beginUpload, uploadInfoOf, type CreateOptions } from './upload.js';
 import { unshared } from '../../cluster/index.js';
-import { setForData } from '../transfer/full-pool.js';
 
 /** Throws write-quorum, storage-full, and what the checks of names throw. */
 export async function createUpload(
@@ -15,7 +14,7 @@ export async function createUpload(
   options: CreateOptions,
 ): Promise<UploadInfo> {
   const ref = objectRef(bucket, key);
-  const set = await setForData(context, ref, undefined);
+  const set = await setForWrite(context, ref, undefined);
   // One UUID for both, so that the object's data directory identifies its upload.
   const dataDir = context.random.uuid();
   const name = uploadName(dataDir, context.clock.nextModTimeNs());

@@ -5,15 +5,11 @@
 import { orUndefined } from '../../../shared/base/index.js';
 import { isResizing, type Deployment } from '../../cluster/index.js';
 import { isDecommissioning, rebalancingPools } from '../../../shared/format/index.js';
-import { OVERLAP_MS, movingPools, type LeavingPools, type LeavingState, type StoreContext } from '../context.js';
-import { poolSpace } from '../pool-space.js';
+import { movingPools, type LeavingPools, type LeavingState, type StoreContext } from '../context.js';
 import { readNewestPoolList, readRebalance } from './pool-list.js';
 
 /** No request uses a state that is older than this. After half of it, the state is reloaded in the background. */
 export const STATE_AGE_MAX_MS = 10_000;
-
-/** Writes take their keys out of a pool that is full, so a listing reads one above this share first. */
-const NEARLY_FULL = 0.95;
 
 const NONE: LeavingPools = new Map();
 
@@ -22,7 +18,6 @@ export class PoolStates {
   #readAtMs = Number.NEGATIVE_INFINITY;
   #loading: Promise<LeavingPools> | undefined;
   #generation = 0;
-  #nearlyFull: readonly number[] = [];
   readonly #listings = new Set<Promise<unknown>>();
 
   constructor(private readonly context: () => StoreContext) {}
@@ -49,22 +44,9 @@ export class PoolStates {
   /** Runs a listing, which reads the given pools before the others. */
   async listing<T>(list: (readFirst: readonly number[]) => Promise<T>): Promise<T> {
     if (this.context().deployment.pools.length === 1) return list([]);
-    const listing = this.current().then((leaving) => {
-      const moving = movingPools(leaving);
-      return moving.length > 0 ? list(moving) : this.#listFullPoolsFirst(list);
-    });
+    const listing = this.current().then((leaving) => list(movingPools(leaving)));
     this.#listings.add(listing);
     return listing.finally(() => this.#listings.delete(listing));
-  }
-
-  /** Only a slow listing can miss a key that leaves a full pool, so the others need not measure the pools. */
-  async #listFullPoolsFirst<T>(list: (readFirst: readonly number[]) => Promise<T>): Promise<T> {
-    const context = this.context();
-    const [readFirst, startedMs] = [this.#nearlyFull, context.clock.monotonicMs()];
-    const listed = await list(readFirst);
-    if (context.clock.monotonicMs() - startedMs < OVERLAP_MS) return listed;
-    const full = (this.#nearlyFull = await nearlyFullPools(context, this.inUse()));
-    return full.every((index) => readFirst.includes(index)) ? listed : list(full);
   }
 
   /** Reloads the state. Resolves when no listing that began with the earlier state is running. */
@@ -111,14 +93,4 @@ async function readStates(context: StoreContext, before: LeavingPools): Promise<
     else if (rebalancing.includes(index)) states.set(index, 'rebalancing');
   }
   return states;
-}
-
-/** The emptiest pool is never among them, because keys move there. */
-async function nearlyFullPools({ driveQueues }: StoreContext, { pools }: Deployment): Promise<number[]> {
-  const spaces = await Promise.all(pools.map((pool) => poolSpace(driveQueues, pool, { path: '', size: 0 })));
-  const shares = spaces.map(({ drives }) =>
-    Math.max(0, ...drives.map((info) => (info ? info.usedBytes / Math.max(1, info.usedBytes + info.freeBytes) : 0))),
-  );
-  const limit = Math.max(NEARLY_FULL, Math.min(...shares));
-  return spaces.flatMap(({ index }, at) => ((shares[at] ?? 0) > limit ? index : []));
 }

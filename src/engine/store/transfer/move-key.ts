@@ -5,7 +5,7 @@
  * The newest version goes first. New writes then follow it to the destination, and a delete marker is never the only
  * version left in the source, where MinIO would drop it.
  */
-import { StorageError, isStorageError, pause } from '../../../shared/base/index.js';
+import { StorageError, isStorageError } from '../../../shared/base/index.js';
 import { halfOf, withCurrentDrives, type ErasureSet, type Held } from '../../cluster/index.js';
 import type { Drive, DriveInfo } from '../../drive/index.js';
 import {
@@ -38,10 +38,6 @@ export interface MoveOptions {
   readonly pace?: () => Promise<void>;
   /** Replaces `Drive.info` when the destination of a small version is chosen. */
   readonly infoOf?: ((drive: Drive) => Promise<DriveInfo>) | undefined;
-  /** The pool to prefer for a key that no other pool has. */
-  readonly toPool?: number;
-  /** How long a version stays in both pools, if readers do not know that they must read the source first. */
-  readonly overlapMs?: number;
   /** Called for each version that has left the source. */
   readonly onMoved?: (version: Version, isLatest: boolean) => void;
 }
@@ -174,7 +170,7 @@ class KeyMove {
     const { context, ref, from, options } = this;
     const size = storedBytes(held.version);
     const set = await setWithSpace(context, ref, size, {
-      preferred: options.toPool === undefined ? pools : [...pools, options.toPool],
+      preferred: pools,
       infoOf: size > LOCKED_COPY_BYTES_MAX ? undefined : options.infoOf,
       except: from.poolIndex,
     });
@@ -184,7 +180,6 @@ class KeyMove {
   async #replace(held: HeldVersion, copy: StagedCopy, { copies }: Elsewhere, lock: Held): Promise<void> {
     const { version } = held;
     await copy.commit(lock, version);
-    if (this.options.overlapMs !== undefined) await pause(this.options.overlapMs, undefined);
     for (const { queried: requested, version: other } of copies)
       if (requested.poolIndex !== copy.set.poolIndex)
         await this.#remove({ set: requested, version: other }, version, lock);

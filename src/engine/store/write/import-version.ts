@@ -2,7 +2,7 @@
 import { assert } from '../../../shared/base/index.js';
 import { withCurrentDrives } from '../../cluster/index.js';
 import { isPurged, tierAloneOf, type Version } from '../../../shared/format/index.js';
-import { locate, lockName, objectRef, withLock, type StoreContext } from '../context.js';
+import { locate, lockName, objectRef, setForWrite, withLock, type StoreContext } from '../context.js';
 import { keepingLock, rejectIfReplacingLocked } from '../locks.js';
 import { objectInfo } from '../object-info.js';
 import type { FoundVersion } from '../read/read-version.js';
@@ -10,7 +10,6 @@ import type { ObjectInfo } from '../types.js';
 import { writeOnlyCopy } from './only-copy.js';
 import { StagedCopy, type VersionMetadata } from '../transfer/staged-copy.js';
 import { isSameVersion, overwrittenError, type VersionSource } from '../transfer/version-source.js';
-import { setForData } from '../transfer/full-pool.js';
 
 export interface ImportOptions {
   readonly signal?: AbortSignal | undefined;
@@ -52,7 +51,7 @@ export async function importVersion(
   };
   const set =
     inPlace === undefined
-      ? await setForData(context, ref, version.kind === 'object' ? version.size : 0)
+      ? await setForWrite(context, ref, version.kind === 'object' ? version.size : 0)
       : withCurrentDrives((await findSame()).set);
   const copy = await StagedCopy.stage(context, { ref, set }, source, signal);
   try {

@@ -16,6 +16,7 @@ import {
   modTimeAfter,
   nextModTime,
   objectRef,
+  setForWrite,
   withLock,
   type ObjectRef,
   type StoreContext,
@@ -32,7 +33,6 @@ import { UNTHREADED_DIGEST_BYTES_MAX, writeStripes } from '../encode/stripe-writ
 import { runTransaction, type DriveChange, type TransactionResult } from '../commit/transaction.js';
 import { currentVersioning, type KeyVersioning } from './versioning.js';
 import type { Body, BodyMetadata, ObjectInfo, PutOptions } from '../types.js';
-import { setForData } from '../transfer/full-pool.js';
 
 type VersionedPut = PutOptions &
   RemovalObserver & { readonly versioning: KeyVersioning; readonly recorder?: ChangeRecorder };
@@ -55,7 +55,7 @@ export async function putObject(
   const reader = new BodyReader(body, { bucket, key }, options.signal);
   try {
     const size = body.size ?? body.clientSize;
-    const set = await setForData(context, ref, size);
+    const set = await setForWrite(context, ref, size);
     const shape = shapeFor(set, ref, options.storageClass);
     const put = { context, ref, set, shape, options };
     return isInlineSize(size, shape.erasure, await currentVersioning(options.versioning))

@@ -6,7 +6,7 @@ import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { freeMemory } from '../../../shared/base/index.js';
 import { writeQuorum } from '../../cluster/index.js';
 import { NULL_VERSION_ID, SYSTEM_VOLUME, type ObjectVersion } from '../../../shared/format/index.js';
-import { objectRef, type StoreContext } from '../context.js';
+import { objectRef, setForWrite, type StoreContext } from '../context.js';
 import { StripeReader } from '../read/stripe-reader.js';
 import { storedPart } from '../read/stored-part.js';
 import type { Body, SpooledBody } from '../types.js';
@@ -14,7 +14,6 @@ import { BodyReader } from '../encode/body-reader.js';
 import { shapeFor } from '../commit/shape.js';
 import { ShardWriters } from '../encode/shard-writers.js';
 import { writeStripes } from '../encode/stripe-writer.js';
-import { setForData } from '../transfer/full-pool.js';
 
 /** The body may become encrypted objects, so it is stored under a key that exists only in memory. */
 const CIPHER = 'aes-256-ctr';
@@ -30,7 +29,7 @@ export async function spoolBody(
   const secret = [randomBytes(32), randomBytes(16)] as const;
   const body = { size: source.size, stream: encrypted(source.stream, ...secret), digests: [] };
   const ref = objectRef(bucket, key);
-  const set = await setForData(context, ref, body.size);
+  const set = await setForWrite(context, ref, body.size);
   const { erasure } = shapeFor(set, ref, undefined);
   const [transaction, dataDir] = [context.random.uuid(), context.random.uuid()];
   const quorum = writeQuorum(erasure.dataShards, erasure.parityShards);
