@@ -390,7 +390,7 @@ const WRITERS: Record<string, Record<string, Writer>> = {
 };
 
 /** These only read under a lock, or wait for its holder. */
-const READERS = ['repair/diagnosis.ts', 'multipart/list-parts.ts'];
+const READERS = ['losses/lost-documents.ts', 'repair/diagnosis.ts', 'multipart/list-parts.ts'];
 
 it('covers every file that takes a lock', () => {
   const files = sourcesMatching('src/engine/store', /\bwith(?:Work)?Lock\(\s*(?:[\w.]*context|underLock|locking|\{)/);
