@@ -12,7 +12,9 @@ export interface NestedDrive {
 
 const formatFile = (directory: string): string => join(directory, SYSTEM_VOLUME, 'format.json');
 
-export const isDriveDirectory = (directory: string): boolean => existsSync(formatFile(directory));
+/** In a bucket that holds the backup of a drive, format.json is an object, and therefore a directory. */
+export const isDriveDirectory = (directory: string): boolean =>
+  existsSync(formatFile(directory)) && !existsSync(`${formatFile(directory)}/`);
 
 /** Looks one level deep. Throws what the file system throws for the directory itself. */
 export function nestedDrives(directory: string): NestedDrive[] {

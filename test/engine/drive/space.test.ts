@@ -80,6 +80,11 @@ describe('a sweep', () => {
     expect(await measure()).not.toHaveProperty('foreign');
   });
 
+  it('does not take an object named .minio.sys/format.json for a nested drive', async () => {
+    create('other/.minio.sys/format.json/xl.meta');
+    expect(await measure()).toHaveProperty('foreign');
+  });
+
   it('measures foreign files, each hard link as a share, and neither buckets nor what belongs to the file system', async () => {
     create('bucket/key/xl.meta', 'lost+found/file', 'other/file', 'notes.txt');
     linkSync(at('notes.txt'), at('other/link'));
