@@ -31,7 +31,7 @@ export interface IamDocuments {
   readonly losses?:
     | {
         /** Also lists the documents on which the drives disagree, with an empty tag. */
-        list(folder: string): Promise<readonly Listed[]>;
+        list(folder: string, isRefresh: boolean): Promise<readonly Listed[]>;
         /** For a document that is missing or unreadable. */
         of(path: string): Promise<DocumentLoss | undefined>;
       }
@@ -216,7 +216,7 @@ export class Identities {
     const listed = new Map<string, string>();
     const gone = new Set([...this.#tags.keys()].filter((path) => folders.some((folder) => path.startsWith(folder))));
     for (const folder of folders) {
-      for await (const { path, tag } of this.#list(folder)) {
+      for await (const { path, tag } of this.#list(folder, true)) {
         gone.delete(path);
         if (tag === '' || this.#tags.get(path) !== tag) listed.set(path, tag);
       }
@@ -251,9 +251,11 @@ export class Identities {
     }
   }
 
-  async *#list(folder: string): AsyncGenerator<Listed, void> {
+  async *#list(folder: string, isRefresh = false): AsyncGenerator<Listed, void> {
     const { losses } = this.documents;
-    yield* losses !== undefined && RESTRICTING.test(folder) ? await losses.list(folder) : this.documents.list(folder);
+    yield* losses !== undefined && RESTRICTING.test(folder)
+      ? await losses.list(folder, isRefresh)
+      : this.documents.list(folder);
   }
 
   /** A lost policy or attachment does not fail the load, so that it affects only its own users. */

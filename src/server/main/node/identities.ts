@@ -131,8 +131,11 @@ export const credentialOf = ({ accessKey, secretKey }: RootUser): string => `${a
 
 const below = (folder: string, documents: Documents, lost: LostDocuments | undefined): IamDocuments => ({
   losses: lost && {
-    list: async (prefix) =>
-      [...(await lost.list(folder + prefix))].map(([path, tag]) => ({ path: path.slice(folder.length), tag })),
+    list: async (prefix, isRefresh) =>
+      [...(await lost.list(folder + prefix, { isRefresh }))].map(([path, tag]) => ({
+        path: path.slice(folder.length),
+        tag,
+      })),
     of: (path) => lost.lossOf(folder + path),
   },
   async *list(prefix) {

@@ -1,5 +1,5 @@
 /** What is no loss, or no longer one, and the losses that the drives alone do not show. */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 
@@ -10,32 +10,14 @@ import { LossRecords } from '../../../../src/engine/store/losses/records.js';
 import { DOUBT } from '../../../../src/engine/store/repair/diagnosis.js';
 import { missingDirectories } from '../../../../src/engine/store/repair/lost-buckets.js';
 import { StorageError } from '../../../../src/shared/base/index.js';
-import {
-  decodeVersion,
-  encodeVersion,
-  entryShardIndex,
-  parseXlMeta,
-  serializeXlMeta,
-} from '../../../../src/shared/format/index.js';
 import { content } from '../../../support/drives/test-set.js';
 import { until } from '../../../support/wait.js';
 import { BUCKET, TwoPools } from '../pools/two-pools.js';
 import { lossScene, type LossScene } from './scene.js';
 
-const MINIO_RELEASE_SECONDS = 1_737_384_547;
-
 async function putAsMinio(scene: LossScene, size = 100): Promise<void> {
   await scene.put('key', content(size));
-  for (const file of scene.testSet.paths.map((drive) => join(drive, 'data/key/xl.meta'))) {
-    const meta = parseXlMeta(readFileSync(file));
-    const versions = meta.versions.map((entry) =>
-      encodeVersion(
-        { ...decodeVersion(entry), writtenBy: MINIO_RELEASE_SECONDS },
-        { shardIndex: entryShardIndex(entry) },
-      ),
-    );
-    writeFileSync(file, serializeXlMeta({ ...meta, versions }));
-  }
+  scene.attributeToMinio('key');
 }
 
 const counts = async ({ losses }: LossScene): Promise<number[]> => [

@@ -1,10 +1,19 @@
 /** A store on four drives whose clock advances only on request, and ways to destroy its versions. */
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { createStore, type HealItem, type Store, type Tiers } from '../../../../src/engine/store/index.js';
+import {
+  decodeVersion,
+  encodeVersion,
+  entryShardIndex,
+  parseXlMeta,
+  serializeXlMeta,
+} from '../../../../src/shared/format/index.js';
 import { ManualClock } from '../../../support/doubles/manual-clock.js';
 import { body, finalizeWithMd5, TestSet } from '../../../support/drives/test-set.js';
+
+const MINIO_RELEASE_SECONDS = 1_737_384_547;
 
 type HealOptions = Parameters<Store['healing']['heal']>[1];
 
@@ -33,6 +42,19 @@ export async function lossScene(versioning: 'enabled' | 'unversioned' = 'enabled
       await store.put('data', key, body(bytes), { metaUser: new Map(), finalize });
       await store.idle();
       return join(key, namesOf(key).find((name) => !before.includes(name)) ?? '');
+    },
+    /** Marks the versions of a key as written by MinIO. */
+    attributeToMinio(key: string, bucket = 'data'): void {
+      for (const file of testSet.paths.map((drive) => join(drive, bucket, key, 'xl.meta'))) {
+        const meta = parseXlMeta(readFileSync(file));
+        const versions = meta.versions.map((entry) =>
+          encodeVersion(
+            { ...decodeVersion(entry), writtenBy: MINIO_RELEASE_SECONDS },
+            { shardIndex: entryShardIndex(entry) },
+          ),
+        );
+        writeFileSync(file, serializeXlMeta({ ...meta, versions }));
+      }
     },
     /** Leaves a path of a bucket only on the first drive. */
     destroy(path: string, bucket = 'data'): void {
