@@ -89,7 +89,9 @@ it('leaves only a marker that names the new arguments, and keeps and names every
   await expect(restart(old)).rejects.toMatchObject(refusal);
   for (const name of ['d1', 'd2']) rmSync(at(`${name}/.minio.sys/format.json`));
   await expect(restart(old)).rejects.toMatchObject(refusal);
-  await expect(prepare({ drives: [at('d1')], from: [at('d2/.mts')] })).rejects.toMatchObject(refusal);
+  await expect(prepare({ drives: [at('d1')], from: [at('d2/.mts')] })).rejects.toMatchObject({
+    hint: `use an empty directory in its place; to serve the objects that it had, ${refusal.hint}`,
+  });
   for (const name of ['d1', 'd2']) rmSync(at(`${name}/.minio.sys`), { recursive: true });
   await expect(restart(old)).rejects.toThrow(`contains the drive ${at('d1/.mts')}`);
   await restart(wanted);

@@ -19,7 +19,12 @@ interface Claimant {
  */
 export async function refuseOccupied(drive: Drive, { deploymentId, nested, buckets }: Claimant): Promise<void> {
   const finished = finishedResize(drive.endpoint, await readMark([drive]));
-  if (finished !== undefined) throw finished;
+  if (finished !== undefined && deploymentId === undefined) throw finished;
+  if (finished !== undefined)
+    throw new UsageError(
+      `${drive.endpoint} is an old drive of a resize, and was not formatted`,
+      `use an empty directory in its place; to serve the objects that it had, ${finished.hint ?? ''}`,
+    );
   const inner = nested.find((each) => deploymentId === undefined || each.deploymentId !== deploymentId);
   if (inner !== undefined)
     throw new UsageError(
