@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { Config } from '@oclif/core';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 
 import Help from '../../../src/cli/framework/help.js';
 import { runInProcess, type CommandOutput } from '../../support/clients/in-process.js';
@@ -32,23 +32,21 @@ const READING = /^(GET|HEAD) |^POST \S*\/background-heal\/status/;
 const commands = readCommands();
 const wordsOf = (id: string): string[] => id.split(':');
 
-const requests: string[] = [];
-const server = createServer((request, response) => {
-  requests.push(`${request.method} ${request.url}`);
-  response.writeHead(403).end('<Error><Code>AccessDenied</Code><Message>Access Denied.</Message></Error>');
-});
 const home = temporaryFolder('conventions');
-let [url, host] = ['', ''];
-beforeAll(async () => {
+let [url, host, requests] = ['', '', [] as string[]];
+// A failed command can leave requests on their way, so each test has its own server.
+beforeEach(async () => {
+  const own: string[] = (requests = []);
+  const server = createServer((request, response) => {
+    own.push(`${request.method} ${request.url}`);
+    response.writeHead(403).end('<Error><Code>AccessDenied</Code><Message>Access Denied.</Message></Error>');
+  });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   host = url.replace('//', '//user:password@');
+  return () => server.close().closeAllConnections();
 });
-beforeEach(() => void (requests.length = 0));
-afterAll(() => {
-  server.close().closeAllConnections();
-  home[Symbol.dispose]();
-});
+afterAll(() => home[Symbol.dispose]());
 
 async function mts(words: readonly string[], variables: Record<string, string> = {}): Promise<CommandOutput> {
   const environment = { MTS_CONFIG_DIR: String(home), ...variables };
