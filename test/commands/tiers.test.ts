@@ -358,7 +358,8 @@ it('a recall copies an object again whose metadata is replaced meanwhile', async
   await s3.put('edited', 'a', content(3), { headers: { 'x-amz-checksum-crc32': crc32Header(content(3)) } });
   await expect.poll(() => classes('edited'), SOON).toEqual(['EDITED']);
   await removeRules('edited');
-  const hold = link.hold(({ headers }) => headers.range !== undefined);
+  // The server may still be checking the data that earlier tests have removed from their tiers.
+  const hold = link.hold(({ url = '', headers }) => url.includes('/EDITED/') && headers.range !== undefined);
   onTestFinished(hold.release);
   const id = await tiers.recall('EDITED');
   await expect.poll(hold.count, SOON).toBe(1);

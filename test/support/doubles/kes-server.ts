@@ -2,6 +2,7 @@
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
 import { createServer, type Server } from 'node:https';
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Duplex } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 import { one } from '../fixtures/test-certificates.js';
@@ -28,6 +29,7 @@ export class KesServer implements AsyncDisposable {
   breaksNext = false;
   readonly #port: number;
   #server: Server | undefined;
+  readonly #sockets = new Set<Duplex>();
 
   private constructor(port: number) {
     this.#port = port;
@@ -48,6 +50,10 @@ export class KesServer implements AsyncDisposable {
     const options = { ...one, requestCert: true, rejectUnauthorized: false };
     const server = createServer(options, (request, response) => void this.#answer(request, response));
     server.on('secureConnection', () => this.connections++);
+    server.on(
+      'connection',
+      (socket) => void this.#sockets.add(socket.once('close', () => this.#sockets.delete(socket))),
+    );
     await new Promise<void>((resolve) => server.listen(this.#port, '127.0.0.1', resolve));
     this.#server = server;
   }
@@ -55,7 +61,8 @@ export class KesServer implements AsyncDisposable {
   async stop(): Promise<void> {
     const server = this.#server;
     this.#server = undefined;
-    server?.closeAllConnections();
+    // `closeAllConnections` misses a socket in its TLS handshake, which would then keep the server open.
+    for (const socket of this.#sockets) socket.destroy();
     await new Promise((resolve) => (server === undefined ? resolve(undefined) : server.close(resolve)));
   }
 
