@@ -33,7 +33,7 @@ export const ROOT_RESULT: AccessResult = { decision: 'allowed', cause: 'root' };
 export const isExplicitDenial = ({ by, cause }: AccessResult): boolean =>
   by?.statement.isDeny === true || cause === 'lost';
 
-/** What a user is told whose requests are denied because of a lost policy or attachment. */
+/** The error message for a request that is denied because a policy or attachment is lost. */
 export function lostDocumentMessage(path: string): string {
   const [, policy] = /^policies\/(.*)\/policy\.json$/.exec(path) ?? [];
   const [subject, command] =

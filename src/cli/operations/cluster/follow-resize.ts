@@ -27,8 +27,8 @@ const isTemporary = (error: unknown): boolean =>
     : error instanceof ConnectionError && (isTransientCode(error.code) || error.code === 'ENOTFOUND');
 
 /**
- * The last status is `done`, or one that needs the operator: it has problems, the move has failed, or somebody has
- * reversed it (`ready`). Throws the errors that waiting does not resolve.
+ * The last status is `done`, or one that needs the operator: it has problems, the move has failed, or the resize has
+ * been reversed (`ready`). Throws the errors that waiting does not resolve.
  */
 export async function* followResize(
   client: Pick<PoolsClient, 'list' | 'resize'>,
