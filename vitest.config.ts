@@ -35,6 +35,13 @@ const isolated = [
   'test/engine/store/write/concurrent-uploads.test.ts',
 ];
 
+/** These add network interfaces to the machine. Chromium then aborts its requests, so no browser test runs beside them. */
+const interfaces = [
+  'test/e2e/cluster/partitions.test.ts',
+  'test/e2e/cluster/replaced-node.test.ts',
+  'test/deploy/helm.test.ts',
+];
+
 /** Tests against a real MinIO: `npm run test:minio`. */
 const besideMinio = 'test/beside-minio/*.test.ts';
 
@@ -105,7 +112,7 @@ export default defineConfig({
         test: {
           name: 'modules',
           include: ['test/**/*.test.{ts,tsx}'],
-          exclude: [...timed, ...isolated, seeds, besideMinio, release],
+          exclude: [...timed, ...isolated, ...interfaces, seeds, besideMinio, release],
           isolate: false,
           execArgv,
           maxWorkers,
@@ -116,6 +123,7 @@ export default defineConfig({
         extends: true,
         test: { name: 'isolated', include: isolated, maxWorkers, sequence: { groupOrder: 1 } },
       },
+      { extends: true, test: { name: 'interfaces', include: interfaces, maxWorkers, sequence: { groupOrder: 5 } } },
       // Two files at once, in the order of the projects' names: the seeds, and beside them one timed file after the other.
       {
         extends: true,

@@ -97,7 +97,7 @@ it('an OpenID user returns with a session, and no token', async () => {
 it('a user without a policy gets an explanation', async () => {
   const page = await openConsole(browser, server.url);
   await signIn(page, 'eve');
-  await page.getByRole('alert').getByText('This identity has no policy').waitFor();
+  expect(await page.getByRole('alert').textContent()).toContain('This identity has no policy');
   await page.getByLabel('Access key').waitFor();
   await page.context().close();
 });
