@@ -95,6 +95,24 @@ it.each(['before', 'with'])(
   },
 );
 
+it.each([3, 40])(
+  'rotates secret keys together with the root password, but restores none that another server replaced (%i users)',
+  async (count) => {
+    using server = deployment();
+    const names = Array.from({ length: count - 1 }, (_, index) => `user${index}`);
+    const fileWith = (secret: string): object => ({
+      users: [user('ann', ['readwrite']), ...names.map((name) => user(name, ['readwrite'], secret))],
+    });
+    await server.start(fileWith('first-secret'), ['admin user add srv ann second-secret']);
+    server.forgetRetired();
+    await using srv = await server.open(fileWith('rotated-secret'), NEW_ROOT);
+    await mts({ ann: { ...srv, accessKey: 'ann', secretKey: 'second-secret' } }, 'ls ann');
+    // In the large file, two users share a digest with ann and are skipped with her.
+    for (const accessKey of names.slice(count === 3 ? 0 : 2))
+      await mts({ other: { ...srv, accessKey, secretKey: 'rotated-secret' } }, 'ls other');
+  },
+);
+
 it('creates a removed user with a new secret key, when the root password changes with that edit', async () => {
   using server = deployment();
   await server.start({ users: [user('ann')] }, ['admin user remove srv ann']);

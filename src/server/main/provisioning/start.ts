@@ -25,10 +25,10 @@ import {
 import { RetiredSecrets, slowDigest, wasRetired } from '../../iam/index.js';
 import type { Sites } from '../../sites/index.js';
 import { catchUpWithPeers, type PeerSecrets } from './peer-sites.js';
+import { batchesOf, DIGESTS_AT_ONCE, possiblyUnedited } from './secret-batches.js';
 import { declaredIn, emptyRecord, entriesOf, secretDigester, StoredRecord } from './stored-record.js';
 import type { Records, StartupRecord } from './stored-record.js';
 
-const DIGESTS_AT_ONCE = 2;
 /** No account has this name. Its digest shows which root password the other digests of the record were made with. */
 const PROBE = '';
 
@@ -145,7 +145,8 @@ export class Start {
   async #withSecrets(record: StartupRecord, names: readonly string[]): Promise<StartupRecord> {
     const digestOf = await secretDigester(this.options.rootSecret, record.salt);
     const added = [PROBE, ...names].map((name) => digestOf(name, this.#secrets.get(name) ?? ''));
-    return { ...record, secrets: [...new Set([...record.secrets, ...added])] };
+    const batches = await batchesOf(names, this.#secrets, record.salt);
+    return { ...record, secrets: [...new Set([...record.secrets, ...added])], batches };
   }
 
   /** The accounts whose secret key in the file has been removed or replaced, and those for which that is not known. */
@@ -169,24 +170,8 @@ export class Start {
       if (secret !== undefined && !retired.has(account.name) && (await wasRetired(account, secret)))
         retired.add(account.name);
     });
-    if (!used.has(digestOf(PROBE, ''))) {
-      // After a change of the root password, nothing shows the secret key of an account that MinIO has removed.
-      const [previous, recorded] = [
-        declaredIn(record, current),
-        new Set([...own.accounts, ...peers.accounts].map(({ name }) => name)),
-      ];
-      for (const section of ACCOUNT_SECTIONS)
-        for (const name of previous[section].keys())
-          if (differing.has(name) && !current[section].has(name) && !recorded.has(name)) retired.add(name);
-      // The digest of the whole file does not depend on that password, and shows whether the edit has kept all secret keys.
-      const rebuilt = mapEntries(declaredIn(record), (entry, section, name) => {
-        const { secretKey } = (file.declared[section].get(name) ?? {}) as { secretKey?: string };
-        return secretKey === undefined ? entry : { ...entry, secretKey };
-      });
-      if (record.digest === (await slowDigest(fileDigest(rebuilt), record.salt)))
-        for (const name of differing.keys())
-          if (previous.users.has(name) || previous.accessKeys.has(name)) retired.add(name);
-    }
+    if (!used.has(digestOf(PROBE, '')))
+      for (const name of await possiblyUnedited(record, this.#secrets, differing, current)) retired.add(name);
     return { retired, unknown: new Set([...own.unknown, ...peers.unknown]) };
   }
 

@@ -22,6 +22,12 @@ interface RecordedEntry {
   readonly isSkipped?: boolean | undefined;
 }
 
+/** One slow digest of the secret keys that the file has for these accounts. */
+export interface SecretBatch {
+  readonly names: readonly string[];
+  readonly digest: string;
+}
+
 export interface StartupRecord {
   readonly salt: string;
   /** The slow digest of the file. It is empty from the first change until the last, so the next start continues. */
@@ -30,6 +36,8 @@ export interface StartupRecord {
   readonly entries: readonly RecordedEntry[];
   /** The secret keys that starts have found in use. MinIO and release 0.5 remove them without telling IAM. */
   readonly secrets: readonly string[];
+  /** Unlike `secrets`, these can still be compared after the root password has changed. */
+  readonly batches: readonly SecretBatch[];
   /** The last file in the record of release 0.5, which is the newer record once this differs. */
   readonly oldFile: string;
 }
@@ -50,6 +58,7 @@ const RECORD = storedDocument<StartupRecord>({
         }),
       ),
       secrets: v.array(v.string()),
+      batches: v.array(v.openFields({ names: v.array(v.string()), digest: v.string() })),
       oldFile: v.string(),
     }),
 });
@@ -73,6 +82,7 @@ export const emptyRecord = (): StartupRecord => ({
   digest: '',
   entries: [],
   secrets: [],
+  batches: [],
   oldFile: '',
 });
 
