@@ -283,7 +283,8 @@ async function follow(title: string, parity: number, diskMib: number): Promise<v
   await machines.restart(last);
   await waiter.says('hold only a marker');
   expect(await waiter.exitCode()).toBe(0);
-  expect(waiter.output).not.toContain('did not move');
+  expect(waiter.output).not.toContain('also hold files');
+  if (title === 'Three machines to two') expect(waiter.output).toContain('The drives of a node that has left keep');
   expect(await machines.mts('cluster', 'resize', 'srv', ...last)).toContain('has this layout');
   await machines.client().completeMultipartUpload({ ...upload, MultipartUpload: { Parts: [{ PartNumber: 1, ETag }] } });
   await until(() => events.includes('events/queued'));

@@ -125,6 +125,9 @@ export function progressText({ percent, done, etaSeconds, error }: JobDetails): 
 }
 
 const LEFT_MAX = 10;
+const UNEXAMINED =
+  'The drives of a node that has left keep their marker, empty directories, bookkeeping and any files that did not ' +
+  'move. The deployment no longer uses them, and nothing has to be deleted.';
 
 export function doneText({ oldDrives = [] }: Extract<ResizeStatus, { stage: 'done' }>): string {
   const section = (heading: string, lines: readonly string[]): string[] =>
@@ -147,5 +150,6 @@ export function doneText({ oldDrives = [] }: Extract<ResizeStatus, { stage: 'don
         left === undefined ? `${endpoint}${problem === undefined ? '' : `: ${problem}`}` : [],
       ),
     ),
+    ...(oldDrives.some(({ left, problem }) => left === undefined && problem === undefined) ? [UNEXAMINED] : []),
   ].join('\n');
 }
