@@ -22,7 +22,8 @@ export {
 export { UnresolvedHostError, type NodeAddress } from './layout/node-addresses.js';
 export { resizeArguments, type ResizeArguments } from './layout/resize-arguments.js';
 export { isUrl, parseDriveUrl } from './layout/drive-url.js';
-export { bucketsOn, refuseOccupied } from './identity/occupied.js';
+export { refuseOccupied } from './identity/occupied.js';
+export { witnessOf, type Witness } from './identity/provenance.js';
 export { finishedMark, markDrives, RESIZE_MARK, unmarkDrives } from './identity/resize-mark.js';
 export { unshared, type Guard, type Held } from './locks/held.js';
 export type * from './locks/locker.js';

@@ -1,6 +1,6 @@
 /**
- * The admin API of a node that waits for other nodes or drives: `info`, and `inspect-data` for format.json. Both show
- * only what the last attempt to start found, and change nothing.
+ * The admin API of a node that waits for other nodes or drives: `info`, and `inspect-data` for format.json and object
+ * metadata, which `format rebuild` compares. Both use the drives that the last attempt to start found, and change nothing.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { StorageError, type Clock, type Random } from '../../shared/base/index.js';
@@ -24,6 +24,7 @@ export interface WaitingApiOptions {
 }
 
 const FORMAT_FILE = 'format.json';
+const OBJECT_METADATA = /\/xl\.(?:meta|json)$/;
 
 export class WaitingApi {
   readonly #authenticate: ReturnType<typeof createAuthenticator>;
@@ -53,7 +54,7 @@ export class WaitingApi {
       await this.#authenticate(message, response);
       if (call === 'info') return send(200, 'application/json', JSON.stringify(this.#info(state)));
       const drives = state.drives.map(({ drive, endpoint }) => drive ?? { endpoint: endpoint.name, readFile: offline });
-      const { bytes, contentType } = await inspectDrives(drives, SYSTEM_VOLUME, FORMAT_FILE, this.options.random);
+      const { bytes, contentType } = await inspectDrives(drives, call.volume, call.file, this.options.random);
       send(200, contentType, bytes);
     } catch (error) {
       const { code, status, text } = describeError(error, message.method);
@@ -96,7 +97,7 @@ export class WaitingApi {
   }
 }
 
-type Call = 'info' | 'format';
+type Call = 'info' | { readonly volume: string; readonly file: string };
 
 function callOf({ method, url = '' }: IncomingMessage): Call | undefined {
   if (method !== 'GET') return undefined;
@@ -104,7 +105,9 @@ function callOf({ method, url = '' }: IncomingMessage): Call | undefined {
   if (path === '/minio/admin/v3/info') return 'info';
   if (path !== '/minio/admin/v3/inspect-data') return undefined;
   const query = new URLSearchParams(search);
-  return query.get('volume') === SYSTEM_VOLUME && query.get('file') === FORMAT_FILE ? 'format' : undefined;
+  const [volume, file] = [query.get('volume') ?? '', query.get('file') ?? ''];
+  const isServed = (volume === SYSTEM_VOLUME && file === FORMAT_FILE) || (volume !== '' && OBJECT_METADATA.test(file));
+  return isServed ? { volume, file } : undefined;
 }
 
 function wireWaitingDrive({ endpoint, poolIndex, slotPosition, condition, remark, driveId }: WaitingDrive): object {

@@ -66,6 +66,21 @@ describe('format rebuild over SSH, from a real sshd', () => {
       expect(readFileSync(formatFile(emptied)).toString()).toBe(before);
     });
 
+  it.each(['2017-xl4', '2025-xl4'])(
+    '%s: takes a full drive only if the peers have one of its versions',
+    async (name) => {
+      const { drives } = unpackFixture(name, join(root, 'full'));
+      rmSync(formatFile(drives[3]!));
+      const request = { drives: [drives[3]!], from: [`${server.url}${drives[0]}`], ssh: access() };
+      expect((await prepare(request)).drives).toMatchObject([{ slot: 3 }]);
+      const format = readFileSync(formatFile(drives[0]!));
+      emptyDrive(drives[0]!);
+      mkdirSync(join(drives[0]!, '.minio.sys'));
+      writeFileSync(formatFile(drives[0]!), format);
+      await expect(prepare(request)).rejects.toThrow('no sampled version is on the other drives');
+    },
+  );
+
   it('finds the drives of a host by the layout', async () => {
     await applyRebuild(
       confirmed(await prepare({ drives: [lost], from: [server.url], layout: fixture.drives, ssh: access() })),

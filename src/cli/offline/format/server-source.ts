@@ -13,7 +13,12 @@ export interface ServerAccess {
   readonly signal?: AbortSignal | undefined;
 }
 
+/** Reads a file on those of a location's drives that `paths` names, as their observations do. */
+export type ReadCopies = (paths: readonly string[], volume: string, file: string) => Promise<Uint8Array[]>;
+
 export interface SeenByServer {
+  /** Set for the drives of a server or another machine. */
+  readonly readCopies?: ReadCopies;
   readonly observations: readonly FormatObservation[];
   /** Drives of each pool in slot order, if the server reported them. */
   readonly layout?: readonly (readonly string[])[] | undefined;
@@ -47,6 +52,13 @@ export async function seeServer(
     return {
       observations:
         observations.length > 0 ? observations : [unseen(location, 'missing', 'the server does not report this drive')],
+      readCopies: async (paths, volume, file) => {
+        const stops = [AbortSignal.timeout(timeoutMs), ...(signal === undefined ? [] : [signal])];
+        const copies = await admin.inspect(volume, file, AbortSignal.any(stops));
+        return copies.flatMap(({ drive: name, bytes }) =>
+          bytes !== undefined && paths.some((path) => isOnDrive(name, path, `/${volume}/${file}`)) ? [bytes] : [],
+        );
+      },
       layout: layoutOf(drives),
       sharesFileSystem: sharesFileSystem((servers ?? []).map((server) => server.drives ?? [])),
     };
@@ -57,6 +69,12 @@ export async function seeServer(
       : 'credentials are read from the alias or from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD';
     return { observations: [unseen(location, 'offline', `the server request failed: ${reason}; ${hint}`)] };
   }
+}
+
+/** mts names a copy by its drive. MinIO appends the file, and omits the scheme. */
+function isOnDrive(name: string, drive: string, file: string): boolean {
+  const bare = (text: string): string => text.replace(/^(?:https?:)?\/+/, '');
+  return name === drive || bare(name) === bare(drive) + file;
 }
 
 /** MinIO omits drives without the file, so those are taken from the server info. */

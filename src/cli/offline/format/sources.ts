@@ -19,7 +19,7 @@ import {
   type FormatObservation,
 } from './observation.js';
 import { setupInFiles } from './server-setup.js';
-import { seeServer, type SeenByServer, type ServerAccess } from './server-source.js';
+import { seeServer, type ReadCopies, type SeenByServer, type ServerAccess } from './server-source.js';
 
 export interface SourceAccess {
   readonly session: Session;
@@ -38,20 +38,27 @@ export interface InspectedLocation extends SeenByServer {
 
 const PROBE_MS = 3000;
 const SERVER_PORT = '9000';
+const COPY_SIZE_MAX = 64 * 1024 * 1024;
 
 /**
  * Inspects locations: a directory, ALIAS, `http://host:9000` (or one of its drives), `[user@]host[:port]:/folder`,
  * `ssh://...`, or a bare HOST, which is tried on port 9000 and then over SSH. Ranges are expanded. Throws a UsageError
  * only for a malformed location.
  */
-export async function inspectLocations(
+export function inspectLocations(locations: readonly string[], access: SourceAccess): Promise<InspectedLocation[]> {
+  return withLocations(locations, access, (seen) => Promise.resolve(seen));
+}
+
+/** Like `inspectLocations`, but the connections stay open for `readCopies` until `work` ends. */
+export async function withLocations<T>(
   locations: readonly string[],
   access: SourceAccess,
-): Promise<InspectedLocation[]> {
+  work: (seen: InspectedLocation[]) => Promise<T>,
+): Promise<T> {
   const expanded = expandLocations(locations);
   const logins = new Logins(access.ssh);
   try {
-    return await Promise.all(expanded.map((location) => see(location, { ...access, logins })));
+    return await work(await Promise.all(expanded.map((location) => see(location, { ...access, logins }))));
   } finally {
     await logins.close();
   }
@@ -158,7 +165,11 @@ async function seeOverSsh(
   const target = parseSshTarget(login);
   try {
     const files = await access.logins.open(login);
-    if (folder !== undefined) return { observations: [await lookOver(files, target.host, folder)] };
+    const readCopies: ReadCopies = async (paths, volume, file) => {
+      const names = paths.map((path) => `${path.slice(target.host.length + 1)}/${volume}/${file}`);
+      return (await Promise.all(names.map((name) => files.read(name, COPY_SIZE_MAX)))).flatMap((copy) => copy ?? []);
+    };
+    if (folder !== undefined) return { observations: [await lookOver(files, target.host, folder)], readCopies };
     const volumes = access.layout.length > 0 ? access.layout : await volumesOver(files);
     if (volumes === undefined)
       return {
@@ -179,7 +190,11 @@ async function seeOverSsh(
         ],
         volumes,
       };
-    return { observations: await Promise.all(folders.map((one) => lookOver(files, target.host, one))), volumes };
+    return {
+      observations: await Promise.all(folders.map((one) => lookOver(files, target.host, one))),
+      volumes,
+      readCopies,
+    };
   } catch (error) {
     return { observations: [unseen(location, 'offline', sentenceOf(error))] };
   }

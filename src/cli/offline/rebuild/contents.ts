@@ -1,43 +1,74 @@
 /** Applies the server's check of what a directory holds to the drives that are to be rebuilt. */
-import { bucketsOn, refuseOccupied } from '../../../engine/cluster/index.js';
-import { LocalDrive, nestedDrives } from '../../../engine/drive/index.js';
+import { getOrInsert, orUndefined } from '../../../shared/base/index.js';
+import { refuseOccupied, witnessOf, type Witness } from '../../../engine/cluster/index.js';
+import { LocalDrive, nestedDrives, type Drive } from '../../../engine/drive/index.js';
+import type { FormatJson } from '../../../shared/format/index.js';
 import type { FormatObservation } from '../format/observation.js';
-import type { LostDrive } from './types.js';
+import type { InspectedLocation } from '../format/sources.js';
+import { fail } from './fail.js';
+import type { RebuiltDrive } from './types.js';
 
-/** Throws a UsageError for a drive with data that is not the deployment's. Returns warnings where that is uncertain. */
+interface Known {
+  readonly tables: readonly FormatJson[];
+  readonly peers: readonly FormatObservation[];
+  readonly seen: readonly InspectedLocation[];
+}
+
+type Open = (path: string) => Drive;
+
+/**
+ * Throws a UsageError for a drive with data that may not be its erasure set's. Returns a warning for each of the set's own
+ * drives that has a bucket which the others lack.
+ */
 export async function checkContents(
-  lost: readonly LostDrive[],
-  peers: readonly FormatObservation[],
-  deploymentId: string,
+  drives: readonly RebuiltDrive[],
+  { tables, peers, seen }: Known,
 ): Promise<string[]> {
-  const opened: LocalDrive[] = [];
-  const open = (path: string): LocalDrive => {
-    const drive = new LocalDrive(path, { isReadOnly: true });
-    opened.push(drive);
-    return drive;
-  };
-  // A drive that is being healed may lack buckets.
-  const local = peers.filter(
-    ({ path, server, format, isHealing }) => server === undefined && path.startsWith('/') && format && !isHealing,
-  );
-  let listed: Promise<string[] | undefined> | undefined;
-  const buckets = (): Promise<string[] | undefined> => (listed ??= bucketsOn(local.map(({ path }) => open(path))));
+  const opened = new Map<string, LocalDrive>();
+  const open: Open = (path) => getOrInsert(opened, path, () => new LocalDrive(path, { isReadOnly: true }));
   const warnings: string[] = [];
   try {
-    for (const { path } of lost.flatMap(({ observation }) => (observation.format === undefined ? observation : []))) {
-      const drive = open(path);
-      await refuseOccupied(drive, { deploymentId, nested: nestedDrives(path), buckets });
-      const names = (await drive.listVolumes()).map(({ name }) => name);
-      const known = names.length === 0 ? [] : await buckets();
-      const name = names.find((each) => known?.includes(each) !== true);
-      if (name !== undefined)
+    for (const { path, driveId, pool, set: setIndex } of drives) {
+      const format = tables.find(({ sets }) => sets[setIndex]?.includes(driveId)) ?? fail();
+      const ids = format.sets[setIndex] ?? fail();
+      // A drive whose ID was erased belongs to a deployment of 2017, which has only one set.
+      const isMate = (peer: FormatObservation): boolean =>
+        peer.format !== undefined && (peer.format.driveId === '' || ids.includes(peer.format.driveId));
+      const witnesses = seen.flatMap((location) => witnessesAt(location, location.observations.filter(isMate), open));
+      const hasSource = peers.some((peer) => isMate(peer) && !peer.isHealing);
+      const companions = drives
+        .filter((other) => other.path !== path && other.pool === pool && other.set === setIndex)
+        .map((other) => open(other.path));
+      const set = { size: ids.length, witnesses, place: { format, setIndex }, ...(!hasSource && { companions }) };
+      await refuseOccupied(open(path), { deploymentId: format.deploymentId, nested: nestedDrives(path), set });
+      const bucket = hasSource ? await extraBucket(open(path), witnesses) : undefined;
+      if (bucket !== undefined)
         warnings.push(
-          `${path} has the bucket ${name}, which ${known === undefined ? 'cannot be compared with the peers from here' : 'the peers lack'}. ` +
-            'Check that this is not a drive of another deployment, whose objects healing would remove.',
+          `${path} has the bucket ${bucket}, which the peers lack. Healing treats it as a bucket that was deleted.`,
         );
     }
     return warnings;
   } finally {
-    await Promise.all(opened.map((drive) => drive.close()));
+    await Promise.all([...opened.values()].map((drive) => drive.close()));
   }
+}
+
+function witnessesAt({ readCopies }: InspectedLocation, mates: readonly FormatObservation[], open: Open): Witness[] {
+  const paths = mates.map(({ path }) => path);
+  if (readCopies === undefined || paths.length === 0) return paths.map((path) => witnessOf(open(path)));
+  const copiesOf: Witness['copiesOf'] = async (volume, path) => {
+    const copies = await readCopies(paths, volume, `${path}/xl.meta`);
+    return copies.length > 0 ? copies : readCopies(paths, volume, `${path}/xl.json`);
+  };
+  return [{ copiesOf }];
+}
+
+/** Undefined unless the buckets of a witness can be listed. */
+async function extraBucket(drive: Drive, witnesses: readonly Witness[]): Promise<string | undefined> {
+  const own = await drive.listVolumes();
+  if (own.length === 0) return undefined;
+  const lists = await Promise.all(witnesses.map(async (each) => each.drive && orUndefined(each.drive.listVolumes())));
+  if (lists.every((list) => list === undefined)) return undefined;
+  const known = new Set(lists.flatMap((list = []) => list.map(({ name }) => name)));
+  return own.find(({ name }) => !known.has(name))?.name;
 }

@@ -20,7 +20,7 @@ import {
   type FormatJson,
 } from '../../../shared/format/index.js';
 import { ownSetup, type ServerSetup } from '../format/server-setup.js';
-import { inspectLocations, type InspectedLocation, type SourceAccess } from '../format/sources.js';
+import { withLocations, type InspectedLocation, type SourceAccess } from '../format/sources.js';
 import { localAnswer } from '../format/verify-layout.js';
 import { checkContents } from './contents.js';
 import { folderOf, isMissedHere, nameInLayout } from './layout-names.js';
@@ -67,7 +67,16 @@ export async function prepareRebuild(options: RebuildOptions): Promise<RebuildPl
     );
   await refuseUnusable(named);
   const setup = await ownSetup(options.environment);
-  const seen = await inspectLocations(from, { ...access, layout: options.layout });
+  return withLocations(from, { ...access, layout: options.layout }, (seen) => planFrom(seen, named, setup, options));
+}
+
+async function planFrom(
+  seen: readonly InspectedLocation[],
+  named: readonly string[],
+  setup: ServerSetup,
+  options: RebuildOptions,
+): Promise<RebuildPlan> {
+  const { slots } = options;
   const layout = layoutOf(options, setup, seen);
   const found =
     named.length > 0 ? undefined : await findOwnDrives({ layout, seen, host: options.host, guards: setup.guards });
@@ -105,11 +114,9 @@ export async function prepareRebuild(options: RebuildOptions): Promise<RebuildPl
     .map(folderOf)
     .filter((path) => existsSync(path));
   const warnings = await checkMounts(paths, neighbors, setup.guards);
-  const readable = drives.filter(
-    ({ observation }) => observation.failure?.condition === 'unformatted' || observation.bytes !== undefined,
-  );
-  warnings.push(...(await checkContents(readable, peers, tables[0]?.deploymentId ?? '')));
   const plan = await planWith(options.choose, { lost: drives, peers, peerEvidence: await evidenceOf(peers), layout });
+  const unchecked = plan.drives.filter((_, index) => lost[index]?.format === undefined);
+  warnings.push(...(await checkContents(unchecked, { tables, peers, seen })));
   return { ...plan, warnings: [...plan.warnings, ...warnings] };
 }
 

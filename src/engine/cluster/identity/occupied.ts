@@ -1,23 +1,23 @@
 /** The check of what a directory holds, before formatting or `format rebuild` gives it the identity of a drive. */
 import { UsageError } from '../../../shared/base/index.js';
+import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { Drive, NestedDrive } from '../../drive/index.js';
+import { provenanceOf, type JoinedSet } from './provenance.js';
 import { finishedResize, readMark } from './resize-mark.js';
-import { anyObject } from './slot-evidence.js';
 
 interface Claimant {
   /** Undefined for a new deployment. */
   readonly deploymentId: string | undefined;
   /** The drives inside the directory. */
   readonly nested: readonly NestedDrive[];
-  /** The buckets on the deployment's other drives; undefined if there are no such drives to compare with. */
-  readonly buckets: () => Promise<readonly string[] | undefined>;
+  readonly set: JoinedSet;
 }
 
-/**
- * Throws a UsageError if the drive holds something that the deployment must not adopt. Objects do not name their
- * deployment, so they count as another's only if the drive has none of this one's buckets. Propagates drive errors.
- */
-export async function refuseOccupied(drive: Drive, { deploymentId, nested, buckets }: Claimant): Promise<void> {
+/** The refusal of objects that nothing ties to the erasure set. */
+export class UnmatchedError extends UsageError {}
+
+/** Throws a UsageError if the drive holds something that the deployment must not adopt. Propagates drive errors. */
+export async function refuseOccupied(drive: Drive, { deploymentId, nested, set }: Claimant): Promise<void> {
   const finished = finishedResize(drive.endpoint, await readMark([drive]));
   if (finished !== undefined && deploymentId === undefined) throw finished;
   if (finished !== undefined)
@@ -32,22 +32,40 @@ export async function refuseOccupied(drive: Drive, { deploymentId, nested, bucke
       'to serve that drive, specify it with the others of its layout, which `mts format inspect` shows; otherwise ' +
         'use an empty directory',
     );
-  const volumes = await drive.listVolumes();
-  const known = volumes.length === 0 ? undefined : await buckets();
-  if (known === undefined || volumes.some(({ name }) => known.includes(name))) return;
-  const object = await anyObject(drive);
-  if (object !== undefined)
+  const found = await provenanceOf(drive, set);
+  if (found.kind === 'unreadable')
     throw new UsageError(
-      `${drive.endpoint} holds objects of another deployment (such as ${object}) and none of this one's buckets, ` +
-        'and was not formatted',
-      'mount the correct drive or an empty one; `mts rescue` can read those objects',
+      `${drive.endpoint} was not formatted, because this user cannot read its directory ${found.directory}, which ` +
+        'would become a bucket',
+      `if it is a bucket, give the server's user access to it; otherwise rename it to .${found.directory}, which ` +
+        'the server ignores',
     );
+  if (found.kind === 'unmatched') throw unmatched(drive.endpoint, found.object, found.failure, set);
 }
 
-/** Throws what the first drive throws if none of them can be listed. Undefined without drives. */
-export async function bucketsOn(drives: readonly Drive[]): Promise<string[] | undefined> {
-  const lists = await Promise.allSettled(drives.map((drive) => drive.listVolumes()));
-  const [first] = lists;
-  if (first?.status === 'rejected' && lists.every(({ status }) => status === 'rejected')) throw first.reason;
-  return first && lists.flatMap((list) => (list.status === 'fulfilled' ? list.value.map(({ name }) => name) : []));
+function unmatched(endpoint: string, object: string, failure: string | undefined, set: JoinedSet): UnmatchedError {
+  const keep =
+    'To use it as an empty drive and keep those objects for `mts rescue`, move its buckets and ' +
+    `${SYSTEM_VOLUME} into a hidden directory on it, such as .kept`;
+  if (set.place === undefined && set.companions !== undefined)
+    return new UnmatchedError(
+      `drive ${endpoint} contains objects (${object}) that cannot be read from these drives, and was not formatted`,
+      `specify all drives of their deployment, for which \`mts rescue format\` can rebuild format.json. ${keep}`,
+    );
+  const refusal = (reason: string, hint: string): UnmatchedError =>
+    new UnmatchedError(
+      `${endpoint} may hold objects of another deployment (such as ${object}), and was not formatted: ${reason}`,
+      `${hint}. ${keep}`,
+    );
+  if (set.place === undefined) return refusal('the drives of a new pool must be empty', 'mount an empty drive');
+  const setName = `erasure set ${set.place.setIndex + 1}`;
+  if (set.witnesses.length > 0 && failure === undefined)
+    return refusal(
+      `no sampled version is on the other drives of ${setName}`,
+      'mount the correct drive or an empty one',
+    );
+  return refusal(
+    `no drive of ${setName} could be compared with it${failure === undefined ? '' : ` (${failure})`}`,
+    'bring a drive of that set online, or name its directory in `mts format rebuild --from`, locally or over SSH',
+  );
 }

@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import { errorMessage, UsageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
 import type { PoolState } from '../../../shared/format/index.js';
-import { bucketsOn, refuseOccupied } from '../identity/occupied.js';
+import { refuseOccupied } from '../identity/occupied.js';
 import { checkPools, type PoolList } from '../identity/known-pools.js';
 import { markDrives, readMark, resizeHint, resizeRefusal, unmarkDrives } from '../identity/resize-mark.js';
 import { isHiddenName, isOwn, type PoolLayout } from '../layout/endpoints.js';
@@ -160,7 +160,8 @@ async function obstaclesOf(pools: readonly PoolDrives[], options: OpenDeployment
   if (pools.every((pool) => pool.isPlanned)) {
     obstacles.push(...(await checkKnownPools(pools, options)));
     for (const pool of pools) pool.checkMounts(pools);
-    if (obstacles.length === 0 || options.waiting?.isFirst === false) await checkNewDrives(pools, options);
+    if (obstacles.length === 0 || options.waiting?.isFirst === false)
+      obstacles.push(...(await checkNewDrives(pools, options)));
   }
   return obstacles;
 }
@@ -191,20 +192,35 @@ async function checkKnownPools(
   return [];
 }
 
-/** Throws a UsageError if one of this node's drives in a new pool holds data of others. */
-async function checkNewDrives(pools: readonly PoolDrives[], { nestedDrives }: OpenDeploymentOptions): Promise<void> {
+/**
+ * Throws a UsageError if a drive of a new pool holds data of others. Each node checks its own drives, and the node that
+ * formats checks all of them. Returns the conditions to wait for.
+ */
+async function checkNewDrives(
+  pools: readonly PoolDrives[],
+  { nestedDrives, waiting }: OpenDeploymentOptions,
+): Promise<string[]> {
   const deploymentId = commonDeploymentId(pools);
-  const members = pools.flatMap((pool) => (pool.format === undefined ? [] : pool.members().drives));
   for (const { layout, drives } of pools.filter(({ format }) => format === undefined))
     for (const [position, endpoint] of layout.drives.entries()) {
       const drive = drives[position];
-      if (drive === undefined || !isOwn(endpoint)) continue;
-      // The plan of a resize accepts hidden directories, which the new drive never reads.
-      const nested = (nestedDrives?.(endpoint) ?? []).filter(
-        ({ path }) => layout.isAdded !== true || !isHiddenName(basename(path)),
-      );
-      await refuseOccupied(drive, { deploymentId, nested, buckets: () => bucketsOn(members) });
+      if (drive === undefined || (!isOwn(endpoint) && waiting?.isFirst === false)) continue;
+      const first = position - (position % layout.setSize);
+      const companions = drives.slice(first, first + layout.setSize).filter((other) => other !== drive);
+      // A new deployment may serve the objects of drives that have all lost format.json. An added pool must be empty.
+      const set = { size: layout.setSize, witnesses: [], ...(deploymentId === undefined && { companions }) };
+      try {
+        // The plan of a resize accepts hidden directories, which the new drive never reads.
+        const nested = ((await nestedDrives?.(endpoint)) ?? []).filter(
+          ({ path }) => layout.isAdded !== true || !isHiddenName(basename(path)),
+        );
+        await refuseOccupied(drive, { deploymentId, nested, set });
+      } catch (error) {
+        if (error instanceof UsageError || isOwn(endpoint)) throw error;
+        return [`the contents of ${endpoint.name} cannot be checked: ${errorMessage(error)}`];
+      }
     }
+  return [];
 }
 
 /** Every copy of the list must agree, and none of these pools may be among the given ones. */

@@ -15,8 +15,8 @@ export interface PoolContext extends DriveAccess, PlanOptions {
    * on the drive's previous device (undefined: unknown), which is not the root device. Returns true if it did.
    */
   readonly remakeFolder?: (endpoint: DriveEndpoint, deviceId: number | undefined) => Promise<boolean>;
-  /** The drives inside the directory of one of this node's drives. */
-  readonly nestedDrives?: (endpoint: DriveEndpoint) => readonly NestedDrive[];
+  /** The drives inside the directory of a drive, as its own node finds them. */
+  readonly nestedDrives?: (endpoint: DriveEndpoint) => Promise<readonly NestedDrive[]>;
   /** Called when drives of this node have been formatted. */
   readonly onFormatted?: () => void;
   /** Prevents other servers from using this node's drives. */

@@ -4,7 +4,6 @@
 import { errorMessage, isStorageError, UsageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { checkWritable, formatDrive, hasUnfinishedTracker, writeTracker } from '../identity/drive-format.js';
-import { bucketsOn, refuseOccupied } from '../identity/occupied.js';
 import type { PoolFormat } from '../identity/pool-format.js';
 import type { DriveCondition, DrivePlan } from '../identity/slot-plan.js';
 import { isOwn, type PoolLayout } from '../layout/endpoints.js';
@@ -13,6 +12,7 @@ import { SlottedSet } from '../topology.js';
 import type { FormatWriter } from './format-writer.js';
 import type { OpenDrives } from './open-drives.js';
 import type { PoolContext } from './pool-context.js';
+import { ReplacementCheck } from './replacement-check.js';
 
 /** The user-facing status of a drive from the arguments. */
 export interface DriveStatus {
@@ -34,6 +34,7 @@ export class PoolSlots {
   readonly #devices: (number | undefined)[] = [];
   #plans: readonly DrivePlan[] = [];
   #sets: readonly SlottedSet[] = [];
+  readonly #replacements: ReplacementCheck;
 
   constructor(
     private readonly index: number,
@@ -41,7 +42,9 @@ export class PoolSlots {
     private readonly drives: OpenDrives,
     private readonly formats: FormatWriter,
     private readonly context: PoolContext,
-  ) {}
+  ) {
+    this.#replacements = new ReplacementCheck(layout, drives, context);
+  }
 
   /** Creates the sets of a starting pool; all slots are free. */
   makeSets(format: PoolFormat, classes: StorageClasses): readonly SlottedSet[] {
@@ -109,8 +112,7 @@ export class PoolSlots {
           set.assign(slot, undefined);
       });
     });
-    const members = this.drives.all.filter((_, position) => plans[position]?.condition === 'ok');
-    const checked = await Promise.all(plans.map((plan, position) => this.#checked(plan, position, format, members)));
+    const checked = await this.#replacements.checked(plans, format);
     this.#plans = await Promise.all(checked.map((plan, position) => this.#applyOne(plan, position, format, isToHeal)));
     this.#plans.forEach((plan, position) => {
       if (plan.remark !== '' && plan.remark !== before[position]?.remark)
@@ -120,23 +122,6 @@ export class PoolSlots {
       if (slotPosition !== undefined)
         this.#sets[slotPosition.setIndex]?.assign(slotPosition.slot, this.drives.all[position]);
     });
-  }
-
-  /** Withdraws the formatting of a drive that holds data of others. */
-  async #checked(plan: DrivePlan, position: number, format: PoolFormat, members: readonly Drive[]): Promise<DrivePlan> {
-    const endpoint = this.layout.drives[position];
-    if (!plan.isToFormat || endpoint === undefined || !isOwn(endpoint)) return plan;
-    try {
-      const nested = this.context.nestedDrives?.(endpoint) ?? [];
-      const claimant = { deploymentId: format.deploymentId, nested, buckets: () => bucketsOn(members) };
-      await this.drives.withFresh(position, (fresh) => refuseOccupied(fresh, claimant));
-      return plan;
-    } catch (error) {
-      if (error instanceof UsageError)
-        return { ...plan, isToFormat: false, condition: 'foreign', remark: `drive ${error.message}: ${error.hint}` };
-      const remark = `drive ${plan.path} has no format.json, and its contents cannot be checked: ${errorMessage(error)}`;
-      return { ...plan, isToFormat: false, condition: 'offline', remark };
-    }
   }
 
   async #applyOne(plan: DrivePlan, position: number, format: PoolFormat, isToHeal: boolean): Promise<DrivePlan> {

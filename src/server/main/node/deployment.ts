@@ -10,7 +10,7 @@ import {
   type OpenedDeployment,
   type WaitingState,
 } from '../../../engine/cluster/index.js';
-import { DriveClaims, nestedDrives } from '../../../engine/drive/index.js';
+import { DriveClaims } from '../../../engine/drive/index.js';
 import { readPoolList } from '../../../engine/store/index.js';
 import type { NodeDrives } from './drives.js';
 import { isFirst } from './layout.js';
@@ -82,7 +82,7 @@ export function openNodeDeployment(
       },
     }),
     makeFolder: (endpoint) => folders.make(endpoint),
-    nestedDrives: ({ path }) => nestedDrives(path),
+    nestedDrives: (endpoint) => drives.nestedIn(endpoint),
     removeFolder: (endpoint) => folders.remove(endpoint),
     ...(!isReadOnly && {
       claims: new DriveClaims(tools.log),

@@ -1,7 +1,16 @@
 /** Opens the drives of a layout: local ones in threads, remote ones over the internode connections. */
-import { assert, type Tracer } from '../../../shared/base/index.js';
+import { assert, StorageError, type Tracer } from '../../../shared/base/index.js';
 import type { ClusterLayout, DriveEndpoint } from '../../../engine/cluster/index.js';
-import { LocalDrive, RemoteDrive, serveDrives, type DiskThreads, type Drive } from '../../../engine/drive/index.js';
+import {
+  LocalDrive,
+  RemoteDrive,
+  nestedDrives,
+  serveDrives,
+  type DiskThreads,
+  type Drive,
+  type NestedDrive,
+} from '../../../engine/drive/index.js';
+import { PeerError } from '../../../shared/net/index.js';
 import type { Peers } from './peers.js';
 
 interface NodeDrivesOptions {
@@ -13,16 +22,39 @@ interface NodeDrivesOptions {
   readonly isReadOnly: boolean;
 }
 
+const NESTED_CALL = 'drive.nested';
+
+type WireNested = readonly [path: string, deploymentId: string | null];
+
 export class NodeDrives {
   /** The drives that are served to other nodes, by directory. */
   readonly #own = new Map<string, LocalDrive>();
 
   constructor(private readonly options: NodeDrivesOptions) {
-    if (options.peers !== undefined)
-      serveDrives(options.peers.server, {
-        find: (path) => this.#own.get(path),
-        openUnattached: (path) => this.#openLocal(path, path, true),
-      });
+    if (options.peers === undefined) return;
+    serveDrives(options.peers.server, {
+      find: (path) => this.#own.get(path),
+      openUnattached: (path) => this.#openLocal(path, path, true),
+    });
+    options.peers.server.handle(NESTED_CALL, ({ payload }): WireNested[] => {
+      const drive = String(payload);
+      if (!this.#own.has(drive))
+        throw new StorageError('drive-not-found', `drive ${drive} is not in use on this node`, { drive });
+      return nestedDrives(drive).map(({ path, deploymentId }) => [path, deploymentId ?? null]);
+    });
+  }
+
+  /** The drives inside a drive's directory. Only its own node can see them, and one of release 0.5 does not look. */
+  async nestedIn({ path, node }: DriveEndpoint): Promise<NestedDrive[]> {
+    const { peers } = this.options;
+    if (peers === undefined || node?.isThisNode !== false) return nestedDrives(path);
+    try {
+      const found = (await peers.peer(node).call(NESTED_CALL, path)) as WireNested[];
+      return found.map(([inner, deploymentId]) => ({ path: inner, deploymentId: deploymentId ?? undefined }));
+    } catch (error) {
+      if (error instanceof PeerError && error.fault === 'unsupported') return [];
+      throw error;
+    }
   }
 
   /** @param isGuest only inspects what is mounted there: other nodes keep using the previously opened drive */

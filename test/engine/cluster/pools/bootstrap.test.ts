@@ -28,6 +28,13 @@ import {
   type OpenedDeployment,
 } from '../../../../src/engine/cluster/index.js';
 import { LocalDrive, type Drive } from '../../../../src/engine/drive/index.js';
+import {
+  decodeVersion,
+  parseXlMeta,
+  serializeXlMeta,
+  withShardIndex,
+  type ObjectVersion,
+} from '../../../../src/shared/format/index.js';
 import { systemHosts } from '../../../../src/shared/net/index.js';
 import { driveAt, startOnOwnThread } from '../../../support/doubles/kept-threads.js';
 import { DriveThreads } from '../../../../src/engine/drive/local/drive-threads.js';
@@ -103,6 +110,18 @@ describe('drives that all lost their identity', () => {
     );
   };
 
+  /** Gives a2 to a4 their shards of the object on a1. */
+  const completeObject = (): void => {
+    const meta = parseXlMeta(readFileSync(path('a1/photos/cat.jpg/xl.meta')));
+    for (const slot of [1, 2, 3]) {
+      const versions = meta.versions.map((entry) =>
+        withShardIndex(entry, (decodeVersion(entry) as ObjectVersion).erasure.distribution[slot]!),
+      );
+      mkdirSync(path(`a${slot + 1}/photos/cat.jpg`), { recursive: true });
+      writeFileSync(path(`a${slot + 1}/photos/cat.jpg/xl.meta`), serializeXlMeta({ ...meta, versions }));
+    }
+  };
+
   it('are not formatted as a new deployment in which their objects would not be found', async () => {
     await close(await open(['a{1...8}'], { setDriveCount: '4' }));
     lose([5, 1, 2, 3, 4, 6, 7, 8].map((number) => `a${number}`));
@@ -113,13 +132,16 @@ describe('drives that all lost their identity', () => {
   it('are served as one set if every object is found in it', async () => {
     await formatted(['a{1...4}']);
     lose([1, 2, 3, 4].map((number) => `a${number}`));
+    await expect(open(['a{1...4}'])).rejects.toThrow('that cannot be read from these drives');
+    completeObject();
     await formatted(['a{1...4}']);
   });
 
   it('are not formatted in a different order, in which their objects would appear corrupted', async () => {
     await formatted(['a{1...4}']);
     lose([1, 2, 3, 4].map((number) => `a${number}`));
-    await expect(open(['a2', 'a1', 'a3', 'a4'])).rejects.toThrow(/a1 contains objects \(photos\/cat.jpg\)/);
+    completeObject();
+    await expect(open(['a2', 'a1', 'a3', 'a4'])).rejects.toThrow(/a2 contains objects \(photos\/cat.jpg\), but/);
     expect(existsSync(path('a1/.minio.sys/format.json'))).toBe(false);
   });
 });

@@ -1,0 +1,203 @@
+/**
+ * Decides whether the objects on a drive without format.json were written by a given erasure set. Objects do not name
+ * their deployment, but each write gets a random data directory, which all drives of its set record. Replication and
+ * copies keep version IDs and times, and never that name.
+ */
+import { errorMessage, isStorageError, orUndefined, unlessStorageError } from '../../../shared/base/index.js';
+import type { Drive } from '../../drive/index.js';
+import {
+  decodeVersion,
+  encodeObjectPath,
+  entryDataDir,
+  parseXlMetaIndex,
+  SYSTEM_VOLUME,
+  type XlVersionEntry,
+} from '../../../shared/format/index.js';
+import { setChooser } from '../placement.js';
+import type { PoolFormat } from './pool-format.js';
+
+/** One or more formatted drives of an erasure set. */
+export interface Witness {
+  /** Each drive's copy of an object's metadata. Throws if the drives cannot be asked. */
+  readonly copiesOf: (volume: string, path: string) => Promise<readonly Uint8Array[]>;
+  /** Set if the objects can be listed. */
+  readonly drive?: Drive;
+}
+
+/** The erasure set that a drive is about to join. */
+export interface JoinedSet {
+  readonly size: number;
+  readonly witnesses: readonly Witness[];
+  /** The other drives that get their identity now, if the set has no drive that is known to hold its objects. */
+  readonly companions?: readonly Drive[];
+  /** Undefined in a new pool. */
+  readonly place?: { readonly format: Omit<PoolFormat, 'isSingle'>; readonly setIndex: number };
+}
+
+export type Provenance =
+  | { readonly kind: 'own' | 'empty' }
+  /** `failure` says why no witness could be asked. */
+  | { readonly kind: 'unmatched'; readonly object: string; readonly failure: string | undefined }
+  | { readonly kind: 'unreadable'; readonly directory: string };
+
+interface Sampled {
+  readonly volume: string;
+  readonly key: string;
+  readonly meta: Uint8Array;
+}
+
+/** The sample is divided among the buckets, within the limits for one bucket. */
+const SAMPLE = { total: 2000, bucketMin: 4, bucketMax: 200 };
+/** Users, settings and bucket metadata rarely change, so they also identify a drive whose objects are all outdated. */
+const SYSTEM_PREFIXES = ['config/', 'buckets/'];
+/** The keys of another deployment all hash to a given set with at most this probability. */
+const COINCIDENCE_MAX = 2 ** -16;
+
+export const witnessOf = (drive: Drive): Witness => ({
+  drive,
+  copiesOf: async (volume, path) => {
+    const reading = drive.readXlMeta(volume, path, { inline: false });
+    const meta = await orUndefined(
+      reading,
+      'file-not-found',
+      'volume-not-found',
+      'file-name-invalid',
+      'metadata-corrupt',
+    );
+    return meta === undefined ? [] : [meta];
+  },
+});
+
+/** Propagates the errors of `drive`. Another drive that fails only gives no evidence. */
+export async function provenanceOf(drive: Drive, set: JoinedSet): Promise<Provenance> {
+  const buckets = (await drive.listVolumes()).map(({ name }) => name);
+  if (buckets.length === 0) return { kind: 'empty' };
+  const witnesses = new Witnesses(set.witnesses);
+  const sample: Sampled[] = [];
+  const denied: string[] = [];
+  for await (const object of sampleOf(drive, buckets, denied)) {
+    if ((await witnesses.copiesLike(object)) > 0) return { kind: 'own' };
+    sample.push(object);
+  }
+  const objects = sample.filter(({ volume }) => volume !== SYSTEM_VOLUME);
+  const [first] = objects;
+  if (first === undefined)
+    return denied[0] === undefined ? { kind: 'empty' } : { kind: 'unreadable', directory: denied[0] };
+  const chance = placementChance(objects, set);
+  const isOwn =
+    (chance !== undefined && (chance <= COINCIDENCE_MAX || (await isRestorable(sample, set)))) ||
+    (await holdsVersionOf(drive, buckets, set.witnesses));
+  return isOwn
+    ? { kind: 'own' }
+    : { kind: 'unmatched', object: `${first.volume}/${first.key}`, failure: witnesses.failure };
+}
+
+/** Asks several witnesses at once, and none again that has failed. */
+class Witnesses {
+  readonly #working: Set<Witness>;
+  #failure: string | undefined;
+
+  constructor(witnesses: readonly Witness[]) {
+    this.#working = new Set(witnesses);
+  }
+
+  /** Undefined while a witness responds. */
+  get failure(): string | undefined {
+    return this.#working.size > 0 ? undefined : this.#failure;
+  }
+
+  /** The number of drives that have one of the object's writes. */
+  async copiesLike({ volume, key, meta }: Sampled): Promise<number> {
+    const writes = new Set(writesIn(meta));
+    if (writes.size === 0) return 0;
+    const copies = await Promise.all(
+      [...this.#working].map((witness) =>
+        witness.copiesOf(volume, encodeObjectPath(key)).catch((error: unknown) => {
+          this.#working.delete(witness);
+          this.#failure = errorMessage(error);
+          return [];
+        }),
+      ),
+    );
+    return copies.flat().filter((copy) => writesIn(copy).some((write) => writes.has(write))).length;
+  }
+}
+
+/** The first system documents, then the first objects of each bucket. Adds the buckets that it may not read to `denied`. */
+async function* sampleOf(drive: Drive, buckets: readonly string[], denied: string[] = []): AsyncGenerator<Sampled> {
+  const share = Math.min(SAMPLE.bucketMax, Math.max(SAMPLE.bucketMin, Math.ceil(SAMPLE.total / buckets.length)));
+  const ranges = [
+    ...SYSTEM_PREFIXES.map((prefix) => ({ volume: SYSTEM_VOLUME, prefix, expected: SAMPLE.bucketMax })),
+    ...buckets.map((volume) => ({ volume, prefix: '', expected: share })),
+  ];
+  for (const { volume, prefix, expected } of ranges)
+    try {
+      let left = expected;
+      for await (const batch of drive.walk(volume, {
+        prefix,
+        from: '',
+        recursive: true,
+        detail: 'records',
+        expected,
+      })) {
+        for (const { key, meta = new Uint8Array(0) } of batch.slice(0, left)) yield { volume, key, meta };
+        if ((left -= batch.length) <= 0) break;
+      }
+    } catch (error) {
+      if (isStorageError(error, 'file-access-denied')) denied.push(volume);
+      else if (!isStorageError(error, 'volume-not-found')) throw error;
+    }
+}
+
+/** Samples in the other direction, because the first keys of a large, outdated drive may all have expired. */
+async function holdsVersionOf(
+  drive: Drive,
+  buckets: readonly string[],
+  witnesses: readonly Witness[],
+): Promise<boolean> {
+  const candidate = new Witnesses([witnessOf(drive)]);
+  const search = async (other: Drive): Promise<boolean> => {
+    for await (const object of sampleOf(other, buckets)) if ((await candidate.copiesLike(object)) > 0) return true;
+    return false;
+  };
+  const found = await Promise.all(witnesses.map(async ({ drive: other }) => other && orUndefined(search(other))));
+  return found.includes(true);
+}
+
+/** The probability that another deployment has placed these keys alike; undefined if one belongs to another set. */
+function placementChance(objects: readonly Sampled[], { place }: JoinedSet): number | undefined {
+  if (place === undefined) return 1;
+  const { algorithm, deploymentId, sets } = place.format;
+  const setIndexOf = setChooser(algorithm, deploymentId, sets.length);
+  const paths = [...new Set(objects.map(({ key }) => encodeObjectPath(key)))];
+  if (paths.some((path) => setIndexOf(path) !== place.setIndex)) return undefined;
+  // This algorithm does not depend on the deployment ID.
+  return algorithm === 'CRCMOD' ? 1 : sets.length ** -paths.length;
+}
+
+/** True if the drive and its companions have enough shards to read an object, so that healing completes it. */
+async function isRestorable(objects: readonly Sampled[], { size, companions }: JoinedSet): Promise<boolean> {
+  if (companions === undefined) return false;
+  const others = new Witnesses(companions.map(witnessOf));
+  for (const object of objects) {
+    const needed = versionsIn(object.meta).flatMap((entry) => {
+      const version = unlessStorageError(() => decodeVersion(entry));
+      return version?.kind === 'object' && version.erasure.distribution.length === size
+        ? version.erasure.dataShards
+        : [];
+    });
+    if (needed[0] !== undefined && 1 + (await others.copiesLike(object)) >= needed[0]) return true;
+  }
+  return false;
+}
+
+const versionsIn = (meta: Uint8Array): readonly XlVersionEntry[] =>
+  unlessStorageError(() => parseXlMetaIndex(meta).versions) ?? [];
+
+/** Delete markers are left out, because a replica has the same ones. */
+function writesIn(meta: Uint8Array): string[] {
+  return versionsIn(meta).flatMap((entry) => {
+    const dataDir = unlessStorageError(() => entryDataDir(entry));
+    return dataDir === undefined ? [] : `${entry.header.versionId} ${entry.header.modTimeNs} ${dataDir}`;
+  });
+}

@@ -1,0 +1,73 @@
+/** Checks what this node's drives without format.json hold, before they are formatted into an existing pool. */
+import { errorMessage, UsageError } from '../../../shared/base/index.js';
+import { refuseOccupied, UnmatchedError } from '../identity/occupied.js';
+import type { PoolFormat } from '../identity/pool-format.js';
+import { witnessOf } from '../identity/provenance.js';
+import type { DrivePlan } from '../identity/slot-plan.js';
+import { isOwn, type DriveEndpoint, type PoolLayout } from '../layout/endpoints.js';
+import type { OpenDrives } from './open-drives.js';
+import type { PoolContext } from './pool-context.js';
+
+/** A comparison that finds no match reads thousands of files, so the drive monitor must not repeat it in each round. */
+const REPEAT_MS = 60_000;
+
+interface Refusal {
+  readonly error: UnmatchedError;
+  /** The drive's buckets with their times, and the drives that it was compared with. */
+  readonly inputs: string;
+  readonly untilMs: number;
+}
+
+export class ReplacementCheck {
+  readonly #refusals = new Map<DriveEndpoint, Refusal>();
+
+  constructor(
+    private readonly layout: PoolLayout,
+    private readonly drives: OpenDrives,
+    private readonly context: PoolContext,
+  ) {}
+
+  /** Withdraws the formatting of each drive that may hold data of others. */
+  checked(plans: readonly DrivePlan[], format: PoolFormat): Promise<DrivePlan[]> {
+    return Promise.all(
+      plans.map(async (plan, position): Promise<DrivePlan> => {
+        const endpoint = this.layout.drives[position];
+        if (!plan.isToFormat || plan.slotPosition === undefined || endpoint === undefined || !isOwn(endpoint))
+          return plan;
+        try {
+          await this.#refuse(endpoint, plan.slotPosition.setIndex, plans, format);
+          return plan;
+        } catch (error) {
+          if (error instanceof UsageError)
+            return {
+              ...plan,
+              isToFormat: false,
+              condition: 'foreign',
+              remark: `drive ${error.message}; ${error.hint}`,
+            };
+          const remark = `drive ${plan.path} has no format.json, and its contents cannot be checked: ${errorMessage(error)}`;
+          return { ...plan, isToFormat: false, condition: 'offline', remark };
+        }
+      }),
+    );
+  }
+
+  #refuse(endpoint: DriveEndpoint, setIndex: number, plans: readonly DrivePlan[], format: PoolFormat): Promise<void> {
+    const { clock, nestedDrives } = this.context;
+    const mates = this.drives.all.filter(
+      (_, at) => plans[at]?.condition === 'ok' && plans[at].slotPosition?.setIndex === setIndex,
+    );
+    return this.drives.withFresh(this.layout.drives.indexOf(endpoint), async (fresh) => {
+      const inputs = JSON.stringify([await fresh.listVolumes(), mates.map(({ id, state }) => [id, state])]);
+      const last = this.#refusals.get(endpoint);
+      if (last?.inputs === inputs && clock.monotonicMs() < last.untilMs) throw last.error;
+      const set = { size: this.layout.setSize, witnesses: mates.map(witnessOf), place: { format, setIndex } };
+      const nested = (await nestedDrives?.(endpoint)) ?? [];
+      await refuseOccupied(fresh, { deploymentId: format.deploymentId, nested, set }).catch((error: unknown) => {
+        if (error instanceof UnmatchedError)
+          this.#refusals.set(endpoint, { error, inputs, untilMs: clock.monotonicMs() + REPEAT_MS });
+        throw error;
+      });
+    });
+  }
+}
