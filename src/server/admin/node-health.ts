@@ -94,7 +94,11 @@ export class NodeHealth {
     await (this.#looking ??= this.#lookAtDrives().finally(() => (this.#looking = undefined)));
     const sets = this.#sets((set, slot) => {
       const drive = set.drives[slot];
-      if (drive === undefined) return ABSENT;
+      if (drive === undefined) {
+        // The node that the arguments name for an empty slot still votes on locks.
+        const given = this.options.statuses().filter(({ poolIndex }) => poolIndex === set.poolIndex);
+        return { ...ABSENT, node: hostOf(given[set.setIndex * set.size + slot]?.path ?? '') ?? '' };
+      }
       const info = this.#infos.get(drive);
       return {
         endpoint: drive.endpoint,
@@ -105,6 +109,11 @@ export class NodeHealth {
       };
     });
     return { nodes: [], sets };
+  }
+
+  /** The nodes to which this node has no connection. */
+  disconnected(): ReadonlySet<string> {
+    return new Set(this.options.cluster?.peers.flatMap(({ node, state }) => (state.kind === 'connected' ? [] : node)));
   }
 
   /** Queries every node, after this call began. One query runs at a time, which its waiting callers share. */
