@@ -56,7 +56,13 @@ it('denies only the users of a lost policy or attachment, until it is restored o
   await mts('admin policy attach srv detached --user detached');
   for (const user of ['corrupt', 'detached'])
     expect([await read(user), await read(user, 'secret')]).toEqual(['open', expect.stringContaining('Access Denied')]);
-  expect(await read('removed')).toContain('is lost');
+  await server.end();
+  rmSync(join(root, 'd4'), { recursive: true });
+  await server.start();
+  expect([await read('removed'), await read('intact')]).toEqual([expect.stringContaining('is lost'), 'open']);
+  await expect(mts(`admin cluster iam export srv --output ${join(root, 'iam.zip')}`)).rejects.toThrow(
+    /removed\/policy.json is lost/,
+  );
   await mts('cluster losses --acknowledge --yes srv/.minio.sys/config/iam/policies/removed/policy.json');
   expect(await read('removed', 'secret')).toBe('secret');
   await mts('cluster losses srv');

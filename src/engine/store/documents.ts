@@ -14,6 +14,7 @@ import { deleteObject } from './write/delete.js';
 import { putObject } from './write/put.js';
 
 const PAGE = 1000;
+const LABEL = 'x-amz-meta-label';
 const MISSING = ['object-not-found', 'delete-marker'] as const;
 
 interface Codec<T> {
@@ -45,11 +46,14 @@ export class Documents {
   }
 
   /** The documents under a prefix, in the order of their paths. The tag changes with every write. */
-  async *list(prefix: string): AsyncGenerator<{ path: string; tag: string; changedMs: number }, void> {
+  async *list(prefix: string): AsyncGenerator<{ path: string; tag: string; changedMs: number; label?: string }, void> {
     for (let after: string | undefined = ''; after !== undefined;) {
       const page = await this.store.list(SYSTEM_VOLUME, { prefix, delimiter: '', after, limit: PAGE });
-      for (const { key, modTimeNs } of page.objects)
-        yield { path: key, tag: String(modTimeNs), changedMs: Number(modTimeNs / 1_000_000n) };
+      for (const { key, modTimeNs, metaUser } of page.objects) {
+        const label = metaUser.get(LABEL);
+        const changedMs = Number(modTimeNs / 1_000_000n);
+        yield { path: key, tag: String(modTimeNs), changedMs, ...(label !== undefined && { label }) };
+      }
       after = page.isTruncated ? page.next : undefined;
     }
   }
@@ -70,8 +74,9 @@ export class Documents {
   }
 
   /** Undefined if the document or its key is missing. */
-  async read(path: string): Promise<Uint8Array | undefined> {
+  async read(path: string, onFound?: (modTimeNs: bigint) => void): Promise<Uint8Array | undefined> {
     const stored = await this.find(path);
+    if (stored !== undefined) onFound?.(stored.modTimeNs);
     return stored && this.#decrypt(stored.bytes, path);
   }
 
@@ -87,8 +92,8 @@ export class Documents {
     );
   }
 
-  /** Resolves when the document is durable. */
-  async write(path: string, plain: Uint8Array, guard: Guard): Promise<void> {
+  /** Resolves when the document is durable. A listing shows its label, which is never encrypted. */
+  async write(path: string, plain: Uint8Array, guard: Guard, label?: string): Promise<void> {
     const kms = this.keys?.kms;
     const bytes = this.encryption === 'document' ? await sealDocument(plain, path, kms) : plain;
     let body: Body = { size: bytes.length, stream: oneChunk(bytes), digests: ['md5'] };
@@ -99,6 +104,7 @@ export class Documents {
       ({ body, finalize } = content.keep(body, finalize));
     }
     const metaUser = new Map([['content-type', 'application/octet-stream']]);
+    if (label !== undefined) metaUser.set(LABEL, label);
     await this.store.under(guard).put(SYSTEM_VOLUME, path, body, { metaUser, finalize });
   }
 

@@ -13,10 +13,10 @@ import {
 } from '../../shared/base/index.js';
 import type { PolicyListener } from '../../shared/policy/index.js';
 import { Directory } from './accounts/directory.js';
-import { parseDocumentOrTombstone, pathOf, type Document } from './accounts/documents.js';
+import { attachmentOf, parseDocumentOrTombstone, pathOf, type Document } from './accounts/documents.js';
 import { sessionPolicyOf } from './accounts/session-token.js';
 import { unshared, type Guard } from '../../engine/cluster/index.js';
-import type { DocumentLoss } from '../../engine/store/index.js';
+import { canDeny, isRestricting, proofIn, provenBy, readOrLoss, type IamLosses } from './losses.js';
 
 interface Listed {
   readonly path: string;
@@ -28,14 +28,7 @@ export interface IamDocuments {
   /** Lists the documents under a prefix, unordered. The tag changes with every write. */
   list(folder: string): AsyncIterable<Listed>;
   /** Absent where the drives keep no remains of lost documents. */
-  readonly losses?:
-    | {
-        /** Also lists the documents on which the drives disagree, with an empty tag. */
-        list(folder: string, isRefresh: boolean): Promise<readonly Listed[]>;
-        /** For a document that is missing or unreadable. */
-        of(path: string): Promise<DocumentLoss | undefined>;
-      }
-    | undefined;
+  readonly losses?: IamLosses | undefined;
   /** Decrypts if necessary. Returns undefined if the document or its key is missing. Throws store errors. */
   read(path: string): Promise<Uint8Array | undefined>;
   write(path: string, bytes: Uint8Array, guard: Guard): Promise<void>;
@@ -49,9 +42,6 @@ export interface IamDocuments {
 const RIGHTS = ['policies/', 'groups/', 'policydb/groups/'];
 /** An account is loaded after its dependencies: its policies and its parent user. */
 const ACCOUNTS = ['policydb/users/', 'policydb/sts-users/', 'users/', 'service-accounts/', 'sts/'];
-
-/** Without one of these documents, its users could have more permissions than with it. */
-const RESTRICTING = /^(?:policies|policydb)\//;
 
 const READ_AT_ONCE = 32;
 const RETRY_MS = 1000;
@@ -83,6 +73,8 @@ export class Identities {
   readonly #changing = new Set<string>();
   /** Documents that were found but did not load. They are invalid, need another key, or have been deleted since. */
   readonly #ignored = new Set<string>();
+  /** Missing documents that are known to count as deleted. */
+  readonly #settled = new Set<string>();
 
   constructor(
     private readonly documents: IamDocuments,
@@ -186,6 +178,15 @@ export class Identities {
     return this.#reload([...new Set([...paths, ...this.#unreadable, ...this.#changing])]);
   }
 
+  /** Call before a change that may leave an attachment without its policy, which would otherwise look like a loss. */
+  async prepareChange(path: string, document: Document | undefined): Promise<void> {
+    const { losses } = this.documents;
+    if (losses === undefined) return;
+    if (document !== undefined)
+      for (const policy of this.#missingFor(path, document)) await losses.acceptAbsence(policy);
+    else if (proofIn(this.#directory, path) !== undefined) await losses.acceptAbsence(path);
+  }
+
   /** Runs a write and loads its result. A write that fails or has not returned yet may still be on the drives. */
   async change(path: string, write: () => Promise<void>): Promise<void> {
     this.#changing.add(path);
@@ -211,12 +212,15 @@ export class Identities {
   }
 
   /** Detects and loads unannounced changes under these prefixes. Returns their paths. Throws store errors. */
-  async refresh(folders: readonly string[] = [...RIGHTS, ...ACCOUNTS]): Promise<readonly string[]> {
+  async refresh(only?: readonly string[]): Promise<readonly string[]> {
     await this.whole();
+    const folders = only ?? [...RIGHTS, ...ACCOUNTS];
+    // A partial refresh precedes each removal of a user, so it checks only the documents that this process knows.
+    if (only === undefined) await this.documents.losses?.scan(canDeny);
     const listed = new Map<string, string>();
     const gone = new Set([...this.#tags.keys()].filter((path) => folders.some((folder) => path.startsWith(folder))));
     for (const folder of folders) {
-      for await (const { path, tag } of this.#list(folder, true)) {
+      for await (const { path, tag } of only === undefined ? this.#list(folder, true) : this.documents.list(folder)) {
         gone.delete(path);
         if (tag === '' || this.#tags.get(path) !== tag) listed.set(path, tag);
       }
@@ -237,6 +241,7 @@ export class Identities {
     let said = '';
     while (!signal.aborted) {
       try {
+        if (folders === RIGHTS) await this.documents.losses?.scan(canDeny);
         for (const folder of folders) await this.#read(folder);
         this.#locked = undefined;
         return;
@@ -253,28 +258,17 @@ export class Identities {
 
   async *#list(folder: string, isRefresh = false): AsyncGenerator<Listed, void> {
     const { losses } = this.documents;
-    yield* losses !== undefined && RESTRICTING.test(folder)
+    yield* losses !== undefined && isRestricting(folder)
       ? await losses.list(folder, isRefresh)
       : this.documents.list(folder);
   }
 
-  /** A lost policy or attachment does not fail the load, so that it affects only its own users. */
-  async #readOne(
-    path: string,
-    isSuspect: boolean,
-  ): Promise<{ bytes?: Uint8Array | undefined; loss?: DocumentLoss | undefined }> {
-    const losses = RESTRICTING.test(path) ? this.documents.losses : undefined;
-    let bytes;
-    try {
-      bytes = await this.documents.read(path);
-    } catch (error) {
-      const loss = isStorageError(error, 'read-quorum') ? await losses?.of(path) : undefined;
-      if (loss === 'lost' || loss === 'settled') return { loss };
-      throw error;
-    }
-    const loss = bytes === undefined && isSuspect ? await losses?.of(path) : undefined;
-    // The document may have been restored between the two reads.
-    return loss === undefined && bytes === undefined && isSuspect ? this.#readOne(path, false) : { bytes, loss };
+  /** The paths of the policies whose existence an attachment proves, but that are neither stored nor known as lost. */
+  #missingFor(path: string, document: Document): readonly string[] {
+    const directory = this.#directory;
+    return provenBy(path, attachmentOf(document))
+      .flatMap((name) => (directory.policy(name) === undefined ? pathOf.policy(name) : []))
+      .filter((policy) => !directory.losses.has(policy) && !this.#ignored.has(policy));
   }
 
   async #read(folder: string): Promise<void> {
@@ -285,18 +279,35 @@ export class Identities {
     });
   }
 
-  /** Returns false if the document is missing or unusable. Records `tag` only once the document is read. */
-  #learn(path: string, tag?: string): Promise<boolean> {
+  /**
+   * Returns false if the document is missing or unusable. Records `tag` only once the document is read.
+   *
+   * @param proof the path of an attachment that proves the document's existence
+   */
+  #learn(path: string, tag?: string, proof?: string): Promise<boolean> {
     const before = this.#readings.get(path) ?? Promise.resolve(false);
     const reading = before
       .catch(() => false)
       .then(async () => {
+        const directory = this.#directory;
+        // Many attachments can name one missing policy, and one check answers for all of them.
+        if (proof !== undefined && (this.#settled.has(path) || directory.losses.has(path))) return false;
         // A missing document may be lost if it was there before, or if no listing has shown its absence yet.
-        const isSuspect = tag === '' || this.#tags.has(path) || !this.#isComplete;
-        const { bytes, loss } = await this.#readOne(path, isSuspect && RESTRICTING.test(path));
-        const isUsable = this.#directory.learn(path, bytes === undefined ? undefined : parseDocumentOrTombstone(bytes));
-        if (loss === 'lost' || loss === 'doubtful') this.#directory.losses.set(path, loss);
-        else this.#directory.losses.delete(path);
+        const isSuspect = tag === '' || proof !== undefined || this.#tags.has(path) || !this.#isComplete;
+        const { bytes, loss } = await readOrLoss(
+          this.documents,
+          path,
+          isSuspect,
+          () => proof ?? proofIn(directory, path),
+        );
+        const document = bytes === undefined ? undefined : parseDocumentOrTombstone(bytes);
+        // An attachment takes effect only once the loss of its policies is known.
+        if (document !== undefined && this.documents.losses !== undefined)
+          for (const policy of this.#missingFor(path, document)) await this.#learn(policy, undefined, path);
+        const isUsable = directory.learn(path, document);
+        if (loss === 'settled') this.#settled.add(path);
+        else this.#settled.delete(path);
+        directory.setLoss(path, loss === 'settled' ? undefined : loss);
         this.#unreadable.delete(path);
         if (tag === undefined) this.#trackUnlisted(path, bytes !== undefined || this.#directory.losses.has(path));
         else this.#tags.set(path, tag);

@@ -4,6 +4,7 @@
  * `sources/` does I/O, to OpenID providers and LDAP servers.
  */
 export { Authority, plainRequester, type Requester, type RootSettings, type RootUser } from './authority.js';
+export { isRestricting } from './losses.js';
 export { Identities, type IamDocuments } from './identities.js';
 export { Directory } from './accounts/directory.js';
 export {

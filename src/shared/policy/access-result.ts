@@ -12,7 +12,7 @@ const CAUSES = {
   session: 'the policy of the access key or session does not allow it',
   'no-policy': 'the requester has no policy',
   suspended: 'the user, or one of their groups, is disabled',
-  lost: 'a policy or policy attachment of the requester is lost',
+  lost: 'a policy, policy attachment or group of the requester is lost',
   credentials: 'the credentials are disabled or have expired',
   'public-access-block': "the bucket's public access block (RestrictPublicBuckets) forbids anonymous requests",
 } as const;
@@ -33,14 +33,19 @@ export const ROOT_RESULT: AccessResult = { decision: 'allowed', cause: 'root' };
 export const isExplicitDenial = ({ by, cause }: AccessResult): boolean =>
   by?.statement.isDeny === true || cause === 'lost';
 
-/** The error message for a request that is denied because a policy or attachment is lost. */
+/** The error message for a request that is denied because a policy, attachment or group is lost. */
 export function lostDocumentMessage(path: string): string {
   const [, policy] = /^policies\/(.*)\/policy\.json$/.exec(path) ?? [];
+  const [, group] = /^groups\/(.*)\/members\.json$/.exec(path) ?? [];
   const [subject, command] =
-    policy === undefined ? ['A policy attachment', 'attach'] : [`The policy ${JSON.stringify(policy)}`, 'create'];
+    policy !== undefined
+      ? [`The policy ${JSON.stringify(policy)} of this user`, 'policy create']
+      : group !== undefined
+        ? [`The group ${JSON.stringify(group)}, to which this user may belong,`, 'group add']
+        : ['A policy attachment of this user', 'policy attach'];
   return (
-    `${subject} of this user is lost from the drives, so all requests are denied. An administrator can restore it with ` +
-    `"mts admin policy ${command}", or accept its loss with "mts cluster losses --acknowledge ALIAS/.minio.sys/config/iam/${path}".`
+    `${subject} is lost from the drives, so all requests are denied. An administrator can restore it with ` +
+    `"mts admin ${command}", or accept its loss with "mts cluster losses --acknowledge ALIAS/.minio.sys/config/iam/${path}".`
   );
 }
 

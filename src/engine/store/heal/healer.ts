@@ -6,6 +6,7 @@ import { allSets, halfOf, type ErasureSet } from '../../cluster/index.js';
 import type { ChangedName } from '../../drive/index.js';
 import { encodeObjectPath, SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { StoreContext } from '../context.js';
+import type { TierCheckOptions } from '../losses/tier-check.js';
 import type { LossList } from '../losses/loss-list.js';
 import { uploadsOfSet, type FoundUpload } from '../multipart/list-uploads.js';
 import { onEachDrive } from '../outcomes.js';
@@ -55,15 +56,22 @@ export class Healer {
         ...(remove && { onRemnant: (remnant) => quarantine.putRemnant(remnant) }),
       },
     );
-    const checked = scan === 'normal' ? items : await this.checkTiers({ set, ...name }, items, isDryRun);
+    const checked =
+      scan === 'normal'
+        ? items
+        : await this.checkTiers({ set, ...name }, items, { isDryRun, isSuspect: false, signal });
     const shown = checked.filter(({ isFreeVersion }) => isFreeVersion !== true);
     return isDryRun ? Promise.all(shown.map((item) => withRemoval(set, name, item))) : shown;
   }
 
   /** Adds what the tiers report to the items of a key. The scanner omits this, because a request to a tier can cost money. */
-  checkTiers(location: Omit<HealSubject, 'context'>, items: HealItem[], isDryRun = false): Promise<HealItem[]> {
+  checkTiers(
+    location: Omit<HealSubject, 'context'>,
+    items: HealItem[],
+    options: TierCheckOptions,
+  ): Promise<HealItem[]> {
     const { context, losses } = this.options;
-    return losses.checkTiers({ ...location, context }, items, isDryRun);
+    return losses.checkTiers({ ...location, context }, items, options);
   }
 
   /** A background heal: dangling versions are quarantined only after a delay. */

@@ -124,7 +124,9 @@ export class StoreHealing implements Healing {
       schedule,
       heal: async ({ set, volume, path, scan }) => {
         const items = await healer.inBackground({ set, volume, path }, { scan });
-        return scan === 'normal' ? items : healer.checkTiers({ set, volume, path }, items);
+        return scan === 'normal'
+          ? items
+          : healer.checkTiers({ set, volume, path }, items, { isDryRun: false, isSuspect: true });
       },
       onFailure,
     }));

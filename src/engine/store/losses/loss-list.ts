@@ -15,10 +15,10 @@ import type { HealSubject, Survey } from '../repair/survey.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import type { Outcome } from '../quorum.js';
 import { lossMarkOf } from '../read/missed-by.js';
-import { lossId, LossRecords, type LossRecord } from './records.js';
+import { absenceId, lossId, LossRecords, type LossRecord } from './records.js';
 import { LostDocuments } from './lost-documents.js';
 import { contentOf, isMisfiledDeletion, standingOf } from './standing.js';
-import { checkTiers } from './tier-check.js';
+import { checkTiers, type TierCheckOptions, type TierExtent } from './tier-check.js';
 import { diagnose, PROBABLY_DELETED } from '../repair/diagnosis.js';
 import { documentsOf, type Documents } from '../documents.js';
 
@@ -34,6 +34,10 @@ const REST_FACTOR = 5;
 /** The scanner writes these documents again, and MinIO its caches, so their loss costs nothing. */
 const DERIVED =
   /^(?:mts\/(?:(?:scanner|inventory|parity)\.json$|jobs\/scanner\/|losses\/(?:closed|deleted)\/)|buckets\/(?:.*\/)?\.(?:usage|bloomcycle|background-heal))/;
+
+/** An attachment can name a policy that has no remains, so the acceptance of its absence lasts until it exists again. */
+const isPolicy = ({ bucket, key }: LossRecord): boolean =>
+  bucket === SYSTEM_VOLUME && key.startsWith('config/iam/policies/');
 
 type ListedState = 'open' | 'deleted';
 
@@ -59,14 +63,18 @@ export class LossList implements Losses {
   #summary = UNKNOWN;
   #counting: Promise<unknown> | undefined;
   #restsUntilMs = 0;
-  #isClosed = false;
+  readonly #closing = new AbortController();
 
   constructor(
     private readonly context: StoreContext,
     objects: Documents,
   ) {
     this.#records = new LossRecords(context, objects);
-    this.documents = new LostDocuments(context, objects, this.#records);
+    this.documents = new LostDocuments(context, objects, this.#records, {
+      add: (path, reason) => this.#add(this.#recordOf({ volume: SYSTEM_VOLUME, path }, undefined, reason), false),
+      accept: (path) => this.#records.write('closed', this.#absenceOf(path)),
+      review: (state, id) => (state === 'closed' ? this.#pruneById(id) : this.#review(state, id)),
+    });
   }
 
   /** Lists the lost versions of a key before its heal removes any trace of them. The caller holds the key's lock. */
@@ -119,19 +127,30 @@ export class LossList implements Losses {
     return { lost, harmless: new Set(harmless.keys()), keep };
   }
 
-  /** Lists the versions of a healed key whose data is missing from their tier, and returns the items with that result. */
-  async checkTiers(subject: HealSubject, items: HealItem[], isDryRun: boolean): Promise<HealItem[]> {
+  /** Lists the versions of a healed key whose data on a tier is missing or corrupted, and adds that to their items. */
+  async checkTiers(
+    subject: HealSubject,
+    items: HealItem[],
+    { isDryRun, isSuspect, signal }: TierCheckOptions,
+  ): Promise<HealItem[]> {
     const { tiers } = this.context;
     if (tiers === undefined || !items.some(({ isOnTier }) => isOnTier === true)) return items;
     const results = new Map<string, Partial<HealItem>>();
-    for (const { entry, data, reason } of await checkTiers(tiers, subject)) {
+    // A download costs money, so further reads that fail do not repeat it, and a heal needs a reason for it.
+    const extentOf = async (entry: XlVersionEntry): Promise<TierExtent> => {
+      const { id } = this.#recordOf(subject, entry, '');
+      const isListed = this.#unsaved.has(id) || (await this.#records.stateOf(id)) !== undefined;
+      return isSuspect ? (isListed ? 'none' : 'whole') : isListed ? 'whole' : 'sample';
+    };
+    const stop = AbortSignal.any([this.#closing.signal, ...(signal === undefined ? [] : [signal])]);
+    for (const { entry, data, reason } of await checkTiers(tiers, subject, extentOf, stop)) {
       const record = { ...this.#recordOf(subject, entry, reason), isOnTier: true };
       if (data === 'unknown') {
         results.set(record.versionId, { reason: `its data was not checked: ${reason}` });
         continue;
       }
       const known = await this.#records.stateOf(record.id);
-      if (data === 'missing') {
+      if (data === 'lost') {
         if (known === undefined) await this.#add(record, isDryRun);
         results.set(record.versionId, { outcome: 'failed', reason, isLost: true, isAccepted: known === 'closed' });
       } else if (!isDryRun) {
@@ -151,7 +170,7 @@ export class LossList implements Losses {
     const forget = async (): Promise<void> => {
       for (const state of ['open', 'deleted'] as const)
         for await (const id of this.#records.ids(state)) {
-          if (this.#isClosed) return;
+          if (this.#closing.signal.aborted) return;
           const record = await this.#records.read(state, id);
           if (record !== undefined && isMeant(record)) await this.#records.remove(state, id);
         }
@@ -159,7 +178,15 @@ export class LossList implements Losses {
     await withLimit(outcomeOf(forget()), SUMMARY_WAIT_MS);
   }
 
-  #recordOf({ volume, path }: HealSubject, entry: XlVersionEntry | undefined, reason: string): LossRecord {
+  #absenceOf(path: string): LossRecord {
+    return this.#recordOf({ volume: SYSTEM_VOLUME, path }, undefined, 'it counts as deleted');
+  }
+
+  #recordOf(
+    { volume, path }: Pick<HealSubject, 'volume' | 'path'>,
+    entry: XlVersionEntry | undefined,
+    reason: string,
+  ): LossRecord {
     const { versionId = '', modTimeNs = 0n } = entry?.header ?? {};
     return {
       id: lossId(volume, path, versionId, modTimeNs),
@@ -210,7 +237,9 @@ export class LossList implements Losses {
       const record =
         this.#unsaved.get(id) ?? (await this.#records.read('open', id)) ?? (await this.#records.read('deleted', id));
       if (record === undefined) return 0;
+      if (isPolicy(record)) await this.#records.write('closed', this.#absenceOf(record.key));
       await this.#close(record);
+      if (isPolicy(record)) await this.#pruneById(absenceId(record.key));
       onClosed?.(shown(record));
       this.context.log.warn('the loss of a version was acknowledged', { ...shown(record) });
       return 1;
@@ -234,19 +263,25 @@ export class LossList implements Losses {
   async prune(signal: AbortSignal): Promise<void> {
     for await (const id of this.#records.ids('closed')) {
       if (signal.aborted) return;
-      const record = await this.#records.read('closed', id);
-      if (record !== undefined) await this.#pruneOne(record);
+      await this.#pruneById(id);
     }
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true;
+    this.#closing.abort();
     await withLimit(Promise.resolve(this.#counting), SUMMARY_WAIT_MS);
+  }
+
+  async #pruneById(id: string): Promise<void> {
+    const record = await this.#records.read('closed', id);
+    if (record !== undefined) await this.#pruneOne(record);
   }
 
   async #pruneOne(record: LossRecord): Promise<void> {
     const { standing, hasRemains } = await standingOf(this.context, record);
-    if (!hasRemains || standing === 'repaired') await this.#records.remove('closed', record.id);
+    const isAbsence = isPolicy(record) && record.id === absenceId(record.key);
+    if (isAbsence ? standing === 'replaced' : !hasRemains || standing === 'repaired')
+      await this.#records.remove('closed', record.id);
   }
 
   async #add(record: LossRecord, isDryRun: boolean): Promise<'open' | 'unsaved'> {
@@ -299,7 +334,7 @@ export class LossList implements Losses {
     let counted = UNKNOWN;
     for (let after: string | undefined = ''; after !== undefined;) {
       const page: Outcome<LossPage> = await outcomeOf(this.list(after));
-      if (!page.ok || this.#isClosed) return;
+      if (!page.ok || this.#closing.signal.aborted) return;
       const { versions } = page.value;
       counted = {
         count: counted.count + versions.length,

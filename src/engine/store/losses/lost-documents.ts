@@ -1,14 +1,14 @@
 /** Finds the server's documents that are lost, for callers that must not take a loss for a deletion. */
-import { isStorageError, orUndefined, withLimit } from '../../../shared/base/index.js';
-import { isHidden, SYSTEM_VOLUME, type XlVersionEntry } from '../../../shared/format/index.js';
+import { getOrInsert, isStorageError, orUndefined, withLimit } from '../../../shared/base/index.js';
+import { isHidden, NULL_VERSION_ID, SYSTEM_VOLUME, type XlVersionEntry } from '../../../shared/format/index.js';
 import { allSets, setFor } from '../../cluster/index.js';
-import { inUse, isComplete, withLock, type StoreContext } from '../context.js';
+import { inUse, withLock, type StoreContext } from '../context.js';
 import type { Documents } from '../documents.js';
 import { keysOfSet } from '../list/set-keys.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import { diagnose, hasUnreadable } from '../repair/diagnosis.js';
 import { survey, type HealSubject } from '../repair/survey.js';
-import { lossId, type LossRecords } from './records.js';
+import { absenceId, lossId, type LossRecords, type RecordState } from './records.js';
 import { isMisfiledDeletion } from './standing.js';
 
 /** `doubtful`: its remains are probably a deletion, or only offline drives can decide. `settled`: it counts as deleted. */
@@ -17,24 +17,86 @@ export type DocumentLoss = 'lost' | 'doubtful' | 'settled';
 /** A revocation waits no longer than this for a hung drive. */
 const REMAINS_WAIT_MS = 1000;
 
+/** The changes that a document's state causes in the list of losses. */
+interface ListChanges {
+  /** Lists a document of which no drive has remains. */
+  add(path: string, reason: string): Promise<unknown>;
+  /** Records that a missing document counts as deleted. */
+  accept(path: string): Promise<void>;
+  /** Takes a record off its list if the document is readable again. */
+  review(state: RecordState, id: string): Promise<unknown>;
+}
+
+const LISTS = ['open', 'deleted'] as const;
+
+const worstOf = (losses: readonly (DocumentLoss | undefined)[]): DocumentLoss | undefined =>
+  (['lost', 'doubtful', 'settled'] as const).find((loss) => losses.includes(loss));
+
 export class LostDocuments {
-  /** By path: the record ID of each loss that this process has seen. It is needed when the remains cannot be read. */
-  readonly #seen = new Map<string, string>();
+  /** By path: the IDs of the records that this process knows of. A record outlasts the remains of its document. */
+  readonly #recorded = new Map<string, Set<string>>();
+  /** By path: the version that this process read last. Its time gives the ID of a record that is newer than `scan`. */
+  readonly #lastRead = new Map<string, bigint>();
 
   constructor(
     private readonly context: StoreContext,
     private readonly documents: Documents,
     private readonly records: LossRecords,
+    private readonly changes: ListChanges,
   ) {}
 
+  /** Finds the recorded losses of the documents that matter to the caller, for `list` and `lossOf`. Throws read-quorum. */
+  async scan(matters: (path: string, isProbablyDeleted: boolean) => boolean): Promise<void> {
+    for (const state of LISTS)
+      for (const [id, path] of await this.records.documents(state))
+        if (matters(path, state === 'deleted')) this.#remember(path, id);
+  }
+
+  noteRead(path: string, modTimeNs: bigint): void {
+    this.#lastRead.set(path, modTimeNs);
+  }
+
+  /** Runs a write of a document and ends its losses. A record that stayed would make a later deletion look like a loss. */
+  async restoring(path: string, write: () => Promise<void>): Promise<void> {
+    const ids = this.#idsOf(path);
+    await write();
+    await Promise.all([this.#review(ids), outcomeOf(this.changes.review('closed', absenceId(path)))]);
+  }
+
+  /** Runs the deletion of a document, after ending the losses that another server has restored. */
+  async deleting(path: string, remove: () => Promise<void>): Promise<void> {
+    await this.#review(this.#idsOf(path));
+    await remove();
+  }
+
+  /** Records that a document is missing on purpose, although others name it. */
+  acceptAbsence(path: string): Promise<void> {
+    return this.changes.accept(path);
+  }
+
+  async #review(ids: readonly string[]): Promise<void> {
+    await Promise.all(ids.flatMap((id) => LISTS.map((state) => outcomeOf(this.changes.review(state, id)))));
+  }
+
+  #remember(path: string, id: string): void {
+    getOrInsert(this.#recorded, path, () => new Set<string>()).add(id);
+  }
+
+  #idsOf(path: string): string[] {
+    const modTimeNs = this.#lastRead.get(path);
+    const last = modTimeNs === undefined ? [] : [lossId(SYSTEM_VOLUME, path, NULL_VERSION_ID, modTimeNs)];
+    return [...new Set([...(this.#recorded.get(path) ?? []), ...last])];
+  }
+
   /**
-   * The tags of the documents under a prefix, by path. The tag is empty where the drives disagree. Throws read-quorum.
+   * The tags of the documents under a prefix, by path. The tag is empty where the drives disagree, or only a record
+   * remains. Throws read-quorum.
    *
    * @param isRefresh the caller has listed the prefix before, and checks each document that has disappeared since. The
    * search for further remains then ends at a hung drive.
    */
   async list(prefix: string, { isRefresh = false } = {}): Promise<Map<string, string>> {
-    const tags = new Map<string, string>();
+    const tags = new Map([...this.#recorded.keys()].flatMap((path) => (path.startsWith(prefix) ? [[path, '']] : [])));
     const search = { steps: 0, isOver: false };
     const walk = async (takesAll: boolean): Promise<void> => {
       for (const set of allSets(inUse(this.context))) {
@@ -65,16 +127,47 @@ export class LostDocuments {
     return tags;
   }
 
-  /** For a document that is missing or unreadable; undefined if no drive has remains of it. Also reports a loss. */
-  async lossOf(path: string): Promise<DocumentLoss | undefined> {
-    const { context } = this;
+  /**
+   * For a document that is missing or unreadable; undefined if it has neither remains nor a record. Also reports a loss.
+   *
+   * @param proof returns the reason why the document must exist, if there is one. It is then lost without any remains.
+   */
+  async lossOf(path: string, proof?: () => Promise<string | undefined>): Promise<DocumentLoss | undefined> {
     const remains = await this.#remainsOf(path);
-    if (remains !== 'some') {
-      const id = this.#seen.get(path);
-      const mayBeHidden = remains === 'unknown' || !allSets(inUse(context)).every(isComplete);
-      if (id !== undefined && mayBeHidden && (await this.records.stateOf(id)) === 'open') return 'lost';
-      return remains === 'none' ? undefined : 'doubtful';
+    const found = remains === 'some' ? await this.#lossOfRemains(path) : undefined;
+    if (found === 'lost') return found;
+    const recorded = await this.#recordedLoss(path);
+    if (remains === 'some') {
+      const isRestored = recorded && (await orUndefined(this.documents.find(path), 'read-quorum')) !== undefined;
+      return isRestored === true ? undefined : worstOf([found, recorded]);
     }
+    if (recorded !== undefined) return recorded;
+    if (proof !== undefined && (await this.records.read('closed', absenceId(path))) !== undefined) return 'settled';
+    if (remains === 'unknown') return 'doubtful';
+    this.#lastRead.delete(path);
+    const reason = await proof?.();
+    if (reason === undefined) return undefined;
+    await this.changes.add(path, reason);
+    this.#remember(path, absenceId(path));
+    return 'lost';
+  }
+
+  /** A record that cannot be read throws read-quorum, so that its loss does not pass for a deletion. */
+  async #recordedLoss(path: string): Promise<DocumentLoss | undefined> {
+    const losses = this.#idsOf(path).map(async (id): Promise<DocumentLoss | undefined> => {
+      const record = (await this.records.read('open', id)) ?? (await this.records.read('deleted', id));
+      if (record === undefined) return void this.#recorded.get(path)?.delete(id);
+      return record.isProbablyDeleted === true || (await isMisfiledDeletion(this.context, record))
+        ? 'doubtful'
+        : 'lost';
+    });
+    const loss = worstOf(await Promise.all(losses));
+    if (this.#recorded.get(path)?.size === 0) this.#recorded.delete(path);
+    return loss;
+  }
+
+  async #lossOfRemains(path: string): Promise<DocumentLoss | undefined> {
+    const { context } = this;
     const look = async (): Promise<(DocumentLoss | undefined)[]> => {
       const subjects = inUse(context).pools.map((pool) => ({
         context,
@@ -87,7 +180,7 @@ export class LostDocuments {
     // Without a lock quorum, no change can be in progress.
     const found =
       (await orUndefined(withLock(context, `${SYSTEM_VOLUME}/${path}`, look), 'write-quorum')) ?? (await look());
-    return (['lost', 'doubtful', 'settled'] as const).find((loss) => found.includes(loss));
+    return worstOf(found);
   }
 
   /** Takes no lock, so that an ordinary deletion stays cheap. */
@@ -122,7 +215,7 @@ export class LostDocuments {
       const { versionId = '', modTimeNs = 0n } = entry?.header ?? {};
       const id = lossId(volume, path, versionId, modTimeNs);
       const loss = (await this.#listedAs(id)) ?? diagnosed(entry);
-      if (loss === 'lost') this.#seen.set(path, id);
+      if (loss === 'lost') this.#remember(path, id);
       return loss;
     });
     return Promise.all(losses);

@@ -2,7 +2,7 @@
  * The stored list of lost versions: one system object for each, so that it is healed and moved like any other. A closed
  * record keeps remains that were acknowledged, restored or never lost from being listed again.
  */
-import { keyAfter, orUndefined } from '../../../shared/base/index.js';
+import { isStorageError, keyAfter, mapInOrder, orUndefined } from '../../../shared/base/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { LostVersion } from '../../../shared/health/index.js';
@@ -29,6 +29,14 @@ export type RecordState = 'open' | 'deleted' | 'closed';
 
 export const lossId = (volume: string, path: string, versionId: string, modTimeNs: bigint): string =>
   hashOf(`${volume}/${path}\0${versionId}\0${modTimeNs}`);
+
+/** The ID of the record of a document of which no drive has metadata. */
+export const absenceId = (path: string): string => lossId(SYSTEM_VOLUME, path, '', 0n);
+
+/** A record's label names the lost document of the server, so that a listing finds it. Others have this label. */
+const NO_DOCUMENT = '/';
+const labelOf = ({ bucket, key }: LossRecord): string => (bucket === SYSTEM_VOLUME ? key : NO_DOCUMENT);
+const READ_AT_ONCE = 32;
 
 const recordDocument = storedDocument<LossRecord>({
   name: 'record of a lost version',
@@ -57,6 +65,9 @@ const pathOf = (state: RecordState, id: string): string => `mts/losses/${state}/
 const BLIND = unshared('a record describes one version that never changes, so all its writers store the same facts');
 
 export class LossRecords {
+  /** By ID: the labels that a listing did not show. Release 0.5 wrote none. */
+  readonly #labels = new Map<string, string>();
+
   constructor(
     private readonly context: StoreContext,
     private readonly objects: Documents,
@@ -79,11 +90,34 @@ export class LossRecords {
   }
 
   write(state: RecordState, record: LossRecord): Promise<void> {
-    return this.objects.write(pathOf(state, record.id), recordDocument.encode(record), BLIND);
+    return this.objects.write(pathOf(state, record.id), recordDocument.encode(record), BLIND, labelOf(record));
   }
 
   remove(state: RecordState, id: string): Promise<void> {
     return this.objects.remove(pathOf(state, id), BLIND);
+  }
+
+  /** By ID: the paths of the server's documents that have a record. Throws read-quorum. */
+  async documents(state: RecordState): Promise<Map<string, string>> {
+    const prefix = pathOf(state, '');
+    const listed = new Map<string, string | undefined>();
+    const unreadable: ('state-unreadable' | 'read-quorum')[] = ['state-unreadable'];
+    try {
+      for await (const { path, label } of this.objects.list(prefix)) listed.set(path.slice(prefix.length), label);
+    } catch (error) {
+      if (!isStorageError(error, 'read-quorum')) throw error;
+      // A record that is lost itself fails the listing, and must not hide the others.
+      unreadable.push('read-quorum');
+      for await (const id of this.ids(state)) listed.set(id, listed.get(id));
+    }
+    const unlabeled = [...listed.keys()].filter((id) => listed.get(id) === undefined && !this.#labels.has(id));
+    const read = (id: string): Promise<LossRecord | undefined> => orUndefined(this.read(state, id), ...unreadable);
+    for await (const record of mapInOrder(unlabeled, READ_AT_ONCE, read))
+      if (record !== undefined) this.#labels.set(record.id, labelOf(record));
+    const paths = new Map<string, string>();
+    for (const [id, label = this.#labels.get(id) ?? NO_DOCUMENT] of listed)
+      if (label !== NO_DOCUMENT) paths.set(id, label);
+    return paths;
   }
 
   /** Yields the IDs that any drive has, in order. Throws read-quorum. */

@@ -1,21 +1,37 @@
-/** Checks that the tiers still have the data of a key's versions. */
+/** Checks that the tiers still have the intact data of a key's versions. */
 import { isStorageError, StorageError } from '../../../shared/base/index.js';
 import {
   tierAloneOf,
+  tierChecksum,
   tierLocation,
   isHidden,
   type TierLocation,
   type XlVersionEntry,
 } from '../../../shared/format/index.js';
+import { tierReader } from '../read/tier-reader.js';
 import { survey, type HealSubject, type SurveyedVersion } from '../repair/survey.js';
 import type { Tiers } from '../types.js';
 
 const TIMEOUT_MS = 30_000;
+/** A download gets further time for its size, at this rate. */
+const BYTES_PER_MS_MIN = 1000;
+/** Up to this size, a download costs about as much as the request for one byte. */
+const SAMPLE_BYTES_MAX = 1024 ** 2;
+
+/** `sample`: the last byte shows missing and truncated data. `whole` also shows corruption, if there is a checksum. */
+export type TierExtent = 'none' | 'sample' | 'whole';
+
+export interface TierCheckOptions {
+  readonly isDryRun: boolean;
+  /** A read of the key has failed. */
+  readonly isSuspect: boolean;
+  readonly signal?: AbortSignal | undefined;
+}
 
 interface TierCheck {
   readonly entry: XlVersionEntry;
   /** `unknown`: the tier gave no answer about this object. */
-  readonly data: 'present' | 'missing' | 'unknown';
+  readonly data: 'present' | 'lost' | 'unknown';
   readonly reason: string;
 }
 
@@ -28,16 +44,26 @@ export function tierLocationOf({ state }: SurveyedVersion): TierLocation | undef
     : undefined;
 }
 
-/** Reads the last byte of each version, which shows missing and truncated data. */
-export async function checkTiers(tiers: Pick<Tiers, 'read'>, subject: HealSubject): Promise<TierCheck[]> {
+/** Omits the versions whose extent is `none`. */
+export async function checkTiers(
+  tiers: Pick<Tiers, 'read'>,
+  subject: HealSubject,
+  extentOf: (entry: XlVersionEntry) => Promise<TierExtent>,
+  signal: AbortSignal,
+): Promise<TierCheck[]> {
   const checks: TierCheck[] = [];
   for (const one of (await survey(subject, 'normal')).versions) {
     const location = tierLocationOf(one);
     if (location === undefined || one.state.kind !== 'agreed' || one.state.agreed.version.kind !== 'object') continue;
     const { entry, version } = one.state.agreed;
+    const { size } = version;
+    const extent = await extentOf(entry);
+    if (extent === 'none') continue;
+    const isWhole = tierChecksum(version) !== undefined && (extent === 'whole' || size <= SAMPLE_BYTES_MAX);
+    const range = isWhole ? { start: 0, length: size } : { start: size - 1, length: 1 };
+    const timeout = AbortSignal.timeout(Math.min(TIMEOUT_MS + Math.ceil(range.length / BYTES_PER_MS_MIN), 2 ** 31 - 1));
     try {
-      const range = { start: version.size - 1, length: 1 };
-      for await (const chunk of tiers.read(location, range, AbortSignal.timeout(TIMEOUT_MS))) void chunk;
+      for await (const chunk of tierReader(tiers, version, AbortSignal.any([signal, timeout]))(range)) void chunk;
       checks.push({ entry, data: 'present', reason: '' });
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
@@ -46,8 +72,8 @@ export async function checkTiers(tiers: Pick<Tiers, 'read'>, subject: HealSubjec
       if (now === undefined || tierLocationOf(now)?.object !== location.object) continue;
       checks.push({
         entry,
-        data: isStorageError(error, 'tier-data-lost') ? 'missing' : 'unknown',
-        reason: error.message,
+        data: isStorageError(error, 'tier-data-lost') ? 'lost' : 'unknown',
+        reason: timeout.aborted ? `the tier ${location.tier} did not send it in time` : error.message,
       });
     }
   }

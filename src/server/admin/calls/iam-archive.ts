@@ -32,16 +32,21 @@ export const IAM_ARCHIVE_CALLS = [
   { method: 'PUT', path: 'import-iam', name: 'ImportIAM', needs: ['ImportIAM'], call: oneImportAtATime(importIamV1) },
 ];
 
-async function exportIam({ changes }: AdminContext): Promise<AdminResponse> {
+async function exportIam({ changes, log }: AdminContext): Promise<AdminResponse> {
   const directory = await changes.latest();
   const unusable = await changes.unusable();
-  if (unusable.length > 0)
-    throw new AdminError(
-      'XMinioAdminExportIncomplete',
-      `The export would be incomplete: ${plural(unusable.length, 'IAM document')} cannot be decrypted or read, such as ` +
-        `${unusable[0]}. Check the drives, and start the server with the KMS key and root credentials that wrote them. ` +
-        'If those are lost, create each entry again under its name.',
-    );
+  if (unusable.length > 0) {
+    const lost = unusable.find((path) => directory.losses.has(path));
+    const reason =
+      lost === undefined
+        ? `${plural(unusable.length, 'IAM document')} cannot be decrypted or read, such as ${unusable[0]}. Check the ` +
+          'drives, and start the server with the KMS key and root credentials that wrote them. If those are lost, ' +
+          'create each entry again under its name.'
+        : `the IAM document ${lost} is lost. Create it again, or accept its loss with "mts cluster losses --acknowledge".`;
+    // mc discards the body of every error response to this call, so its users find the reason only in the log.
+    log.warn('an IAM export was refused because it would be incomplete', { reason });
+    throw new AdminError('XMinioAdminExportIncomplete', `The export would be incomplete: ${reason}`);
+  }
   const archive = exportIdentities(directory);
   const entries = ARCHIVE_KINDS.map((kind) => ({
     name: `${FOLDER}/${kind}.json`,

@@ -5,6 +5,7 @@ import {
   accountOf,
   attachmentOf,
   groupOf,
+  identityAt,
   pathOf,
   policyDocumentOf,
   type Account,
@@ -124,8 +125,12 @@ export class Directory {
     members: (name, group) => this.#groups.set(name, group),
   });
 
-  /** By path: the policies and attachments that are lost, or whose remains may be a loss. */
-  readonly losses = new Map<string, 'lost' | 'doubtful'>();
+  /** By path: the policies, attachments and groups that are lost, or whose remains may be a loss. */
+  readonly #losses = new Map<string, 'lost' | 'doubtful'>();
+  readonly losses: ReadonlyMap<string, 'lost' | 'doubtful'> = this.#losses;
+
+  /** The names of the groups among `losses`. */
+  readonly #lostGroups = new Set<string>();
 
   /** Increases with every change. */
   revision = 0;
@@ -137,6 +142,15 @@ export class Directory {
     const isUsable = this.#put(path, isDeleted ? undefined : document);
     this.revocations.learn(path, document);
     return isUsable || isDeleted;
+  }
+
+  /** @param loss undefined if the document is intact or counts as deleted */
+  setLoss(path: string, loss: 'lost' | 'doubtful' | undefined): void {
+    if (loss === this.#losses.get(path)) return;
+    if (loss === undefined) this.#losses.delete(path);
+    else this.#losses.set(path, loss);
+    const { kind, name = '' } = identityAt(path) ?? {};
+    if (kind === 'group') this.#lostGroups[loss === undefined ? 'delete' : 'add'](name);
   }
 
   #put(path: string, document: Document | undefined): boolean {
@@ -200,8 +214,21 @@ export class Directory {
     );
     return (
       [...attachments, ...names.map(pathOf.policy)].find((path) => this.losses.get(path) === 'lost') ??
-      inUse.map(pathOf.policy).find((path) => this.losses.has(path))
+      inUse.map(pathOf.policy).find((path) => this.losses.has(path)) ??
+      this.#lostGroupOf(user, groups)
     );
+  }
+
+  /**
+   * Any built-in user may be a member of a lost group. Both servers delete a group's attachment with the group, so
+   * doubtful remains of a group that has one count as lost.
+   */
+  #lostGroupOf(user: string, groups: readonly string[]): string | undefined {
+    for (const group of this.#lostGroups) {
+      const isLost = this.losses.get(pathOf.group(group)) === 'lost' || this.#ofGroups.get(group) !== undefined;
+      if (isLost && (this.users.has(user) || groups.includes(group))) return pathOf.group(group);
+    }
+    return undefined;
   }
 
   /** Skips missing policies: a deleted one grants nothing and does not affect the others. */

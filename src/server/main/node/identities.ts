@@ -7,6 +7,7 @@ import type { PolicyListener, Rules } from '../../../shared/policy/index.js';
 import {
   Authority,
   Identities,
+  isRestricting,
   openSources,
   RetiredSecrets,
   sourceSettings,
@@ -68,7 +69,7 @@ export function openIdentities(
 ): OpenIdentities {
   const cachedSecret = (name: string): string | undefined => identities.directory().account(name)?.secretKey;
   const stored = new RetiredSecrets(all).following(
-    below(IDENTITIES, all, store.healing.losses.documents),
+    identityDocuments(all, store.healing.losses.documents),
     cachedSecret,
     log,
   );
@@ -129,19 +130,30 @@ export const keysOf = (
 
 export const credentialOf = ({ accessKey, secretKey }: RootUser): string => `${accessKey}:${secretKey}`;
 
-const below = (folder: string, documents: Documents, lost: LostDocuments | undefined): IamDocuments => ({
-  losses: lost && {
-    list: async (prefix, isRefresh) =>
-      [...(await lost.list(folder + prefix, { isRefresh }))].map(([path, tag]) => ({
-        path: path.slice(folder.length),
-        tag,
-      })),
-    of: (path) => lost.lossOf(folder + path),
-  },
-  async *list(prefix) {
-    for await (const { path, tag } of documents.list(folder + prefix)) yield { path: path.slice(folder.length), tag };
-  },
-  read: (path) => documents.read(folder + path),
-  write: (path, bytes, lock) => documents.write(folder + path, bytes, lock),
-  remove: (path, lock) => documents.remove(folder + path, lock),
-});
+/** The documents below `IDENTITIES`. `lost` follows those whose loss must not pass for a deletion. */
+export function identityDocuments(documents: Documents, lost: LostDocuments | undefined): IamDocuments {
+  const whole = (path: string): string => IDENTITIES + path;
+  const own = (path: string): string => path.slice(IDENTITIES.length);
+  const following = (path: string): LostDocuments | undefined => (isRestricting(path) ? lost : undefined);
+  return {
+    losses: lost && {
+      scan: (matters) => lost.scan((path, isDeleted) => path.startsWith(IDENTITIES) && matters(own(path), isDeleted)),
+      list: async (prefix, isRefresh) =>
+        [...(await lost.list(whole(prefix), { isRefresh }))].map(([path, tag]) => ({ path: own(path), tag })),
+      of: (path, proof) => lost.lossOf(whole(path), proof),
+      acceptAbsence: (path) => lost.acceptAbsence(whole(path)),
+    },
+    async *list(prefix) {
+      for await (const { path, tag } of documents.list(whole(prefix))) yield { path: own(path), tag };
+    },
+    read: (path) => documents.read(whole(path), (modTimeNs) => following(path)?.noteRead(whole(path), modTimeNs)),
+    write(path, bytes, lock) {
+      const write = (): Promise<void> => documents.write(whole(path), bytes, lock);
+      return following(path)?.restoring(whole(path), write) ?? write();
+    },
+    remove(path, lock) {
+      const remove = (): Promise<void> => documents.remove(whole(path), lock);
+      return following(path)?.deleting(whole(path), remove) ?? remove();
+    },
+  };
+}

@@ -37,11 +37,16 @@ export function shareIdentities(options: Options): SharedIdentities {
   };
   void timed(identities.load());
   let isFailing = false;
+  let knownLosses = new Set<string>();
   const refresh = async (folders?: readonly string[]): Promise<void> => {
     try {
       const changed = await timed(identities.refresh(folders));
       isFailing = false;
       if (changed.length > 0) await workers?.reloadDocuments(whole(changed));
+      // A worker that has never read a lost document finds its remains or its record only by a listing.
+      const losses = [...identities.directory().losses.keys()];
+      if (losses.some((path) => !knownLosses.has(path))) await workers?.reloadCaches();
+      knownLosses = new Set(losses);
     } catch (error) {
       sync = { ...sync, failures: sync.failures + 1 };
       if (!isFailing)

@@ -64,6 +64,8 @@ export interface WorkerCalls {
   forgetBucket(bucket: string): void;
   /** Reloads changed IAM documents and settings. The paths are below `.minio.sys`. */
   reloadDocuments(paths: readonly string[]): Promise<void>;
+  /** Starts a comparison of all cached documents with the drives. */
+  reloadCaches(): void;
   /** Reloads which pools objects are being moved out of. */
   refreshPools(): Promise<void>;
   /** S3 requests wait while it is true. */

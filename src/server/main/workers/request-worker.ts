@@ -268,6 +268,10 @@ export class RequestWorker implements WorkerCalls {
     await this.#caches?.reload(paths);
   }
 
+  reloadCaches(): void {
+    this.#caches?.reloadAll();
+  }
+
   async refreshPools(): Promise<void> {
     await this.#store?.pools.refresh();
   }

@@ -129,6 +129,11 @@ export class RequestWorkers implements Listener {
     return this.#callAll('reloadDocuments', paths);
   }
 
+  /** Makes the workers compare all cached documents with the drives, in the background. */
+  reloadCaches(): Promise<void> {
+    return this.#callAll('reloadCaches');
+  }
+
   /** True if every worker has reloaded the state of the pools. */
   async refreshPools(): Promise<boolean> {
     const confirmations = [...this.#supervisor.links.values()].map((link) =>

@@ -10,6 +10,7 @@ import { LossRecords } from '../../../../src/engine/store/losses/records.js';
 import { DOUBT } from '../../../../src/engine/store/repair/diagnosis.js';
 import { missingDirectories } from '../../../../src/engine/store/repair/lost-buckets.js';
 import { StorageError } from '../../../../src/shared/base/index.js';
+import { createCrc } from '../../../../src/shared/hash/index.js';
 import { content } from '../../../support/drives/test-set.js';
 import { until } from '../../../support/wait.js';
 import { BUCKET, TwoPools } from '../pools/two-pools.js';
@@ -134,6 +135,49 @@ it('lists data that is missing from a tier until it is back, and nothing while t
   expect(await until(async () => (await scene.listed())[0])).toMatchObject({ key: 'key', isCurrent: true });
   await scene.store.delete('data', 'key', {});
   await scene.store.idle();
+  expect(await scene.listed()).toEqual([]);
+});
+
+it.each([
+  ['a deep heal', 10],
+  ['a read', 2 * 1024 ** 2],
+])('lists corrupted data on a tier that %s finds, until it is intact again', async (finder, size) => {
+  const intact = content(size);
+  let [remote, downloaded] = [Uint8Array.from(intact).fill(0, 0, 5), 0];
+  const tiers: Tiers = {
+    async *read(_, { start, length }) {
+      downloaded += length;
+      yield await Promise.resolve(remote.subarray(start, start + length));
+    },
+    configured: () => Promise.resolve(new Map()),
+    target: () => Promise.reject(new StorageError('tier-away', 'the tier is offline')),
+  };
+  await using scene = await lossScene('unversioned', tiers);
+  await scene.put('key', intact);
+  const crc = createCrc('crc32');
+  crc.update(intact);
+  const tier = {
+    'transition-status': 'complete',
+    'transition-tier': 'COLD',
+    'transitioned-object': 'key',
+  };
+  const metaSys = new Map([
+    ...Object.entries(tier).map(([name, value]) => [`x-minio-internal-${name}`, Buffer.from(value)] as const),
+    ['x-minio-internal-transition-crc32', Buffer.from(`${Buffer.from(crc.finish()).toString('hex')} key`)],
+  ]);
+  const onTier = { ...(await scene.store.stat('data', 'key', {})), metaSys };
+  await scene.store.importVersion(exportVersion(scene.store, 'data', onTier), { inPlace: () => onTier });
+  if (finder === 'a read') {
+    await scene.heal({ scan: 'deep' });
+    expect(downloaded).toBe(1);
+    const object = await scene.store.open('data', 'key', {});
+    await expect(object.read()[Symbol.asyncIterator]().next()).rejects.toThrow('is corrupted');
+    await until(async () => (await scene.listed())[0]);
+  }
+  await scene.heal({ scan: 'deep' });
+  expect(await scene.listed()).toMatchObject([{ key: 'key', reason: "The object's data in tier COLD is corrupted" }]);
+  remote = Uint8Array.from(intact);
+  await scene.heal({ scan: 'deep' });
   expect(await scene.listed()).toEqual([]);
 });
 
