@@ -18,6 +18,7 @@ import {
   writePolicy,
   type Claims,
   type Directory,
+  type Document,
   type Draft,
   type IdentityKind,
 } from '../../iam/index.js';
@@ -27,7 +28,8 @@ import type { IdentityItem } from '../messages.js';
 import { FORWARDED } from '../outbox.js';
 import { skippingRefusal, type RefusableItem } from '../refusals.js';
 import { SKEW_MS, timeMs, type SiteState } from '../state.js';
-import { withCurrentSecret, writeKeepingRevocations } from './missed-revocations.js';
+import { grantTimesOf, readGrantTimes, withGrantTimes, type GrantTimes } from './grant-times.js';
+import { adoptRevocations, storeKeepingRevocations, withCurrentSecret } from './missed-revocations.js';
 import { creationTimeMs, documentTimeMs, isCredential, revokes, withCreationTime, type Lineage } from './precedence.js';
 import { REVOKED_CLAIM } from './send.js';
 
@@ -51,7 +53,8 @@ export async function receiveIdentity(
   item: IdentityItem,
   isSiteKey: boolean,
 ): Promise<void> {
-  const { from, removedMs, createdMs } = item.mts;
+  const { from, removedMs, createdMs, grantTimes } = item.mts;
+  const times = grantTimes === undefined ? undefined : readGrantTimes(grantTimes);
   const shownMs = timeMs(item.updatedAt);
   // A later time would override every change until then.
   if (shownMs > context.clock.now() + SKEW_MS)
@@ -60,7 +63,7 @@ export async function receiveIdentity(
   // A user's temporary credentials are removed too, and other processes do not announce those that they issue.
   if (item.iamUser?.isDeleteReq === true) await context.changes.prepareRemoval(item.iamUser.accessKey);
   const amended = await withCurrentSecret(context, item);
-  const sender = from === '' ? undefined : { from, removedMs, createdMs, missesSecret: amended !== undefined };
+  const sender = from === '' ? undefined : { from, removedMs, createdMs, times, missesSecret: amended !== undefined };
   const apply = async (): Promise<void> =>
     applyIdentity(context, state, await changeIn(context, amended ?? item), sentMs, sender);
   if (sender !== undefined || !isSiteKey) return apply();
@@ -96,6 +99,7 @@ function refusableItem(item: IdentityItem): RefusableItem {
 
 interface Sender extends Lineage {
   readonly from: string;
+  readonly times?: GrantTimes | undefined;
   /** It has sent a secret key that this site has replaced. */
   readonly missesSecret?: boolean;
 }
@@ -103,7 +107,7 @@ interface Sender extends Lineage {
 /**
  * The later change wins. `sentMs` is 0 for a change without a time, which applies unless this site has an undelivered
  * change or a recent removal of the identity. Between mts sites, the removal of a user or access key also wins against
- * every change that was made without knowing of it, and a disabled status and a new secret key survive such a change.
+ * every change that was made without knowing of it, and other revocations survive a change that did not name them.
  */
 export async function applyIdentity(
   { changes, outbox, known, clients }: SiteContext,
@@ -128,25 +132,27 @@ export async function applyIdentity(
       // Earlier releases send no creation time.
       if (sender.createdMs !== undefined) return;
     }
-    if (!isUnseenRemoval && sentMs > 0 && documentTimeMs(before) > sentMs) return;
-    if (!isUnseenRemoval && (await outbox.overrides(peers, subject, sentMs))) return;
     const atMs = sentMs || draft.nowMs;
+    const [times, keepsSecret] = [source && sender?.times, source !== undefined && sender?.missesSecret === true];
+    const arrival = { outbox, peers, source, subject, atMs, times, keepsSecret };
+    const isEarlier = async (): Promise<boolean> =>
+      (sentMs > 0 && documentTimeMs(before) > sentMs) || outbox.overrides(peers, subject, sentMs);
+    if (!isUnseenRemoval && (await isEarlier())) return adoptRevocations(draft, arrival, apply);
     const createdMs = sender?.createdMs ?? own.createdMs ?? atMs;
-    const write: Draft['write'] = (at, document) => {
-      if (at !== path || !isCredential(kind)) return draft.write(at, document);
-      const dated = withCreationTime(document, createdMs);
-      if (source === undefined) return draft.write(at, dated);
-      const keepsSecret = sender?.missesSecret === true;
-      return writeKeepingRevocations(draft, { outbox, peers, source, subject, keepsSecret }, dated);
+    let grantTimes: GrantTimes | undefined;
+    const store = async (at: string, document?: Document): Promise<void> => {
+      if (at !== path || kind === 'temporary') return document ? draft.write(at, document) : draft.remove(at);
+      const dated = document && isCredential(kind) ? withCreationTime(document, createdMs) : document;
+      grantTimes = await storeKeepingRevocations(draft, arrival, dated);
     };
-    await apply({ ...draft, write, updatedAt: new Date(atMs).toISOString() });
+    await apply({ ...draft, write: store, remove: store, updatedAt: new Date(atMs).toISOString() });
     const isPresent = (await draft.read(path)) !== undefined;
     const holder = source ?? clients.soleMinio(peers);
     for (const peer of peers) if (!isPresent || peer === holder) known.note(peer, subject, isPresent);
     if (isPresent || (before === undefined && source === undefined)) return;
     const removed = { ...subject, atMs, removedMs: atMs, detail: FORWARDED };
     await outbox.locked(subject, async (lock) => {
-      await outbox.noteTombstone(removed, lock, { replaces: isUnseenRemoval });
+      await outbox.noteTombstone({ ...removed, grantTimes }, lock, { replaces: isUnseenRemoval });
       if (kind === 'temporary' || (before === undefined && !isUnseenRemoval)) return;
       if (isUnseenRemoval) await outbox.discard(peers, subject, lock);
       // The sender may be offline, or as MinIO forget the removal, before a third site has it.
@@ -190,8 +196,13 @@ export function removal({ kind, name }: IdentitySubject): IdentityChange {
     if (kind === 'user') {
       if (!directory.users.has(name)) return;
       // The groups keep their times, because the peer's own changes of them are older than the removal and follow it.
-      const write: Draft['write'] = async (path, document) =>
-        draft.write(path, { ...document, updatedAt: (await draft.read(path))?.['updatedAt'] });
+      const write: Draft['write'] = async (path, document) => {
+        const before = await draft.read(path);
+        await draft.write(path, {
+          ...withGrantTimes(document, grantTimesOf(before)),
+          updatedAt: before?.['updatedAt'],
+        });
+      };
       return removeUser({ ...draft, write }, name);
     }
     if (kind === 'accessKey') refuseLocalKey(draft, name, directory.accessKeys.get(name)?.parent);

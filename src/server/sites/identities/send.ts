@@ -21,6 +21,7 @@ import { readMessage, userInfoSchema } from '../messages.js';
 import { FORWARDED, type Entry } from '../outbox.js';
 import { policyFor, type Peer } from '../peer.js';
 import { timeMs, wireTime } from '../state.js';
+import { grantTimesOf } from './grant-times.js';
 import { creationTimeMs, isCredential } from './precedence.js';
 
 /** Marks the unusable credentials that replace revoked ones: the protocol cannot remove temporary credentials. */
@@ -54,7 +55,8 @@ export async function sendIdentity(
   document: Document | undefined,
 ): Promise<void> {
   const { kind, name, detail } = entry;
-  const removedMs = (await context.outbox.tombstone(entry))?.removedMs ?? 0;
+  const tombstone = await context.outbox.tombstone(entry);
+  const removedMs = tombstone?.removedMs ?? 0;
   const hasSecret = peer.isMts && isCredential(kind) && document !== undefined;
   const history = hasSecret ? await context.retiredSecrets.of([name]) : undefined;
   const retired = history?.unknown.length === 0 ? history.accounts : undefined;
@@ -63,7 +65,14 @@ export async function sendIdentity(
       peer.client.put('peer/iam-item', {
         ...item,
         updatedAt: wireTime(isFollowUp ? 0 : peer.clock.toPeer(atMs)),
-        mts: { ...item.mts, from: context.deploymentId, removedMs, retired, createdMs: state && creationTimeMs(state) },
+        mts: {
+          ...item.mts,
+          from: context.deploymentId,
+          removedMs,
+          retired,
+          createdMs: state && creationTimeMs(state),
+          grantTimes: peer.isMts ? grantTimesOf(state, tombstone) : undefined,
+        },
       });
     const sent = SENDERS[kind as IdentityKind]({ context, peer, entry, document: state, send });
     return state === undefined ? sent.catch(ignoreMissing) : sent;

@@ -1,6 +1,6 @@
 /** The policy documents of a start: they allow what both the server and the file allow, and what the edit added. */
 import { getOrInsert, matchesWildcard, unlessStorageError } from '../../base/index.js';
-import { policyPermissions, validatePolicy } from '../../policy/index.js';
+import { grantsMore, policyPermissions, validatePolicy } from '../../policy/index.js';
 import { denialsOf, isSamePolicy, notAmong, statementsOf, unordered } from '../documents.js';
 import { isEmpty, withoutField, type Json } from '../types.js';
 import type { Versions } from './versions.js';
@@ -26,10 +26,10 @@ const textsOf = (value: unknown): string[] => [value ?? []].flat().map(String);
 
 function permissionsOf(statements: readonly Json[]): Permission[] {
   const orNone = (value: unknown): (string | undefined)[] => (textsOf(value).length > 0 ? textsOf(value) : [undefined]);
-  return statements.flatMap(({ Action, Resource, Condition = {}, ...rest }) => {
+  return statements.flatMap(({ Action, Resource, Condition, ...rest }) => {
     const statement = withoutField(rest, 'Sid');
     const common = { statement, id: policyPermissions({ Statement: statement }).join() };
-    const condition = Condition as Permission['condition'];
+    const condition = (Condition ?? {}) as Permission['condition'];
     return orNone(Action).flatMap((action) =>
       orNone(Resource).map((resource) => ({ ...common, condition, action, resource })),
     );
@@ -130,6 +130,19 @@ export function editedPolicy(versions: Versions<Json>, bucket?: string): Json {
   const statements = [...grants, ...denialsOf(next), ...foreignDenials(versions)];
   return statements.length > 0 ? policyOf(statements) : {};
 }
+
+/** True if the texts show that the policy allows nothing more, and denies nothing less, than the limit. */
+export function isCoveredBy(policy: Json, limit: Json): boolean {
+  if (grantsMore(policyOf(denialsOf(policy)), policyOf(realDenialsOf(limit)))) return false;
+  const [known, outer] = [new Set(policyPermissions(limit)), permissionsOf(grantsOf(limit))];
+  const isKnown = (one: Permission): boolean =>
+    policyPermissions({ Statement: statementsFor([one]) }).every((text) => known.has(text));
+  return permissionsOf(grantsOf(policy)).every((one) => isKnown(one) || outer.some((other) => covers(other, one)));
+}
+
+/** Allows what both policies allow, and denies what either denies. It is `{}` if no statement is left. */
+export const commonPolicy = (one: Json, other: Json): Json =>
+  editedPolicy({ current: other, previous: one, next: one });
 
 /** For an existing named policy or access key, where `{}` is invalid or allows everything. */
 export const withStatement = (policy: Json): Json => (isEmpty(policy) ? policyOf([NO_EFFECT]) : policy);

@@ -65,6 +65,9 @@ export const EXPIRY: Collection = setting(
     `<Rule><ID>${id}</ID><Status>Enabled</Status><Filter><Prefix>${id}/</Prefix></Filter>${EXPIRY_ACTIONS[index]}</Rule>`,
 );
 
+/** The names of the collections whose entries grant access. */
+export const GRANT_LISTS = ['statements', 'members', 'attachments'];
+
 export const COLLECTIONS: readonly Collection[] = [
   setting('tagging', ['Tagging', 'TagSet'], (key) => `<Tag><Key>${key}</Key><Value>set</Value></Tag>`),
   setting(

@@ -16,12 +16,20 @@ export class Register {
     value: string,
     /** Reads the value on a site. */
     readonly read: (site: string) => Promise<string>,
+    private readonly isGrantList = false,
   ) {
     this.#candidates = [{ value, site: undefined }];
   }
 
   get values(): string[] {
     return this.#candidates.map(({ value }) => value);
+  }
+
+  /** For a list of grants, concurrent writes may also leave a part of one value: each keeps its own revocations. */
+  permits(value: string): boolean {
+    const isMerged = this.isGrantList && this.#candidates.length > 1;
+    const isPartOf = (whole: string): boolean => value.split(',').every((entry) => whole.includes(entry));
+    return this.values.some((one) => one === value || (isMerged && isPartOf(one)));
   }
 
   /** @param seen the value that the site showed before */

@@ -8,7 +8,7 @@ import { compareBuckets, s3Repairs, s3Side } from '../../../../src/shared/client
 import { generator } from '../../fuzzing.js';
 import { keyOf } from '../../sites/site.js';
 import { scaled } from '../../soak.js';
-import { COLLECTIONS, entriesIn, ENTRIES, EXPIRY, policyOf, type Collection } from './collections.js';
+import { COLLECTIONS, entriesIn, ENTRIES, EXPIRY, GRANT_LISTS, policyOf, type Collection } from './collections.js';
 import { EXPIRE_MARKERS, EXPIRE_NONCURRENT, oddPolicy, publicPolicy, retentionOf } from './documents.js';
 import { NONE, Register, versionViolations, type Written } from './expected.js';
 import { KMS, Member, ROOT, shortenTimers, skewClocks, skipArgon2, UNPROXIED } from './member.js';
@@ -533,7 +533,7 @@ class History {
   #watch(name: string, value: string, read: (site: Member) => Promise<string | undefined>): void {
     const on = async (site: string): Promise<string> =>
       (await read(this.members.find((one) => one.name === site)!)) ?? NONE;
-    this.#registers.set(name, new Register(value, on));
+    this.#registers.set(name, new Register(value, on, GRANT_LISTS.includes(name)));
   }
 
   async #write(site: Member, name: string, value: string, put: (value: string) => Promise<unknown>): Promise<string> {
@@ -646,7 +646,7 @@ class History {
     }
     for (const [name, register] of this.#registers) {
       const values = await Promise.all(this.members.map((site) => register.read(site.name).catch(String)));
-      if (new Set(values).size > 1 || !register.values.includes(values[0]!))
+      if (new Set(values).size > 1 || !register.permits(values[0]!))
         found.push(`${name} is ${values.join()}; permitted: ${register.values.join()}`);
     }
     for (const site of this.members) {

@@ -1,0 +1,114 @@
+/** What a site makes of two states of an identity, in either order of arrival. */
+import { describe, expect, it } from 'vitest';
+
+import type { IdentityKind } from '../../../../src/server/iam/index.js';
+import { POLICY as DOCUMENT, STATUS, timesAfterEdit } from '../../../../src/server/sites/identities/grant-times.js';
+import { merged } from '../../../../src/server/sites/identities/merge.js';
+import { documentOf, group, mapping, POLICY, populated, receive } from './identities.js';
+import type { Message } from './scripted.js';
+
+type Edit = readonly [item: Message, grantTimes: Record<string, number>];
+
+const members = (names: string[], groupStatus = 'enabled'): Message => group({ members: names, groupStatus }, true);
+const allowing = (...Action: string[]): object => ({ ...POLICY, Statement: [{ ...POLICY.Statement[0], Action }] });
+const reads = (policy: object | null): Message => ({ type: 'policy', name: 'reads', policy });
+
+describe.each(['earlier', 'later'])('if the %s change arrives first', (first) => {
+  it.each<[string, IdentityKind, string, Edit, Edit, object, boolean]>([
+    [
+      'a removed member stays removed',
+      'group',
+      'team',
+      [members([]), { '-ada': 2000 }],
+      [members(['ada', 'bob']), { '+bob': 3000 }],
+      { members: ['bob'] },
+      true,
+    ],
+    [
+      'a member can be added again',
+      'group',
+      'team',
+      [members([]), { '-ada': 2000 }],
+      [members(['ada']), { '+ada': 3000 }],
+      { members: ['ada'] },
+      false,
+    ],
+    [
+      'a group stays disabled',
+      'group',
+      'team',
+      [members(['ada'], 'disabled'), { [`-${STATUS}`]: 2000 }],
+      [members(['ada', 'bob']), { '+bob': 3000 }],
+      { status: 'disabled', members: ['ada', 'bob'] },
+      true,
+    ],
+    [
+      'the later of two additions wins',
+      'attachedToUser',
+      'ada',
+      [mapping('ada', 'reads,x'), { '+x': 2000 }],
+      [mapping('ada', 'reads,y'), { '+y': 3000 }],
+      { policy: 'reads,y' },
+      false,
+    ],
+    [
+      'the last policy stays detached',
+      'attachedToUser',
+      'ada',
+      [mapping('ada', ''), { '-reads': 2000 }],
+      [mapping('ada', 'reads,y'), { '+y': 3000 }],
+      { policy: 'y' },
+      true,
+    ],
+    [
+      'two narrowings of a policy both hold',
+      'policy',
+      'reads',
+      [reads(allowing('s3:Get*', 's3:PutObject')), { [`-${DOCUMENT}`]: 2000 }],
+      [reads(allowing('s3:GetObject', 's3:DeleteObject')), { [`-${DOCUMENT}`]: 3000 }],
+      { Policy: allowing('s3:GetObject') },
+      true,
+    ],
+    [
+      'a narrowing grants nothing of a removed policy',
+      'policy',
+      'reads',
+      [reads(null), { [`-${DOCUMENT}`]: 2000 }],
+      [reads(POLICY), { [`-${DOCUMENT}`]: 3000 }],
+      { Policy: { Statement: [{ Effect: 'Deny' }] } },
+      true,
+    ],
+  ])('%s', async (_, kind, name, earlier, later, expected, isResent) => {
+    const site = await populated('mts', ['p', 'q']);
+    const arrivals = [[earlier, 2000, 'p'] as const, [later, 3000, 'q'] as const];
+    for (const [[item, grantTimes], atMs, from] of first === 'earlier' ? arrivals : arrivals.toReversed())
+      expect(await receive(site, item, atMs, { from, grantTimes })).toBe('');
+    expect(documentOf(site, kind, name)).toMatchObject(expected);
+    for (const peer of ['p', 'q']) expect(site.queued.includes(`${peer} ${kind}/${name}@3001`)).toBe(isResent);
+  });
+});
+
+it.each([{}, { from: 'p' }])('lets the later change of a site without grant times win (%o)', async (sender) => {
+  const site = await populated('mts', ['p', 'q']);
+  await receive(site, members([]), 2000, { from: 'q', grantTimes: { '-ada': 2000 } });
+  await receive(site, members(['ada']), 3000, sender);
+  await receive(site, members([]), 2000, { from: 'q', grantTimes: { '-ada': 2000 } });
+  expect([documentOf(site, 'group', 'team')?.['members'], site.queued]).toEqual([['ada'], '']);
+});
+
+it('keeps an SSH key removed when another site adds one', async () => {
+  const withKeys = (...sshKeys: string[]): Message => ({ credentials: { secretKey: 'a-secret-key' }, sshKeys });
+  const edit = async (after: Message, atMs: number) => ({
+    document: after,
+    times: await timesAfterEdit({}, { kind: 'user', before: withKeys('old'), after }, atMs),
+  });
+  const [earlier, later] = [await edit(withKeys(), 2000), await edit(withKeys('old', 'new'), 3000)];
+  expect((await merged('user', later, earlier, () => Promise.resolve(false))).document).toEqual(withKeys('new'));
+});
+
+it('keeps the times of a very large group within a message, those of revocations first', async () => {
+  const after = { members: Array.from({ length: 100_000 }, (_, index) => `member-${index}`) };
+  const times = await timesAfterEdit({ '-ada': 1000 }, { kind: 'group', before: {}, after }, 2000);
+  expect(times['-ada']).toBe(1000);
+  expect(JSON.stringify(times).length).toBeLessThan(1024 * 1024);
+});
