@@ -41,6 +41,7 @@ it('gives peer sites the policies that a user or group got while it was disabled
   expect(await onPeer()).toEqual(Array(2).fill(['list', 'tags']));
   await apply('disabled', 'wide');
   await apply('disabled', 'narrow');
+  expect((await b.iam.users.info(user.accessKey)).policyName).toBe('narrow');
   await apply('enabled', 'narrow');
   expect(await onPeer()).toEqual([['list'], ['list']]);
 });

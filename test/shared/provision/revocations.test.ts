@@ -15,11 +15,15 @@ describe('a new expiration that the server refuses', () => {
 });
 
 describe('a disabled user of a MinIO site', () => {
-  const options = { minio: { info: { services: { ldap: {} } }, isSite: true } };
+  const options = {
+    minio: { info: { services: { ldap: {} } }, isSite: true },
+    responses: { 'users.siteStatus': () => Promise.resolve({ Enabled: false }) },
+  };
 
   it('keeps a record of the removal of their last policy, so that no peer restores it', async () => {
     expect(await requestsOf(DISABLED, ann({ policies: [] }), options)).toEqual([
       'import user_mappings ann {version=1 policy=,}',
+      'users.siteStatus ann',
     ]);
   });
 

@@ -1,6 +1,7 @@
 /** The server's own users. */
 import { isRejectionStatus } from '../../base/index.js';
 import { isS3Error } from '../errors.js';
+import type { SitesStatus } from '../replication/types.js';
 import type { IdentityCalls } from './calls.js';
 
 export type AccountStatus = 'enabled' | 'disabled';
@@ -65,6 +66,11 @@ export class Users {
 
   async setStatus(accessKey: string, status: AccountStatus): Promise<void> {
     await this.calls.bytes('PUT', 'set-user-status', { query: { accessKey, status } });
+  }
+
+  /** How the user compares between this site and its peers. */
+  siteStatus(accessKey: string): Promise<SitesStatus> {
+    return this.calls.json('GET', 'site-replication/status', { query: { entity: 'user', entityvalue: accessKey } });
   }
 
   /**

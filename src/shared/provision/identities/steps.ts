@@ -5,6 +5,7 @@ import type { AccountStatus, Identities } from '../../client/index.js';
 import { BUILT_IN_DOCUMENTS } from '../../policy/index.js';
 import { denialsOf, statementsOf, type PolicyUpdate } from '../documents.js';
 import { inGroupsOf, isEmpty, nameSet, SECTIONS, type Entries, type Json, type Need, type Step } from '../types.js';
+import { awaitPeerPolicies } from './peer-policies.js';
 import type { IdentitySection } from './state.js';
 import { without, type Transition } from './transition.js';
 
@@ -104,6 +105,14 @@ function userSteps(iam: Identities, transition: Transition, name: string, add: A
   const isUnsent = isMinioSite && !isHeld && status === 'enabled' && UNKNOWN_SECRET.test(before?.secretKey ?? '');
   const enablesOnSites = isMinioSite && status !== after.status;
   if (enablesOnSites) checkKeysOnSites(transition, name, existing, after.policies);
+  // Any client may enable the user after this run, and would expose the policies that the peers have.
+  if (
+    isMinioSite &&
+    before !== undefined &&
+    after.status === 'disabled' &&
+    narrows(transition, attached, after.policies)
+  )
+    add('cleanup', ['SiteReplicationInfo'], () => awaitPeerPolicies(iam.users, name, after.policies.length === 0));
   if (setsSecret || setsPolicies)
     add('attach', [setsSecret && 'CreateUser', (setsPolicies || isUnsent) && toAttach(status)], async () => {
       if (isUnsent) await attach(existing);
@@ -129,6 +138,11 @@ function userSteps(iam: Identities, transition: Transition, name: string, add: A
     );
 }
 
+function narrows({ wanted }: Transition, before: readonly string[], after: readonly string[]): boolean {
+  const isDenying = (name: string): boolean => denialsOf(wanted.policies.get(name)?.policy).length > 0;
+  return without(before, after).length > 0 || without(after, before).some(isDenying);
+}
+
 /** Throws UsageError if `enableOnSites` would let an access key use on the peers what this run takes from its user. */
 function checkKeysOnSites(
   transition: Transition,
@@ -136,14 +150,12 @@ function checkKeysOnSites(
   before: readonly string[],
   after: readonly string[],
 ): void {
-  const { policies, accessKeys } = transition.wanted;
-  const isDenying = (name: string): boolean => denialsOf(policies.get(name)?.policy).length > 0;
-  if (without(before, after).length === 0 && !without(after, before).some(isDenying)) return;
-  for (const [name, key] of accessKeys)
+  if (!narrows(transition, before, after)) return;
+  for (const [name, key] of transition.wanted.accessKeys)
     if (key.user === user && transition.staysEnabled('accessKeys', name))
       throw new UsageError(
         `Nothing was changed, because access key ${name} would have the former policies of ${user} on MinIO's peer sites for a moment.`,
-        `Apply the file with "status: disabled" for ${user} first, and enable the user once the peers show the new policies.`,
+        `Apply the file with "status: disabled" for ${user} first, and enable the user in a second run.`,
       );
 }
 
