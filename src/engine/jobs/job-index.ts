@@ -3,7 +3,7 @@ import { unshared, type Deployment, type Held } from '../cluster/index.js';
 import { JOBS_PREFIX, type JobContext } from './context.js';
 import { indexDocument, type JobEntry } from './documents.js';
 import { taskPath, type GroupSet } from './task-group.js';
-import type { JobHeader } from './types.js';
+import { JobError, type JobHeader } from './types.js';
 
 const INDEX_PATH = `${JOBS_PREFIX}index.json`;
 /** Ended jobs that are kept. */
@@ -52,4 +52,14 @@ export function setsOf({ pools }: Deployment, entry: JobEntry): GroupSet[] {
     const named = [pools[poolIndex], ...pools].find((pool) => pool?.commandLine === entry.pools[poolIndex]);
     return { poolIndex, setIndex, set: (named ?? respelled)?.sets[setIndex] };
   });
+}
+
+/** Throws job-conflict if a resize has divided the keys of the job's pool into other sets than its checkpoints cover. */
+export function refuseOtherSets(deployment: Deployment, entry: JobEntry): void {
+  for (const { poolIndex, setIndex, set } of setsOf(deployment, entry)) {
+    if (set === undefined || setIndex > 0) continue;
+    const count = entry.sets.filter(([index]) => index === poolIndex).length;
+    if (deployment.pools[set.poolIndex]?.sets.length !== count)
+      throw new JobError('job-conflict', `The erasure sets have changed since job ${entry.id} began; start a new job`);
+  }
 }

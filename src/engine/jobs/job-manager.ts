@@ -3,7 +3,7 @@ import { errorMessage, isStorageError, pause, StorageError, type Random } from '
 import { allSets } from '../cluster/index.js';
 import { isTransient, tryLease, JOBS_PREFIX, type JobContext } from './context.js';
 import { paramsDocument, type JobEntry } from './documents.js';
-import { changeIndex, isActive, paramsPath, readIndex, setsOf } from './job-index.js';
+import { changeIndex, isActive, paramsPath, readIndex, refuseOtherSets, setsOf } from './job-index.js';
 import { hasFailed, jobStatus, type SetRecord } from './status.js';
 import { TaskGroup } from './task-group.js';
 import { NOTHING, plus } from './task.js';
@@ -63,8 +63,8 @@ export class JobManager implements Jobs {
 
   async start<Params>(request: JobRequest<Params>): Promise<JobStatus> {
     const { context } = this;
-    const { deployment, random, clock } = context;
-    const { kind, params, exclusive, sets = allSets(context.inUse?.() ?? deployment) } = request;
+    const { random, clock } = context;
+    const { kind, params, exclusive } = request;
     const implementation = await this.#kind(kind);
     const run = random.uuid();
     const entry: JobEntry = {
@@ -80,9 +80,8 @@ export class JobManager implements Jobs {
       run,
       attempt: 0,
       exclusive,
-      restartsOnResume: request.restartsOnResume,
-      pools: deployment.pools.map(({ commandLine }) => commandLine),
-      sets: sets.map(({ poolIndex, setIndex }) => [poolIndex, setIndex]),
+      restartsOnResume: implementation.restartsOnResume,
+      ...this.#placement(request.sets),
     };
     await this.#change(async (entries, lock) => {
       refuseConflicts(entries, entry);
@@ -130,8 +129,12 @@ export class JobManager implements Jobs {
       if (found.state !== 'canceled' && found.state !== 'failed')
         throw new JobError('job-conflict', `Job ${id} is ${found.state}; only a canceled or failed job can be resumed`);
       refuseConflicts(entries, found);
-      await (await this.#kind(found.kind)).begin?.(await this.#job(found));
-      return { ...found, state: 'running', endedMs: undefined, error: '', attempt: found.attempt + 1 };
+      const kind = await this.#kind(found.kind);
+      const restarts = kind.restartsOnResume === true;
+      if (!restarts) refuseOtherSets(this.context.deployment, found);
+      await kind.begin?.(await this.#job(found));
+      const walk = restarts ? { restartsOnResume: true, ...this.#placement(undefined) } : {};
+      return { ...found, ...walk, state: 'running', endedMs: undefined, error: '', attempt: found.attempt + 1 };
     });
     return this.#status(entry);
   }
@@ -148,6 +151,15 @@ export class JobManager implements Jobs {
     await this.#runner.close();
     await Promise.all(this.#advancing.values());
     await Promise.all([...this.#groups.values()].map((group) => group.stop()));
+  }
+
+  #placement(chosen: JobRequest['sets']): Pick<JobEntry, 'pools' | 'sets'> {
+    const { deployment, inUse } = this.context;
+    const sets = chosen ?? allSets(inUse?.() ?? deployment);
+    return {
+      pools: deployment.pools.map(({ commandLine }) => commandLine),
+      sets: sets.map(({ poolIndex, setIndex }) => [poolIndex, setIndex]),
+    };
   }
 
   async #change(change: Parameters<typeof changeIndex>[1]): Promise<JobEntry> {

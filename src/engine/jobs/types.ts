@@ -58,6 +58,8 @@ export interface JobKind<Params = unknown, State = unknown> {
   readonly stateSchema?: StoredSchema<State>;
   /** No task runs while a job of one of these kinds is active that was started or resumed before this one. */
   readonly waitsFor?: readonly string[];
+  /** `resume` walks all current sets from their first keys, because work can arise or move behind a checkpoint. */
+  readonly restartsOnResume?: boolean;
   /**
    * Called by `start` and `resume` before the job is recorded as running, while no other job can start. An error
    * rejects that call. Must not call `start`, `cancel` or `resume`.
@@ -87,8 +89,6 @@ export interface JobRequest<Params = unknown> {
   readonly sets?: readonly ErasureSet[] | undefined;
   /** At most one job with this value is active at a time. */
   readonly exclusive?: string | undefined;
-  /** `resume` walks every set from its first key, because work can arise behind a checkpoint in the meantime. */
-  readonly restartsOnResume?: boolean | undefined;
   readonly startedBy?: string | undefined;
   /** An estimate, for the percentage and the ETA. */
   readonly total?: Partial<Amount> | undefined;

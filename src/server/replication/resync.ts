@@ -77,6 +77,7 @@ export class Resync {
     const kind: JobKind<Params> = {
       // A key that moves to another pool could escape the walk.
       waitsFor: ['decommission', 'rebalance'],
+      restartsOnResume: true,
       paramsSchema: (v) =>
         v.openFields({
           bucket: v.string(),

@@ -17,6 +17,7 @@ type RecallStore = Pick<Store, 'listBuckets' | 'bucketSettings' | 'tiering'>;
 
 export function recallJob(store: RecallStore): JobKind<RecallParams, RecallState> {
   return {
+    restartsOnResume: true,
     paramsSchema: (v) => v.openFields({ tier: v.string() }),
     stateSchema: (v) => v.openFields({ hasFailed: v.boolean() }),
     begin: ({ params }) => refuseRules(store, params.tier),

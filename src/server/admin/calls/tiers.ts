@@ -156,7 +156,6 @@ export const recallTier = tierCall(async ({ tiers, jobs, healing, isIsolated }, 
     description: `tier ${tier}`,
     // A key that moves to another pool could escape the walk.
     exclusive: 'pools',
-    restartsOnResume: true,
     startedBy: request.who.user,
     total: { objects: versions, bytes: size },
   });
