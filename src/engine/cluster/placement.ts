@@ -46,7 +46,7 @@ export interface PoolSpace {
   readonly needsEveryDrive?: boolean;
 }
 
-const UNKNOWN_SIZE_BYTES = 1024 ** 3;
+export const UNKNOWN_SIZE_BYTES = 1024 ** 3;
 /** A pool with a fuller drive is avoided while another pool has free space. */
 const USED_FRACTION_PREFERRED = 0.85;
 

@@ -2,7 +2,6 @@
 import {
   StorageError,
   isStorageError,
-  orUndefined,
   withLimit,
   type Clock,
   type Log,
@@ -29,7 +28,15 @@ import type { RunningUploads } from './encode/running-uploads.js';
 import { outcomeOf } from './outcomes.js';
 import { poolSpace } from './pool-space.js';
 import type { Latency } from './read/latency.js';
-import { SYSTEM_VOLUME, encodeObjectPath, isPurged, revisionOf, type Version } from '../../shared/format/index.js';
+import {
+  NULL_VERSION_ID,
+  SYSTEM_VOLUME,
+  encodeObjectPath,
+  isPurged,
+  mayBeSuperseded,
+  revisionOf,
+  type Version,
+} from '../../shared/format/index.js';
 import { checkObjectName } from './object-name.js';
 import { notFoundError } from './quorum.js';
 import { findVersion, type FoundVersion } from './read/read-version.js';
@@ -76,6 +83,10 @@ export interface StoreContext {
   readonly leavingPools: () => Promise<LeavingPools>;
   /** See `inUse`. Undefined if no pool can have been decommissioned. */
   readonly inUse?: (() => Deployment) | undefined;
+  /** Registers a read of several pools, for `PoolStates.refresh` to wait for. */
+  readonly tracked?: (<T>(read: Promise<T>) => Promise<T>) | undefined;
+  /** Replaces `Drive.info` where an overwrite checks its pool, so that overwrites share one measurement. */
+  readonly recentInfo?: ((drive: Drive) => Promise<DriveInfo>) | undefined;
   /** Overrides the length of a day in lifecycle rules. */
   readonly lifecycleDayMs?: number | undefined;
   /** No lifecycle rule is applied, and deletions in tiers stay pending. */
@@ -218,6 +229,20 @@ export async function locate(
   };
   const [only] = pools;
   if (only !== undefined && pools.length === 1) return look(setFor(only, ref.path));
+  const inPools = (): Promise<FoundVersion | undefined> => tracked(context, newestInPools(context, ref, options, look));
+  const found = await inPools();
+  // A deletion removes a replaced copy before the newer one. The lookup may have read the first before, and the second after.
+  return found?.version.versionId === NULL_VERSION_ID && mayBeSuperseded(found.version) ? inPools() : found;
+}
+
+export const tracked = <T>(context: StoreContext, read: Promise<T>): Promise<T> => context.tracked?.(read) ?? read;
+
+async function newestInPools(
+  context: StoreContext,
+  ref: ObjectRef,
+  options: LocateOptions,
+  look: (set: ErasureSet) => Promise<FoundVersion | undefined>,
+): Promise<FoundVersion | undefined> {
   const { results, moving } = await queryPools(context, (pool) =>
     look(setFor(pool, ref.path)).catch((error: unknown) => {
       if (!isEmptiedPool(context, pool.index)) throw error;
@@ -238,6 +263,7 @@ export async function locate(
   const isUncertain =
     newest === undefined ||
     moving.includes(newest.set.poolIndex) ||
+    (mayBeSuperseded(newest.version) && (ref.versionId ?? NULL_VERSION_ID) === NULL_VERSION_ID) ||
     (moving.length > 0 && options.isForChange === true);
   if (failure !== undefined && isUncertain) throw failure.reason;
   return newest;
@@ -268,18 +294,10 @@ async function queryPools<T>(
   }
 }
 
-/**
- * The time of a new version. The versions of a key can be in several pools, after a move or concurrent first writes,
- * and a transaction sees only those of its own set. The caller holds the key's lock.
- */
-export async function nextModTime(context: StoreContext, { bucket, key, path }: ObjectRef): Promise<bigint> {
+/** The time of a new version, which comes after `newestNs`. */
+export function nextModTime(context: StoreContext, key: string, newestNs: bigint | undefined): bigint {
   const nowNs = context.clock.nextModTimeNs();
-  if (context.deployment.pools.length === 1) return nowNs;
-  const isMoving = movingPools(await context.leavingPools()).length > 0;
-  const lookup = locate(context, { bucket, key, path }, { inline: false });
-  // Unless objects move, an offline pool is too unlikely to have the key to stop the writes to the others.
-  const latestNs = (await (isMoving ? lookup : orUndefined(lookup, 'read-quorum')))?.version.modTimeNs;
-  return latestNs === undefined || latestNs < nowNs ? nowNs : modTimeAfter(key, latestNs);
+  return newestNs === undefined || newestNs < nowNs ? nowNs : modTimeAfter(key, newestNs);
 }
 
 /**
@@ -302,13 +320,16 @@ export async function requireLocated(
 /**
  * The set for a write of this key, with its current drives: the set that holds the key, or else one in a pool chosen at
  * random by free space. Throws storage-full, read-quorum.
+ *
+ * @param ifHeld chooses the set if a pool that takes writes has the key
  */
 export async function setForWrite(
   context: StoreContext,
   ref: ObjectRef,
   size: number | undefined,
+  ifHeld?: (latest: FoundVersion) => Promise<ErasureSet>,
 ): Promise<ErasureSet> {
-  return withCurrentDrives(await chooseSet(context, ref, size));
+  return withCurrentDrives(await chooseSet(context, ref, size, ifHeld));
 }
 
 /** The set for a delete marker, which may be stored with the versions that it hides. */
@@ -325,7 +346,12 @@ export async function setForMarker(context: StoreContext, ref: ObjectRef): Promi
   });
 }
 
-async function chooseSet(context: StoreContext, ref: ObjectRef, size: number | undefined): Promise<ErasureSet> {
+async function chooseSet(
+  context: StoreContext,
+  ref: ObjectRef,
+  size: number | undefined,
+  ifHeld: ((latest: FoundVersion) => Promise<ErasureSet>) | undefined,
+): Promise<ErasureSet> {
   const { pools } = context.deployment;
   const [only] = pools;
   if (only !== undefined && pools.length === 1) return setFor(only, ref.path);
@@ -337,8 +363,10 @@ async function chooseSet(context: StoreContext, ref: ObjectRef, size: number | u
   const holder = found !== undefined && !isClosedPool(leaving, found.set.poolIndex) ? found.set : undefined;
   // Servers look for their own objects in the first pool first.
   const first = pools.find((pool) => !leaving.has(pool.index)) ?? only;
-  // A key stays in a full pool: with versions in two, a read could return an old one while the other pool is offline.
-  if (bucket !== SYSTEM_VOLUME || first === undefined) return holder ?? setWithSpace(context, ref, size);
+  if (bucket !== SYSTEM_VOLUME || first === undefined) {
+    if (found === undefined || holder === undefined) return setWithSpace(context, ref, size);
+    return ifHeld !== undefined && isFound(found) ? ifHeld(found) : holder;
+  }
   const usual = holder ?? setFor(first, path);
   if (leaving.has(usual.poolIndex)) return usual;
   // A server's objects leave a full pool for one with space. If there is none, the drives' spare files may still take them.
@@ -347,6 +375,8 @@ async function chooseSet(context: StoreContext, ref: ObjectRef, size: number | u
     return usual;
   });
 }
+
+const isFound = (place: { readonly set: ErasureSet }): place is FoundVersion => 'version' in place;
 
 /** The set in which a key has no quorum although all drives are online, so that a restore can overwrite it there. */
 async function locateRemains(

@@ -20,7 +20,9 @@ import { listParts } from './multipart/list-parts.js';
 import { expireUploads, listUploads } from './multipart/list-uploads.js';
 import { completedUpload, findUpload } from './multipart/upload.js';
 import { LockTime } from './lock-time.js';
-import { openPools } from './pools/open-pools.js';
+import { recentDriveInfo } from './transfer/recent-drive-info.js';
+import { replacedCopiesHook } from './pools/replaced-copies.js';
+import { announcePools, openPools } from './pools/open-pools.js';
 import { rememberPools } from './pools/pool-list.js';
 import { PoolStates } from './pools/pool-states.js';
 import type { Pools } from './pools/types.js';
@@ -151,7 +153,8 @@ export function createStore(options: StoreOptions): Store {
   const expiryOf = expiryIn(context, settings, activity.working(tiering.following('deletion', expire)));
   const expiryHook: ScanHook = (scan) =>
     scan.isClockSuspect ? undefined : expiryOf(scan.bucket, scan.nowMs, scan.fail, scan.totals);
-  const hooks: ScanHook[] = options.isIsolated === true ? [] : [expiryHook, tiering.scanHook];
+  const copiesHook = replacedCopiesHook(context, () => announcePools(poolStates, options));
+  const hooks: ScanHook[] = options.isIsolated === true ? [] : [expiryHook, tiering.scanHook, copiesHook];
   const healing = new StoreHealing({
     context,
     notices,
@@ -303,6 +306,8 @@ function uploadReads(
   };
 }
 
+const OVERWRITE_SPACE_AGE_MAX_MS = 1000;
+
 function contextOf(options: StoreOptions, notices: HealNotices, poolStates: PoolStates): StoreContext {
   return {
     ...options,
@@ -314,6 +319,8 @@ function contextOf(options: StoreOptions, notices: HealNotices, poolStates: Pool
     lockTime: new LockTime(options.clock),
     leavingPools: () => poolStates.current(),
     inUse: () => poolStates.inUse(),
+    tracked: (read) => poolStates.track(read),
+    recentInfo: recentDriveInfo(options.clock, OVERWRITE_SPACE_AGE_MAX_MS),
   };
 }
 

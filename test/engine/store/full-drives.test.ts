@@ -187,3 +187,17 @@ describe.each(SHORTAGES)('without free %s', (shortage) => {
     expect(server.output).toContain('is full');
   });
 });
+
+it.each(SHORTAGES)('overwrites the keys of a pool without free %s in another pool', async (shortage) => {
+  const fresh = mounted(4);
+  const before = storeOf({ ...fresh, drives: fresh.drives.slice(0, 2) });
+  await before.makeBucket('bucket', {});
+  const sizes = Array.from({ length: 40 }, (_, index) => [0, 100_000, 200_000][index % 3]!);
+  for (const [index, size] of sizes.entries()) await put(before, 'bucket', `key-${index}`, size);
+  await before.idle();
+  for (const drive of fresh.drives.slice(2)) await drive.makeVolume('bucket');
+  const store = storeOf(fresh);
+  fill(fresh.paths.slice(0, 2), shortage);
+  for (const index of sizes.keys()) await put(store, 'bucket', `key-${index}`, 1000);
+  expect((await store.list('bucket', ALL)).objects.map(({ size }) => size)).toEqual(sizes.map(() => 1000));
+});

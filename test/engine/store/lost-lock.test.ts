@@ -13,6 +13,8 @@ import { removeStale } from '../../../src/engine/store/heal/remove-stale.js';
 import { createStore, type Store } from '../../../src/engine/store/index.js';
 import { resumedUpload } from '../../../src/engine/store/multipart/resume.js';
 import { rememberPools, updatePoolList, updateRebalance } from '../../../src/engine/store/pools/pool-list.js';
+import { replacedCopiesHook } from '../../../src/engine/store/pools/replaced-copies.js';
+import { agreedVersions } from '../../../src/engine/store/read/merge-versions.js';
 import { Reclaim } from '../../../src/engine/store/space/reclaim.js';
 import { RemoteReferences, removeFreeVersion } from '../../../src/engine/store/tier/remote-deletion.js';
 import { dropRestore, requestRestore } from '../../../src/engine/store/tier/restore.js';
@@ -108,6 +110,26 @@ const reclaim: Step = async ({ context }) => {
   // A file's time can be slightly ahead of the clock.
   const options = { isDryRun: false, withOrphans: true, olderThanMs: -60_000 };
   return new Reclaim(context, options, signal).run();
+};
+
+/** The pool that has the key reports that it is full. */
+const overwriteElsewhere: Step = async (scene) => {
+  const full = scene.sets[scene.files(/d1.bucket.key/).length > 0 ? 0 : 1]!;
+  for (const drive of full.drives) {
+    const info = await drive!.info();
+    vi.spyOn(drive!, 'info').mockResolvedValue({ ...info, usedBytes: info.totalBytes, freeBytes: 0 });
+  }
+  await scene.put();
+};
+const removeReplaced: Step = async ({ context, sets }) => {
+  const fail = ({ reason }: { readonly reason: string }): never => {
+    throw new Error(reason);
+  };
+  for (const set of sets) {
+    const visitor = replacedCopiesHook(context, () => Promise.resolve(true))({ bucket: BUCKET, set, signal, fail });
+    await visitor?.visit({ key: KEY, versions: await agreedVersions(set, BUCKET, KEY), isSame: true });
+    await visitor?.end?.();
+  }
 };
 
 /** By the file in `src/engine/store` that takes the lock. */
@@ -354,6 +376,13 @@ const WRITERS: Record<string, Record<string, Writer>> = {
         upgradeVersion(context, { ref: REF, set: { ...sets[0]!, defaultParity: 2 } }, 'null', {}),
       isLost: only(`${BUCKET}/${KEY}`),
       files: /bucket.key/,
+    },
+  },
+  'pools/replaced-copies.ts': {
+    'the removal of a copy that an overwrite in another pool replaced': {
+      hasTwoPools: true,
+      given: [put, overwriteElsewhere],
+      write: removeReplaced,
     },
   },
   'pools/resize.ts': {

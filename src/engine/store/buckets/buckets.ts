@@ -8,7 +8,16 @@ import { getOrInsert, isStorageError, orUndefined, StorageError } from '../../..
 import { unshared, allSets, halfOf, majorityOf, type ErasureSet, type Held } from '../../cluster/index.js';
 import type { Drive, VolumeInfo } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
-import { withLock, bucketLock, inUse, movingPools, poolsToList, underLock, type StoreContext } from '../context.js';
+import {
+  withLock,
+  bucketLock,
+  inUse,
+  movingPools,
+  poolsToList,
+  tracked,
+  underLock,
+  type StoreContext,
+} from '../context.js';
 import { listObjectVersions } from '../list/list.js';
 import type { BucketSettingsFile } from '../settings/bucket-settings.js';
 import { journalRemoteObjects } from '../tier/remote-deletion.js';
@@ -288,7 +297,10 @@ async function createDirectories(set: ErasureSet, bucket: string, lock: Held, cr
 async function isEmpty(context: StoreContext, bucket: string): Promise<boolean> {
   const readFirst = movingPools(await context.leavingPools());
   const first = { prefix: '', delimiter: '', after: '', limit: 1 };
-  const page = await listObjectVersions(await poolsToList(context, bucket), bucket, { ...first, readFirst });
+  const page = await tracked(
+    context,
+    listObjectVersions(await poolsToList(context, bucket), bucket, { ...first, readFirst }),
+  );
   return page.versions.length === 0;
 }
 

@@ -1,11 +1,13 @@
 /** The complete history of a key, for deletions that depend on its other versions. */
-import type { XlVersionEntry } from '../../../shared/format/index.js';
-import { setsOf, type ObjectRef, type StoreContext } from '../context.js';
-import { agreedVersions } from '../read/merge-versions.js';
-import { mergedVersions } from '../same-version.js';
+import { hasMarkedNullVersion, type XlVersionEntry } from '../../../shared/format/index.js';
+import { setsOf, tracked, type ObjectRef, type StoreContext } from '../context.js';
+import { versionsInSets } from '../read/merge-versions.js';
 
 /** The versions that a quorum of drives holds, of all pools, newest first. Throws read-quorum if any pool lacks one. */
 export async function keyVersions(context: StoreContext, ref: ObjectRef): Promise<readonly XlVersionEntry[]> {
-  const byPool = await Promise.all(setsOf(context, ref).map((set) => agreedVersions(set, ref.bucket, ref.key)));
-  return mergedVersions(byPool);
+  const sets = setsOf(context, ref);
+  const read = (): Promise<readonly XlVersionEntry[]> => tracked(context, versionsInSets(sets, ref.bucket, ref.key));
+  const versions = await read();
+  // As in `locate`, a deletion may have removed the newer copy during the first read.
+  return sets.length > 1 && hasMarkedNullVersion(versions) ? read() : versions;
 }

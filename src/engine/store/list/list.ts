@@ -3,15 +3,18 @@
  * rolled up at the delimiter, cut at the limit.
  */
 import { keyAfter, keyAfterPrefix } from '../../../shared/base/index.js';
-import { allSets, type Deployment } from '../../cluster/index.js';
+import { allSets, setFor, type Deployment } from '../../cluster/index.js';
 import {
   decodeVersion,
+  encodeObjectPath,
+  hasMarkedNullVersion,
   isBrief,
   isHidden,
   readBrief,
   type Version,
   type XlVersionEntry,
 } from '../../../shared/format/index.js';
+import { versionsInSets } from '../read/merge-versions.js';
 import { mergedVersions } from '../same-version.js';
 import type { ListOptions, ObjectInfo, ObjectListing, ObjectSinks, VersionInfo, VersionListing } from '../types.js';
 import { orderedListing, type Listing } from './ordered-listing.js';
@@ -136,11 +139,15 @@ async function walkPage(
       let skipped = 0;
       for (;;) {
         const next = listing.next();
-        const entry = next instanceof Promise ? await next : next;
+        let entry = next instanceof Promise ? await next : next;
         if (entry === undefined) return false;
         if (rolledUp !== undefined && entry.key.startsWith(rolledUp)) {
           if (++skipped > SKIP_MAX) break;
           continue;
+        }
+        if (deployment.pools.length > 1 && hasMarkedNullVersion(entry.versions)) {
+          entry = await readAgain(deployment, bucket, entry);
+          if (entry.versions.length === 0) continue;
         }
         if (!entry.isPrefix && !isVisible(entry)) continue;
         const end = delimiter === '' ? -1 : entry.key.indexOf(delimiter, prefix.length);
@@ -157,6 +164,12 @@ async function walkPage(
       await listing.close();
     }
   }
+}
+
+/** A deletion removes a replaced copy before the newer one. The walks may have read the first before, and the second after. */
+async function readAgain({ pools }: Deployment, bucket: string, entry: SetEntry): Promise<SetEntry> {
+  const sets = pools.map((pool) => setFor(pool, encodeObjectPath(entry.key)));
+  return { ...entry, versions: await versionsInSets(sets, bucket, entry.key) };
 }
 
 /** A marker at or inside a rolled-up prefix is past all of it. */

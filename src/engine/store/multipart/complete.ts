@@ -16,6 +16,7 @@ import { hasRebuildingDrive } from '../repair/rebuilding-drives.js';
 import { healUpload } from './heal-upload.js';
 import { rejectIfReplacingLocked } from '../locks.js';
 import { LONG_GRACE, gather, outcomeOf } from '../outcomes.js';
+import { supersedeOtherPools } from '../write/superseded.js';
 import { writeOnlyCopy } from '../write/only-copy.js';
 import type { ChangeRecorder } from '../write/change-recorder.js';
 import { isHealable, restoreRedundancy } from '../write/redundancy.js';
@@ -236,7 +237,8 @@ async function commit(
   if (options.precondition !== undefined) await checkPrecondition(context, ref, options.precondition);
   const versionId = await versionIdOf(context, upload, options);
   await rejectIfReplacingLocked(context, ref, versionId);
-  const modTimeNs = options.origin?.modTimeNs ?? (await nextModTime(context, ref));
+  const others = await supersedeOtherPools(context, { ref, set, lock, versionId }, options.origin?.modTimeNs);
+  const modTimeNs = options.origin?.modTimeNs ?? nextModTime(context, key, others.newestNs);
   let version = { ...finalVersion(upload, chosen, bodyMetadata, modTimeNs), versionId };
   if (options.recorder !== undefined) version = await options.recorder.created(version);
   const { dataShards, parityShards, distribution } = version.erasure;
@@ -285,7 +287,7 @@ async function commit(
       },
       context.log,
     );
-  const copy = { ref, set, lock, versionId, staysInPool: true };
+  const copy = { ref, set, lock, versionId, staysInPool: true, isAlone: others.areEmpty, record: version };
   const { missed } = await reportingRemoval(context, copy, options, () => writeOnlyCopy(context, copy, write));
   return { info: { ...version, key, isLatest: true }, lacking: [...new Set([...incomplete, ...missed])] };
 }

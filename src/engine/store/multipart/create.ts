@@ -1,6 +1,7 @@
 /** CreateMultipartUpload. */
 import { encodeUploadId, uploadName, uploadsFolder } from '../../../shared/format/index.js';
-import { isClosedPool, objectRef, setForWrite, type StoreContext } from '../context.js';
+import { isClosedPool, objectRef, type StoreContext } from '../context.js';
+import { setForNewVersion } from '../write/full-pool.js';
 import { moveUpload } from './move-upload.js';
 import type { UploadInfo } from '../types.js';
 import { beginUpload, uploadInfoOf, type CreateOptions } from './upload.js';
@@ -14,7 +15,7 @@ export async function createUpload(
   options: CreateOptions,
 ): Promise<UploadInfo> {
   const ref = objectRef(bucket, key);
-  const set = await setForWrite(context, ref, undefined);
+  const set = await setForNewVersion(context, ref, undefined, options.origin);
   // One UUID for both, so that the object's data directory identifies its upload.
   const dataDir = context.random.uuid();
   const name = uploadName(dataDir, context.clock.nextModTimeNs());

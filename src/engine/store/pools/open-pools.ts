@@ -10,13 +10,20 @@ let loaded: Promise<typeof PoolJobs> | undefined;
 
 export const loadPoolJobs = (): Promise<typeof PoolJobs> => (loaded ??= import('./pool-jobs.js'));
 
+interface Announcer {
+  readonly announcePools?: (() => Promise<boolean>) | undefined;
+}
+
+/** Runs `PoolStates.refresh` in every process. False if one of them did not confirm it. */
+export async function announcePools(states: PoolStates, others: Announcer): Promise<boolean> {
+  return (await Promise.all([others.announcePools?.() ?? true, states.refresh()]))[0];
+}
+
 export function openPools(
   states: PoolStates,
   services: Omit<MoveContext, 'announce' | 'adopting' | 'rescan'> &
-    Pick<HealingOptions, 'cluster'> & {
-      readonly healing: Healing;
-      readonly announcePools?: (() => Promise<boolean>) | undefined;
-    },
+    Pick<HealingOptions, 'cluster'> &
+    Announcer & { readonly healing: Healing },
 ): Pools {
   const context: MoveContext = {
     ...services,
@@ -25,7 +32,7 @@ export function openPools(
       services.healing.wakeScanner({ rescans: true });
       await services.cluster?.announce('usage');
     },
-    announce: async () => (await Promise.all([services.announcePools?.() ?? true, states.refresh()]))[0],
+    announce: () => announcePools(states, services),
   };
   const { jobs } = context;
   jobs.register('decommission', async () => (await loadPoolJobs()).decommissionJob(context));

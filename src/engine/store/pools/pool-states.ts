@@ -18,7 +18,7 @@ export class PoolStates {
   #readAtMs = Number.NEGATIVE_INFINITY;
   #loading: Promise<LeavingPools> | undefined;
   #generation = 0;
-  readonly #listings = new Set<Promise<unknown>>();
+  readonly #reads = new Set<Promise<unknown>>();
 
   constructor(private readonly context: () => StoreContext) {}
 
@@ -44,17 +44,20 @@ export class PoolStates {
   /** Runs a listing, which reads the given pools before the others. */
   async listing<T>(list: (readFirst: readonly number[]) => Promise<T>): Promise<T> {
     if (this.context().deployment.pools.length === 1) return list([]);
-    const listing = this.current().then((leaving) => list(movingPools(leaving)));
-    this.#listings.add(listing);
-    return listing.finally(() => this.#listings.delete(listing));
+    return this.track(this.current().then((leaving) => list(movingPools(leaving))));
   }
 
-  /** Reloads the state. Resolves when no listing that began with the earlier state is running. */
+  track<T>(read: Promise<T>): Promise<T> {
+    this.#reads.add(read);
+    return read.finally(() => this.#reads.delete(read));
+  }
+
+  /** Reloads the state. Resolves when no listing or lookup that began earlier is running. */
   async refresh(): Promise<void> {
     this.#generation++;
     this.#readAtMs = Number.NEGATIVE_INFINITY;
     this.#loading = undefined;
-    await Promise.allSettled([this.current(), ...this.#listings]);
+    await Promise.allSettled([this.current(), ...this.#reads]);
   }
 
   async #load(): Promise<LeavingPools> {

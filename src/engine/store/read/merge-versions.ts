@@ -16,7 +16,7 @@ import {
 import { SHORT_GRACE, decideInTime, outcomeOf } from '../outcomes.js';
 import { haveOneSignature, splitOf, versionsOfError, type DriveVersions, type Outcome } from '../quorum.js';
 import { latestRecord } from '../record-order.js';
-import { identityOf } from '../same-version.js';
+import { identityOf, mergedVersions } from '../same-version.js';
 import { completeInterrupted } from './interrupted.js';
 import { acrossCommits, type Reading } from './during-commit.js';
 import { withoutUnhealed } from './missed-by.js';
@@ -134,4 +134,13 @@ async function versionsOn(drive: Drive | undefined, bucket: string, key: string)
   if (drive?.state !== 'online')
     throw new StorageError('drive-not-found', `The drive is ${drive?.state ?? 'missing'}`, { drive: drive?.endpoint });
   return parseXlMetaIndex(await drive.readXlMeta(bucket, encodeObjectPath(key), { inline: false })).versions;
+}
+
+/** The agreed versions of a key in its sets of several pools, newest first. Throws read-quorum. */
+export async function versionsInSets(
+  sets: readonly ErasureSet[],
+  bucket: string,
+  key: string,
+): Promise<XlVersionEntry[]> {
+  return mergedVersions(await Promise.all(sets.map((set) => agreedVersions(set, bucket, key))));
 }

@@ -1,10 +1,11 @@
 /** Access to the records of versions for replication, including deleted versions that clients no longer see. */
 import { assert } from '../../../shared/base/index.js';
 import type { XlVersionEntry, Version } from '../../../shared/format/index.js';
-import { poolsToList, locate, lockName, objectRef, withLock, type StoreContext } from '../context.js';
+import { poolsToList, locate, lockName, objectRef, tracked, withLock, type StoreContext } from '../context.js';
 import { listKeys, type KeyPage } from '../list/list.js';
 import { keyVersions } from '../commit/key-versions.js';
 import { removeFrom, replaceWithMarker } from '../commit/remove-from.js';
+import { passMarkDown } from '../write/superseded.js';
 import { rewriteVersion } from '../write/update-metadata.js';
 
 export interface VersionRecords {
@@ -30,13 +31,15 @@ export interface VersionRecords {
 export function versionRecords(context: StoreContext): VersionRecords {
   return {
     ofKey: (bucket, key) => keyVersions(context, objectRef(bucket, key)),
-    list: async (bucket, page) => listKeys(await poolsToList(context, bucket), bucket, page),
+    list: async (bucket, page) => tracked(context, listKeys(await poolsToList(context, bucket), bucket, page)),
     update(bucket, key, versionId, change) {
       const ref = objectRef(bucket, key, versionId);
       return withLock(context, lockName(ref), async (lock) => {
         const found = await locate(context, ref, { inline: true, isForChange: true });
         const next = change(found?.version);
         if (next === undefined) return;
+        if (found !== undefined && (next === 'remove' || next.kind !== found.version.kind))
+          await passMarkDown(context, { ref, lock }, found);
         if (next === 'remove') {
           if (found !== undefined) await removeFrom(context, ref, found.queried, versionId, lock);
         } else if (next.kind === 'delete-marker') {

@@ -1,16 +1,16 @@
-/** Lets the moves of small versions share the free space that a drive has reported. */
+/** Lets overwrites, and the moves of small versions, share the free space that a drive has reported. */
 import type { Clock } from '../../../shared/base/index.js';
 import type { Drive, DriveInfo } from '../../drive/index.js';
 
 /** Small versions cannot use up the space that placement leaves free in this time. */
 const AGE_MAX_MS = 250;
 
-export function recentDriveInfo(clock: Clock): (drive: Drive) => Promise<DriveInfo> {
+export function recentDriveInfo(clock: Clock, ageMaxMs = AGE_MAX_MS): (drive: Drive) => Promise<DriveInfo> {
   const recent = new WeakMap<Drive, { readonly atMs: number; readonly info: Promise<DriveInfo> }>();
   return (drive) => {
     const atMs = clock.monotonicMs();
     const known = recent.get(drive);
-    if (known !== undefined && atMs - known.atMs < AGE_MAX_MS) return known.info;
+    if (known !== undefined && atMs - known.atMs < ageMaxMs) return known.info;
     const info = drive.info();
     recent.set(drive, { atMs, info });
     return info;

@@ -1,4 +1,5 @@
 /** DeleteObject: writes a delete marker, or removes a version or the object, depending on the bucket's versioning. */
+import { orUndefined } from '../../../shared/base/index.js';
 import { isExpiryMarker } from '../../../shared/bucket/index.js';
 import type { Held } from '../../cluster/index.js';
 import type { StageResult, VersionChange } from '../../drive/index.js';
@@ -6,7 +7,9 @@ import {
   decodeVersion,
   encodeVersion,
   isPurged,
+  mayBeSuperseded,
   NULL_VERSION_ID,
+  withSupersededMark,
   type DeleteMarker,
   type Version,
 } from '../../../shared/format/index.js';
@@ -26,6 +29,7 @@ import { versionInfo } from '../object-info.js';
 import type { FoundVersion } from '../read/read-version.js';
 import type { ChangeRecorder } from './change-recorder.js';
 import { keyVersions } from '../commit/key-versions.js';
+import { passMarkDown, removeReplacedCopies } from './superseded.js';
 import { writeOnlyCopy } from './only-copy.js';
 import { changeOnAll, removeFrom, replaceWithMarker } from '../commit/remove-from.js';
 import { reportingRemoval, type RemovalObserver } from './removed-bytes.js';
@@ -102,8 +106,13 @@ async function removeExpiryMarkers(context: StoreContext, ref: ObjectRef, marker
 
 /** From every pool: a copy that lost a race long ago must not come back. */
 async function removeUnversioned(context: StoreContext, ref: ObjectRef, lock: Held): Promise<DeleteResult> {
+  const sets = setsOf(context, ref);
+  const lookup = sets.length === 1 ? undefined : locate(context, ref, { inline: false });
+  const newestIndex = lookup && (await orUndefined(lookup, 'read-quorum'))?.set.poolIndex;
+  // The newest copy goes last, so that an interruption does not expose an older one.
+  sets.sort((a, b) => Number(a.poolIndex === newestIndex) - Number(b.poolIndex === newestIndex));
   let existed = false;
-  for (const set of setsOf(context, ref)) {
+  for (const set of sets) {
     const { changed } = await removeFrom(context, ref, set, NULL_VERSION_ID, lock);
     existed ||= changed;
   }
@@ -125,14 +134,18 @@ async function removeVersion(
     // A lock counts even if only some drives record it.
     const next = await locate(context, ref, { inline: false, queryAll: true, cleared });
     rejectIfLocked(context, ref, next, mayBypass);
+    if (next !== undefined && found === undefined && versionId === NULL_VERSION_ID)
+      await removeReplacedCopies(context, { ref, lock }, next);
+    if (next !== undefined) await passMarkDown(context, { ref, lock }, next);
     if (reason !== undefined && next !== undefined && found === undefined)
       await quarantineShards({ ref, found: next, lock }, { reason, quarantinedMs: context.clock.now() });
     const outcome = next && found === undefined ? await recorder?.deleted(next.version, options) : undefined;
     found ??= next;
     if (outcome === 'keep') break;
     if (next !== undefined && typeof outcome === 'object') {
+      const tombstone = mayBeSuperseded(next.version) ? withSupersededMark(outcome) : outcome;
       await writeOnlyCopy(context, { ref, set: next.queried, lock, versionId, staysInPool: true }, () =>
-        replaceWithMarker(context, ref, next, outcome, lock, kept),
+        replaceWithMarker(context, ref, next, tombstone, lock, kept),
       );
       break;
     }

@@ -5,7 +5,13 @@
  */
 import { isStorageError } from '../../../shared/base/index.js';
 import type { ErasureSet, Held } from '../../cluster/index.js';
-import { sharesTierData, SYSTEM_VOLUME, type Version } from '../../../shared/format/index.js';
+import {
+  mayBeSuperseded,
+  NULL_VERSION_ID,
+  sharesTierData,
+  SYSTEM_VOLUME,
+  type Version,
+} from '../../../shared/format/index.js';
 import { isClosedPool, setsOf, type ObjectRef, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
 import { findVersion, type FoundVersion } from '../read/read-version.js';
@@ -23,13 +29,15 @@ export interface Copy {
   readonly record?: Version;
   /** True if a decommission is certain to find this version: it was in the pool before, as a version or an upload. */
   readonly staysInPool?: boolean;
+  /** True if the caller has seen, under the lock, that no other pool has the key. */
+  readonly isAlone?: boolean;
 }
 
 /** Writes a version, and removes what other pools have under its id. Throws what `write` throws. */
 export async function writeOnlyCopy<T>(context: StoreContext, copy: Copy, write: () => Promise<T>): Promise<T> {
   const { ref, versionId, lock, record } = copy;
   if (context.deployment.pools.length === 1) return write();
-  const looking = versionId === undefined ? [] : otherCopies(context, copy, versionId);
+  const looking = versionId === undefined || copy.isAlone === true ? [] : otherCopies(context, copy, versionId);
   const written = await write();
   const leaving = await context.leavingPools();
   // A decommission began while this write was in progress, and may have passed the key already.
@@ -44,7 +52,7 @@ export async function writeOnlyCopy<T>(context: StoreContext, copy: Copy, write:
     const other = copies.find(({ queried: requested }) => requested.poolIndex === set.poolIndex)?.version;
     // An interrupted move can leave a copy below the quorum, which recovery would complete with the old metadata.
     const mayHaveCopy = other !== undefined || (isChangeInSource && set.poolIndex !== copy.set.poolIndex);
-    if (!mayHaveCopy) continue;
+    if (!mayHaveCopy || (other !== undefined && isLeftToScanner(other, record))) continue;
     try {
       const keepsTierData = record !== undefined && sharesTierData(record, other ?? record);
       await removeFrom(context, ref, set, versionId, lock, { keepsTierData });
@@ -61,6 +69,12 @@ export async function writeOnlyCopy<T>(context: StoreContext, copy: Copy, write:
     }
   }
   return written;
+}
+
+/** A running listing may have missed the write that superseded this copy, and would then omit the key. */
+function isLeftToScanner(other: Version, record: Version | undefined): boolean {
+  const isOlder = record === undefined || other.modTimeNs < record.modTimeNs;
+  return other.versionId === NULL_VERSION_ID && mayBeSuperseded(other) && isOlder;
 }
 
 /** The copies of the version in the other pools that respond. */

@@ -16,7 +16,6 @@ import {
   modTimeAfter,
   nextModTime,
   objectRef,
-  setForWrite,
   withLock,
   type ObjectRef,
   type StoreContext,
@@ -24,6 +23,8 @@ import {
 import { encodeInline } from '../encode/inline-shards.js';
 import { rejectIfReplacingLocked } from '../locks.js';
 import type { ChangeRecorder } from './change-recorder.js';
+import { setForNewVersion } from './full-pool.js';
+import { supersedeOtherPools } from './superseded.js';
 import { writeOnlyCopy } from './only-copy.js';
 import { hasSpareShard, isHealable, restoreRedundancy } from './redundancy.js';
 import { reportingRemoval, type RemovalObserver } from './removed-bytes.js';
@@ -55,7 +56,7 @@ export async function putObject(
   const reader = new BodyReader(body, { bucket, key }, options.signal);
   try {
     const size = body.size ?? body.clientSize;
-    const set = await setForWrite(context, ref, size);
+    const set = await setForNewVersion(context, ref, size, options.origin);
     const shape = shapeFor(set, ref, options.storageClass);
     const put = { context, ref, set, shape, options };
     return isInlineSize(size, shape.erasure, await currentVersioning(options.versioning))
@@ -155,10 +156,9 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
     const versioning = await currentVersioning(options.versioning);
     const isNew = options.origin?.versionId === undefined && versioning === 'enabled';
     const versionId = isNew ? context.random.uuid() : (options.origin?.versionId ?? NULL_VERSION_ID);
-    // An overwrite removes the other copies, so only a bucket with versions needs the time of the other pools.
-    const modTimeNs =
-      options.origin?.modTimeNs ??
-      (versioning === 'unversioned' ? context.clock.nextModTimeNs() : await nextModTime(context, ref));
+    const place = { ref, set, lock, versionId: isNew ? undefined : versionId };
+    const others = await supersedeOtherPools(context, place, options.origin?.modTimeNs);
+    const modTimeNs = options.origin?.modTimeNs ?? nextModTime(context, key, others.newestNs);
     let version = newVersion(put, written, { versionId, modTimeNs });
     if (options.recorder !== undefined) version = await options.recorder.created(version);
     const { dataShards, parityShards, distribution } = version.erasure;
@@ -199,7 +199,7 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
         context.log,
       );
     };
-    const copy = { ref, set, lock, versionId: isNew ? undefined : versionId };
+    const copy = { ...place, isAlone: others.areEmpty, record: version };
     const result = await reportingRemoval(context, copy, options, () => writeOnlyCopy(context, copy, write));
     return [{ key, ...version, isLatest: true }, result];
   };

@@ -63,24 +63,32 @@ export async function rewriteVersion(
   const { ref, found, lock } = locked;
   const { versionId } = version;
   const copy = { ref, set: found.set, lock, versionId, record: version, staysInPool: true };
-  await writeOnlyCopy(context, copy, async () => {
-    try {
-      await writeRevisions(context, locked, current, version);
-    } catch (error) {
-      // Drives that were too slow for the lookup can stand in, and so can those that have yet to receive the version.
-      const hasOthers = found.set.drives.some(
-        (drive, slot) => drive?.state === 'online' && !found.slots.includes(slot),
-      );
-      if (!isStorageError(error, 'write-quorum') || !hasOthers) throw error;
-      await healIfLacking(context, locked);
-      const query = { ...ref, versionId, set: found.set, volume: ref.bucket, inline: true, isForChange: true };
-      const again = await findVersion({ ...query, needsLateDrives: true }, context.metaLatency).catch(() => undefined);
-      if (again?.version.kind !== 'object' || again.slots.every((slot) => found.slots.includes(slot))) throw error;
-      // Recovery may have completed an interrupted overwrite, whose data the new record does not describe.
-      if (![current.modTimeNs, version.modTimeNs].includes(again.version.modTimeNs)) throw error;
-      await writeRevisions(context, { ...locked, found: again }, again.version, version);
-    }
-  });
+  await writeOnlyCopy(context, copy, () => writeInPlace(context, locked, current, version));
+}
+
+/** As `rewriteVersion`, but copies in other pools stay. */
+export async function writeInPlace(
+  context: StoreContext,
+  locked: LockedVersion,
+  current: ObjectVersion,
+  version: ObjectVersion,
+): Promise<void> {
+  const { ref, found } = locked;
+  const { versionId } = version;
+  try {
+    await writeRevisions(context, locked, current, version);
+  } catch (error) {
+    // Drives that were too slow for the lookup can stand in, and so can those that have yet to receive the version.
+    const hasOthers = found.set.drives.some((drive, slot) => drive?.state === 'online' && !found.slots.includes(slot));
+    if (!isStorageError(error, 'write-quorum') || !hasOthers) throw error;
+    await healIfLacking(context, locked);
+    const query = { ...ref, versionId, set: found.set, volume: ref.bucket, inline: true, isForChange: true };
+    const again = await findVersion({ ...query, needsLateDrives: true }, context.metaLatency).catch(() => undefined);
+    if (again?.version.kind !== 'object' || again.slots.every((slot) => found.slots.includes(slot))) throw error;
+    // Recovery may have completed an interrupted overwrite, whose data the new record does not describe.
+    if (![current.modTimeNs, version.modTimeNs].includes(again.version.modTimeNs)) throw error;
+    await writeRevisions(context, { ...locked, found: again }, again.version, version);
+  }
 }
 
 /** Rebuilds the version on the online drives that lack it. */

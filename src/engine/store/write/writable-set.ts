@@ -2,7 +2,8 @@
 import { BLOCK_SIZE_BYTES, StorageError, withLimit } from '../../../shared/base/index.js';
 import { writeQuorum, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
-import { setForWrite, type ObjectRef, type StoreContext } from '../context.js';
+import type { ObjectRef, StoreContext } from '../context.js';
+import { setForNewVersion } from './full-pool.js';
 import { shapeFor } from '../commit/shape.js';
 
 const MEASUREMENT_AGE_MAX_MS = 1000;
@@ -30,7 +31,7 @@ export class WritableSet {
     const [last, atMs] = [this.#last, context.clock.monotonicMs()];
     const isCurrent = last && atMs - last.atMs < MEASUREMENT_AGE_MAX_MS && onlineCount(last.set) === last.online;
     if (isCurrent && size <= this.#sizeMax) return;
-    const set = await setForWrite(context, ref, 0);
+    const set = await setForNewVersion(context, ref, 0);
     const free = await Promise.all(set.drives.map((drive) => this.#freeBytes(drive)));
     const { dataShards, parityShards } = shapeFor(set, ref, undefined).erasure;
     const quorum = writeQuorum(dataShards, parityShards);

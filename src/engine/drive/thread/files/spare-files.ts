@@ -5,7 +5,7 @@
 import { closeSync, constants, ftruncateSync, openSync, statSync, writeSync } from 'node:fs';
 
 import { StorageError } from '../../../../shared/base/index.js';
-import { SYSTEM_VOLUME } from '../../../../shared/format/index.js';
+import { SYSTEM_VOLUME, decodeVersion, hasSupersededMark, mayBeSuperseded } from '../../../../shared/format/index.js';
 import { renameSync } from '../../../../shared/platform/index.js';
 import type { VersionChange } from '../../drive.js';
 import { driveFailure, isErrno, isFull } from '../../failures.js';
@@ -32,6 +32,8 @@ const SYSTEM_STATE = /^(pool\.bin$|rebalance\.bin$|mts\/|config\/site-replicatio
 export function spareUseOf(volume: string, path: string, change: VersionChange, isNew: boolean): SpareUse | undefined {
   if (change.kind === 'remove') return 'removal';
   if (change.entry.header.type === 'delete-marker') return isNew ? undefined : 'delete-marker';
+  // The mark lets an overwrite go to another pool. Like a delete marker, it makes the xl.meta a little longer.
+  if (!isNew && hasSupersededMark(change.entry) && mayBeSuperseded(decodeVersion(change.entry))) return 'delete-marker';
   if (volume !== SYSTEM_VOLUME || change.inline === undefined) return undefined;
   if (!isNew) return 'system-update';
   return SYSTEM_STATE.test(path) ? 'system-creation' : undefined;

@@ -1,0 +1,49 @@
+/** Places a new version of a key in another pool if its own pool is full. `superseded.ts` makes that safe. */
+import { orUndefined } from '../../../shared/base/index.js';
+import { choosePool, halfOf, UNKNOWN_SIZE_BYTES, type ErasureSet, type PoolSpace } from '../../cluster/index.js';
+import { setForWrite, setWithSpace, type ObjectRef, type StoreContext } from '../context.js';
+import { poolSpace } from '../pool-space.js';
+import type { FoundVersion } from '../read/read-version.js';
+import type { Origin } from '../types.js';
+
+/** As `setForWrite`. The write must call `supersedeOtherPools` before it commits. */
+export function setForNewVersion(
+  context: StoreContext,
+  ref: ObjectRef,
+  size: number | undefined,
+  origin?: Origin,
+): Promise<ErasureSet> {
+  return setForWrite(context, ref, size, async (latest) =>
+    becomesLatest(origin, latest) ? setWithRoom(context, ref, size, latest.set) : latest.set,
+  );
+}
+
+/** An older version, alone in another pool, would be read as the latest while the key's own pool is offline. */
+function becomesLatest({ versionId, modTimeNs }: Origin = {}, latest: FoundVersion): boolean {
+  return modTimeNs === undefined ? versionId === undefined : modTimeNs > latest.version.modTimeNs;
+}
+
+/** If no pool has space, the key keeps its set, where the write may still fit into the last percent. */
+async function setWithRoom(
+  context: StoreContext,
+  ref: ObjectRef,
+  size: number | undefined,
+  own: ErasureSet,
+): Promise<ErasureSet> {
+  const pool = context.deployment.pools.find(({ index }) => index === own.poolIndex);
+  if (pool === undefined) return own;
+  const infoOf = context.recentInfo;
+  for (const wanted of size === undefined ? [UNKNOWN_SIZE_BYTES, 0] : [size]) {
+    const space = await poolSpace(context.driveQueues, pool, { path: ref.path, size: wanted, infoOf });
+    if (!isFull(space, wanted)) break;
+    const choice = setWithSpace(context, ref, wanted, { preferred: [], except: own.poolIndex, infoOf });
+    const other = await orUndefined(choice, 'storage-full', 'write-quorum');
+    if (other !== undefined) return other;
+  }
+  return own;
+}
+
+function isFull(space: PoolSpace, size: number): boolean {
+  const isKnown = space.drives.filter((drive) => drive !== undefined).length >= halfOf(space.drives.length);
+  return isKnown && choosePool([space], size, 0) === undefined;
+}

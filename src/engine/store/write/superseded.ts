@@ -1,0 +1,145 @@
+/**
+ * Marks the versions that a write to another pool supersedes. A lookup that finds a marked version fails unless all pools
+ * respond, so it never returns old data while the pool with the new data is offline. See docs/internals/pools.md.
+ *
+ * Every function requires the key's lock.
+ */
+import { isStorageError } from '../../../shared/base/index.js';
+import type { ErasureSet, Held } from '../../cluster/index.js';
+import {
+  NULL_VERSION_ID,
+  SYSTEM_VOLUME,
+  mayBeSuperseded,
+  sharesTierData,
+  withSupersededMark,
+} from '../../../shared/format/index.js';
+import { removeFrom, replaceWithMarker } from '../commit/remove-from.js';
+import {
+  isClosedPool,
+  isComplete,
+  isEmptiedPool,
+  locate,
+  setsOf,
+  type ObjectRef,
+  type StoreContext,
+} from '../context.js';
+import { outcomeOf } from '../outcomes.js';
+import { agreedVersions } from '../read/merge-versions.js';
+import { findVersion, type FoundVersion } from '../read/read-version.js';
+import type { Copy } from './only-copy.js';
+import { writeInPlace } from './update-metadata.js';
+
+interface LockedKey {
+  readonly ref: ObjectRef;
+  readonly lock: Held;
+}
+
+export interface OtherPools {
+  /** The time of the key's newest version in another pool. A transaction sees only those of its own set. */
+  readonly newestNs: bigint | undefined;
+  /** True if all other pools responded that they lack the key. */
+  readonly areEmpty: boolean;
+}
+
+/**
+ * Prepares the commit of a version in `copy.set`. Throws read-quorum if an unresponsive pool may have the key's latest
+ * version, and what a metadata update throws.
+ *
+ * @param originNs the time of the version, if it comes from elsewhere
+ */
+export async function supersedeOtherPools(
+  context: StoreContext,
+  copy: Copy,
+  originNs: bigint | undefined,
+): Promise<OtherPools> {
+  const { ref, set, versionId } = copy;
+  // The server's own documents are not listed by clients, and `writeOnlyCopy` insists on the removal of their copies.
+  if (context.deployment.pools.length === 1 || ref.bucket === SYSTEM_VOLUME)
+    return { newestNs: undefined, areEmpty: false };
+  const others = otherSets(context, ref, set);
+  const outcomes = await Promise.all(others.map((other) => outcomeOf(findIn(context, ref, other, undefined))));
+  const found = outcomes.flatMap((outcome) => (outcome.ok ? (outcome.value ?? []) : []));
+  const silent = others.filter((_, index) => outcomes[index]?.ok !== true);
+  if (found.length === 0 && silent.length === 0) return { newestNs: undefined, areEmpty: true };
+
+  const leaving = await context.leavingPools();
+  // A key that is lost in a pool which is being emptied must be restored elsewhere, so that the move can end.
+  const isHarmless = (other: ErasureSet): boolean =>
+    isClosedPool(leaving, other.poolIndex) && (versionId === NULL_VERSION_ID || isComplete(other));
+  if (!silent.every(isHarmless)) await locate(context, { ...ref, versionId: undefined }, { inline: false });
+
+  const own = found.length === 0 ? undefined : await outcomeOf(findIn(context, ref, set, undefined));
+  const ownNs = own?.ok === true ? own.value?.version.modTimeNs : undefined;
+  let newestNs: bigint | undefined;
+  for (const { version, queried } of found) {
+    const { modTimeNs } = version;
+    if (newestNs === undefined || modTimeNs > newestNs) newestNs = modTimeNs;
+    const wasLatest = ownNs === undefined || modTimeNs > ownNs;
+    // Reads already distrust a pool that is being emptied, and read it first.
+    if (!wasLatest || (originNs !== undefined && originNs <= modTimeNs) || isClosedPool(leaving, queried.poolIndex))
+      continue;
+    await mark(context, copy, queried, version.versionId);
+    if (versionId === NULL_VERSION_ID && version.versionId !== versionId) await mark(context, copy, queried, versionId);
+  }
+  return { newestNs, areEmpty: false };
+}
+
+/** Before a marked version is removed, the next older one in its set gets the mark, because it may become the latest there. */
+export async function passMarkDown(context: StoreContext, key: LockedKey, found: FoundVersion): Promise<void> {
+  if (context.deployment.pools.length === 1 || !mayBeSuperseded(found.version)) return;
+  const versions = await agreedVersions(found.queried, key.ref.bucket, key.ref.key);
+  const index = versions.findIndex(({ header }) => header.versionId === found.version.versionId);
+  const older = versions[index + 1];
+  if (older !== undefined) await mark(context, key, found.queried, older.header.versionId);
+}
+
+/**
+ * Removes the marked copies that the null version `newest` has replaced. They would be read again after its deletion.
+ * Throws read-quorum unless all pools respond.
+ */
+export async function removeReplacedCopies(context: StoreContext, key: LockedKey, newest: FoundVersion): Promise<void> {
+  for (const set of otherSets(context, key.ref, newest.set)) await removeReplacedCopy(context, key, set, newest);
+}
+
+/** As `removeReplacedCopies`, for one set. */
+export async function removeReplacedCopy(
+  context: StoreContext,
+  key: LockedKey,
+  set: ErasureSet,
+  { version: newest }: FoundVersion,
+): Promise<void> {
+  const copy = await findIn(context, key.ref, set, NULL_VERSION_ID, true);
+  if (copy === undefined || !mayBeSuperseded(copy.version) || copy.version.modTimeNs >= newest.modTimeNs) return;
+  await passMarkDown(context, key, copy);
+  const keepsTierData = sharesTierData(newest, copy.version);
+  await removeFrom(context, key.ref, copy.queried, NULL_VERSION_ID, key.lock, { keepsTierData });
+}
+
+async function mark(context: StoreContext, { ref, lock }: LockedKey, set: ErasureSet, id: string): Promise<void> {
+  const found = await findIn(context, ref, set, id, true);
+  if (found === undefined) return;
+  const { version } = found;
+  // An existing mark is written again, because a failed attempt may have left it on too few drives.
+  if (version.kind === 'object')
+    await writeInPlace(context, { ref, found, lock }, version, withSupersededMark(version));
+  else await replaceWithMarker(context, ref, found, withSupersededMark(version), lock);
+}
+
+function otherSets(context: StoreContext, ref: ObjectRef, own: ErasureSet): ErasureSet[] {
+  return setsOf(context, ref).filter(({ poolIndex }) => poolIndex !== own.poolIndex);
+}
+
+/** A new pool may lack the bucket's directory, and no request depends on a decommissioned pool. */
+function findIn(
+  context: StoreContext,
+  { bucket, key, path }: ObjectRef,
+  set: ErasureSet,
+  versionId: string | undefined,
+  isForChange = false,
+): Promise<FoundVersion | undefined> {
+  const query = { set, bucket, key, versionId, volume: bucket, path, inline: isForChange, isForChange };
+  return findVersion(query, context.metaLatency).catch((error: unknown) => {
+    if (!isStorageError(error, 'bucket-not-found') && !isEmptiedPool(context, set.poolIndex)) throw error;
+    return undefined;
+  });
+}

@@ -1,0 +1,23 @@
+/**
+ * The internal metadata `x-minio-internal-mts-superseded` says that another pool may have a newer version of the key.
+ * It is written before that version, so it proves nothing: readers must ask the other pools. MinIO ignores it.
+ */
+import { NULL_VERSION_ID, type Version } from '../model.js';
+import type { XlVersionEntry } from './types.js';
+
+const SUPERSEDED_KEY = 'x-minio-internal-mts-superseded';
+const KEY_BYTES = Buffer.from(SUPERSEDED_KEY);
+
+export const mayBeSuperseded = ({ metaSys }: Version): boolean => metaSys.has(SUPERSEDED_KEY);
+
+export const withSupersededMark = <T extends Version>(version: T): T => ({
+  ...version,
+  metaSys: new Map(version.metaSys).set(SUPERSEDED_KEY, Buffer.from('true')),
+});
+
+/** The record is not decoded, so user metadata that contains the name gives a false positive. */
+export const hasSupersededMark = ({ record }: XlVersionEntry): boolean =>
+  Buffer.from(record.buffer, record.byteOffset, record.length).includes(KEY_BYTES);
+
+export const hasMarkedNullVersion = (versions: readonly XlVersionEntry[]): boolean =>
+  versions.some((entry) => entry.header.versionId === NULL_VERSION_ID && hasSupersededMark(entry));
