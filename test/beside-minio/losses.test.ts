@@ -1,4 +1,7 @@
-/** MinIO lives on the drives first, through outages, kills and a full disk. The list of losses must then be exact. */
+/**
+ * MinIO lives on the drives first, through outages, kills and a full disk. The list of losses must then be exact, and a
+ * resize must end with every other version intact.
+ */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -38,11 +41,34 @@ interface Version {
   readonly VersionId?: string | undefined;
 }
 
+const bodyOf = async (s3: S3, version: Version): Promise<Buffer> =>
+  Buffer.from(await (await s3.getObject(version)).Body!.transformToByteArray());
+
+const runOn = ({ url }: ServerProcess, line: string): ReturnType<typeof runMts> =>
+  runMts(line.split(' '), { MC_HOST_a: url.replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`) });
+
+interface ResizeOutput {
+  readonly stage: string;
+  readonly problems?: readonly string[];
+  readonly warnings?: readonly string[];
+}
+
+async function resizeStep(server: ServerProcess, words: string): Promise<ResizeOutput> {
+  const { stdout, stderr } = await runOn(server, `cluster resize --json ${words}`);
+  expect(stdout, stderr).toContain('"stage"');
+  return JSON.parse(stdout.split('\n')[0]!) as ResizeOutput;
+}
+
 class History {
   /** By `BUCKET/KEY`: the current versions that MinIO has acknowledged. A key leaves it when a change is sent. */
   readonly acknowledged = new Map<string, Version>();
+  /** By `BUCKET/KEY VERSION`: the data of the acknowledged versions, including the noncurrent ones. */
+  readonly contents = new Map<string, { readonly version: Version; readonly body: Buffer }>();
+  /** By `BUCKET/KEY`: the keys whose last change is an acknowledged deletion. */
+  readonly deleted = new Map<string, Version>();
   readonly random: () => number;
   #counter = 0;
+  #writes = 0;
 
   constructor(seed: number) {
     this.random = generator(seed);
@@ -55,7 +81,10 @@ class History {
   async put(s3: S3, size = this.pick([0, 100, 600_000]), { Bucket, Key } = this.#newName()): Promise<string> {
     const name = `${Bucket}/${Key}`;
     this.acknowledged.delete(name);
-    const { VersionId } = await s3.putObject({ Bucket, Key, Body: Buffer.alloc(size, 'x') });
+    this.forget({ Bucket, Key });
+    const body = Buffer.alloc(size, `${name} ${this.#writes++}`);
+    const { VersionId } = await s3.putObject({ Bucket, Key, Body: body });
+    this.contents.set(`${name} ${VersionId}`, { version: { Bucket, Key, VersionId }, body });
     this.acknowledged.set(name, { Bucket, Key, VersionId });
     return name;
   }
@@ -65,7 +94,21 @@ class History {
     const [name, { Bucket, Key, VersionId }] = this.pick([...this.acknowledged]);
     if (action === 'overwrite') return void (await this.put(s3, 200, { Bucket, Key }));
     this.acknowledged.delete(name);
-    await s3.deleteObject({ Bucket, Key, ...(action === 'purge' && { VersionId }) });
+    const target = { Bucket, Key, ...(action === 'purge' && { VersionId }) };
+    this.forget(target);
+    await s3.deleteObject(target);
+    this.deleted.set(name, target);
+  }
+
+  forget({ Bucket, Key, VersionId }: Version): void {
+    this.contents.delete(`${Bucket}/${Key} ${VersionId}`);
+  }
+
+  /** The current versions that cannot be read. */
+  async unreadable(s3: S3): Promise<string[]> {
+    const names: string[] = [];
+    for (const [name, version] of this.acknowledged) await bodyOf(s3, version).catch(() => names.push(name));
+    return names.sort();
   }
 
   #newName(): Version {
@@ -74,7 +117,7 @@ class History {
 }
 
 it.each(SEEDS)(
-  'lists exactly what MinIO acknowledged and cannot be read (seed %i)',
+  'lists exactly what MinIO acknowledged and cannot be read, and resizes the rest (seed %i)',
   { tags: ['system'], timeout: 300_000 },
   async (seed) => {
     using folder = temporaryFolder('minio-losses');
@@ -99,9 +142,16 @@ it.each(SEEDS)(
     await s3.putBucketVersioning({ Bucket: 'versioned', VersioningConfiguration: { Status: 'Enabled' } });
     for (let step = 0; step < 40; step++) await history.put(s3);
 
+    const upload = { Bucket: 'plain', Key: 'upload' };
+    const { UploadId } = await s3.createMultipartUpload(upload);
+    const { ETag } = await s3.uploadPart({ ...upload, UploadId, PartNumber: 1, Body: 'part' });
+
     // The disk fills up in the middle of writes.
-    const { blocks, bfree, bsize } = statfsSync(disk);
-    const used = (blocks - bfree) * bsize;
+    const usedBytes = (): number => {
+      const { blocks, bfree, bsize } = statfsSync(disk);
+      return (blocks - bfree) * bsize;
+    };
+    const used = usedBytes();
     const resize = (size: string): unknown => execFileSync('mount', ['-o', `remount,size=${size}`, disk]);
     const filling = Promise.allSettled(Array.from({ length: 8 }, () => history.put(s3, 600_000)));
     resize(String(used + 3_000_000 + Math.floor(history.random() * 3_000_000)));
@@ -136,28 +186,81 @@ it.each(SEEDS)(
       writeFileSync(join(drive, victims[1]!, 'xl.meta'), 'damaged');
     }
 
-    await using mts = await ServerProcess.start(layout, ENV);
-    const run = (line: string): ReturnType<typeof runMts> =>
-      runMts(line.split(' '), { MC_HOST_a: mts.url.replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`) });
-    await run('heal -r a');
-    const listed = await run('cluster losses --keys a');
-    const reader = clientOf(mts);
-    const unreadable: string[] = [];
-    for (const [name, version] of history.acknowledged)
-      await reader
-        .getObject(version)
-        .then(({ Body }) => Body!.transformToString())
-        .catch(() => unreadable.push(name));
-    const all = await run('cluster losses a');
-    expect(unreadable).toEqual(expect.arrayContaining(victims));
-    expect([listed.code, listed.stdout.split('\n').filter(Boolean).sort()], all.stdout).toEqual([0, unreadable.sort()]);
-    expect(all.stdout).toContain('Probably deleted');
+    /** Checks the list, then follows its advice. */
+    const settleLosses = async (server: ServerProcess): Promise<void> => {
+      const listed = await runOn(server, 'cluster losses --keys a');
+      const client = clientOf(server);
+      const unreadable = await history.unreadable(client);
+      const all = await runOn(server, 'cluster losses a');
+      expect(unreadable).toEqual(expect.arrayContaining(victims));
+      expect([listed.code, listed.stdout.split('\n').filter(Boolean).sort()], all.stdout).toEqual([0, unreadable]);
+      if (healsFirst) expect(all.stdout).toContain('Probably deleted');
+      for (const name of unreadable) {
+        const version = history.acknowledged.get(name)!;
+        history.forget(version);
+        await history.put(client, 600_000, version);
+      }
+      for (const name of unreadable) await runOn(server, `cluster losses --acknowledge --yes a/${name}`);
+    };
+    const expectHealthy = async (server: ServerProcess): Promise<void> => {
+      for (const line of ['cluster losses a', 'heal a', 'heal -r a/plain']) {
+        const { code, stdout } = await runOn(server, line);
+        expect(code, `${line}\n${stdout}`).toBe(0);
+      }
+    };
 
-    for (const name of unreadable) await history.put(reader, 600_000, history.acknowledged.get(name));
-    for (const name of unreadable) await run(`cluster losses --acknowledge --yes a/${name}`);
-    for (const line of ['cluster losses a', 'heal a', 'heal -r a/plain']) {
-      const { code, stdout } = await run(line);
-      expect(code, `${line}\n${stdout}`).toBe(0);
+    // With an even seed, the move is the first to meet what MinIO left behind.
+    const healsFirst = seed % 2 === 1;
+    using newFolder = temporaryFolder('minio-losses-new');
+    const target = join(String(newFolder), `n{1...${history.pick([4, 6])}}`);
+    await using mts = await ServerProcess.start(layout, ENV);
+    if (healsFirst) {
+      await runOn(mts, 'heal -r a');
+      expect((await resizeStep(mts, `a ${target}`)).warnings?.join()).toContain('or acknowledge their loss');
+      await settleLosses(mts);
+      await expectHealthy(mts);
     }
+
+    // The old disk is full for half of the seeds. A refusal has to name its remedy.
+    if (seed % 4 < 2) resize(String(usedBytes() + 16_384));
+    const start = `--start --allow-lower-tolerance a ${target}`;
+    const { problems = [] } = await resizeStep(mts, start);
+    if (problems.length > 0) {
+      expect(problems).toEqual([expect.stringContaining('is full, so free 1.0 MiB there')]);
+      resize(String(usedBytes() + drives.length * 2 ** 20));
+      expect((await resizeStep(mts, start)).problems).toEqual([]);
+    }
+    await mts.end();
+
+    await using both = await ServerProcess.start([...layout, 'resize-to', target], ENV, { probe: 'cluster/read' });
+    const move = async (): Promise<string> => {
+      expect((await resizeStep(both, start)).problems).toEqual([]);
+      const stageOf = async (): Promise<string> => (await resizeStep(both, `a ${target}`)).stage;
+      await until(async () => (await stageOf()) !== 'moving');
+      return stageOf();
+    };
+    if (!healsFirst) {
+      // No plan reads the data. The move stops for the damaged versions, and lists them.
+      expect(await move()).toBe('failed');
+      await settleLosses(both);
+    }
+    const stage = await move();
+    expect(stage, (await runOn(both, `cluster resize a ${target}`)).stdout + both.output).toBe('moved');
+    await both.end();
+
+    await using resized = await ServerProcess.start([target], ENV);
+    const reader = clientOf(resized);
+    expect((await resizeStep(resized, `a ${target}`)).stage).toBe('done');
+    for (const [name, { version, body }] of history.contents)
+      expect(await bodyOf(reader, version).then((read) => read.equals(body), String), name).toBe(true);
+    for (const [name, version] of history.deleted)
+      await expect(reader.headObject(version), name).rejects.toMatchObject({ $metadata: { httpStatusCode: 404 } });
+    await reader.completeMultipartUpload({
+      ...upload,
+      UploadId,
+      MultipartUpload: { Parts: [{ PartNumber: 1, ETag }] },
+    });
+    expect(String(await bodyOf(reader, upload))).toBe('part');
+    await expectHealthy(resized);
   },
 );

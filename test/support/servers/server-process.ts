@@ -49,6 +49,8 @@ interface Launch {
   readonly certificates?: string;
   /** Further ones, as typed. */
   readonly flags?: readonly string[];
+  /** `cluster/read` is for a server that starts without taking writes. */
+  readonly probe?: 'cluster' | 'cluster/read';
   /** Starts a reverse proxy for the server's port. `url` is then that of the proxy. */
   readonly proxy?: ReverseProxy | undefined;
 }
@@ -73,7 +75,7 @@ export class ServerProcess implements AsyncDisposable {
   static async start(
     drives: readonly string[],
     env: Readonly<Record<string, string>> = {},
-    { port, program, certificates, flags = [], proxy }: Launch = {},
+    { port, program, certificates, flags = [], proxy, probe }: Launch = {},
   ): Promise<ServerProcess> {
     const server = new ServerProcess(
       drives,
@@ -83,7 +85,7 @@ export class ServerProcess implements AsyncDisposable {
       certificates,
       flags,
     );
-    await server.start();
+    await server.start(probe);
     server.#proxy = await proxy?.(server.port);
     return server;
   }
