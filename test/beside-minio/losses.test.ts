@@ -2,7 +2,7 @@
  * MinIO lives on the drives first, through outages, kills and a full disk. The list of losses must then be exact, and a
  * resize must end with every other version intact.
  */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -221,8 +221,11 @@ it.each(SEEDS)(
       await expectHealthy(mts);
     }
 
-    // The old disk is full for half of the seeds. A refusal has to name its remedy.
-    if (seed % 4 < 2) resize(String(usedBytes() + 16_384));
+    // The remount fails, and is repeated, if the server has written more in the meantime.
+    const fillDisk = (): boolean =>
+      spawnSync('mount', ['-o', `remount,size=${usedBytes() + 16_384}`, disk]).status === 0;
+    if (seed % 4 < 2) await until(fillDisk);
+    // A refusal has to name its remedy.
     const start = `--start --allow-lower-tolerance a ${target}`;
     const { problems = [] } = await resizeStep(mts, start);
     if (problems.length > 0) {

@@ -34,7 +34,7 @@ interface LockedKey {
   readonly lock: Held;
 }
 
-export interface OtherPools {
+interface OtherPools {
   /** The time of the key's newest version in another pool. A transaction sees only those of its own set. */
   readonly newestNs: bigint | undefined;
   /** True if all other pools responded that they lack the key. */
