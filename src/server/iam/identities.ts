@@ -13,10 +13,10 @@ import {
 } from '../../shared/base/index.js';
 import type { PolicyListener } from '../../shared/policy/index.js';
 import { Directory } from './accounts/directory.js';
-import { attachmentOf, parseDocumentOrTombstone, pathOf, type Document } from './accounts/documents.js';
+import { parseDocumentOrTombstone, pathOf, type Document } from './accounts/documents.js';
 import { sessionPolicyOf } from './accounts/session-token.js';
 import { unshared, type Guard } from '../../engine/cluster/index.js';
-import { canDeny, isRestricting, proofIn, provenBy, readOrLoss, type IamLosses } from './losses.js';
+import { canDeny, isRestricting, readOrLoss, type IamLosses } from './losses.js';
 
 interface Listed {
   readonly path: string;
@@ -73,8 +73,6 @@ export class Identities {
   readonly #changing = new Set<string>();
   /** Documents that were found but did not load. They are invalid, need another key, or have been deleted since. */
   readonly #ignored = new Set<string>();
-  /** Missing documents that are known to count as deleted. */
-  readonly #settled = new Set<string>();
 
   constructor(
     private readonly documents: IamDocuments,
@@ -178,15 +176,6 @@ export class Identities {
     return this.#reload([...new Set([...paths, ...this.#unreadable, ...this.#changing])]);
   }
 
-  /** Call before a change that may leave an attachment without its policy, which would otherwise look like a loss. */
-  async prepareChange(path: string, document: Document | undefined): Promise<void> {
-    const { losses } = this.documents;
-    if (losses === undefined) return;
-    if (document !== undefined)
-      for (const policy of this.#missingFor(path, document)) await losses.acceptAbsence(policy);
-    else if (proofIn(this.#directory, path) !== undefined) await losses.acceptAbsence(path);
-  }
-
   /** Runs a write and loads its result. A write that fails or has not returned yet may still be on the drives. */
   async change(path: string, write: () => Promise<void>): Promise<void> {
     this.#changing.add(path);
@@ -263,14 +252,6 @@ export class Identities {
       : this.documents.list(folder);
   }
 
-  /** The paths of the policies whose existence an attachment proves, but that are neither stored nor known as lost. */
-  #missingFor(path: string, document: Document): readonly string[] {
-    const directory = this.#directory;
-    return provenBy(path, attachmentOf(document))
-      .flatMap((name) => (directory.policy(name) === undefined ? pathOf.policy(name) : []))
-      .filter((policy) => !directory.losses.has(policy) && !this.#ignored.has(policy));
-  }
-
   async #read(folder: string): Promise<void> {
     await forEachParallel(this.#list(folder), READ_AT_ONCE, async ({ path, tag }) => {
       this.#tags.set(path, tag);
@@ -279,35 +260,17 @@ export class Identities {
     });
   }
 
-  /**
-   * Returns false if the document is missing or unusable. Records `tag` only once the document is read.
-   *
-   * @param proof the path of an attachment that proves the document's existence
-   */
-  #learn(path: string, tag?: string, proof?: string): Promise<boolean> {
+  /** Returns false if the document is missing or unusable. Records `tag` only once the document is read. */
+  #learn(path: string, tag?: string): Promise<boolean> {
     const before = this.#readings.get(path) ?? Promise.resolve(false);
     const reading = before
       .catch(() => false)
       .then(async () => {
-        const directory = this.#directory;
-        // Many attachments can name one missing policy, and one check answers for all of them.
-        if (proof !== undefined && (this.#settled.has(path) || directory.losses.has(path))) return false;
         // A missing document may be lost if it was there before, or if no listing has shown its absence yet.
-        const isSuspect = tag === '' || proof !== undefined || this.#tags.has(path) || !this.#isComplete;
-        const { bytes, loss } = await readOrLoss(
-          this.documents,
-          path,
-          isSuspect,
-          () => proof ?? proofIn(directory, path),
-        );
-        const document = bytes === undefined ? undefined : parseDocumentOrTombstone(bytes);
-        // An attachment takes effect only once the loss of its policies is known.
-        if (document !== undefined && this.documents.losses !== undefined)
-          for (const policy of this.#missingFor(path, document)) await this.#learn(policy, undefined, path);
-        const isUsable = directory.learn(path, document);
-        if (loss === 'settled') this.#settled.add(path);
-        else this.#settled.delete(path);
-        directory.setLoss(path, loss === 'settled' ? undefined : loss);
+        const isSuspect = tag === '' || this.#tags.has(path) || !this.#isComplete;
+        const { bytes, loss } = await readOrLoss(this.documents, path, isSuspect);
+        const isUsable = this.#directory.learn(path, bytes === undefined ? undefined : parseDocumentOrTombstone(bytes));
+        this.#directory.setLoss(path, loss === 'settled' ? undefined : loss);
         this.#unreadable.delete(path);
         if (tag === undefined) this.#trackUnlisted(path, bytes !== undefined || this.#directory.losses.has(path));
         else this.#tags.set(path, tag);

@@ -15,17 +15,16 @@ import { lossScene } from '../../engine/store/losses/scene.js';
 
 const BLIND = unshared('only the test writes it');
 const DENY = { Version: '2012-10-17', Statement: [{ Effect: 'Deny', Action: ['s3:*'], Resource: ['arn:aws:s3:::*'] }] };
-const [BY_MTS, BY_MINIO] = ['2025-01-02T03:04:05.678Z', '2025-01-02T03:04:05.678912345Z'];
 const [POLICY, ATTACHMENT, GROUP] = [pathOf.policy('deny'), pathOf.attachedToUser('ann'), pathOf.group('staff')];
 
 /** Ann has the policy `deny` and is in the group `staff`. Bob has neither. */
-async function deployment(updatedAt = BY_MINIO) {
+async function deployment() {
   const scene = await lossScene();
   const { context, paths } = scene.testSet;
   const documents = new Documents(scene.store);
   const stored = {
     [POLICY]: DENY,
-    [ATTACHMENT]: { policy: 'deny,readwrite', updatedAt },
+    [ATTACHMENT]: { policy: 'deny,readwrite', updatedAt: '2025-01-02T03:04:05.678Z' },
     [GROUP]: { members: ['ann'] },
     [pathOf.attachedToGroup('staff')]: { policy: 'readonly' },
     ...Object.fromEntries(
@@ -124,41 +123,20 @@ it.each(['before', 'after'])('ends a loss for good by a restore in a process tha
   expect((await site.start()).lossOf('ann')).toBeUndefined();
 });
 
-it.each(['before', 'after'])('lists a policy that mts attached and that vanished %s a start', async (when) => {
-  await using site = await deployment(BY_MTS);
-  const early = await site.start();
-  site.erase(POLICY);
-  if (when === 'after') await early.identities.refresh();
-  const { lossOf } = when === 'after' ? early : await site.start();
-  expect([lossOf('ann'), lossOf('bob')]).toEqual([POLICY, undefined]);
-  expect(await site.scene.listed()).toMatchObject([{ key: IDENTITIES + POLICY, isCurrent: true }]);
-  await site.scene.losses.acknowledge(site.scene.records('open'));
-  expect([(await site.start()).lossOf('ann'), await site.scene.listed()]).toEqual([undefined, []]);
-});
-
-it('keeps the acknowledgement of an attached policy without remains, but not beyond a restore', async () => {
-  await using site = await deployment(BY_MTS);
-  await site.lose(POLICY);
-  await site.scene.losses.acknowledge(site.scene.records('open'));
-  const { lossOf, changes } = await site.start();
-  expect(lossOf('ann')).toBeUndefined();
-  await changes.make((draft) => draft.write(POLICY, DENY));
-  await site.scene.store.idle();
-  site.erase(POLICY);
-  expect((await site.start()).lossOf('ann')).toBe(POLICY);
-});
-
-it('denies nobody for a policy that MinIO deleted, also after mts has changed its attachment', async () => {
-  await using site = await deployment();
-  site.erase(POLICY);
-  const { lossOf, changes } = await site.start();
-  await changes.make((draft) => draft.write(ATTACHMENT, { policy: 'deny', updatedAt: draft.updatedAt }));
-  expect([lossOf('ann'), (await site.start()).lossOf('ann')]).toEqual([undefined, undefined]);
-  expect(await site.scene.listed()).toEqual([]);
-});
+it.each(['before', 'after'])(
+  'denies nobody for an attached policy that another server deleted %s a start',
+  async (when) => {
+    await using site = await deployment();
+    const early = await site.start();
+    site.erase(POLICY);
+    if (when === 'after') await early.identities.refresh();
+    const { lossOf } = when === 'after' ? early : await site.start();
+    expect([lossOf('ann'), await site.scene.listed()]).toEqual([undefined, []]);
+  },
+);
 
 it('denies nobody for an attached policy that is deleted, as by a peer site', async () => {
-  await using site = await deployment(BY_MTS);
+  await using site = await deployment();
   const { lossOf, changes } = await site.start();
   await changes.make((draft) => draft.remove(POLICY));
   expect([lossOf('ann'), (await site.start()).lossOf('ann')]).toEqual([undefined, undefined]);

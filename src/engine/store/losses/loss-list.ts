@@ -15,7 +15,7 @@ import type { HealSubject, Survey } from '../repair/survey.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import type { Outcome } from '../quorum.js';
 import { lossMarkOf } from '../read/missed-by.js';
-import { absenceId, lossId, LossRecords, type LossRecord } from './records.js';
+import { lossId, LossRecords, type LossRecord } from './records.js';
 import { LostDocuments } from './lost-documents.js';
 import { contentOf, isMisfiledDeletion, standingOf } from './standing.js';
 import { checkTiers, type TierCheckOptions, type TierExtent } from './tier-check.js';
@@ -34,10 +34,6 @@ const REST_FACTOR = 5;
 /** The scanner writes these documents again, and MinIO its caches, so their loss costs nothing. */
 const DERIVED =
   /^(?:mts\/(?:(?:scanner|inventory|parity)\.json$|jobs\/scanner\/|losses\/(?:closed|deleted)\/)|buckets\/(?:.*\/)?\.(?:usage|bloomcycle|background-heal))/;
-
-/** An attachment can name a policy that has no remains, so the acceptance of its absence lasts until it exists again. */
-const isPolicy = ({ bucket, key }: LossRecord): boolean =>
-  bucket === SYSTEM_VOLUME && key.startsWith('config/iam/policies/');
 
 type ListedState = 'open' | 'deleted';
 
@@ -70,11 +66,7 @@ export class LossList implements Losses {
     objects: Documents,
   ) {
     this.#records = new LossRecords(context, objects);
-    this.documents = new LostDocuments(context, objects, this.#records, {
-      add: (path, reason) => this.#add(this.#recordOf({ volume: SYSTEM_VOLUME, path }, undefined, reason), false),
-      accept: (path) => this.#records.write('closed', this.#absenceOf(path)),
-      review: (state, id) => (state === 'closed' ? this.#pruneById(id) : this.#review(state, id)),
-    });
+    this.documents = new LostDocuments(context, objects, this.#records, (state, id) => this.#review(state, id));
   }
 
   /** Lists the lost versions of a key before its heal removes any trace of them. The caller holds the key's lock. */
@@ -178,15 +170,7 @@ export class LossList implements Losses {
     await withLimit(outcomeOf(forget()), SUMMARY_WAIT_MS);
   }
 
-  #absenceOf(path: string): LossRecord {
-    return this.#recordOf({ volume: SYSTEM_VOLUME, path }, undefined, 'it counts as deleted');
-  }
-
-  #recordOf(
-    { volume, path }: Pick<HealSubject, 'volume' | 'path'>,
-    entry: XlVersionEntry | undefined,
-    reason: string,
-  ): LossRecord {
+  #recordOf({ volume, path }: HealSubject, entry: XlVersionEntry | undefined, reason: string): LossRecord {
     const { versionId = '', modTimeNs = 0n } = entry?.header ?? {};
     return {
       id: lossId(volume, path, versionId, modTimeNs),
@@ -237,9 +221,7 @@ export class LossList implements Losses {
       const record =
         this.#unsaved.get(id) ?? (await this.#records.read('open', id)) ?? (await this.#records.read('deleted', id));
       if (record === undefined) return 0;
-      if (isPolicy(record)) await this.#records.write('closed', this.#absenceOf(record.key));
       await this.#close(record);
-      if (isPolicy(record)) await this.#pruneById(absenceId(record.key));
       onClosed?.(shown(record));
       this.context.log.warn('the loss of a version was acknowledged', { ...shown(record) });
       return 1;
@@ -263,7 +245,8 @@ export class LossList implements Losses {
   async prune(signal: AbortSignal): Promise<void> {
     for await (const id of this.#records.ids('closed')) {
       if (signal.aborted) return;
-      await this.#pruneById(id);
+      const record = await this.#records.read('closed', id);
+      if (record !== undefined) await this.#pruneOne(record);
     }
   }
 
@@ -272,16 +255,9 @@ export class LossList implements Losses {
     await withLimit(Promise.resolve(this.#counting), SUMMARY_WAIT_MS);
   }
 
-  async #pruneById(id: string): Promise<void> {
-    const record = await this.#records.read('closed', id);
-    if (record !== undefined) await this.#pruneOne(record);
-  }
-
   async #pruneOne(record: LossRecord): Promise<void> {
     const { standing, hasRemains } = await standingOf(this.context, record);
-    const isAbsence = isPolicy(record) && record.id === absenceId(record.key);
-    if (isAbsence ? standing === 'replaced' : !hasRemains || standing === 'repaired')
-      await this.#records.remove('closed', record.id);
+    if (!hasRemains || standing === 'repaired') await this.#records.remove('closed', record.id);
   }
 
   async #add(record: LossRecord, isDryRun: boolean): Promise<'open' | 'unsaved'> {

@@ -8,7 +8,7 @@ import { keysOfSet } from '../list/set-keys.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import { diagnose, hasUnreadable } from '../repair/diagnosis.js';
 import { survey, type HealSubject } from '../repair/survey.js';
-import { absenceId, lossId, type LossRecords, type RecordState } from './records.js';
+import { lossId, type LossRecords } from './records.js';
 import { isMisfiledDeletion } from './standing.js';
 
 /** `doubtful`: its remains are probably a deletion, or only offline drives can decide. `settled`: it counts as deleted. */
@@ -16,16 +16,6 @@ export type DocumentLoss = 'lost' | 'doubtful' | 'settled';
 
 /** A revocation waits no longer than this for a hung drive. */
 const REMAINS_WAIT_MS = 1000;
-
-/** The changes that a document's state causes in the list of losses. */
-interface ListChanges {
-  /** Lists a document of which no drive has remains. */
-  add(path: string, reason: string): Promise<unknown>;
-  /** Records that a missing document counts as deleted. */
-  accept(path: string): Promise<void>;
-  /** Takes a record off its list if the document is readable again. */
-  review(state: RecordState, id: string): Promise<unknown>;
-}
 
 const LISTS = ['open', 'deleted'] as const;
 
@@ -42,7 +32,8 @@ export class LostDocuments {
     private readonly context: StoreContext,
     private readonly documents: Documents,
     private readonly records: LossRecords,
-    private readonly changes: ListChanges,
+    /** Takes a record off its list if the document is readable again. */
+    private readonly review: (state: (typeof LISTS)[number], id: string) => Promise<unknown>,
   ) {}
 
   /** Finds the recorded losses of the documents that matter to the caller, for `list` and `lossOf`. Throws read-quorum. */
@@ -60,7 +51,7 @@ export class LostDocuments {
   async restoring(path: string, write: () => Promise<void>): Promise<void> {
     const ids = this.#idsOf(path);
     await write();
-    await Promise.all([this.#review(ids), outcomeOf(this.changes.review('closed', absenceId(path)))]);
+    await this.#review(ids);
   }
 
   /** Runs the deletion of a document, after ending the losses that another server has restored. */
@@ -69,13 +60,8 @@ export class LostDocuments {
     await remove();
   }
 
-  /** Records that a document is missing on purpose, although others name it. */
-  acceptAbsence(path: string): Promise<void> {
-    return this.changes.accept(path);
-  }
-
   async #review(ids: readonly string[]): Promise<void> {
-    await Promise.all(ids.flatMap((id) => LISTS.map((state) => outcomeOf(this.changes.review(state, id)))));
+    await Promise.all(ids.flatMap((id) => LISTS.map((state) => outcomeOf(this.review(state, id)))));
   }
 
   #remember(path: string, id: string): void {
@@ -127,12 +113,8 @@ export class LostDocuments {
     return tags;
   }
 
-  /**
-   * For a document that is missing or unreadable; undefined if it has neither remains nor a record. Also reports a loss.
-   *
-   * @param proof returns the reason why the document must exist, if there is one. It is then lost without any remains.
-   */
-  async lossOf(path: string, proof?: () => Promise<string | undefined>): Promise<DocumentLoss | undefined> {
+  /** For a document that is missing or unreadable; undefined if it has neither remains nor a record. Also reports a loss. */
+  async lossOf(path: string): Promise<DocumentLoss | undefined> {
     const remains = await this.#remainsOf(path);
     const found = remains === 'some' ? await this.#lossOfRemains(path) : undefined;
     if (found === 'lost') return found;
@@ -142,14 +124,9 @@ export class LostDocuments {
       return isRestored === true ? undefined : worstOf([found, recorded]);
     }
     if (recorded !== undefined) return recorded;
-    if (proof !== undefined && (await this.records.read('closed', absenceId(path))) !== undefined) return 'settled';
     if (remains === 'unknown') return 'doubtful';
     this.#lastRead.delete(path);
-    const reason = await proof?.();
-    if (reason === undefined) return undefined;
-    await this.changes.add(path, reason);
-    this.#remember(path, absenceId(path));
-    return 'lost';
+    return undefined;
   }
 
   /** A record that cannot be read throws read-quorum, so that its loss does not pass for a deletion. */

@@ -30,9 +30,6 @@ export type RecordState = 'open' | 'deleted' | 'closed';
 export const lossId = (volume: string, path: string, versionId: string, modTimeNs: bigint): string =>
   hashOf(`${volume}/${path}\0${versionId}\0${modTimeNs}`);
 
-/** The ID of the record of a document of which no drive has metadata. */
-export const absenceId = (path: string): string => lossId(SYSTEM_VOLUME, path, '', 0n);
-
 /** A record's label names the lost document of the server, so that a listing finds it. Others have this label. */
 const NO_DOCUMENT = '/';
 const labelOf = ({ bucket, key }: LossRecord): string => (bucket === SYSTEM_VOLUME ? key : NO_DOCUMENT);

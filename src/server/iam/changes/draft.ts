@@ -106,12 +106,7 @@ export class Changes {
       this.options.authorize?.();
       const nowMs = clock.now();
       const changed = new Set<string>();
-      const change = async (
-        path: string,
-        document: Document | undefined,
-        apply: () => Promise<void>,
-      ): Promise<void> => {
-        await identities.prepareChange(path, document);
+      const change = (path: string, apply: () => Promise<void>): Promise<void> => {
         changed.add(path);
         return identities.change(path, apply);
       };
@@ -125,8 +120,8 @@ export class Changes {
           return bytes === undefined ? undefined : parseDocument(bytes);
         },
         write: (path, document) =>
-          change(path, document, () => documents.write(path, Buffer.from(JSON.stringify(document)), lock)),
-        remove: (path) => change(path, undefined, () => documents.remove(path, lock)),
+          change(path, () => documents.write(path, Buffer.from(JSON.stringify(document)), lock)),
+        remove: (path) => change(path, () => documents.remove(path, lock)),
       };
       try {
         await completeRevocations(draft, identities);

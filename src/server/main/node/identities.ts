@@ -140,8 +140,7 @@ export function identityDocuments(documents: Documents, lost: LostDocuments | un
       scan: (matters) => lost.scan((path, isDeleted) => path.startsWith(IDENTITIES) && matters(own(path), isDeleted)),
       list: async (prefix, isRefresh) =>
         [...(await lost.list(whole(prefix), { isRefresh }))].map(([path, tag]) => ({ path: own(path), tag })),
-      of: (path, proof) => lost.lossOf(whole(path), proof),
-      acceptAbsence: (path) => lost.acceptAbsence(whole(path)),
+      of: (path) => lost.lossOf(whole(path)),
     },
     async *list(prefix) {
       for await (const { path, tag } of documents.list(whole(prefix))) yield { path: own(path), tag };
