@@ -42,7 +42,8 @@ export async function readOrLoss(
   } catch (error) {
     const loss = isStorageError(error, 'read-quorum') ? await losses?.of(path) : undefined;
     // A process that has a group cached still knows its members, so it keeps that.
-    if (loss === 'settled' || (loss === 'lost' && !path.startsWith('groups/'))) return { loss };
+    if (loss === 'settled' || ((loss === 'lost' || loss === 'ambiguous') && !path.startsWith('groups/')))
+      return { loss };
     throw error;
   }
   if (bytes !== undefined || !isSuspect || losses === undefined) return { bytes };

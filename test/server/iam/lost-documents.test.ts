@@ -1,5 +1,5 @@
 /** The permissions of users whose policy, attachment or group has no remains on the drives any more. */
-import { rmSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 
@@ -38,15 +38,17 @@ async function deployment() {
   const erase = (path: string): void => {
     for (const drive of paths) rmSync(join(drive, '.minio.sys', IDENTITIES, path), { recursive: true, force: true });
   };
+  const set = context.deployment.pools[0]!.sets[0]!;
   return {
     scene,
+    set,
     documents,
     stored,
     erase,
     /** Lets a heal record the loss, and then removes the remains as a replacement of their drive does. */
     async lose(path: string): Promise<void> {
       scene.destroy(IDENTITIES + path, '.minio.sys');
-      await scene.store.reported.healNow(context.deployment.pools[0]!.sets[0]!, '.minio.sys', IDENTITIES + path);
+      await scene.store.reported.healNow(set, '.minio.sys', IDENTITIES + path);
       erase(path);
     },
     /** Starts another process on the same drives. */
@@ -111,6 +113,25 @@ it('denies nobody for a group that MinIO deleted while a drive was offline', asy
   site.erase(pathOf.attachedToGroup('staff'));
   await site.lose(GROUP);
   expect((await site.start()).lossOf('ann')).toBeUndefined();
+});
+
+it.each(['remains', 'record'])('denies nobody for the %s of a group that mts wrote and MinIO deleted', async (left) => {
+  await using site = await deployment();
+  for (const path of [pathOf.attachedToGroup('staff'), GROUP])
+    if (left === 'record') await site.lose(path);
+    else site.scene.destroy(IDENTITIES + path, '.minio.sys');
+  const { lossOf } = await site.start();
+  expect([lossOf('ann'), lossOf('bob')]).toEqual([undefined, undefined]);
+});
+
+it('denies all users for a group without a policy whose remains no deletion explains', async () => {
+  await using site = await deployment();
+  site.erase(pathOf.attachedToGroup('staff'));
+  for (const drive of site.scene.testSet.paths.slice(1))
+    writeFileSync(join(drive, '.minio.sys', IDENTITIES, GROUP, 'xl.meta'), 'damaged');
+  await site.scene.store.reported.healNow(site.set, '.minio.sys', IDENTITIES + GROUP);
+  site.erase(GROUP);
+  expect((await site.start()).lossOf('bob')).toBe(GROUP);
 });
 
 it.each(['before', 'after'])('ends a loss for good by a restore in a process that started %s it', async (when) => {

@@ -6,13 +6,16 @@ import { inUse, withLock, type StoreContext } from '../context.js';
 import type { Documents } from '../documents.js';
 import { keysOfSet } from '../list/set-keys.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
-import { diagnose, hasUnreadable } from '../repair/diagnosis.js';
+import { diagnose, DOUBT, hasUnreadable } from '../repair/diagnosis.js';
 import { survey, type HealSubject } from '../repair/survey.js';
-import { lossId, type LossRecords } from './records.js';
+import { lossId, type LossRecord, type LossRecords } from './records.js';
 import { isMisfiledDeletion } from './standing.js';
 
-/** `doubtful`: its remains are probably a deletion, or only offline drives can decide. `settled`: it counts as deleted. */
-export type DocumentLoss = 'lost' | 'doubtful' | 'settled';
+/**
+ * `ambiguous`: it is listed as lost, but a deletion by MinIO leaves the same remains. `doubtful`: its remains are probably
+ * a deletion, or only offline drives can decide. `settled`: it counts as deleted.
+ */
+export type DocumentLoss = 'lost' | 'ambiguous' | 'doubtful' | 'settled';
 
 /** A revocation waits no longer than this for a hung drive. */
 const REMAINS_WAIT_MS = 1000;
@@ -20,7 +23,9 @@ const REMAINS_WAIT_MS = 1000;
 const LISTS = ['open', 'deleted'] as const;
 
 const worstOf = (losses: readonly (DocumentLoss | undefined)[]): DocumentLoss | undefined =>
-  (['lost', 'doubtful', 'settled'] as const).find((loss) => losses.includes(loss));
+  (['lost', 'ambiguous', 'doubtful', 'settled'] as const).find((loss) => losses.includes(loss));
+
+const lossFor = (reason: string): DocumentLoss => (reason.endsWith(DOUBT) ? 'ambiguous' : 'lost');
 
 export class LostDocuments {
   /** By path: the IDs of the records that this process knows of. A record outlasts the remains of its document. */
@@ -117,7 +122,7 @@ export class LostDocuments {
   async lossOf(path: string): Promise<DocumentLoss | undefined> {
     const remains = await this.#remainsOf(path);
     const found = remains === 'some' ? await this.#lossOfRemains(path) : undefined;
-    if (found === 'lost') return found;
+    if (found === 'lost' || found === 'ambiguous') return found;
     const recorded = await this.#recordedLoss(path);
     if (remains === 'some') {
       const isRestored = recorded && (await orUndefined(this.documents.find(path), 'read-quorum')) !== undefined;
@@ -134,13 +139,16 @@ export class LostDocuments {
     const losses = this.#idsOf(path).map(async (id): Promise<DocumentLoss | undefined> => {
       const record = (await this.records.read('open', id)) ?? (await this.records.read('deleted', id));
       if (record === undefined) return void this.#recorded.get(path)?.delete(id);
-      return record.isProbablyDeleted === true || (await isMisfiledDeletion(this.context, record))
-        ? 'doubtful'
-        : 'lost';
+      return this.#lossOfRecord(record);
     });
     const loss = worstOf(await Promise.all(losses));
     if (this.#recorded.get(path)?.size === 0) this.#recorded.delete(path);
     return loss;
+  }
+
+  async #lossOfRecord(record: LossRecord): Promise<DocumentLoss> {
+    const isDeleted = record.isProbablyDeleted === true || (await isMisfiledDeletion(this.context, record));
+    return isDeleted ? 'doubtful' : lossFor(record.reason);
   }
 
   async #lossOfRemains(path: string): Promise<DocumentLoss | undefined> {
@@ -185,14 +193,14 @@ export class LostDocuments {
       const diagnosis = diagnoses.find((one) => one.entry === entry);
       if (diagnosis?.isLost === false || (entry !== undefined && isHidden(entry))) return 'settled';
       if (diagnosis !== undefined) this.context.notices.damaged(set, volume, path, 'deep');
-      return diagnosis === undefined || diagnosis.isProbablyDeleted === true ? 'doubtful' : 'lost';
+      return diagnosis === undefined || diagnosis.isProbablyDeleted === true ? 'doubtful' : lossFor(diagnosis.reason);
     };
     const entries = look.versions.map(({ state }) => (state.kind === 'agreed' ? state.agreed.entry : state.entry));
     const losses = (entries.length === 0 ? [undefined] : entries).map(async (entry): Promise<DocumentLoss> => {
       const { versionId = '', modTimeNs = 0n } = entry?.header ?? {};
       const id = lossId(volume, path, versionId, modTimeNs);
       const loss = (await this.#listedAs(id)) ?? diagnosed(entry);
-      if (loss === 'lost') this.#remember(path, id);
+      if (loss === 'lost' || loss === 'ambiguous') this.#remember(path, id);
       return loss;
     });
     return Promise.all(losses);
@@ -202,6 +210,6 @@ export class LostDocuments {
     const state = await this.records.stateOf(id);
     if (state !== 'open') return state && (state === 'deleted' ? 'doubtful' : 'settled');
     const record = await orUndefined(this.records.read(state, id), 'read-quorum');
-    return record !== undefined && (await isMisfiledDeletion(this.context, record)) ? 'doubtful' : 'lost';
+    return record === undefined ? 'lost' : this.#lossOfRecord(record);
   }
 }

@@ -129,8 +129,8 @@ export class Directory {
   readonly #losses = new Map<string, 'lost' | 'doubtful'>();
   readonly losses: ReadonlyMap<string, 'lost' | 'doubtful'> = this.#losses;
 
-  /** The names of the groups among `losses`. */
-  readonly #lostGroups = new Set<string>();
+  /** By name: the groups among `losses`, and whether a deletion is ruled out. */
+  readonly #lostGroups = new Map<string, boolean>();
 
   /** Increases with every change. */
   revision = 0;
@@ -144,13 +144,15 @@ export class Directory {
     return isUsable || isDeleted;
   }
 
-  /** @param loss undefined if the document is intact or counts as deleted */
-  setLoss(path: string, loss: 'lost' | 'doubtful' | undefined): void {
-    if (loss === this.#losses.get(path)) return;
+  /** @param loss undefined if the document is intact or counts as deleted; `ambiguous` if MinIO may have deleted it */
+  setLoss(path: string, loss: 'lost' | 'ambiguous' | 'doubtful' | undefined): void {
+    if (loss === undefined && !this.#losses.has(path)) return;
     if (loss === undefined) this.#losses.delete(path);
-    else this.#losses.set(path, loss);
+    else this.#losses.set(path, loss === 'ambiguous' ? 'lost' : loss);
     const { kind, name = '' } = identityAt(path) ?? {};
-    if (kind === 'group') this.#lostGroups[loss === undefined ? 'delete' : 'add'](name);
+    if (kind !== 'group') return;
+    if (loss === undefined) this.#lostGroups.delete(name);
+    else this.#lostGroups.set(name, loss === 'lost');
   }
 
   #put(path: string, document: Document | undefined): boolean {
@@ -221,11 +223,11 @@ export class Directory {
 
   /**
    * Any built-in user may be a member of a lost group. Both servers delete a group's attachment with the group, so
-   * doubtful remains of a group that has one count as lost.
+   * remains that a deletion could explain deny only if the group still has one.
    */
   #lostGroupOf(user: string, groups: readonly string[]): string | undefined {
-    for (const group of this.#lostGroups) {
-      const isLost = this.losses.get(pathOf.group(group)) === 'lost' || this.#ofGroups.get(group) !== undefined;
+    for (const [group, isCertain] of this.#lostGroups) {
+      const isLost = isCertain || this.#ofGroups.get(group) !== undefined;
       if (isLost && (this.users.has(user) || groups.includes(group))) return pathOf.group(group);
     }
     return undefined;
