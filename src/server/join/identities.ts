@@ -102,7 +102,7 @@ export async function removeIdentities({ changes }: SiteContext, kept: ReadonlyS
 
 /** An equal identity with a later time would override the next change on the members. */
 async function backdate({ changes }: SiteContext, ids: ReadonlySet<string>): Promise<void> {
-  const { creationTimeMs, isCredential, withCreationTime, withGrantTimes } = await loadJoinParts();
+  const { creationTimeMs, isCredential, withCreationTime } = await loadJoinParts();
   for (const { kind, name } of [...sharedIdentities(await changes.directory(), changes.root)])
     if (ids.has(idOf(kind, name)))
       await changes.make(async (draft) => {
@@ -110,6 +110,6 @@ async function backdate({ changes }: SiteContext, ids: ReadonlySet<string>): Pro
         const before = (await draft.read(path)) ?? {};
         const field = ['updatedAt', 'UpdateDate'].find((one) => one in before);
         const document = isCredential(kind) ? withCreationTime(before, creationTimeMs(before)) : before;
-        if (field !== undefined) await draft.write(path, { ...withGrantTimes(document, {}), [field]: COPIED_AT });
+        if (field !== undefined) await draft.write(path, { ...document, [field]: COPIED_AT });
       });
 }

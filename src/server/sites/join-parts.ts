@@ -2,7 +2,6 @@
 export { changeSiteState } from './buckets/identity.js';
 export { mergedLifecycle } from './buckets/receive.js';
 export { canonicalSetting, SETTINGS } from './buckets/settings.js';
-export { withGrantTimes } from './identities/grant-times.js';
 export { creationTimeMs, isCredential, withCreationTime } from './identities/precedence.js';
 export { changeIn } from './identities/receive.js';
 export { idpDifference, idpSettings } from './idp-settings.js';

@@ -21,7 +21,7 @@ export function memoryDocuments(
     async list(_: string, { prefix }: { prefix: string }) {
       await reach(prefix);
       const keys = [...files.keys()].filter((key) => key.startsWith(prefix)).sort();
-      return { objects: keys.map((key) => ({ key, modTimeNs })), isTruncated: false };
+      return { objects: keys.map((key) => ({ key, modTimeNs, metaUser: new Map() })), isTruncated: false };
     },
     async open(_: string, path: string) {
       await reach(path);
