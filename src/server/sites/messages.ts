@@ -193,7 +193,7 @@ export const identityItemSchema = defineSchema((v) => {
         sshKeys: v.optional(v.array(v.string())),
         /** The digests of the secret keys that the account has had there; empty if it has had no other. */
         retired: v.optional(v.array(retiredAccountSchema(v))),
-        /** When each grant was last given and revoked. MinIO and release 0.5 do not send it. */
+        /** What the undelivered changes gave and revoked. MinIO and release 0.5 do not send it. */
         grantTimes: v.optional(v.unknown()),
         /** The sender's deployment ID. */
         from: text(v),

@@ -9,6 +9,7 @@ import type { Held, Guard } from '../../engine/cluster/index.js';
 import type { IdentityKind } from '../iam/index.js';
 import { storedDocument } from '../../shared/encoding/index.js';
 import { SETTINGS, type SettingType } from './buckets/settings.js';
+import { joinTimes, type GrantTimes } from './identities/grant-times.js';
 import { DELETIONS_KEPT_MS, OWN_PREFIX, siteLock, type Site } from './state.js';
 import type { Documents } from '../../engine/store/index.js';
 
@@ -29,8 +30,8 @@ export interface Change extends Subject {
   readonly detail?: string | undefined;
   /** Of an identity: when it was last removed. This stays if the identity is created again. */
   readonly removedMs?: number | undefined;
-  /** Of the tombstone of a removed identity: when its grants were given and revoked. */
-  readonly grantTimes?: unknown;
+  /** Of an identity: what the undelivered changes gave and revoked. */
+  readonly grantTimes?: GrantTimes | undefined;
   /** Of a bucket setting: the digests of the values that it replaced. */
   readonly replaced?: readonly string[] | undefined;
   /** Of the deletion of a bucket: oldest first, because a name can be deleted several times. */
@@ -93,7 +94,7 @@ const stored = storedDocument<Entry>({
       writtenMs: v.number(),
       detail: v.optional(v.string()),
       removedMs: v.optional(v.number()),
-      grantTimes: v.optional(v.unknown()),
+      grantTimes: v.optional(v.recordOf(v.number())),
       replaced: v.optional(v.array(v.string())),
       removals: v.optional(v.array(v.openFields({ atMs: v.number(), isForced: v.boolean(), by: v.string() }))),
     }),
@@ -114,7 +115,7 @@ function combined(before: Change | undefined, change: Change): Change {
     atMs: Math.max(change.atMs, before.atMs),
     detail: change.kind === 'bucket' ? bucketDetail : change.detail,
     removedMs: Math.max(change.removedMs ?? 0, before.removedMs ?? 0) || undefined,
-    grantTimes: change.grantTimes ?? before.grantTimes,
+    grantTimes: joinTimes(before.grantTimes, change.grantTimes),
     replaced: shortened([...new Set([...(before.replaced ?? []), ...(change.replaced ?? [])])]),
     removals: shortened(removals),
   };
@@ -189,12 +190,12 @@ export class Outbox {
 
   /** Records a removal, a revocation, or any change that is dated ahead of this site's clock. */
   async noteTombstone(
-    { kind, name, atMs, removedMs, removals, grantTimes }: Change,
+    { kind, name, atMs, removedMs, removals }: Change,
     lock: Held,
     { replaces = false } = {},
   ): Promise<void> {
     const before = await this.tombstone({ kind, name });
-    const change = combined(replaces ? undefined : before, { kind, name, atMs, removedMs, removals, grantTimes });
+    const change = combined(replaces ? undefined : before, { kind, name, atMs, removedMs, removals });
     await this.documents.write(
       TOMBSTONES + fileOf(change),
       stored.encode({ ...change, id: '', writtenMs: this.clock.now() }),

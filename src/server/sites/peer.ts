@@ -280,6 +280,10 @@ export class PeerClients {
     return candidates.length > 0 ? candidates : peers;
   }
 
+  knownMinios(peers: readonly Site[]): readonly Site[] {
+    return peers.filter(({ deploymentID }) => this.#connected.get(deploymentID)?.isMts === false);
+  }
+
   /** The sender of a message that names none, if only one peer can be it. */
   soleMinio(peers: readonly Site[]): Site | undefined {
     const candidates = this.possibleMinios(peers);

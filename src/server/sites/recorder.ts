@@ -8,7 +8,7 @@ import type { Document, IamDocuments, Identities } from '../iam/index.js';
 import type { ObjectStore, Documents, Store } from '../../engine/store/index.js';
 import { settingDigest } from './buckets/precedence.js';
 import { SETTINGS, sharedDocument } from './buckets/settings.js';
-import { grantTimesOf, timesAfterEdit, withGrantTimes } from './identities/grant-times.js';
+import { joinTimes, timesOfEdit } from './identities/grant-times.js';
 import { creationTimeMs, documentTimeMs, isCredential, withCreationTime } from './identities/precedence.js';
 import { Outbox } from './outbox.js';
 import { decodeState, replicatesExpiry, type SiteState } from './state.js';
@@ -84,15 +84,14 @@ export class SiteRecorder {
       const atMs = Math.max(nowMs, documentTimeMs(before) + 1, (tombstone?.atMs ?? 0) + 1, leftMs + 1);
       const isRemoval = bytes === undefined && subject.kind !== 'temporary';
       const detail = subject.kind === 'temporary' ? account?.parent : undefined;
-      const recorded = { ...subject, atMs, detail, removedMs: isRemoval ? atMs : undefined };
-      const grantTimes = await timesAfterEdit(grantTimesOf(before, tombstone), { ...subject, before, after }, atMs);
-      let dated = after && subject.kind !== 'temporary' && withGrantTimes(after, grantTimes);
-      if (dated && isCredential(subject.kind)) dated = withCreationTime(dated, before ? creationTimeMs(before) : atMs);
+      const grantTimes = joinTimes(await timesOfEdit({ ...subject, before, after }, atMs));
+      const recorded = { ...subject, atMs, detail, removedMs: isRemoval ? atMs : undefined, grantTimes };
+      const dated =
+        after && isCredential(subject.kind) && withCreationTime(after, before ? creationTimeMs(before) : atMs);
       hasRecorded ||= state !== undefined;
       return this.outbox.record(state?.peers ?? [], recorded, outer, async (lock) => {
         await (dated ? documents.write(path, Buffer.from(JSON.stringify(dated)), lock) : apply(lock));
-        if (isRemoval || atMs > nowMs)
-          await this.outbox.noteTombstone({ ...recorded, ...(isRemoval && { grantTimes }) }, lock);
+        if (isRemoval || atMs > nowMs) await this.outbox.noteTombstone(recorded, lock);
       });
     };
     return {

@@ -90,7 +90,7 @@ it(
       description: 'edited',
       isKeyEnabled: false,
     };
-    // The third site has no outbox entry for these revocations.
+    // The site that made the revocations is still offline.
     await c.start();
     await shows([b, c], merged);
     await a.start();

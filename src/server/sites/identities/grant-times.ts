@@ -1,6 +1,6 @@
 /**
- * When each grant of an identity was last given and last revoked. A change carries the whole identity, so only these
- * times show which grants it named. They are stored in the identity's document, or in its tombstone once it is removed.
+ * When the undelivered changes of an identity gave or revoked each grant. A message carries the whole identity, so only
+ * these times show which grants the changes named. They are part of the outbox entry, and end with its delivery.
  */
 import { createHash } from 'node:crypto';
 import { isRecord } from '../../../shared/base/index.js';
@@ -14,7 +14,6 @@ import {
   type Document,
   type IdentityKind,
 } from '../../iam/index.js';
-import { DELETIONS_KEPT_MS } from '../state.js';
 import { isCredential } from './precedence.js';
 
 /** By `+GRANT` and `-GRANT`. A grant is a member, an attached policy, an SSH key, or one of the three below. */
@@ -23,8 +22,6 @@ export type GrantTimes = Readonly<Record<string, number>>;
 /** The name of a user or policy cannot contain a comma. */
 export const [STATUS, EXPIRATION, POLICY] = [',status', ',expiration', ',policy'];
 
-/** A member of the documents, which MinIO ignores. */
-const FIELD = 'siteGrantTimes';
 /** A quarter of the largest message. It holds about 30,000 times. */
 const LENGTH_MAX = 1024 * 1024;
 
@@ -34,16 +31,6 @@ export function readGrantTimes(value: unknown): GrantTimes {
   const entries = isRecord(value) ? Object.entries(value) : [];
   return Object.fromEntries(entries.filter((entry): entry is [string, number] => Number.isSafeInteger(entry[1])));
 }
-
-export const grantTimesOf = (
-  document: Document | undefined,
-  tombstone?: { readonly grantTimes?: unknown },
-): GrantTimes => readGrantTimes(document === undefined ? tombstone?.grantTimes : document[FIELD]);
-
-export const withGrantTimes = (document: Document, times: GrantTimes): Document => ({
-  ...document,
-  [FIELD]: Object.keys(times).length === 0 ? undefined : times,
-});
 
 export const isAttachment = (kind: IdentityKind): boolean => kind.startsWith('attachedTo');
 
@@ -104,29 +91,22 @@ interface Edit {
   readonly after: Document | undefined;
 }
 
-/** The times after a change on this site. It is dated after all earlier ones, which faster clocks may have dated. */
-export async function timesAfterEdit(
-  times: GrantTimes,
-  { kind, before, after }: Edit,
-  atMs: number,
-): Promise<GrantTimes> {
-  const editMs = Object.values(times).reduce((latest, ms) => Math.max(latest, ms + 1), atMs);
-  const named = (await namedBy(kind, before, after)).map((key) => [key, editMs] as const);
-  const all = Object.entries({ ...times, ...Object.fromEntries(named) });
-  // A message must stay deliverable. The times of grants are dropped first, which can only keep a revocation in force.
-  const isRevocation = (key: string): number => Number(key.startsWith('-'));
-  all.sort(([a, aMs], [b, bMs]) => isRevocation(b) - isRevocation(a) || bMs - aMs);
-  let length = 0;
-  return Object.fromEntries(
-    all.filter(([key, ms]) => atMs - ms < DELETIONS_KEPT_MS && (length += Buffer.byteLength(key) + 17) < LENGTH_MAX),
-  );
+export async function timesOfEdit({ kind, before, after }: Edit, atMs: number): Promise<GrantTimes> {
+  return Object.fromEntries((await namedBy(kind, before, after)).map((key) => [key, atMs]));
 }
 
-/** The times after a change from MinIO or release 0.5, which send none. It supersedes only the edits known here. */
-export async function timesAfterUntimed(times: GrantTimes, { kind, before, after }: Edit): Promise<GrantTimes> {
-  const ended = (await namedBy(kind, before, after)).flatMap((key) => {
-    const oppositeMs = times[(key.startsWith('+') ? '-' : '+') + key.slice(1)];
-    return oppositeMs === undefined ? [] : [[key, Math.max(oppositeMs, times[key] ?? 0)] as const];
-  });
-  return { ...times, ...Object.fromEntries(ended) };
+/** The latest time of each grant and revocation. Undefined if there is none. */
+export function joinTimes(...all: readonly (GrantTimes | undefined)[]): GrantTimes | undefined {
+  const latest = new Map<string, number>();
+  for (const [key, ms] of all.flatMap((times) => Object.entries(times ?? {})))
+    latest.set(key, Math.max(ms, latest.get(key) ?? 0));
+  if (latest.size === 0) return undefined;
+  // A message must stay deliverable. The times of grants are dropped first, which can only keep a revocation in force.
+  const sorted = [...latest].sort(
+    ([a, aMs], [b, bMs]) => Number(isRevocation(b)) - Number(isRevocation(a)) || bMs - aMs,
+  );
+  let length = 0;
+  return Object.fromEntries(sorted.filter(([key]) => (length += Buffer.byteLength(key) + 17) < LENGTH_MAX));
 }
+
+export const isRevocation = (key: string): boolean => key.startsWith('-');

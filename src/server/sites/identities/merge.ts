@@ -7,6 +7,7 @@ import {
   isAttachment,
   isDisabled,
   isNarrower,
+  isRevocation,
   itemsOf,
   loadPolicyEdits,
   POLICY,
@@ -44,7 +45,7 @@ export async function merged(
 ): Promise<IdentityState> {
   const times = { ...later.times };
   for (const [key, ms] of Object.entries(earlier.times))
-    if (key.startsWith('-')) times[key] = Math.max(ms, times[key] ?? 0);
+    if (isRevocation(key)) times[key] = Math.max(ms, times[key] ?? 0);
   // A removal stays, except that of all attachments. That of a user or access key has its own rule.
   let document = later.document ?? (isAttachment(kind) ? { version: 1 } : undefined);
   if (document === undefined || (earlier.document === undefined && isCredential(kind)))

@@ -10,18 +10,19 @@ import { SiteError } from '../errors.js';
 import type { IdentityItem } from '../messages.js';
 import { FORWARDED, type Outbox } from '../outbox.js';
 import type { Site } from '../state.js';
-import { grantTimesOf, timesAfterUntimed, withGrantTimes, type GrantTimes } from './grant-times.js';
+import { isDisabled, isRevocation, itemsOf, joinTimes, type GrantTimes } from './grant-times.js';
 import { disabled, merged, type IdentityState, type Restricts } from './merge.js';
 import { documentTimeMs, isCredential } from './precedence.js';
 
 export interface Arrival {
   readonly outbox: Outbox;
   readonly peers: readonly Site[];
+  readonly minios: readonly Site[];
   /** Undefined unless an mts peer has sent the change. */
   readonly source: Site | undefined;
   readonly subject: { readonly kind: IdentityKind; readonly name: string };
   readonly atMs: number;
-  /** Undefined if the sender keeps none. */
+  /** Undefined if the sender is MinIO or release 0.5, whose later change applies as a whole. */
   readonly times: GrantTimes | undefined;
   /** The account has this site's secret key instead of the one that was sent. */
   readonly keepsSecret: boolean;
@@ -58,37 +59,62 @@ export async function withCurrentSecret(
 
 /**
  * Writes or removes an identity for a later change. If that has missed a revocation, all sites get the identity with
- * the revocation instead. Returns the times of its grants.
+ * the revocation instead.
  */
 export async function storeKeepingRevocations(
   draft: Draft,
   arrival: Arrival,
   sent: Document | undefined,
-): Promise<GrantTimes> {
+): Promise<void> {
   const { subject, times } = arrival;
   const path = pathOf[subject.kind](subject.name);
   const own = await ownState(draft, arrival);
   const result =
     times === undefined
-      ? { document: sent, times: await timesAfterUntimed(own.times, { ...subject, before: own.document, after: sent }) }
+      ? { document: sent, times: {} }
       : await merged(subject.kind, { document: sent, times }, own, restrictions(draft, arrival));
   let { document } = result;
   if (document !== undefined && (await missesDisabling(arrival, own.document, document)))
     document = disabled(subject.kind, document);
-  if (document === undefined) await draft.remove(path);
-  else if (document === sent && !arrival.keepsSecret) await draft.write(path, withGrantTimes(document, result.times));
-  else await writeForAll(draft, arrival, withGrantTimes(document, result.times));
-  return result.times;
+  if (document === undefined) return draft.remove(path);
+  if (document !== sent || arrival.keepsSecret) return writeForAll(draft, arrival, document, result.times);
+  if (arrival.atMs > documentTimeMs(own.document)) await forwardRevocations(draft, arrival, document);
+  await draft.write(path, document);
 }
 
-/** Applies only the revocations of an earlier change that this site's identity has missed. */
+/** A third site may change the identity before the sender reaches it. Until it has the revocation, this site keeps it. */
+async function forwardRevocations(draft: Draft, arrival: Arrival, document: Document): Promise<void> {
+  const { outbox, peers, minios, source, subject, atMs, times } = arrival;
+  const others = peers.filter((peer) => peer !== source && !minios.includes(peer));
+  if (others.length === 0 || !(await takesAway(draft, arrival, document))) return;
+  await outbox.locked(subject, async (lock) => {
+    for (const peer of others) {
+      const { detail } = (await outbox.pending(peer, subject)) ?? { detail: FORWARDED };
+      await outbox.add([peer], { ...subject, atMs, detail, grantTimes: times }, lock);
+    }
+  });
+}
+
+async function takesAway(draft: Draft, arrival: Arrival, document: Document): Promise<boolean> {
+  const { subject, times = {} } = arrival;
+  if (Object.keys(times).some(isRevocation)) return true;
+  const restricts = restrictions(draft, arrival);
+  for (const [grant, item] of itemsOf(subject.kind, document))
+    if (`+${grant}` in times && (await restricts(item, isDisabled(subject.kind, document)))) return true;
+  return false;
+}
+
+/** Applies the revocations of an earlier change, if this site has made its later one without knowing of them. */
 export async function adoptRevocations(
   draft: Draft,
   arrival: Arrival,
   apply: (draft: Draft) => Promise<unknown>,
 ): Promise<void> {
-  const { subject, times } = arrival;
-  if (times === undefined) return;
+  const { outbox, source, subject, times } = arrival;
+  if (source === undefined || times === undefined) return;
+  // A change that the sender has received was merged there, and one of a third site is merged where it was made.
+  const undelivered = await outbox.pending(source, subject);
+  if (undelivered === undefined || undelivered.detail === FORWARDED) return;
   const path = pathOf[subject.kind](subject.name);
   let sent: IdentityState | undefined;
   const write = (at: string, document?: Document): Promise<void> => {
@@ -103,21 +129,22 @@ export async function adoptRevocations(
   const own = await ownState(draft, arrival);
   const result = await merged(subject.kind, own, sent, restrictions(draft, arrival));
   if (result.document !== undefined && result.document !== own.document)
-    await writeForAll(draft, arrival, withGrantTimes(result.document, result.times));
+    await writeForAll(draft, arrival, result.document, result.times);
 }
 
-async function ownState(draft: Draft, { outbox, subject }: Arrival): Promise<IdentityState> {
+async function ownState(draft: Draft, { outbox, peers, subject }: Arrival): Promise<IdentityState> {
   const document = await draft.read(pathOf[subject.kind](subject.name));
-  return { document, times: grantTimesOf(document, document ? undefined : await outbox.tombstone(subject)) };
+  const entries = await Promise.all(peers.map((peer) => outbox.pending(peer, subject)));
+  return { document, times: joinTimes(...entries.map((entry) => entry?.grantTimes)) ?? {} };
 }
 
 /** Dates the document after both states, and queues it for every peer. */
-async function writeForAll(draft: Draft, arrival: Arrival, document: Document): Promise<void> {
+async function writeForAll(draft: Draft, arrival: Arrival, document: Document, times: GrantTimes): Promise<void> {
   const { outbox, peers, subject } = arrival;
   await outbox.locked(subject, async (lock) => {
     const entries = await Promise.all([outbox.tombstone(subject), ...peers.map((one) => outbox.pending(one, subject))]);
     const atMs = Math.max(arrival.atMs, documentTimeMs(document), ...entries.map((entry) => entry?.atMs ?? 0)) + 1;
-    await outbox.add(peers, { ...subject, atMs }, lock);
+    await outbox.add(peers, { ...subject, atMs, grantTimes: joinTimes(times) }, lock);
     const time = { [subject.kind === 'policy' ? 'UpdateDate' : 'updatedAt']: new Date(atMs).toISOString() };
     await draft.write(pathOf[subject.kind](subject.name), { ...document, ...time });
   });

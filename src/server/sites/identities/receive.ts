@@ -28,7 +28,7 @@ import type { IdentityItem } from '../messages.js';
 import { FORWARDED } from '../outbox.js';
 import { skippingRefusal, type RefusableItem } from '../refusals.js';
 import { SKEW_MS, timeMs, type SiteState } from '../state.js';
-import { grantTimesOf, readGrantTimes, withGrantTimes, type GrantTimes } from './grant-times.js';
+import { readGrantTimes, type GrantTimes } from './grant-times.js';
 import { adoptRevocations, storeKeepingRevocations, withCurrentSecret } from './missed-revocations.js';
 import { creationTimeMs, documentTimeMs, isCredential, revokes, withCreationTime, type Lineage } from './precedence.js';
 import { REVOKED_CLAIM } from './send.js';
@@ -134,25 +134,24 @@ export async function applyIdentity(
     }
     const atMs = sentMs || draft.nowMs;
     const [times, keepsSecret] = [source && sender?.times, source !== undefined && sender?.missesSecret === true];
-    const arrival = { outbox, peers, source, subject, atMs, times, keepsSecret };
+    const arrival = { outbox, peers, minios: clients.knownMinios(peers), source, subject, atMs, times, keepsSecret };
     const isEarlier = async (): Promise<boolean> =>
       (sentMs > 0 && documentTimeMs(before) > sentMs) || outbox.overrides(peers, subject, sentMs);
     if (!isUnseenRemoval && (await isEarlier())) return adoptRevocations(draft, arrival, apply);
     const createdMs = sender?.createdMs ?? own.createdMs ?? atMs;
-    let grantTimes: GrantTimes | undefined;
     const store = async (at: string, document?: Document): Promise<void> => {
       if (at !== path || kind === 'temporary') return document ? draft.write(at, document) : draft.remove(at);
       const dated = document && isCredential(kind) ? withCreationTime(document, createdMs) : document;
-      grantTimes = await storeKeepingRevocations(draft, arrival, dated);
+      await storeKeepingRevocations(draft, arrival, dated);
     };
     await apply({ ...draft, write: store, remove: store, updatedAt: new Date(atMs).toISOString() });
     const isPresent = (await draft.read(path)) !== undefined;
     const holder = source ?? clients.soleMinio(peers);
     for (const peer of peers) if (!isPresent || peer === holder) known.note(peer, subject, isPresent);
     if (isPresent || (before === undefined && source === undefined)) return;
-    const removed = { ...subject, atMs, removedMs: atMs, detail: FORWARDED };
+    const removed = { ...subject, atMs, removedMs: atMs, detail: FORWARDED, grantTimes: times };
     await outbox.locked(subject, async (lock) => {
-      await outbox.noteTombstone({ ...removed, grantTimes }, lock, { replaces: isUnseenRemoval });
+      await outbox.noteTombstone(removed, lock, { replaces: isUnseenRemoval });
       if (kind === 'temporary' || (before === undefined && !isUnseenRemoval)) return;
       if (isUnseenRemoval) await outbox.discard(peers, subject, lock);
       // The sender may be offline, or as MinIO forget the removal, before a third site has it.
@@ -196,13 +195,8 @@ export function removal({ kind, name }: IdentitySubject): IdentityChange {
     if (kind === 'user') {
       if (!directory.users.has(name)) return;
       // The groups keep their times, because the peer's own changes of them are older than the removal and follow it.
-      const write: Draft['write'] = async (path, document) => {
-        const before = await draft.read(path);
-        await draft.write(path, {
-          ...withGrantTimes(document, grantTimesOf(before)),
-          updatedAt: before?.['updatedAt'],
-        });
-      };
+      const write: Draft['write'] = async (path, document) =>
+        draft.write(path, { ...document, updatedAt: (await draft.read(path))?.['updatedAt'] });
       return removeUser({ ...draft, write }, name);
     }
     if (kind === 'accessKey') refuseLocalKey(draft, name, directory.accessKeys.get(name)?.parent);

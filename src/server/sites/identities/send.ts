@@ -21,7 +21,6 @@ import { readMessage, userInfoSchema } from '../messages.js';
 import { FORWARDED, type Entry } from '../outbox.js';
 import { policyFor, type Peer } from '../peer.js';
 import { timeMs, wireTime } from '../state.js';
-import { grantTimesOf } from './grant-times.js';
 import { creationTimeMs, isCredential } from './precedence.js';
 
 /** Marks the unusable credentials that replace revoked ones: the protocol cannot remove temporary credentials. */
@@ -55,8 +54,7 @@ export async function sendIdentity(
   document: Document | undefined,
 ): Promise<void> {
   const { kind, name, detail } = entry;
-  const tombstone = await context.outbox.tombstone(entry);
-  const removedMs = tombstone?.removedMs ?? 0;
+  const removedMs = (await context.outbox.tombstone(entry))?.removedMs ?? 0;
   const hasSecret = peer.isMts && isCredential(kind) && document !== undefined;
   const history = hasSecret ? await context.retiredSecrets.of([name]) : undefined;
   const retired = history?.unknown.length === 0 ? history.accounts : undefined;
@@ -71,7 +69,7 @@ export async function sendIdentity(
           removedMs,
           retired,
           createdMs: state && creationTimeMs(state),
-          grantTimes: peer.isMts ? grantTimesOf(state, tombstone) : undefined,
+          grantTimes: peer.isMts ? (entry.grantTimes ?? {}) : undefined,
         },
       });
     const sent = SENDERS[kind as IdentityKind]({ context, peer, entry, document: state, send });

@@ -1,8 +1,13 @@
-/** What a site makes of two states of an identity, in either order of arrival. */
+/** What a site makes of two states of an identity, of which either can be its own. */
 import { describe, expect, it } from 'vitest';
 
 import type { IdentityKind } from '../../../../src/server/iam/index.js';
-import { POLICY as DOCUMENT, STATUS, timesAfterEdit } from '../../../../src/server/sites/identities/grant-times.js';
+import {
+  POLICY as DOCUMENT,
+  STATUS,
+  joinTimes,
+  timesOfEdit,
+} from '../../../../src/server/sites/identities/grant-times.js';
 import { merged } from '../../../../src/server/sites/identities/merge.js';
 import { documentOf, group, mapping, POLICY, populated, receive } from './identities.js';
 import type { Message } from './scripted.js';
@@ -13,7 +18,7 @@ const members = (names: string[], groupStatus = 'enabled'): Message => group({ m
 const allowing = (...Action: string[]): object => ({ ...POLICY, Statement: [{ ...POLICY.Statement[0], Action }] });
 const reads = (policy: object | null): Message => ({ type: 'policy', name: 'reads', policy });
 
-describe.each(['earlier', 'later'])('if the %s change arrives first', (first) => {
+describe.each(['earlier', 'later'])('if this site has made the %s change', (first) => {
   it.each<[string, IdentityKind, string, Edit, Edit, object, boolean]>([
     [
       'a removed member stays removed',
@@ -80,9 +85,11 @@ describe.each(['earlier', 'later'])('if the %s change arrives first', (first) =>
     ],
   ])('%s', async (_, kind, name, earlier, later, expected, isResent) => {
     const site = await populated('mts', ['p', 'q']);
-    const arrivals = [[earlier, 2000, 'p'] as const, [later, 3000, 'q'] as const];
-    for (const [[item, grantTimes], atMs, from] of first === 'earlier' ? arrivals : arrivals.toReversed())
-      expect(await receive(site, item, atMs, { from, grantTimes })).toBe('');
+    const arrivals = [[earlier, 2000] as const, [later, 3000] as const];
+    const [own, sent] = first === 'earlier' ? arrivals : arrivals.toReversed();
+    expect(await receive(site, own![0][0], own![1])).toBe('');
+    site.entries.set(`p ${kind}/${name}`, { kind, name, atMs: own![1], grantTimes: own![0][1] });
+    expect(await receive(site, sent![0][0], sent![1], { from: 'p', grantTimes: sent![0][1] })).toBe('');
     expect(documentOf(site, kind, name)).toMatchObject(expected);
     for (const peer of ['p', 'q']) expect(site.queued.includes(`${peer} ${kind}/${name}@3001`)).toBe(isResent);
   });
@@ -93,14 +100,29 @@ it.each([{}, { from: 'p' }])('lets the later change of a site without grant time
   await receive(site, members([]), 2000, { from: 'q', grantTimes: { '-ada': 2000 } });
   await receive(site, members(['ada']), 3000, sender);
   await receive(site, members([]), 2000, { from: 'q', grantTimes: { '-ada': 2000 } });
-  expect([documentOf(site, 'group', 'team')?.['members'], site.queued]).toEqual([['ada'], '']);
+  expect(documentOf(site, 'group', 'team')?.['members']).toEqual(['ada']);
+});
+
+it('queues a revocation for a third site, and keeps it against a change that site has made meanwhile', async () => {
+  const site = await populated('mts', ['p', 'q']);
+  await receive(site, members([]), 2000, { from: 'p', grantTimes: { '-ada': 2000 } });
+  expect(site.entries.get('q group/team')).toMatchObject({ detail: 'forwarded', grantTimes: { '-ada': 2000 } });
+  await receive(site, members(['ada', 'bob']), 3000, { from: 'q', grantTimes: { '+bob': 3000 } });
+  expect(documentOf(site, 'group', 'team')?.['members']).toEqual(['bob']);
+});
+
+it('keeps a later grant when an outdated revocation arrives again', async () => {
+  const site = await populated('mts', ['p', 'q']);
+  await receive(site, members(['ada']), 3000, { from: 'p', grantTimes: { '+ada': 3000 } });
+  await receive(site, members([]), 2000, { from: 'q', grantTimes: { '-ada': 2000 } });
+  expect(documentOf(site, 'group', 'team')?.['members']).toEqual(['ada']);
 });
 
 it('keeps an SSH key removed when another site adds one', async () => {
   const withKeys = (...sshKeys: string[]): Message => ({ credentials: { secretKey: 'a-secret-key' }, sshKeys });
   const edit = async (after: Message, atMs: number) => ({
     document: after,
-    times: await timesAfterEdit({}, { kind: 'user', before: withKeys('old'), after }, atMs),
+    times: await timesOfEdit({ kind: 'user', before: withKeys('old'), after }, atMs),
   });
   const [earlier, later] = [await edit(withKeys(), 2000), await edit(withKeys('old', 'new'), 3000)];
   expect((await merged('user', later, earlier, () => Promise.resolve(false))).document).toEqual(withKeys('new'));
@@ -108,7 +130,7 @@ it('keeps an SSH key removed when another site adds one', async () => {
 
 it('keeps the times of a very large group within a message, those of revocations first', async () => {
   const after = { members: Array.from({ length: 100_000 }, (_, index) => `member-${index}`) };
-  const times = await timesAfterEdit({ '-ada': 1000 }, { kind: 'group', before: {}, after }, 2000);
+  const times = joinTimes(await timesOfEdit({ kind: 'group', before: {}, after }, 2000), { '-ada': 1000 })!;
   expect(times['-ada']).toBe(1000);
   expect(JSON.stringify(times).length).toBeLessThan(1024 * 1024);
 });
