@@ -155,6 +155,22 @@ it('recognizes a drive by the placement of its keys only if that depends on the 
   expect(await kindOf('CRCMOD', 16, 0)).toBe('unmatched');
 });
 
+it("rebuilds a whole erasure set from its own drives, but not from those with none of the deployment's buckets", async () => {
+  const deploymentId = randomUUID();
+  const sets = [1, 2].map(() => [1, 2, 3, 4].map(() => randomUUID()));
+  const setIndex = setChooser('SIPMOD+PARITY', deploymentId, 2)('a');
+  const format = JSON.parse(readFileSync(formatFile(at('d1')), 'utf8')) as { xl: object };
+  for (const [slot, id] of sets[1 - setIndex]!.entries()) {
+    const xl = { ...format.xl, this: id, sets };
+    writeFileSync(formatFile(at(`d${slot + 1}`)), JSON.stringify({ ...format, id: deploymentId, xl }));
+    for (const name of ['.minio.sys', `${Bucket}/b`]) rmSync(at(`other${slot + 1}/${name}`), { recursive: true });
+  }
+  const request = { drives: [at('other{1...4}')], from: [at('d{1...4}')] };
+  expect((await prepare(request)).drives).toHaveLength(4);
+  for (const drive of [1, 2, 3, 4]) renameSync(at(`d${drive}/${Bucket}`), at(`d${drive}/photos`));
+  await expect(prepare(request)).rejects.toThrow(FOREIGN);
+});
+
 it('formats a replacement with unreadable directories, unless one of them would become a bucket', async () => {
   const usual = ['lost+found', '.zfs', '.snapshots', '.Trash-1000', 'System Volume Information', '$RECYCLE.BIN'];
   rmSync(at('d4'), { recursive: true });

@@ -36,12 +36,16 @@ export async function checkContents(
         peer.format !== undefined && (peer.format.driveId === '' || ids.includes(peer.format.driveId));
       const witnesses = seen.flatMap((location) => witnessesAt(location, location.observations.filter(isMate), open));
       const hasSource = peers.some((peer) => isMate(peer) && !peer.isHealing);
+      // Every set has all buckets, so the other sets can speak for one that has no complete drive.
+      const sources = hasSource ? witnesses : localSources(seen, open);
+      const { shared, extra } = await compareBuckets(open(path), sources);
       const companions = drives
         .filter((other) => other.path !== path && other.pool === pool && other.set === setIndex)
         .map((other) => open(other.path));
-      const set = { size: ids.length, witnesses, place: { format, setIndex }, ...(!hasSource && { companions }) };
+      const mayBeWholeSet = !hasSource && (shared.length > 0 || extra.length === 0);
+      const set = { size: ids.length, witnesses, place: { format, setIndex }, ...(mayBeWholeSet && { companions }) };
       await refuseOccupied(open(path), { deploymentId: format.deploymentId, nested: nestedDrives(path), set });
-      const bucket = hasSource ? await extraBucket(open(path), witnesses) : undefined;
+      const [bucket] = extra;
       if (bucket !== undefined)
         warnings.push(
           `${path} has the bucket ${bucket}, which the peers lack. Healing treats it as a bucket that was deleted.`,
@@ -63,12 +67,20 @@ function witnessesAt({ readCopies }: InspectedLocation, mates: readonly FormatOb
   return [{ copiesOf }];
 }
 
-/** Undefined unless the buckets of a witness can be listed. */
-async function extraBucket(drive: Drive, witnesses: readonly Witness[]): Promise<string | undefined> {
-  const own = await drive.listVolumes();
-  if (own.length === 0) return undefined;
+/** A drive that is being healed may lack buckets. */
+const localSources = (seen: readonly InspectedLocation[], open: Open): Witness[] =>
+  seen
+    .flatMap(({ readCopies, observations }) => (readCopies === undefined ? observations : []))
+    .flatMap(({ path, format, isHealing }) => (format === undefined || isHealing ? [] : witnessOf(open(path))));
+
+/** The drive's buckets that the witnesses have, and those that they lack. Both are empty unless a witness can be listed. */
+async function compareBuckets(
+  drive: Drive,
+  witnesses: readonly Witness[],
+): Promise<{ shared: string[]; extra: string[] }> {
+  const own = (await drive.listVolumes()).map(({ name }) => name);
   const lists = await Promise.all(witnesses.map(async (each) => each.drive && orUndefined(each.drive.listVolumes())));
-  if (lists.every((list) => list === undefined)) return undefined;
+  if (lists.every((list) => list === undefined)) return { shared: [], extra: [] };
   const known = new Set(lists.flatMap((list = []) => list.map(({ name }) => name)));
-  return own.find(({ name }) => !known.has(name))?.name;
+  return { shared: own.filter((name) => known.has(name)), extra: own.filter((name) => !known.has(name)) };
 }
