@@ -28,10 +28,10 @@ it.each(['is offline', 'hangs'])('keeps a document lost while the drive with its
   await write(scene);
   const id = await destroy(scene, 'open');
   const [documents, drive] = [scene.losses.documents!, scene.testSet.faulty[0]!];
-  expect(await documents.lossOf(PATH)).toBe('lost');
+  expect(await documents.lossOf(PATH)).toBe('ambiguous');
   if (fault === 'hangs') drive.misbehave('readXlMeta', { hang: true });
   else drive.misbehave('every', { fail: 'drive-not-found' }).pretend('offline');
-  expect(await documents.lossOf(PATH)).toBe('lost');
+  expect(await documents.lossOf(PATH)).toBe('ambiguous');
   if (fault === 'hangs') return;
   await scene.losses.acknowledge([id]);
   expect(await documents.lossOf(PATH)).toBeUndefined();
