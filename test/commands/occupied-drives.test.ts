@@ -155,7 +155,7 @@ it('recognizes a drive by the placement of its keys only if that depends on the 
   expect(await kindOf('CRCMOD', 16, 0)).toBe('unmatched');
 });
 
-it("rebuilds a whole erasure set from its own drives, but not from those with none of the deployment's buckets", async () => {
+it('rebuilds a whole erasure set from its own drives, but not from those with a bucket that the others lack', async () => {
   const deploymentId = randomUUID();
   const sets = [1, 2].map(() => [1, 2, 3, 4].map(() => randomUUID()));
   const setIndex = setChooser('SIPMOD+PARITY', deploymentId, 2)('a');
@@ -167,6 +167,10 @@ it("rebuilds a whole erasure set from its own drives, but not from those with no
   }
   const request = { drives: [at('other{1...4}')], from: [at('d{1...4}')] };
   expect((await prepare(request)).drives).toHaveLength(4);
+  for (const drive of [1, 2, 3, 4])
+    cpSync(at(`other${drive}/${Bucket}`), at(`other${drive}/more`), { recursive: true });
+  await expect(prepare(request)).rejects.toThrow(FOREIGN);
+  for (const drive of [1, 2, 3, 4]) rmSync(at(`other${drive}/more`), { recursive: true });
   for (const drive of [1, 2, 3, 4]) renameSync(at(`d${drive}/${Bucket}`), at(`d${drive}/photos`));
   await expect(prepare(request)).rejects.toThrow(FOREIGN);
 });

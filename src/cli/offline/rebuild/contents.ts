@@ -42,7 +42,8 @@ export async function checkContents(
       const companions = drives
         .filter((other) => other.path !== path && other.pool === pool && other.set === setIndex)
         .map((other) => open(other.path));
-      const mayBeWholeSet = !hasSource && (shared.length > 0 || extra.length === 0);
+      // Healing would remove a bucket that the other sets lack, so all buckets must be known to be theirs.
+      const mayBeWholeSet = !hasSource && extra.length === 0 && (shared.length > 0 || format.sets.length === 1);
       const set = { size: ids.length, witnesses, place: { format, setIndex }, ...(mayBeWholeSet && { companions }) };
       await refuseOccupied(open(path), { deploymentId: format.deploymentId, nested: nestedDrives(path), set });
       const [bucket] = extra;

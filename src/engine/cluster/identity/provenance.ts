@@ -48,8 +48,9 @@ interface Sampled {
 
 /** The sample is divided among the buckets, within the limits for one bucket. */
 const SAMPLE = { total: 2000, bucketMin: 4, bucketMax: 200 };
+const CONFIG_PREFIX = 'config/';
 /** Users, settings and bucket metadata rarely change, so they also identify a drive whose objects are all outdated. */
-const SYSTEM_PREFIXES = ['config/', 'buckets/'];
+const SYSTEM_PREFIXES = [CONFIG_PREFIX, 'buckets/'];
 /** The keys of another deployment all hash to a given set with at most this probability. */
 const COINCIDENCE_MAX = 2 ** -16;
 
@@ -83,7 +84,9 @@ export async function provenanceOf(drive: Drive, set: JoinedSet): Promise<Proven
   const [first] = objects;
   if (first === undefined)
     return denied[0] === undefined ? { kind: 'empty' } : { kind: 'unreadable', directory: denied[0] };
-  const chance = placementChance(objects, set);
+  // Users and settings are placed like objects. Some other system documents are stored in every set.
+  const placed = sample.filter(({ volume, key }) => volume !== SYSTEM_VOLUME || key.startsWith(CONFIG_PREFIX));
+  const chance = placementChance(placed, set);
   const isOwn =
     (chance !== undefined && (chance <= COINCIDENCE_MAX || (await isRestorable(sample, set)))) ||
     (await holdsVersionOf(drive, buckets, set.witnesses));
