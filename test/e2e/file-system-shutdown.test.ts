@@ -1,6 +1,8 @@
 // @module-tag system
-/** Acknowledged writes and deletes survive when all file systems lose everything that was not synced. */
+/** Acknowledged writes, deletes and rebuilt shards survive when file systems lose everything that was not synced. */
 import { createHash, randomBytes } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import {
   CompleteMultipartUploadCommand,
   CreateBucketCommand,
@@ -15,15 +17,19 @@ import {
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
 import { expect, it, onTestFinished } from 'vitest';
+import { decodeHealingTracker } from '../../src/shared/format/index.js';
 import { IS_SOAK, scaled } from '../support/soak.js';
-import { LoopDrive } from '../support/drives/loop-drive.js';
-import { temporaryFolder } from '../support/folders.js';
+import { LoopDrive, type FileSystem } from '../support/drives/loop-drive.js';
+import { temporaryFolder, wipe } from '../support/folders.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
+import { until } from '../support/wait.js';
 
 const BUCKETS = ['plain', 'versioned'] as const;
 const CLIENTS_PER_BUCKET = 3;
 const SHUTDOWNS = scaled(1, 5);
 const REQUESTS_PER_SHUTDOWN = 120;
+const REBUILT_OBJECTS = 180;
+const FILE_SYSTEMS = IS_SOAK ? (['xfs', 'ext4'] as const) : (['xfs'] as const);
 const ABSENT = 'absent';
 
 interface ObjectAddress {
@@ -95,20 +101,45 @@ class Client {
   }
 }
 
-it.runIf(process.getuid?.() === 0).each(IS_SOAK ? (['xfs', 'ext4'] as const) : (['xfs'] as const))(
+function loopDrives(type: FileSystem): LoopDrive[] {
+  const folder = temporaryFolder('shutdown');
+  const drives = Array.from({ length: 4 }, () => new LoopDrive(folder.toString(), type, '512M'));
+  onTestFinished(() => [...drives, folder].forEach((resource) => resource[Symbol.dispose]()));
+  return drives;
+}
+
+function clientOf({ url }: ServerProcess): S3Client {
+  return new S3Client({
+    endpoint: url,
+    region: 'us-east-1',
+    forcePathStyle: true,
+    maxAttempts: 1,
+    credentials: { accessKeyId: ACCESS_KEY, secretAccessKey: SECRET_KEY },
+  });
+}
+
+function hasFinishedRebuild(drive: string): boolean {
+  const tracker = join(drive, '.minio.sys/buckets/.healing.bin');
+  return existsSync(tracker) && decodeHealingTracker(readFileSync(tracker)).isFinished;
+}
+
+/** The digests of the files of each object that has an xl.meta. */
+function objectsIn(bucket: string): Record<string, string[]> {
+  const digestsIn = (folder: string): string[] =>
+    readdirSync(folder, { recursive: true, encoding: 'utf8' })
+      .filter((path) => /(xl\.meta|part\.\d+)$/.test(path))
+      .map((path) => `${path} ${sha256(readFileSync(join(folder, path)))}`)
+      .sort();
+  const keys = readdirSync(bucket).filter((key) => existsSync(join(bucket, key, 'xl.meta')));
+  return Object.fromEntries(keys.map((key) => [key, digestsIn(join(bucket, key))]));
+}
+
+it.runIf(process.getuid?.() === 0).each(FILE_SYSTEMS)(
   'keeps every acknowledged change when four %s drives shut down under load',
   async (type) => {
-    const folder = temporaryFolder('shutdown');
-    const drives = Array.from({ length: 4 }, () => new LoopDrive(folder.toString(), type, '512M'));
-    onTestFinished(() => [...drives, folder].forEach((resource) => resource[Symbol.dispose]()));
+    const drives = loopDrives(type);
     await using server = await ServerProcess.start(drives.map(({ path }) => path));
-    const s3 = new S3Client({
-      endpoint: server.url,
-      region: 'us-east-1',
-      forcePathStyle: true,
-      maxAttempts: 1,
-      credentials: { accessKeyId: ACCESS_KEY, secretAccessKey: SECRET_KEY },
-    });
+    const s3 = clientOf(server);
     for (const Bucket of BUCKETS) await s3.send(new CreateBucketCommand({ Bucket }));
     await s3.send(
       new PutBucketVersioningCommand({ Bucket: 'versioned', VersioningConfiguration: { Status: 'Enabled' } }),
@@ -129,6 +160,42 @@ it.runIf(process.getuid?.() === 0).each(IS_SOAK ? (['xfs', 'ext4'] as const) : (
       await server.start();
       await Promise.all(clients.map((client) => client.verify()));
     }
+  },
+  300_000,
+);
+
+it.runIf(process.getuid?.() === 0).each(FILE_SYSTEMS)(
+  'keeps only complete objects when an %s drive shuts down during its rebuild, and all of them at its end',
+  async (type) => {
+    const drives = loopDrives(type);
+    const victim = drives[1]!;
+    const bucket = join(victim.path, 'plain');
+    await using server = await ServerProcess.start(drives.map(({ path }) => path));
+    const s3 = clientOf(server);
+    await s3.send(new CreateBucketCommand({ Bucket: 'plain' }));
+    let next = 0;
+    const fill = async (): Promise<void> => {
+      for (let index = next++; index < REBUILT_OBJECTS; index = next++) {
+        const Body = randomBytes(index % 10 === 0 ? 1_200_000 : 20_000);
+        await s3.send(new PutObjectCommand({ Bucket: 'plain', Key: `key-${index}`, Body }));
+      }
+    };
+    await Promise.all(Array.from({ length: 8 }, fill));
+    await until(() => Object.keys(objectsIn(bucket)).length === REBUILT_OBJECTS);
+    await server.end();
+    const original = objectsIn(bucket);
+    for (const name of readdirSync(victim.path)) wipe(join(victim.path, name));
+
+    const shutDownWhen = async (isDue: () => boolean): Promise<Record<string, string[]>> => {
+      const cut = until(isDue).then(() => victim.shutDown());
+      await Promise.all([server.start(), cut]);
+      await server.end('SIGKILL');
+      victim.remount();
+      return objectsIn(bucket);
+    };
+    const isUnderWay = (): boolean => existsSync(bucket) && readdirSync(bucket).length >= REBUILT_OBJECTS / 3;
+    expect(original).toMatchObject(await shutDownWhen(isUnderWay));
+    expect(await shutDownWhen(() => hasFinishedRebuild(victim.path))).toEqual(original);
   },
   300_000,
 );
