@@ -164,8 +164,8 @@ export interface ThreadData {
   readonly poolShare?: number;
 }
 
-const PACKED_START_BYTES = 16 * 1024;
-const PACKED_KEPT_BYTES = 128 * 1024;
+/** Byte strings that are not large share buffers of up to this size. */
+const PACKED_BYTES = 64 * 1024;
 
 function copyOf(bytes: Uint8Array): ArrayBuffer {
   const copy = allocateBytes(bytes.length);
@@ -175,36 +175,34 @@ function copyOf(bytes: Uint8Array): ArrayBuffer {
 
 /** Collects the byte strings of one batch. */
 export class BatchBuffer {
-  #packed = new Uint8Array(PACKED_START_BYTES);
+  readonly #packed = new Uint8Array(PACKED_BYTES);
   #used = 0;
-  #large: ArrayBuffer[] = [];
+  /** The index in `#buffers` that is reserved for the bytes in `#packed`. */
+  #packedAt: number | undefined;
+  readonly #buffers: ArrayBuffer[] = [];
 
   /** Copies `bytes` into the batch; the caller may reuse them at once. */
   add(bytes: Uint8Array): BytesRef {
-    if (bytes.length >= LARGE_BUFFER_BYTES) {
-      this.#large.push(copyOf(bytes));
-      return [this.#large.length, 0, bytes.length];
-    }
+    if (bytes.length >= LARGE_BUFFER_BYTES) return [this.#buffers.push(copyOf(bytes)) - 1, 0, bytes.length];
+    if (this.#used + bytes.length > PACKED_BYTES) this.#endPacked();
+    this.#packedAt ??= this.#buffers.length++;
     const offset = this.#used;
-    const end = offset + bytes.length;
-    if (end > this.#packed.length) {
-      const larger = new Uint8Array(Math.max(end, this.#packed.length * 2));
-      larger.set(this.#packed.subarray(0, offset));
-      this.#packed = larger;
-    }
     this.#packed.set(bytes, offset);
-    this.#used = end;
-    return [0, offset, bytes.length];
+    this.#used += bytes.length;
+    return [this.#packedAt, offset, bytes.length];
   }
 
   /** Returns the buffers of the batch for transfer and starts an empty batch. */
   seal(): ArrayBuffer[] {
-    if (this.#used === 0 && this.#large.length === 0) return [];
-    const buffers = [copyOf(this.#packed.subarray(0, this.#used)), ...this.#large];
+    this.#endPacked();
+    return this.#buffers.splice(0);
+  }
+
+  #endPacked(): void {
+    if (this.#packedAt === undefined) return;
+    this.#buffers[this.#packedAt] = copyOf(this.#packed.subarray(0, this.#used));
+    this.#packedAt = undefined;
     this.#used = 0;
-    this.#large = [];
-    if (this.#packed.length > PACKED_KEPT_BYTES) this.#packed = new Uint8Array(PACKED_START_BYTES);
-    return buffers;
   }
 }
 
