@@ -42,7 +42,7 @@ function completeMeta(agreed: readonly SurveyedVersion[], slot: number): XlMeta 
   const inline = new Map<string, Uint8Array>();
   for (const one of agreed) {
     if (one.state.kind !== 'agreed') continue;
-    const streams = inlineStreams(one, one.state);
+    const streams = inlineStreams(one, one.state, [slot]);
     if (streams === undefined) return undefined;
     const change = changeFor(one, one.state, slot, streams);
     versions.push(change.entry);

@@ -5,14 +5,13 @@ import type { Drive, StageResult, VersionChange } from '../../drive/index.js';
 import { SYSTEM_VOLUME, withShardIndex } from '../../../shared/format/index.js';
 import { outcomeOf } from '../outcomes.js';
 import type { Outcome } from '../quorum.js';
-import { decodeInline } from '../read/inline-reader.js';
 import { Latency } from '../read/latency.js';
-import { encodeInline } from '../encode/inline-shards.js';
 import { stageOver } from '../commit/stage-over.js';
 import { failureReason, type VersionResult } from './heal-items.js';
 import type { LockedHealOptions } from './heal-options.js';
 import { createMissingDirectory } from './lost-buckets.js';
 import { driveState } from './object-state.js';
+import { rebuildInline } from './rebuild-inline.js';
 import { rebuildParts } from './rebuild.js';
 import type { AgreedState, HealSubject, SurveyedVersion } from './survey.js';
 import { needsNoAction } from './classify.js';
@@ -36,7 +35,7 @@ export async function healVersionOnDrives(
     Promise.all([...wanting.values()].map((drive) => outcomeOf(drive.settle(transaction))));
   try {
     const { agreed } = state;
-    const streams = inlineStreams(version, state);
+    const streams = inlineStreams(version, state, [...wanting.keys()]);
     if (streams === undefined) return { outcome: 'failed', reason: 'its data cannot be rebuilt', isDamaged: true };
     if (agreed.version.kind === 'object' && version.storage === 'parts') {
       const targets = new Map([...wanting].filter(([slot]) => version.data[slot] !== 'ok'));
@@ -85,12 +84,12 @@ export function changeFor(
   { data, shards, isNumberedBySlot }: SurveyedVersion,
   { agreed: { entry, version } }: AgreedState,
   slot: number,
-  streams: readonly Uint8Array[],
+  streams: ReadonlyMap<number, Uint8Array>,
 ): Extract<VersionChange, { kind: 'put' }> {
   if (version.kind !== 'object') return { kind: 'put', entry };
   const shardIndex = version.erasure.distribution[slot] ?? 1;
   const kept = data[slot] === 'ok' ? shards.find(({ source }) => source === slot)?.inline : undefined;
-  const inline = kept ?? streams[shardIndex - 1];
+  const inline = kept ?? streams.get(shardIndex - 1);
   // Uniform numbering by slot is kept: mixed records would have to be resolved by decoding.
   const recorded = isNumberedBySlot === true ? slot + 1 : shardIndex;
   return { kind: 'put', entry: withShardIndex(entry, recorded), ...(inline && { inline }) };
@@ -115,13 +114,17 @@ async function replace(
   await lock.on(drive).commit(transaction);
 }
 
-/** The rebuilt inline shards by index: none where shards are not to be inline, undefined where too few are intact. */
+/**
+ * The rebuilt inline shards of `slots`, by index: none where shards are not to be inline, undefined where too few are
+ * intact.
+ */
 export function inlineStreams(
   { storage, shards }: SurveyedVersion,
   { agreed: { version } }: AgreedState,
-): Uint8Array[] | undefined {
-  if (storage !== 'inline' || version.kind !== 'object' || shards.length === 0) return [];
-  if (version.size === 0 && shards.every(({ inline }) => inline === undefined)) return [];
-  const body = decodeInline({ version, shards });
-  return body && encodeInline(body, version.erasure);
+  slots: readonly number[],
+): Map<number, Uint8Array> | undefined {
+  if (storage !== 'inline' || version.kind !== 'object' || shards.length === 0) return new Map();
+  if (version.size === 0 && shards.every(({ inline }) => inline === undefined)) return new Map();
+  const wanted = slots.map((slot) => (version.erasure.distribution[slot] ?? 1) - 1);
+  return rebuildInline(version, shards, wanted);
 }

@@ -34,8 +34,12 @@ export interface Rebuilt {
   readonly damaged: ReadonlySet<number>;
 }
 
-/** A stripe's wanted shards, hash and piece, by 0-based index. */
-type Frames = ReadonlyMap<number, Uint8Array>;
+/** A rebuilt stripe, which holds a slab of the working memory until `release`. */
+interface Stripe {
+  /** Hash and piece of the wanted shards, by 0-based index. */
+  readonly frames: ReadonlyMap<number, Uint8Array>;
+  readonly release: () => void;
+}
 
 /**
  * Writes `<dataDir>/part.N` of every part into the transaction on all targets; staging makes the files durable. Throws
@@ -86,7 +90,7 @@ async function rebuildPart(
   const { erasure } = job.version;
   const wanted = [...job.targets.keys()].map(shardOf);
   const blocks = blocksOf(part.size, 0, part.size, erasure);
-  const readNext = (): Promise<Frames> | undefined => {
+  const readNext = (): Promise<Stripe> | undefined => {
     const step = blocks.next();
     if (step.done === true) return undefined;
     const stripe = rebuildStripe(job, { ...step.value, partNumber: part.number }, readers, wanted);
@@ -95,41 +99,50 @@ async function rebuildPart(
     return stripe;
   };
   let next = readNext();
-  while (next !== undefined) {
-    if (job.signal?.aborted === true) throw new StorageError('aborted', 'The heal was stopped');
-    const frames = await next;
-    next = readNext();
-    await writers.write((slot) => frames.get(shardOf(slot)) ?? new Uint8Array());
-    if (writers.isEmpty) return;
+  try {
+    while (next !== undefined && !writers.isEmpty) {
+      if (job.signal?.aborted === true) throw new StorageError('aborted', 'The heal was stopped');
+      const { frames, release } = await next;
+      next = readNext();
+      // A hung drive may still write from the released slab, but a target whose write failed commits nothing.
+      await writers.write((slot) => frames.get(shardOf(slot)) ?? new Uint8Array()).finally(release);
+    }
+  } finally {
+    void next?.then(
+      ({ release }) => release(),
+      () => undefined,
+    );
   }
 }
 
+/** The frames lie behind the block in its slab, where the kernel and the drive threads use them without a copy. */
 async function rebuildStripe(
   { version: { erasure }, latency }: RebuildJob,
   block: PartBlock,
   readers: readonly ShardSource[],
   wanted: readonly number[],
-): Promise<Frames> {
+): Promise<Stripe> {
   const shape = { share: 'heal', dataShards: [...Array(erasure.dataShards).keys()], shardSize: block.shardSize };
-  const buffer = new BlockMemory(
-    await transferMemory.acquire(shape.share, erasure.dataShards * block.shardSize),
-    shape,
-  );
+  const blockSize = erasure.dataShards * block.shardSize;
+  const frameSize = FRAME_HASH_SIZE + block.shardSize;
+  const lease = await transferMemory.acquire(shape.share, blockSize + wanted.length * frameSize);
+  const buffer = new BlockMemory(lease, shape);
   try {
     const [shards = []] = await readShards(block, erasure, readers, [buffer], latency);
     const frames = new Map<number, Uint8Array>();
-    const targets = wanted.map((shard) => {
-      // A separate buffer: a hung drive may still write from it when it recovers.
-      const frame = new Uint8Array(new SharedArrayBuffer(FRAME_HASH_SIZE + block.shardSize));
+    const targets = wanted.map((shard, at) => {
+      const start = blockSize + at * frameSize;
+      const frame = lease.bytes.subarray(start, start + frameSize);
       frames.set(shard, frame);
       return frame.subarray(FRAME_HASH_SIZE);
     });
     erasureCodec(erasure.dataShards, erasure.parityShards).reconstruct(shards, wanted, targets);
     for (const frame of frames.values())
       highwayHash256Into(frame.subarray(0, FRAME_HASH_SIZE), frame.subarray(FRAME_HASH_SIZE));
-    return frames;
-  } finally {
+    return { frames, release: () => buffer.release() };
+  } catch (error) {
     buffer.release();
+    throw error;
   }
 }
 

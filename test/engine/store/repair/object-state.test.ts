@@ -111,7 +111,7 @@ it("writes a drive's own shard, or keeps the intact one and the numbering by slo
   const shards = [0, 1].map((source) => ({ source, inline: Uint8Array.of(10 + source) })) as never;
   const written = (more: Partial<SurveyedVersion>): unknown => {
     const version = surveyed([[entry], [entry], [entry], [entry]], { shards, ...more });
-    const streams = [1, 2, 3, 4].map((shard) => Uint8Array.of(shard));
+    const streams = new Map([1, 2, 3, 4].map((shard) => [shard - 1, Uint8Array.of(shard)]));
     const change = changeFor(version, version.state as AgreedState, 1, streams);
     return [entryShardIndex(change.entry), change.inline?.[0]];
   };
@@ -125,13 +125,13 @@ it.each<[XlVersionEntry, Partial<SurveyedVersion>]>([
   [objectEntry(1, { size: 0 }), { storage: 'inline', shards: [{}] as never }],
 ])('rebuilds no inline shards for a version without inline data (%#)', (entry, more) => {
   const version = surveyed([[entry], [entry], [entry], [entry]], more);
-  expect(inlineStreams(version, version.state as AgreedState)).toEqual([]);
+  expect(inlineStreams(version, version.state as AgreedState, [0])).toEqual(new Map());
 });
 
 it('writes a delete marker as it is', () => {
   const marker = markerEntry(1);
   const version = surveyed([[marker], [marker], 'absent', 'absent']);
-  expect(changeFor(version, version.state as AgreedState, 2, [])).toEqual({ kind: 'put', entry: marker });
+  expect(changeFor(version, version.state as AgreedState, 2, new Map())).toEqual({ kind: 'put', entry: marker });
 });
 
 it('expects a hash in each frame of a part file, unless the file has one hash as a whole', () => {
