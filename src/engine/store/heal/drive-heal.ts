@@ -20,6 +20,7 @@ import { halfOf, type ErasureSet, type Locker } from '../../cluster/index.js';
 import type { ChangedName, Drive } from '../../drive/index.js';
 import { SYSTEM_VOLUME, encodeObjectPath, msToNs, type HealingTracker } from '../../../shared/format/index.js';
 import { TaskRun, newRecord, tryLease, type Task, type TaskRecord, type Throttle } from '../../jobs/index.js';
+import type { SetKey } from '../list/set-keys.js';
 import { walkRange, type RemainingRange } from '../list/walk-set.js';
 import type { FoundUpload } from '../multipart/list-uploads.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
@@ -28,6 +29,7 @@ import { driveOf, type DriveProblems } from './drive-problems.js';
 import type { HealQueue } from '../repair/heal-queue.js';
 import { isHealableUpload } from '../multipart/heal-upload.js';
 import { systemPrefixes } from '../repair/system-prefixes.js';
+import { isSmall } from './small-keys.js';
 import { NOTHING, tally, withoutUnchanged, type Tally } from './tally.js';
 import { counted, freshTracker, readTracker, writeTracker } from './tracker-file.js';
 import type { HealFailure, HealItem } from '../repair/types.js';
@@ -40,7 +42,7 @@ export interface DriveHealOptions {
   readonly schedule: Schedule;
   readonly node: string;
   readonly throttle: Throttle;
-  /** Objects that are healed concurrently. */
+  /** Keys that are healed concurrently. Of those that are not small, no more than the queue runs at once. */
   readonly workers: () => number;
   readonly queue: HealQueue;
   readonly problems: DriveProblems;
@@ -151,6 +153,10 @@ export class DriveHeal {
     return this.#tracker;
   }
 
+  get #largeWorkers(): number {
+    return Math.min(this.options.workers(), this.options.queue.concurrency);
+  }
+
   async #begin(): Promise<void> {
     const { clock, random, listBuckets, total } = this.options;
     const { drive, set, slot } = this;
@@ -207,10 +213,14 @@ export class DriveHeal {
   async #healKeys(task: Task, range: RemainingRange): Promise<void> {
     const sources = await this.#sources();
     if (sources === undefined) return;
+    const concurrency = this.options.workers();
+    // Keys that waited in the queue would continue during the throttle's pauses.
+    const largeWeight = Math.max(1, concurrency / this.options.queue.concurrency);
     await walkRange(task, range, {
-      concurrency: this.options.workers(),
+      concurrency,
+      weightOf: (key) => (isSmall(key) ? 1 : largeWeight),
       drives: sources.drives,
-      work: ({ key }) => this.#healKey(task, range.bucket, key, sources.shortage),
+      work: (key) => this.#healKey(task, range.bucket, key, sources.shortage),
       commit: ({ key }, result) => {
         this.#count(task, result);
         this.#tracker = { ...this.#known, object: key };
@@ -221,14 +231,14 @@ export class DriveHeal {
   /** It has no checkpoint: parts that the drive has are not copied again. */
   async #healUploads(task: Task): Promise<void> {
     const { set } = this;
-    const { uploadsOf, healUpload, workers } = this.options;
+    const { uploadsOf, healUpload, queue } = this.options;
     if ((await this.#sources()) === undefined) return;
-    const results = mapInOrder(uploadsOf(set), workers(), async ({ directory, version, isUnreadable }) => {
+    const results = mapInOrder(uploadsOf(set), this.#largeWorkers, async ({ directory, version, isUnreadable }) => {
       const name = { volume: SYSTEM_VOLUME, path: directory };
       if (version === undefined && !isUnreadable) return NOTHING;
       if (version !== undefined && !isHealableUpload(version))
         return tally({ bucket: SYSTEM_VOLUME, object: directory, versionId: '', reason: OLD_UPLOAD }, this.slot);
-      const work = (): Promise<HealItem[]> => healUpload(set, directory, task.signal);
+      const work = (): Promise<HealItem[]> => queue.run(set, 'drive', () => healUpload(set, directory, task.signal));
       return withoutUnchanged(await task.paced(() => this.#healOne(name, directory, work)));
     });
     for await (const result of results) this.#count(task, result);
@@ -237,7 +247,7 @@ export class DriveHeal {
   /** The final check. It has no checkpoint, and reads only listings unless a key differs. */
   async #compare(task: Task): Promise<void> {
     const { set, drive, slot } = this;
-    const { listBuckets, healBucket, workers } = this.options;
+    const { listBuckets, healBucket } = this.options;
     const ranges = [
       ...(await systemPrefixes(set)).map((prefix) => ({ bucket: SYSTEM_VOLUME, prefix })),
       ...(await listBuckets()).map((bucket) => ({ bucket, prefix: '' })),
@@ -250,16 +260,17 @@ export class DriveHeal {
         task,
         { pass: 1, bucket, prefix, from: '' },
         {
-          concurrency: workers(),
+          concurrency: this.#largeWorkers,
           drives: [...new Set([...sources.drives, drive])],
           required: drive,
-          work: async ({ key, isSame }) => {
+          work: async (listed) => {
+            const { key, isSame } = listed;
             // A key that has failed is counted, and the journal retries it.
             if (isSame || (await drive.missedBy({ volume: bucket, path: encodeObjectPath(key) })).includes(slot))
               return NOTHING;
             // A lost system document, such as the scanner's state, must not block a set that is short of drives.
             const shortage = bucket === SYSTEM_VOLUME ? undefined : sources.shortage;
-            return withoutUnchanged(await this.#healKey(task, bucket, key, shortage));
+            return withoutUnchanged(await this.#healKey(task, bucket, listed, shortage));
           },
           commit: (_, result) => this.#count(task, result),
         },
@@ -290,9 +301,13 @@ export class DriveHeal {
     return { drives: online, shortage };
   }
 
-  #healKey(task: Task, volume: string, key: string, shortage: StorageError | undefined): Promise<Tally> {
-    const path = encodeObjectPath(key);
-    return this.#healOne({ volume, path }, key, () => this.options.heal(this.set, volume, path, task.signal), shortage);
+  #healKey(task: Task, volume: string, listed: SetKey, shortage: StorageError | undefined): Promise<Tally> {
+    const { heal, queue } = this.options;
+    const path = encodeObjectPath(listed.key);
+    const now = (): Promise<HealItem[]> => heal(this.set, volume, path, task.signal);
+    // Small keys take no place in the queue, so they delay no heal of a higher priority either.
+    const work = isSmall(listed) ? now : (): Promise<HealItem[]> => queue.run(this.set, 'drive', now);
+    return this.#healOne({ volume, path }, listed.key, work, shortage);
   }
 
   /** An object that cannot be healed now counts as a failure, and the rebuild continues unless there is a `shortage`. */
@@ -303,12 +318,10 @@ export class DriveHeal {
     shortage?: StorageError,
   ): Promise<Tally> {
     const { set, drive, slot } = this;
-    const items = await this.options.queue.run(set, 'drive', () =>
-      work().catch((error: unknown): HealFailure => {
-        if (!(error instanceof StorageError) || error.code === 'aborted') throw error;
-        return { bucket: name.volume, object, versionId: '', reason: error.message };
-      }),
-    );
+    const items = await work().catch((error: unknown): HealFailure => {
+      if (!(error instanceof StorageError) || error.code === 'aborted') throw error;
+      return { bucket: name.volume, object, versionId: '', reason: error.message };
+    });
     if (drive.state !== 'online') throw new StorageError('drive-not-found', `the drive is ${drive.state}`);
     // No later object would fit either. The rebuild is retried when there is free space.
     if (!('reason' in items)) this.#stopIfBlocked(items);

@@ -23,6 +23,10 @@ export class DriveHeals {
     private readonly options: DriveHealOptions,
   ) {}
 
+  get isRunning(): boolean {
+    return [...this.#heals.values()].some(({ record }) => record?.phase === 'running');
+  }
+
   status(): DriveHealStatus[] {
     const { clock, node, problems } = this.options;
     return allSets(this.deployment).flatMap((set) =>

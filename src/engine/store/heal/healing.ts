@@ -68,7 +68,7 @@ export interface HealingOptions extends Pick<ScannerOptions, 'visitorsOf'> {
   readonly announceDrives?: (() => Promise<void>) | undefined;
 }
 
-/** Concurrent heals per set. Small objects wait for their drive's journal, which handles many at once. */
+/** Concurrent heals per set, apart from the small keys of a rebuild. */
 const SET_CONCURRENCY = 16;
 const DRIVES_PAUSE_MS = 10_000;
 const PRUNE_PAUSE_MS = 3_600_000;
@@ -105,6 +105,8 @@ export class StoreHealing implements Healing {
     const node = cluster?.node ?? '';
     const { deployment, log, clock, random, locker } = context;
     const pacing = { clock, schedule, isBusy, active: options.activeThrottles };
+    // Data is at risk until a rebuild ends, so the scanner yields to it as it does to clients.
+    const scanPacing = { ...pacing, isBusy: () => isBusy() || this.#driveHeals.isRunning };
     const queue = this.#queue;
     const listBuckets = (): Promise<string[]> => this.#newestFirst();
     // A bug in background work must not crash the server.
@@ -155,7 +157,7 @@ export class StoreHealing implements Healing {
       },
       onLosses: (set, slot) => healer.losses(set, slot, 'many objects'),
       changes: () => activity.changes,
-      throttle: new Throttle({ ...pacing, speed: () => speeds().scanner, sliceItems: SCAN_SLICE_KEYS }),
+      throttle: new Throttle({ ...scanPacing, speed: () => speeds().scanner, sliceItems: SCAN_SLICE_KEYS }),
       timing: () => ({ cycleMs: cycleMs?.(), pollMs: speeds().scanPollMs, restFactor: speeds().scanRestFactor }),
       visitorsOf: options.visitorsOf,
       random,

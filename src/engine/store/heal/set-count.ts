@@ -2,7 +2,7 @@
 import { StorageError } from '../../../shared/base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 import { keysOfSet } from '../list/set-keys.js';
-import { countKey, emptyCount } from '../scan/bucket-count.js';
+import { storedAs } from '../repair/heal-items.js';
 
 /** Below this many versions, one drive is listed in seconds, and the writes since the last scan can outnumber them. */
 export const RECOUNT_BELOW = 100_000;
@@ -20,15 +20,18 @@ export async function countSet(
 ): Promise<SetCount | undefined> {
   const drive = set.drives.find((one) => one?.state === 'online' && !set.isHealing(one));
   if (drive === undefined) return undefined;
-  const count = emptyCount('');
+  let [objectsTotal, bytesTotal] = [0, 0];
   try {
     for (const bucket of await listBuckets())
       for await (const key of keysOfSet(set, bucket, { prefix: '', from: '', drives: [drive], drivesMin: 1, signal }))
-        countKey(count, key, undefined);
+        for (const entry of key.versions.filter(({ header }) => !header.isFreeVersion)) {
+          objectsTotal++;
+          bytesTotal += storedAs(entry)?.size ?? 0;
+        }
   } catch (error) {
     if (error instanceof StorageError) return undefined;
     throw error;
   }
   // Every set has some of the server's own objects, so that even an empty one has a progress.
-  return { objectsTotal: Math.max(1, count.versions + count.deleteMarkers), bytesTotal: count.size };
+  return { objectsTotal: Math.max(1, objectsTotal), bytesTotal };
 }

@@ -11,7 +11,7 @@ export class HealQueue {
   #isClosed = false;
 
   /** `concurrency`: the concurrency per set. */
-  constructor(private readonly concurrency: number) {}
+  constructor(readonly concurrency: number) {}
 
   /** Runs `work` in its turn and returns its result. Throws aborted if the queue is closed first. */
   async run<T>(set: ErasureSet, priority: HealPriority, work: () => Promise<T>): Promise<T> {

@@ -10,7 +10,7 @@ const SCANNER_SPEEDS: Readonly<Record<string, Partial<Speeds>>> = {
   slow: { scanner: { pauseFactor: 30, pauseMaxMs: 15_000 } },
   slowest: { scanner: { pauseFactor: 100, pauseMaxMs: 15_000 }, scanPollMs: 30 * 60_000 },
 };
-const HEAL_WORKERS_MAX = 16;
+const HEAL_WORKERS_MAX = 64;
 
 /** The throttle of jobs, from MTS_JOB_SHARE. Throws a UsageError. */
 export function jobSpeed({ MTS_JOB_SHARE: text = '' }: Environment): Speeds['jobs'] {
