@@ -1,132 +1,187 @@
 /**
- * Drive rebuild speed. A server on four drives (2+2) stores small and large objects, stops, and restarts with one drive
- * wiped. It is compared with a synced raw copy of the same files to the same disk and, with MTS_MINIO=/path/to/minio,
- * with MinIO. Measured from the first object on the drive to the last.
+ * The rebuild of a replaced drive of four (2+2), from the first object on it to the last. With MTS_MINIO=/path/to/minio,
+ * MinIO takes turns with mts, on drives of its own.
  */
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { Agent, get } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
-import { decodeHealingTracker } from '../src/shared/format/index.js';
-import { BenchServer } from './server.js';
+import { CreateBucketCommand, PutBucketPolicyCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
+import type { PerfEndpoint } from '../src/cli/operations/index.js';
+import { BenchServer, MIB } from './server.js';
+import { Delays } from './throughput/conditions.js';
+import { entryOf, startCluster } from './throughput/loads.js';
 
-const MIB = 1024 * 1024;
 const BUCKET = 'bench-heal';
-const LOADS = [
-  { name: 'heal 10 MiB objects', sizeBytes: 10 * MIB, count: 40 },
-  { name: 'heal 4 KiB objects', sizeBytes: 4096, count: 2000 },
-] as const;
-type Load = (typeof LOADS)[number];
+/** They sort first. Large objects that are rebuilt concurrently would appear late, and so delay the start of the clock. */
+const SMALL_KEYS = Array.from({ length: 4000 }, (_, i) => `a-${i % 10}/key-${i}`).sort();
+const LARGE_KEYS = Array.from({ length: 40 }, (_, i) => `b/key-${i}`).sort();
+const ROWS = ['node', 'clients', 'cluster'];
+const RUNS = 3;
+const CLIENTS = 8;
+const UNDISTURBED_MS = 5000;
 const LIMIT_MS = 10 * 60_000;
 
-/** The write rate to the drive. */
-export interface HealRate {
-  readonly bytesPerSecond: number;
-  readonly objectsPerSecond: number;
+/** A deployment whose `drive` is replaced while the node that owns it is stopped. */
+interface Subject {
+  readonly drive: string;
+  readonly start: () => Promise<PerfEndpoint>;
+  readonly stop: () => Promise<unknown>;
 }
 
-export interface HealRow {
-  readonly name: string;
-  readonly mts: HealRate;
-  readonly rawCopy: HealRate;
-  readonly minio: HealRate | undefined;
-}
-
-export async function run(print: (row: HealRow) => void): Promise<void> {
-  for (const load of LOADS) print(await runLoad(load));
-}
-
-async function runLoad({ name, sizeBytes, count }: Load): Promise<HealRow> {
+export async function run(): Promise<void> {
+  const only = process.env['MTS_BENCH_ONLY']?.split(',') ?? ROWS;
   const minio = process.env['MTS_MINIO'];
-  const { healed, rawCopy } = await loseDrive(sizeBytes, count);
-  return {
-    name,
-    mts: healed,
-    rawCopy,
-    minio: minio === undefined ? undefined : (await loseDrive(sizeBytes, count, minio)).healed,
-  };
-}
-
-/** Fills four drives, copies one, wipes it, and lets the server rebuild it. */
-async function loseDrive(
-  sizeBytes: number,
-  count: number,
-  minio?: string,
-): Promise<{ readonly healed: HealRate; readonly rawCopy: HealRate }> {
   const folder = mkdtempSync(join(process.env['MTS_BENCH_DIR'] ?? tmpdir(), 'mts-bench-'));
   try {
-    await fill(folder, sizeBytes, count, minio);
-    const drive = join(folder, 'd2');
-    const copy = join(folder, 'copy');
-    execFileSync('sync');
-    const copyStartedMs = performance.now();
-    cpSync(drive, copy, { recursive: true });
-    execFileSync('sync', ['-f', copy]);
-    const copyMs = performance.now() - copyStartedMs;
-    const bytes = bytesBelow(join(copy, BUCKET));
-    for (const entry of readdirSync(drive)) rmSync(join(drive, entry), { recursive: true });
-
-    const server = await BenchServer.start(folder, minio);
-    try {
-      const rate = (ms: number): HealRate => ({
-        bytesPerSecond: (bytes * 1000) / ms,
-        objectsPerSecond: (count * 1000) / ms,
-      });
-      return { healed: rate(await healMs(drive)), rawCopy: rate(copyMs) };
-    } finally {
-      await server.stop();
-    }
+    if (only.includes('node') || only.includes('clients')) await onOneNode(folder, minio, only);
+    if (!only.includes('cluster')) return;
+    if (process.getuid?.() === 0) await inCluster(folder, minio);
+    else console.log('rebuild in a cluster: requires root to create network namespaces');
   } finally {
     rmSync(folder, { recursive: true });
   }
 }
 
-async function fill(folder: string, sizeBytes: number, count: number, minio: string | undefined): Promise<void> {
-  const server = await BenchServer.start(folder, minio);
-  try {
-    const { url, accessKey, secretKey } = server.endpoint;
-    const credentials = { accessKeyId: accessKey, secretAccessKey: secretKey };
-    const s3 = new S3Client({ endpoint: url.origin, region: 'us-east-1', forcePathStyle: true, credentials });
-    await s3.send(new CreateBucketCommand({ Bucket: BUCKET }));
-    const body = Buffer.alloc(sizeBytes, 'mts');
-    let next = 0;
-    const put = async (): Promise<void> => {
-      for (let i = next++; i < count; i = next++)
-        await s3.send(new PutObjectCommand({ Bucket: BUCKET, Key: `dir-${i % 10}/key-${i}`, Body: body }));
+async function onOneNode(folder: string, minio: string | undefined, only: readonly string[]): Promise<void> {
+  const subjects = [undefined, ...(minio === undefined ? [] : [minio])].map((program, index): Subject => {
+    const root = join(folder, `server-${index}`);
+    let server: BenchServer | undefined;
+    return {
+      drive: join(root, 'd2'),
+      start: async () => (server = await BenchServer.start(root, program)).endpoint,
+      stop: async () => server?.stop(),
     };
-    await Promise.all(Array.from({ length: 8 }, put));
-  } finally {
-    await server.stop();
+  });
+  for (const subject of subjects) await fill(await subject.start()).finally(subject.stop);
+  if (only.includes('node')) await compare('rebuild on one node', subjects);
+  if (only.includes('clients')) for (const subject of subjects) await withClients(subject);
+}
+
+async function inCluster(folder: string, minio: string | undefined): Promise<void> {
+  const layout = { nodes: 4, drivesPerNode: 1, network: 'namespaces' } as const;
+  using delays = new Delays(folder, 0);
+  await using mts = await startCluster(layout, delays.launch);
+  await using other = minio === undefined ? undefined : await startCluster({ ...layout, minio }, delays.launch);
+  const subjects: Subject[] = [];
+  for (const cluster of other ? [mts, other] : [mts]) {
+    const { endpoint } = await entryOf(cluster);
+    await fill(endpoint);
+    const node = cluster.node(2);
+    await node.stop();
+    const start = async (): Promise<PerfEndpoint> => {
+      delays.relaunch(node);
+      await node.ready();
+      return endpoint;
+    };
+    subjects.push({ drive: node.drive(1), start, stop: () => node.stop() });
   }
+  await compare('rebuild with 2 ms between four nodes', subjects);
 }
 
-/** The time from the first healed object to the end of the drive's heal. */
-async function healMs(drive: string): Promise<number> {
-  const limitMs = performance.now() + LIMIT_MS;
-  let startedMs: number | undefined;
-  while (performance.now() < limitMs) {
-    if (startedMs === undefined && holdsObjects(drive)) startedMs = performance.now();
-    if (startedMs !== undefined && isHealed(drive)) return performance.now() - startedMs;
-    await sleep(10);
+async function fill({ url, accessKey, secretKey }: PerfEndpoint): Promise<void> {
+  const credentials = { accessKeyId: accessKey, secretAccessKey: secretKey };
+  const s3 = new S3Client({ endpoint: url.origin, region: 'us-east-1', forcePathStyle: true, credentials });
+  await s3.send(new CreateBucketCommand({ Bucket: BUCKET }));
+  const Statement = [{ Effect: 'Allow', Principal: '*', Action: 's3:GetObject', Resource: `arn:aws:s3:::${BUCKET}/*` }];
+  const Policy = JSON.stringify({ Version: '2012-10-17', Statement });
+  await s3.send(new PutBucketPolicyCommand({ Bucket: BUCKET, Policy }));
+  for (const [keys, Body] of [
+    [SMALL_KEYS.values(), randomBytes(20_000)],
+    [LARGE_KEYS.values(), randomBytes(10 * MIB)],
+  ] as const) {
+    const put = async (): Promise<void> => {
+      for (const Key of keys) await s3.send(new PutObjectCommand({ Bucket: BUCKET, Key, Body }));
+    };
+    await Promise.all(Array.from({ length: CLIENTS }, put));
   }
-  throw new Error(`the drive ${drive} was not healed within ${LIMIT_MS / 60_000} minutes`);
+  s3.destroy();
 }
 
-function holdsObjects(drive: string): boolean {
-  return existsSync(join(drive, BUCKET)) && readdirSync(join(drive, BUCKET)).length > 0;
+async function compare(name: string, subjects: readonly Subject[]): Promise<void> {
+  const results = subjects.map((subject) => ({ subject, seconds: [] as number[] }));
+  for (let round = 0; round < RUNS; round++)
+    for (const { subject, seconds } of results) {
+      replaceDrive(subject);
+      try {
+        const [rebuilt] = await Promise.all([rebuildSeconds(subject.drive), subject.start()]);
+        seconds.push(rebuilt);
+      } finally {
+        await subject.stop();
+      }
+    }
+  const [own = NaN, other] = results.map(({ seconds }) => seconds.toSorted((a, b) => a - b)[RUNS >> 1]);
+  const [ownRuns, otherRuns] = results.map(({ seconds }) => seconds.map((one) => one.toFixed(1)).join(', '));
+  const beside =
+    other === undefined ? [] : [`MinIO ${other.toFixed(1)} s (${otherRuns})`, `ratio ${(other / own).toFixed(2)}`];
+  console.log([`${name}: mts ${own.toFixed(1)} s (${ownRuns})`, ...beside].join('  |  '));
 }
 
-function isHealed(drive: string): boolean {
+/** Compares the rate of GET requests for the small objects during a rebuild with that afterwards. */
+async function withClients(subject: Subject): Promise<void> {
+  replaceDrive(subject);
+  const { name, url } = await subject.start();
+  const agent = new Agent({ keepAlive: true });
+  let [count, failures, isOver] = [0, 0, false];
+  const read = async (): Promise<void> => {
+    while (!isOver) {
+      const key = SMALL_KEYS[Math.floor(Math.random() * SMALL_KEYS.length)];
+      if (await download(`${url.origin}/${BUCKET}/${key}`, agent)) count++;
+      else failures++;
+    }
+  };
+  const clients = Promise.all(Array.from({ length: CLIENTS }, read));
   try {
-    return decodeHealingTracker(readFileSync(join(drive, '.minio.sys/buckets/.healing.bin'))).isFinished;
-  } catch {
-    return false;
+    let before = 0;
+    const seconds = await rebuildSeconds(subject.drive, () => (before = count));
+    const during = (count - before) / seconds;
+    // The rebuild ends with a comparison of the drives.
+    await sleep(UNDISTURBED_MS);
+    before = count;
+    await sleep(UNDISTURBED_MS);
+    const after = ((count - before) * 1000) / UNDISTURBED_MS;
+    console.log(
+      `clients of ${name} during a rebuild of ${seconds.toFixed(1)} s: ${during.toFixed(0)} of ${after.toFixed(0)} GET/s, ` +
+        `share ${(during / after).toFixed(2)}, ${failures} failures`,
+    );
+  } finally {
+    isOver = true;
+    await clients;
+    agent.destroy();
+    await subject.stop();
   }
 }
 
-function bytesBelow(folder: string): number {
-  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-  return files.reduce((sum, entry) => sum + statSync(join(entry.parentPath, entry.name)).size, 0);
+function download(url: string, agent: Agent): Promise<boolean> {
+  return new Promise((resolve) => {
+    get(url, { agent }, (response) => {
+      response.resume().on('close', () => resolve(response.statusCode === 200 && response.complete));
+    }).on('error', () => resolve(false));
+  });
+}
+
+/** The old files are kept, because ext4 is slow where files were just deleted. */
+function replaceDrive({ drive }: Subject): void {
+  renameSync(drive, join(mkdtempSync(`${drive}-replaced-`), 'drive'));
+  mkdirSync(drive);
+  execFileSync('sync');
+}
+
+async function rebuildSeconds(drive: string, onFirstObject?: () => void): Promise<number> {
+  const bucket = join(drive, BUCKET);
+  const limitMs = performance.now() + LIMIT_MS;
+  const until = async (isMet: () => boolean): Promise<void> => {
+    while (!isMet()) {
+      if (performance.now() > limitMs) throw new Error(`${drive} was not rebuilt within ${LIMIT_MS / 60_000} minutes`);
+      await sleep(20);
+    }
+  };
+  await until(() => existsSync(bucket) && readdirSync(bucket).length > 0);
+  const startedMs = performance.now();
+  onFirstObject?.();
+  for (const key of [...SMALL_KEYS, ...LARGE_KEYS]) await until(() => existsSync(join(bucket, key, 'xl.meta')));
+  return (performance.now() - startedMs) / 1000;
 }

@@ -7,7 +7,7 @@ import { run as benchApply } from './apply.js';
 import { run as benchCli } from './cli.js';
 import { run as benchDecommission } from './decommission.js';
 import { run as benchEvents } from './events.js';
-import { run as benchHeal, type HealRate } from './heal.js';
+import { run as benchHeal } from './heal.js';
 import { run as benchKernel } from './kernel.js';
 import { run as benchLargeBodies } from './large-bodies.js';
 import { run as benchMd5 } from './md5.js';
@@ -72,21 +72,7 @@ if (wants('reactions')) {
   if (process.getuid?.() === 0) await benchReactions(printReactionRow);
   else console.log('latency during failures: requires root to create network namespaces');
 }
-if (wants('heal')) {
-  await benchHeal(({ name, mts, rawCopy, minio }) => {
-    const cell = (who: string, { bytesPerSecond, objectsPerSecond }: HealRate): string =>
-      `${who} ${(bytesPerSecond / 1024 / 1024).toFixed(0)} MiB/s ${objectsPerSecond.toFixed(0)} objects/s`;
-    const beside = (
-      [
-        ['raw copy', rawCopy],
-        ['MinIO', minio],
-      ] as const
-    ).flatMap(([who, rate]) =>
-      rate === undefined ? [] : [`${cell(who, rate)}, ratio ${(mts.bytesPerSecond / rate.bytesPerSecond).toFixed(2)}`],
-    );
-    console.log([name.padEnd(20) + cell('mts', mts), ...beside].join('  |  '));
-  });
-}
+if (wants('heal')) await benchHeal();
 // Only on request: it needs the services of `npm run test:rest`.
 if (sections.includes('events')) await benchEvents(process.env['MTS_BENCH_TARGETS']);
 if (sections.includes('large-bodies')) await benchLargeBodies(process.env['MTS_BENCH_ROUTES']);

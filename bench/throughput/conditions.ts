@@ -59,11 +59,15 @@ function commandOn({ cluster, machine }: TestNode, ...words: string[]): [string,
 }
 
 /** Launches nodes whose syncs, and whose packets to each other, pass through `delay.c`. */
-class Delays implements Disposable {
+export class Delays implements Disposable {
   readonly #program: string;
   readonly #relays: ChildProcess[] = [];
 
-  constructor(folder: string) {
+  /** @param syncUs 0 leaves the syncs as they are */
+  constructor(
+    folder: string,
+    private readonly syncUs = SYNC_US,
+  ) {
     this.#program = join(folder, 'delay');
     execFileSync('cc', ['-O2', '-o', this.#program, fileURLToPath(new URL('delay.c', import.meta.url))]);
   }
@@ -83,8 +87,13 @@ class Delays implements Disposable {
     execFileSync(...commandOn(node, 'sh', '-ec', script.join('\n')));
     const relay = commandOn(node, this.#program, 'packets', String(ROUND_TRIP_US / 2), 'delay');
     this.#relays.push(spawn(...relay, { stdio: 'inherit' }));
-    node.launch({ before: [this.#program, 'syncs', String(SYNC_US)] });
+    this.relaunch(node);
   };
+
+  /** Starts a node again, whose packets are still delayed. */
+  relaunch(node: TestNode): void {
+    node.launch({ before: this.syncUs === 0 ? [] : [this.#program, 'syncs', String(this.syncUs)] });
+  }
 
   [Symbol.dispose](): void {
     for (const relay of this.#relays) relay.kill();
