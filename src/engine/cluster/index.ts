@@ -49,6 +49,7 @@ export type { DriveStatus } from './pools/pool-slots.js';
 export { RemoteLocks, serveLocks } from './locks/remote-locks.js';
 export {
   allSets,
+  isKnownHealing,
   isResizing,
   setFor,
   withCurrentDrives,

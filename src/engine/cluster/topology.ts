@@ -22,10 +22,17 @@ export interface ErasureSet {
    * it again for each operation: a drive that comes back under another path is put into its slot here.
    */
   readonly drives: readonly (Drive | undefined)[];
-  /** True for a drive whose healing tracker is not finished: data missing on it proves nothing. */
+  /** True for a drive whose healing tracker is not finished, or may not be: data missing on it proves nothing. */
   isHealing(drive: Drive): boolean;
-  /** Called after a tracker on the drive is written or finished. */
-  setHealing(drive: Drive, isHealing: boolean): void;
+  /** True if `isHealing` holds only because the drive's tracker could not be read at the last attempt. */
+  isHealingUnknown(drive: Drive): boolean;
+  /** Called after a tracker on the drive is written, finished or read. Undefined: it could not be read. */
+  setHealing(drive: Drive, isHealing: boolean | undefined): void;
+}
+
+/** True only if the drive is known to be healing. Reports and the start of a rebuild need that certainty. */
+export function isKnownHealing(set: ErasureSet, drive: Drive): boolean {
+  return set.isHealing(drive) && !set.isHealingUnknown(drive);
 }
 
 export interface Pool {
@@ -64,6 +71,7 @@ export function withCurrentDrives(set: ErasureSet): ErasureSet {
     reducedParity,
     drives: [...set.drives],
     isHealing: (drive) => set.isHealing(drive),
+    isHealingUnknown: (drive) => set.isHealingUnknown(drive),
     setHealing: (drive, isHealing) => set.setHealing(drive, isHealing),
   };
 }
@@ -81,7 +89,7 @@ export function allSets(deployment: Deployment): ErasureSet[] {
 /** An erasure set with assignable slots; only this module changes them. */
 export class SlottedSet implements ErasureSet {
   readonly drives: (Drive | undefined)[];
-  readonly #healing = new Set<Drive>();
+  readonly #healing = new Map<Drive, 'known' | 'unknown'>();
 
   constructor(
     readonly id: string,
@@ -110,12 +118,17 @@ export class SlottedSet implements ErasureSet {
     return this.#healing.has(drive);
   }
 
+  isHealingUnknown(drive: Drive): boolean {
+    return this.#healing.get(drive) === 'unknown';
+  }
+
   assign(slot: number, drive: Drive | undefined): void {
     this.drives[slot] = drive;
   }
 
-  setHealing(drive: Drive, isHealing: boolean): void {
-    if (isHealing) this.#healing.add(drive);
-    else this.#healing.delete(drive);
+  setHealing(drive: Drive, isHealing: boolean | undefined): void {
+    if (isHealing === true) this.#healing.set(drive, 'known');
+    else if (isHealing === false) this.#healing.delete(drive);
+    else if (!this.#healing.has(drive)) this.#healing.set(drive, 'unknown');
   }
 }

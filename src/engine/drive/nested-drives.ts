@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { rethrowShortage } from '../../shared/base/index.js';
 import { decodeFormatJson, SYSTEM_VOLUME } from '../../shared/format/index.js';
 
 export interface NestedDrive {
@@ -27,7 +28,7 @@ export function nestedDrives(directory: string): NestedDrive[] {
 function deploymentOf(directory: string): string | undefined {
   try {
     return decodeFormatJson(readFileSync(formatFile(directory))).deploymentId;
-  } catch {
-    return undefined;
+  } catch (error) {
+    return rethrowShortage(error);
   }
 }

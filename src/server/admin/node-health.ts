@@ -1,6 +1,12 @@
 /** Collects the input of the health model: this node's own view for the probes, and every node's for maintenance. */
 import { errorMessage, withLimit } from '../../shared/base/index.js';
-import { allSets, type Deployment, type DriveStatus, type ErasureSet } from '../../engine/cluster/index.js';
+import {
+  allSets,
+  isKnownHealing,
+  type Deployment,
+  type DriveStatus,
+  type ErasureSet,
+} from '../../engine/cluster/index.js';
 import type { Drive, DriveInfo } from '../../engine/drive/index.js';
 import {
   exhausted,
@@ -104,7 +110,7 @@ export class NodeHealth {
         endpoint: drive.endpoint,
         node: hostOf(drive.endpoint) ?? this.options.self,
         isOnline: drive.state === 'online',
-        isRebuilding: set.isHealing(drive),
+        isRebuilding: isKnownHealing(set, drive),
         refusesWrites: info && this.#refusal(info.refusesWrites, spaceOf(info)),
       };
     });

@@ -2,7 +2,7 @@
  * Sends the queue of one target: at least once, and in order for each object. An outage is retried indefinitely with
  * backoff. An event that the target keeps rejecting moves to the dead-letter store.
  */
-import { backoffMs, pause, withLimit, type Clock, type Log } from '../../shared/base/index.js';
+import { backoffMs, isOverload, pause, withLimit, type Clock, type Log } from '../../shared/base/index.js';
 import type { DeadLetterStore } from './dead-letter-store.js';
 import type { EventQueue, QueuedEvent, QueueRecord } from './event-queue.js';
 import { ObjectQueues, type ObjectQueue } from './object-queues.js';
@@ -161,7 +161,7 @@ export class Delivery<E extends QueueRecord> {
     } catch (error) {
       void opening.then((late) => late.close()).catch(() => undefined);
       this.#cannotConnect = this.#mustPause = true;
-      return this.#setOffline(reasonOf(error));
+      return this.#setOffline(error);
     }
     this.#connections.add(this.#connection);
     if (this.#closing.signal.aborted) return this.#disconnect(this.#connection);
@@ -237,7 +237,7 @@ export class Delivery<E extends QueueRecord> {
     // During an outage nothing is accepted between two failures of an event, so no ambiguous failure counts.
     const acceptsOthers = objectQueue.failedAt !== undefined && this.#acceptedAt > objectQueue.failedAt;
     if (rejection === undefined || (rejection.isAmbiguous && !acceptsOthers)) {
-      this.#setOffline(reasonOf(error));
+      this.#setOffline(error);
       return false;
     }
     this.#setOnline();
@@ -293,8 +293,10 @@ export class Delivery<E extends QueueRecord> {
     return this.queue.remove(queued);
   }
 
-  #setOffline(reason: string): void {
-    if (this.#fault === reason) return;
+  /** Overload, of this server or of the target, only delays events. */
+  #setOffline(error: unknown): void {
+    const reason = reasonOf(error);
+    if (this.#fault === reason || isOverload(error)) return;
     this.#fault = reason;
     const message = `target ${this.name} is offline; events are queued: ${reason}`;
     if (this.#log('warn', 'offline', message, { waiting: this.queue.length })) this.#mustLogOnline = true;

@@ -20,7 +20,8 @@ export class ReplicationError extends Error {
   constructor(
     readonly code: ReplicationErrorCode,
     message: string,
+    options?: ErrorOptions,
   ) {
-    super(message);
+    super(message, options);
   }
 }

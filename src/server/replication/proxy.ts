@@ -1,5 +1,5 @@
 /** Passes a request for an object that this server lacks to the bucket's targets, which may have it already. */
-import type { Clock } from '../../shared/base/index.js';
+import { isOverload, rethrowShortage, type Clock } from '../../shared/base/index.js';
 import {
   bucketIdentityHeaders,
   bucketSiteState,
@@ -20,8 +20,11 @@ const SKIP_MS = 5000;
 /** They show that the target has the object. */
 const CONDITION_STATUSES = [304, 412, 416];
 
-const usable = (response: S3ClientResponse | number | undefined): S3ClientResponse | number | undefined =>
-  typeof response === 'number' && !CONDITION_STATUSES.includes(response) ? undefined : response;
+/** A response, the status of a refusal, or undefined for a target that is offline. */
+type TargetResponse = S3ClientResponse | number | 'overloaded' | undefined;
+
+const hasObject = (response: TargetResponse): boolean =>
+  typeof response === 'object' || (typeof response === 'number' && CONDITION_STATUSES.includes(response));
 
 const METHODS = { get: 'GET', head: 'HEAD', get_tagging: 'GET', put_tagging: 'PUT', delete_tagging: 'DELETE' } as const;
 
@@ -54,25 +57,32 @@ export class TargetProxy {
 
   constructor(private readonly options: ProxyOptions) {}
 
-  /** The response of the first target that has the object, or the status of a failed condition. Never rejects. */
-  async read(settings: BucketSettings, request: ProxiedRequest): Promise<S3ClientResponse | number | undefined> {
+  /**
+   * The response of the first target that has the object, the status of a failed condition, or `overloaded` if a target
+   * may have it. Like the other methods, it rejects only for a lack of descriptors or memory.
+   */
+  async read(settings: BucketSettings, request: ProxiedRequest): Promise<TargetResponse> {
     const targets = await this.#targetsFor(settings, request);
-    let response: S3ClientResponse | number | undefined;
-    for (const target of targets) response ??= usable(await this.#ask(settings, target, request));
-    if (targets.length > 0) this.options.onProxied(request.bucket, request.operation, response === undefined);
-    return response;
+    let found: TargetResponse;
+    for (const target of targets) {
+      const response = await this.#ask(settings, target, request);
+      if (hasObject(response) || response === 'overloaded') found = response;
+      if (hasObject(found)) break;
+    }
+    if (targets.length > 0) this.options.onProxied(request.bucket, request.operation, !hasObject(found));
+    return found;
   }
 
-  /** Sends a change of tags to all targets. Returns the response of one that applied it. Never rejects. */
-  async change(settings: BucketSettings, request: ProxiedRequest): Promise<S3ClientResponse | undefined> {
+  /** Sends a change of tags to all targets. Returns the response of one that applied it. */
+  async change(settings: BucketSettings, request: ProxiedRequest): Promise<Exclude<TargetResponse, number>> {
     const targets = await this.#targetsFor(settings, request);
     const responses = await Promise.all(targets.map((target) => this.#ask(settings, target, request)));
     const applied = responses.filter((response) => typeof response === 'object');
     if (targets.length > 0) this.options.onProxied(request.bucket, request.operation, applied.length === 0);
-    return applied[0];
+    return applied[0] ?? responses.find((response) => response === 'overloaded');
   }
 
-  /** The version, or the key's current object, on each target to which its deletion would replicate. Never rejects. */
+  /** The version, or the key's current object, on each target to which its deletion would replicate. */
   async copiesOf(
     settings: BucketSettings,
     { bucket, key, versionId }: Pick<ProxiedRequest, 'bucket' | 'key'> & Pick<TargetCopy, 'versionId'>,
@@ -111,18 +121,13 @@ export class TargetProxy {
     const { kms } = this.options;
     const rules = decidingRules(settings, key, undefined).filter(accepts);
     if (rules.length === 0) return [];
-    return (await readTargets(bucket, settings, kms).catch(() => [])).filter(
+    return ((await readTargets(bucket, settings, kms).catch(rethrowShortage)) ?? []).filter(
       ({ arn, disableProxy, plainS3 }) =>
         rules.some((rule) => rule.arn === arn) && disableProxy !== true && plainS3 !== true,
     );
   }
 
-  /** The response, the status of a refusal, or undefined for a target that is offline. */
-  async #ask(
-    settings: BucketSettings,
-    target: RemoteTarget,
-    request: ProxiedRequest,
-  ): Promise<S3ClientResponse | number | undefined> {
+  async #ask(settings: BucketSettings, target: RemoteTarget, request: ProxiedRequest): Promise<TargetResponse> {
     const { operation, bucket, key, query, headers, body } = request;
     const { clients, clock } = this.options;
     if (clock.monotonicMs() < (this.#skipUntilMs.get(target.endpoint) ?? 0)) return undefined;
@@ -147,6 +152,7 @@ export class TargetProxy {
         signal: deadline.signal,
       });
     } catch (error) {
+      if (isOverload(error)) return 'overloaded';
       if (isS3Error(error) && error.status < 500) return error.status;
       // The target may be unable to serve only this object.
       const { checkVersioning } = await import('./target-checks.js');

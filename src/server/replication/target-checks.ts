@@ -52,6 +52,17 @@ export async function checkVersioning(s3: S3, target: RemoteTarget, signal: Abor
   );
 }
 
+/** True if the target answers the liveness probe, which mts and MinIO serve without queueing. Never rejects. */
+export async function isLive(s3: S3, target: RemoteTarget, signal: AbortSignal): Promise<boolean> {
+  if (target.plainS3 === true) return false;
+  try {
+    await readText((await s3.request({ method: 'GET', plainPath: '/minio/health/live', attempts: 1, signal })).body);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 async function hasObjectLock(s3: S3, target: RemoteTarget, signal: AbortSignal): Promise<boolean> {
   try {
     const query = { 'object-lock': '' };
@@ -78,6 +89,7 @@ function unusable(target: RemoteTarget, error: unknown): ReplicationError {
   return new ReplicationError(
     'XMinioAdminReplicationRemoteConnectionError',
     `The remote target ${targetName(target)} ${problem}.`,
+    { cause: error },
   );
 }
 

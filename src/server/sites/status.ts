@@ -1,5 +1,5 @@
 /** `site-replication/status`: where the sites differ, in the form that mc reads. */
-import { errorMessage } from '../../shared/base/index.js';
+import { errorMessage, isOverload } from '../../shared/base/index.js';
 import { siteRuleId } from '../../shared/bucket/index.js';
 import { isS3Error } from '../../shared/client/index.js';
 import { namesIn } from '../iam/index.js';
@@ -248,6 +248,7 @@ function compare(
 interface PeerStatus {
   readonly site: Site;
   readonly info: SiteInfo | undefined;
+  /** Overload, here or there, prevents the comparison but is no outage. */
   readonly online: boolean;
   /** Changes of identities, buckets and their settings that the peer has not accepted yet. */
   readonly pendingChanges: number;
@@ -264,7 +265,7 @@ async function peerStatus(context: SiteContext, delivery: Delivery, site: Site, 
     const hints = isS3Error(error, 'SignatureDoesNotMatch', 'InvalidAccessKeyId')
       ? ['If one of the two sites was removed, or restored from before a join, remove it on both and add it again']
       : [];
-    return { site, info: undefined, online: false, ...backlog, errors: [errorMessage(error), ...hints] };
+    return { site, info: undefined, online: isOverload(error), ...backlog, errors: [errorMessage(error), ...hints] };
   }
 }
 

@@ -1,4 +1,7 @@
-/** Failures for lack of file descriptors or memory. They are overload, and say nothing about a drive or a file. */
+/**
+ * Overload: a lack of file descriptors or memory, or another server's request to slow down. It says nothing about the
+ * state of a drive, a file or a server.
+ */
 import { errorCode } from './error-text.js';
 
 export type Shortage = 'files' | 'memory';
@@ -21,4 +24,33 @@ export function shortageOf(error: unknown, depth = 0): Shortage | undefined {
   const causes: readonly unknown[] = error instanceof AggregateError ? error.errors : [error.cause];
   for (const cause of causes) shortage ??= shortageOf(cause, depth + 1);
   return shortage;
+}
+
+/** For a `catch` that takes a failure for absence: throws a shortage again, and returns undefined for any other error. */
+export function rethrowShortage(error: unknown): undefined {
+  if (shortageOf(error) !== undefined) throw error;
+  return undefined;
+}
+
+/** The members of an error that was made from an HTTP response. */
+interface Refusal {
+  readonly status?: unknown;
+  readonly headers?: Readonly<Record<string, unknown>>;
+}
+
+/** These also come with `Retry-After`, but from a server that is starting or has lost its quorum. */
+const OUTAGE_CODES: ReadonlySet<unknown> = new Set(['XMinioServerNotInitialized', 'SlowDownRead', 'SlowDownWrite']);
+
+/**
+ * True for a shortage, and if another server refused a request because of its load. A 503 with neither `SlowDown` nor
+ * `Retry-After` is an outage, because load balancers respond so when they reach no server.
+ */
+export function isOverload(error: unknown, depth = 0): boolean {
+  if (!(error instanceof Error) || depth === CAUSE_DEPTH_MAX) return false;
+  const { status, headers } = error as Refusal;
+  // The response to a HEAD request has its code in a header.
+  const code = headers?.['x-minio-error-code'] ?? errorCode(error);
+  if (status === 429 || code === 'SlowDown' || shortageOf(error) !== undefined) return true;
+  if (status === 503) return headers?.['retry-after'] !== undefined && !OUTAGE_CODES.has(code);
+  return isOverload(error.cause, depth + 1);
 }

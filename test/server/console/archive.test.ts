@@ -50,3 +50,28 @@ it('gives distinct names to keys that differ only in replaced characters', async
   server.close();
   expect(new Set(zip.match(/10_30[ (\d)]*\.log/g)).size).toBe(4);
 });
+
+/** Downloads an archive of one object, which is refused with status 503 the given number of times. */
+async function downloadAfter(refusals: number): Promise<string> {
+  const server = createServer((message, response) => {
+    void sendArchive(
+      { bucket: 'photos', prefix: '', keys: ['cat'] },
+      (_, object) => void object.writeHead(refusals-- > 0 ? 503 : 200, { 'content-length': 7 }).end('content'),
+      message,
+      response,
+    );
+  });
+  onTestFinished(() => void server.close().closeAllConnections());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return (await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)).text();
+}
+
+it('requests an object again after a 503', async () => {
+  const zip = await downloadAfter(1);
+  expect(zip).toContain('content');
+  expect(zip).not.toContain('NOT-INCLUDED');
+});
+
+it('breaks the download if the 503 persists', { tags: ['long'] }, async () => {
+  await expect(downloadAfter(Infinity)).rejects.toThrow(/terminated|fetch failed/);
+});

@@ -121,3 +121,17 @@ it('delivers every acceptable event in order per object, whatever fails in betwe
   });
   await fc.assert(property, { seed: 35, numRuns: 20 });
 });
+
+it.each([{ code: 'EMFILE' }, { status: 429 }])(
+  'overload (%j) delays events, but the target stays online',
+  async (kind) => {
+    let failure: Error | undefined = Object.assign(new Error('overloaded'), kind);
+    const { delivery, seen, add } = await start(() => failure);
+    await add(records(200, 'k'), 5 * MINUTE);
+    expect(delivery.state).toMatchObject({ fault: undefined, waiting: 200, deadLetters: 0 });
+    expect(seen.attempts).toBeLessThan(2000);
+    failure = undefined;
+    await add([], MINUTE);
+    expect(delivery.state).toMatchObject({ waiting: 0, sent: 200 });
+  },
+);

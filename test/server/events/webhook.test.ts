@@ -3,6 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
 
+import { isOverload } from '../../../src/shared/base/index.js';
 import { RejectedError } from '../../../src/server/events/receiver.js';
 import { openWebhook } from '../../../src/server/events/targets/webhook.js';
 import { describeEventTarget } from '../../support/contracts/event-target.js';
@@ -111,4 +112,13 @@ it('classifies failures', async () => {
     ambiguous: [0, 403, 404, 500],
     outage: [304, 401, 429, 502, 503],
   });
+});
+
+it.each([
+  [429, {}, true],
+  [503, { 'Retry-After': '1' }, true],
+  [503, {}, false],
+])('status %d with %j is overload: %s', async (status, headers, expected) => {
+  const { send } = await connect((_, response) => response.writeHead(status, headers));
+  expect(await send().catch(isOverload)).toBe(expected);
 });

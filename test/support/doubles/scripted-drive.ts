@@ -150,6 +150,7 @@ export function scriptedSet(...held: readonly Held[]): { drives: ScriptedDrive[]
     reducedParity: 1,
     drives: drives as unknown as Drive[],
     isHealing: (drive) => healing.has(drive),
+    isHealingUnknown: () => false,
     setHealing: (drive, isHealing) => void (isHealing ? healing.add(drive) : healing.delete(drive)),
   };
   return { drives, set };

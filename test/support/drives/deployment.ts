@@ -32,6 +32,7 @@ export function poolOf(
         reducedParity: drives.length === 1 ? 0 : 1,
         drives,
         isHealing: (drive) => healing.has(drive),
+        isHealingUnknown: () => false,
         setHealing: (drive, isHealing) => void (isHealing ? healing.add(drive) : healing.delete(drive)),
       };
     }),

@@ -175,7 +175,9 @@ export interface Contents {
 }
 
 /** What becomes of a request: a status to refuse it with, a broken connection before or after the server, or a wait. */
-export type Disposition = 'pass' | 'cut' | 'lose-response' | number | Promise<unknown>;
+export type Disposition = 'pass' | 'cut' | 'lose-response' | 'slow-down' | number | Promise<unknown>;
+
+const SLOW_DOWN = '<Error><Code>SlowDown</Code><Message>Please reduce your request rate.</Message></Error>';
 
 export class Link implements AsyncDisposable {
   disposition: (message: IncomingMessage) => Disposition = () => 'pass';
@@ -185,6 +187,8 @@ export class Link implements AsyncDisposable {
   readonly #server = createServer((message, response) => {
     const disposition = this.disposition(message);
     if (disposition === 'cut') return void message.socket.destroy();
+    if (disposition === 'slow-down')
+      return void message.resume().on('end', () => response.writeHead(503, { 'Retry-After': '0' }).end(SLOW_DOWN));
     if (typeof disposition === 'number')
       return void message.resume().on('end', () => response.writeHead(disposition).end());
     void Promise.resolve(disposition).then(() => {

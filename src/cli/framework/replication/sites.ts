@@ -76,7 +76,13 @@ function differences(status: SitesStatus, stats: SiteDifferences | undefined, ha
 
 /** The names of the sites that did not respond. */
 export function uncomparedSites({ mts, Sites, StatsSummary, Metrics }: SitesStatus): string[] {
-  if (mts !== undefined) return mts.peers.flatMap(({ name, online }) => (online ? [] : [name]));
+  if (mts !== undefined) {
+    const isOverloaded = (name: string): boolean =>
+      Object.entries(Sites ?? {}).some(([id, site]) => site.name === name && StatsSummary?.[id] === undefined);
+    return mts.peers.flatMap(({ name, online, errors }) =>
+      !online || (errors.length > 0 && isOverloaded(name)) ? [name] : [],
+    );
+  }
   // MinIO counts such a site under an empty deployment ID.
   const isMissing = (id: string): boolean =>
     StatsSummary?.[''] === undefined
@@ -87,12 +93,14 @@ export function uncomparedSites({ mts, Sites, StatsSummary, Metrics }: SitesStat
 
 export function sitesStatusText(status: SitesStatus, query: Readonly<Record<string, string>>): string {
   if (!status.Enabled) return NOT_ENABLED;
+  const uncompared = uncomparedSites(status);
+  const stateOf = (name: string, online: boolean): string =>
+    uncompared.includes(name) ? `${online ? 'overloaded' : 'offline'}, not compared` : 'online';
   const peers = (status.mts?.peers ?? []).flatMap(({ name, online, pendingChanges, oldestAgeSeconds, errors }) => [
-    `Site ${name}: ${online ? 'online' : 'offline, not compared'}, ${plural(pendingChanges, 'pending change')}` +
+    `Site ${name}: ${stateOf(name, online)}, ${plural(pendingChanges, 'pending change')}` +
       (pendingChanges === 0 ? '' : `, oldest ${formatRoughDuration(oldestAgeSeconds * 1000)}`),
     ...errors.map((error) => `  ${error}`),
   ]);
-  const uncompared = uncomparedSites(status);
   if (status.mts === undefined) peers.push(...uncompared.map((name) => `Site ${name}: offline, not compared`));
   peers.push(...(status.mts?.waits ?? []).map((wait) => `Unfinished: ${wait}`));
   peers.push(...(status.mts?.quarantined ?? []).map((text) => `Quarantine: ${text}`));

@@ -3,6 +3,7 @@ import {
   errorMessage,
   isStorageError,
   orUndefined,
+  shortageOf,
   toError,
   UsageError,
   type Clock,
@@ -122,17 +123,18 @@ export async function writeTracker(drive: Drive, facts: TrackerInfo, clock: Cloc
 }
 
 /**
- * True if the drive has its own unfinished tracker, or an unreadable one: healing a healthy drive only costs time, but
- * trusting an empty one loses data.
+ * True if the drive has its own unfinished tracker, or a damaged one: healing a healthy drive only costs time, but
+ * trusting an empty one loses data. Undefined if the drive or its node is overloaded or does not respond.
  */
-export async function hasUnfinishedTracker(drive: Drive, driveId: string): Promise<boolean> {
+export async function hasUnfinishedTracker(drive: Drive, driveId: string): Promise<boolean | undefined> {
   try {
     const bytes = await readIfThere(drive, TRACKER_PATH);
     if (bytes === undefined) return false;
     const tracker = decodeHealingTracker(bytes);
     return tracker.driveId === driveId && !tracker.isFinished;
-  } catch {
-    return true;
+  } catch (error) {
+    const isUnanswered = shortageOf(error) !== undefined || isStorageError(error, 'drive-timeout', 'drive-not-found');
+    return isUnanswered ? undefined : true;
   }
 }
 
@@ -148,7 +150,7 @@ export async function checkWritable(drive: Drive): Promise<Error | undefined> {
     // Another node may clean up the temporary directory at any time. A drive that just went offline is not read-only.
     if (isStorageError(error, 'file-not-found', 'drive-not-found', 'drive-foreign', 'drive-unformatted'))
       return undefined;
-    return toError(error);
+    return shortageOf(error) === undefined ? toError(error) : undefined;
   }
 }
 

@@ -1,7 +1,7 @@
 /** Mounts inside a drive: another file system below it would not be part of the drive, and renames across it fail. */
 import { readFile } from 'node:fs/promises';
 
-import { UsageError } from '../../../shared/base/index.js';
+import { rethrowShortage, UsageError } from '../../../shared/base/index.js';
 
 /** Throws a UsageError if anything is mounted inside a drive. `mounts` is the text of /proc/self/mounts. */
 export function checkSubmounts(mounts: string, drives: readonly string[]): void {
@@ -26,5 +26,5 @@ function unescapeOctal(text: string): string {
 
 /** The Linux mount table; empty if it is unavailable. */
 export async function mountTable(): Promise<string> {
-  return readFile('/proc/self/mounts', 'utf8').catch(() => '');
+  return readFile('/proc/self/mounts', 'utf8').catch((error: unknown) => rethrowShortage(error) ?? '');
 }

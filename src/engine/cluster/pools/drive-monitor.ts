@@ -2,7 +2,7 @@
  * Monitors the drives: logs when one goes offline or comes back, and makes its pool recheck offline drives, so that a
  * remounted, reinserted or replaced drive is used without a restart.
  */
-import { withLimit, type Log } from '../../../shared/base/index.js';
+import { shortageOf, withLimit, type Log } from '../../../shared/base/index.js';
 import type { Drive, DriveClaims } from '../../drive/index.js';
 import type { PoolDrives } from './pool-drives.js';
 
@@ -76,6 +76,7 @@ export class DriveMonitor {
     const isKnown = !drive.isLocal && isUp(drive);
     let failure: unknown;
     const info = isKnown ? undefined : await drive.info().catch((error: unknown) => void (failure = error));
+    if (shortageOf(failure) !== undefined) return;
     if (info?.isKnocked === true && drive.isLocal) await this.options.claims?.respondToProbe(drive);
     const isUpNow = failure === undefined && isUp(drive);
     if (isUpNow && this.#down.delete(drive.endpoint))

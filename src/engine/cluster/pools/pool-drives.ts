@@ -210,7 +210,7 @@ export class PoolDrives {
     const plan = this.#plan;
     if (plan?.kind !== 'start') return;
     if (this.#slots.isWhole) {
-      await this.#slots.refreshRemoteHealing();
+      await this.#slots.refreshHealing();
       return;
     }
     const answers = await this.#drives.rereadFormats(plan.format);

@@ -1,14 +1,14 @@
 /**
  * Puts a pool's drives into their slots: claims each, formats it if its slot is certain, and reads its healing state.
  */
-import { errorMessage, isStorageError, UsageError } from '../../../shared/base/index.js';
+import { errorMessage, isStorageError, shortageOf, UsageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { checkWritable, formatDrive, hasUnfinishedTracker, writeTracker } from '../identity/drive-format.js';
 import type { PoolFormat } from '../identity/pool-format.js';
 import type { DriveCondition, DrivePlan } from '../identity/slot-plan.js';
 import { isOwn, type PoolLayout } from '../layout/endpoints.js';
 import type { StorageClasses } from '../parity.js';
-import { SlottedSet } from '../topology.js';
+import { isKnownHealing, SlottedSet } from '../topology.js';
 import type { FormatWriter } from './format-writer.js';
 import type { OpenDrives } from './open-drives.js';
 import type { PoolContext } from './pool-context.js';
@@ -70,13 +70,18 @@ export class PoolSlots {
     return this.#devices[position];
   }
 
-  /** Refreshes the healing state of other nodes' drives: data missing on a healing drive must prove nothing here. */
-  async refreshRemoteHealing(): Promise<void> {
+  /**
+   * Reads the healing state of other nodes' drives, and of those whose state is unknown: data missing on a healing drive
+   * must prove nothing here.
+   */
+  async refreshHealing(): Promise<void> {
     await Promise.all(
       this.drives.all.map(async (drive, position) => {
         const slotPosition = this.#plans[position]?.slotPosition;
-        if (slotPosition === undefined || drive.id === undefined || isOwn(this.layout.drives[position])) return;
-        this.#sets[slotPosition.setIndex]?.setHealing(drive, await hasUnfinishedTracker(drive, drive.id));
+        const set = slotPosition && this.#sets[slotPosition.setIndex];
+        if (set === undefined || drive.id === undefined) return;
+        if (isOwn(this.layout.drives[position]) && !set.isHealingUnknown(drive)) return;
+        set.setHealing(drive, await hasUnfinishedTracker(drive, drive.id));
       }),
     );
   }
@@ -92,7 +97,7 @@ export class PoolSlots {
         setIndex: plan.slotPosition?.setIndex,
         slot: plan.slotPosition?.slot,
         isOnline: drive?.state === 'online' && drive.id !== undefined,
-        isHealing: drive !== undefined && set?.isHealing(drive) === true,
+        isHealing: drive !== undefined && set !== undefined && isKnownHealing(set, drive),
         isMisplaced: plan.isMisplaced,
         condition: plan.condition,
         remark: plan.remark,
@@ -134,7 +139,10 @@ export class PoolSlots {
       try {
         await this.claim(position);
       } catch (error) {
-        return { ...plan, condition: 'offline', remark: errorMessage(error) };
+        // A drive that has kept serving its slot still has its claim.
+        const isServing = this.#plans[position]?.condition === 'ok' && known.id === id && known.state === 'online';
+        if (!isServing || shortageOf(error) === undefined)
+          return { ...plan, condition: 'offline', remark: errorMessage(error) };
       }
     }
     // A returning drive that still has the format from before its pool was migrated.

@@ -5,7 +5,7 @@
 import { isBucketName, settingsOf, type BucketSettings } from '../../../shared/bucket/index.js';
 import { open, readdir, readFile, stat, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
-import { orUndefined, StorageError, unlessStorageError } from '../../../shared/base/index.js';
+import { orUndefined, rethrowShortage, StorageError, unlessStorageError } from '../../../shared/base/index.js';
 import {
   NULL_VERSION_ID,
   SYSTEM_VOLUME,
@@ -78,7 +78,7 @@ export class FsStore implements FsReads {
     const directory = await this.#directoryOf(bucket);
     const read: Parameters<typeof withOldFiles>[2] = async (path) => {
       const file = join(this.root, SYSTEM_VOLUME, path);
-      const found = await stat(file, { bigint: true }).catch(() => undefined);
+      const found = await stat(file, { bigint: true }).catch(rethrowShortage);
       return found?.isFile() === true ? { bytes: await readFile(file), modTimeNs: found.mtimeNs } : undefined;
     };
     const own = await read(`buckets/${bucket}/.metadata.bin`);
@@ -163,7 +163,7 @@ export class FsStore implements FsReads {
   async #directoryOf(bucket: string): Promise<string> {
     const directory = join(this.root, bucket);
     const found =
-      isBucketName(bucket) || bucket === SYSTEM_VOLUME ? await stat(directory).catch(() => undefined) : undefined;
+      isBucketName(bucket) || bucket === SYSTEM_VOLUME ? await stat(directory).catch(rethrowShortage) : undefined;
     if (found?.isDirectory() !== true)
       throw new StorageError('bucket-not-found', `The bucket ${bucket} does not exist`, { bucket });
     return directory;
@@ -174,7 +174,7 @@ export class FsStore implements FsReads {
     const directory = await this.#directoryOf(bucket);
     if (ref.versionId !== undefined && ref.versionId !== NULL_VERSION_ID) throw notFoundError(ref);
     const file = join(directory, key);
-    const found = await stat(file).catch(() => undefined);
+    const found = await stat(file).catch(rethrowShortage);
     const exists = key.endsWith('/')
       ? found?.isDirectory() === true && (await readdir(file)).length === 0
       : found?.isFile() === true;
@@ -208,7 +208,7 @@ export class FsStore implements FsReads {
   /** undefined for a file placed by hand, or if a crash left an empty or truncated fs.json. */
   async #metadataOf(bucket: string, key: string): Promise<FsJson | undefined> {
     const bytes = await readFile(join(this.root, SYSTEM_VOLUME, 'buckets', bucket, key, 'fs.json')).catch(
-      () => undefined,
+      rethrowShortage,
     );
     return unlessStorageError(() => (bytes === undefined ? undefined : decodeFsJson(bytes)), 'metadata-corrupt');
   }

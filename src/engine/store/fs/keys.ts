@@ -3,7 +3,7 @@
  * directory is a key, and so is every empty directory, as `folder/`.
  */
 import { readdir } from 'node:fs/promises';
-import { compareKeys } from '../../../shared/base/index.js';
+import { compareKeys, rethrowShortage } from '../../../shared/base/index.js';
 
 interface FsKeyQuery {
   readonly prefix: string;
@@ -41,7 +41,7 @@ async function containsKey(directory: string, keyPrefix: string): Promise<boolea
 
 /** File names, and directory names with a trailing `/`, in key order. */
 async function namesIn(directory: string): Promise<string[]> {
-  const entries = await readdir(directory, { withFileTypes: true }).catch(() => []);
+  const entries = (await readdir(directory, { withFileTypes: true }).catch(rethrowShortage)) ?? [];
   return entries
     .flatMap((entry) => (entry.isDirectory() ? [`${entry.name}/`] : entry.isFile() ? [entry.name] : []))
     .sort(compareKeys);

@@ -1,7 +1,7 @@
 /** A read-only store on a drive without erasure coding. */
 import { readFile, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { StorageError, pause } from '../../../shared/base/index.js';
+import { pause, rethrowShortage, StorageError } from '../../../shared/base/index.js';
 import { LocalLocker, type ClusterLayout } from '../../cluster/index.js';
 import { SYSTEM_VOLUME, decodeFormatJson, type FormatJson } from '../../../shared/format/index.js';
 import { PoolError } from '../pools/types.js';
@@ -16,8 +16,8 @@ export async function fsFormatOf(root: string): Promise<FormatJson | undefined> 
   try {
     const format = decodeFormatJson(await readFile(join(root, SYSTEM_VOLUME, 'format.json')));
     return format.generation.startsWith('fs') ? format : undefined;
-  } catch {
-    return undefined;
+  } catch (error) {
+    return rethrowShortage(error);
   }
 }
 

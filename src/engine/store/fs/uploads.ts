@@ -6,7 +6,7 @@
  */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { StorageError, unlessStorageError } from '../../../shared/base/index.js';
+import { rethrowShortage, StorageError, unlessStorageError } from '../../../shared/base/index.js';
 import {
   SYSTEM_VOLUME,
   decodeFsJson,
@@ -44,7 +44,7 @@ export class FsUploads {
     }
     if (prefix !== '') {
       const directory = this.#path(uploadsFolder(bucket, prefix));
-      const names = await readdir(directory).catch(() => []);
+      const names = (await readdir(directory).catch(rethrowShortage)) ?? [];
       for (const name of names.filter(isUuid)) found.push(await upload(prefix, name, join(directory, name)));
     }
     return found.flatMap((one) => one?.info ?? []);
@@ -68,7 +68,7 @@ export class FsUploads {
   async parts({ directory, json }: FsUpload): Promise<PartInfo[]> {
     const parts = new Map<number, PartInfo>();
     for (const name of await readdir(directory)) {
-      const file = await stat(join(directory, name), { bigint: true }).catch(() => undefined);
+      const file = await stat(join(directory, name), { bigint: true }).catch(rethrowShortage);
       if (file?.isFile() !== true) continue;
       const part = partOf(name, json, { size: Number(file.size), modTimeNs: file.mtimeNs });
       // A part that was uploaded again has a second file; the newer one wins.
@@ -109,7 +109,7 @@ async function upload(
   initiatedMs?: number,
 ): Promise<FsUpload | undefined> {
   const file = join(directory, 'fs.json');
-  const bytes = await readFile(file).catch(() => undefined);
+  const bytes = await readFile(file).catch(rethrowShortage);
   const json = bytes === undefined ? undefined : unlessStorageError(() => decodeFsJson(bytes), 'metadata-corrupt');
   if (json === undefined) return undefined;
   const { metaUser, metaSys } = json;
@@ -127,7 +127,7 @@ async function listed(file: string): Promise<ReturnType<typeof decodeUploadsJson
 
 /** The keys below the directory that have an uploads.json. */
 async function* keysWithUploads(directory: string, key: string): AsyncGenerator<string, void> {
-  const entries = await readdir(join(directory, key), { withFileTypes: true }).catch(() => []);
+  const entries = (await readdir(join(directory, key), { withFileTypes: true }).catch(rethrowShortage)) ?? [];
   if (entries.some((entry) => entry.isFile() && entry.name === UPLOADS_FILE)) yield key;
   for (const entry of entries)
     if (entry.isDirectory()) yield* keysWithUploads(directory, key === '' ? entry.name : `${key}/${entry.name}`);

@@ -1,6 +1,6 @@
 /** Finds drives that need a rebuild and rebuilds the local ones, one per set at a time. Keeps all healing trackers. */
 import { getOrInsert } from '../../../shared/base/index.js';
-import { allSets, type Deployment, type ErasureSet } from '../../cluster/index.js';
+import { allSets, isKnownHealing, type Deployment, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import type { HealingTracker } from '../../../shared/format/index.js';
 import { outcomeOf } from '../outcomes.js';
@@ -49,7 +49,7 @@ export class DriveHeals {
     const retries = await this.#nextRound(set);
     for (const [slot, drive] of set.drives.entries()) {
       if (signal.aborted) return;
-      if (drive?.state !== 'online' || !drive.isLocal || !set.isHealing(drive) || !retries.isDue(drive.endpoint))
+      if (drive?.state !== 'online' || !drive.isLocal || !isKnownHealing(set, drive) || !retries.isDue(drive.endpoint))
         continue;
       const heal = new DriveHeal(this.options, set, slot, drive);
       this.#heals.set(drive, heal);

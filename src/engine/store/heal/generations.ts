@@ -73,6 +73,7 @@ export class Generations {
   async #checkDrive(set: ErasureSet, slot: number, drive: Drive, canSpare: () => Promise<boolean>): Promise<number> {
     const known = this.#known.get(drive);
     const own = await read(drive, slot);
+    if (set.isHealingUnknown(drive)) throw new StorageError('read-quorum', 'its healing tracker could not be read');
     if (set.isHealing(drive) || (known !== undefined && own >= known)) return own;
     const { highest: recorded, isConclusive } = await this.#recordedByOthers(set, slot, drive);
     // A node that starts before the others checks its drives again when they are there.

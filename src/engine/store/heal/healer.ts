@@ -2,7 +2,7 @@
  * Heals one object or bucket, for all callers. Records drive failures, starts a rebuild of drives that lost data, and
  * handles dangling versions.
  */
-import { allSets, halfOf, type ErasureSet } from '../../cluster/index.js';
+import { allSets, halfOf, isKnownHealing, type ErasureSet } from '../../cluster/index.js';
 import type { ChangedName } from '../../drive/index.js';
 import { encodeObjectPath, SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { StoreContext } from '../context.js';
@@ -131,7 +131,7 @@ export class Healer {
   /** Logs that a drive lost much data, and marks it for a rebuild. */
   async losses(set: ErasureSet, slot: number, what: string): Promise<void> {
     const drive = set.drives[slot];
-    if (drive === undefined || set.isHealing(drive)) return;
+    if (drive === undefined || isKnownHealing(set, drive)) return;
     const { log, clock } = this.options.context;
     log.warn(`drive ${drive.endpoint} lost ${what} and requires a full heal`, { drive: drive.endpoint });
     await healWholeDrive(set, slot, clock);

@@ -1,6 +1,6 @@
 /** `.minio.sys/buckets/.healing.bin` on a drive: MinIO's record of a whole drive's heal. */
 import { isStorageError, type Clock } from '../../../shared/base/index.js';
-import type { ErasureSet } from '../../cluster/index.js';
+import { isKnownHealing, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
   SYSTEM_VOLUME,
@@ -43,7 +43,7 @@ export function freshTracker(set: ErasureSet, slot: number, drive: Drive, clock:
 /** Marks a drive for a rebuild. */
 export async function healWholeDrive(set: ErasureSet, slot: number, clock: Clock): Promise<void> {
   const drive = set.drives[slot];
-  if (drive?.state !== 'online' || set.isHealing(drive)) return;
+  if (drive?.state !== 'online' || isKnownHealing(set, drive)) return;
   await writeTracker(drive, freshTracker(set, slot, drive, clock));
   set.setHealing(drive, true);
 }

@@ -4,7 +4,7 @@
  * complete, so a crash loses nothing. The client keeps using the same upload ID.
  */
 import type { Versioning } from '../../../shared/bucket/index.js';
-import { PART_NUMBER_MAX, StorageError, isStorageError } from '../../../shared/base/index.js';
+import { isStorageError, PART_NUMBER_MAX, shortageOf, StorageError } from '../../../shared/base/index.js';
 import {
   LEGACY_DATA_DIR,
   SYSTEM_VOLUME,
@@ -174,8 +174,9 @@ async function migratePart(
       isWanted: async () => !(await readParts(context, successor)).has(part.number),
     });
   } catch (error) {
-    // An offline drive may have it.
+    // An offline or overloaded drive may have it.
     const isLost =
+      shortageOf(error) === undefined &&
       old.set.drives.every((drive) => drive?.state === 'online') &&
       isStorageError(error, 'read-quorum', 'checksum-mismatch');
     if (!isLost) throw error;

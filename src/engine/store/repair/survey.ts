@@ -81,6 +81,8 @@ export async function survey(subject: HealSubject, scan: HealScan, onlyVersionId
 
 async function queryMeta({ context, set, volume, path }: HealSubject, drive: Drive | undefined): Promise<MetaResponse> {
   if (drive?.state !== 'online') return { kind: 'offline', reason: `the drive is ${drive?.state ?? 'missing'}` };
+  // What a drive lacks counts as lost if it is new, and as deleted if it is not.
+  if (set.isHealingUnknown(drive)) return { kind: 'unknown', reason: 'its healing tracker could not be read' };
   const busy = context.driveQueues.pendingChange(drive, `${volume}/${path}`);
   if (busy !== undefined) {
     await withLimit(busy, BUSY_WAIT_MS);

@@ -1,5 +1,5 @@
 /** Backs off from a tier that fails, so that its outage costs one request per pause instead of one per object. */
-import { backoffMs, isRejectionStatus, isStorageError, StorageError } from '../../../shared/base/index.js';
+import { backoffMs, isOverload, isRejectionStatus, isStorageError, StorageError } from '../../../shared/base/index.js';
 import type { StoreContext } from '../context.js';
 import type { TierTarget } from '../types.js';
 
@@ -78,7 +78,8 @@ async function attempted<T>(
     try {
       return await work(target);
     } catch (error) {
-      if (!isStorageError(error, 'tier-away')) throw error;
+      // Overload can hit an object several times between successful probes, and says nothing about it.
+      if (!isStorageError(error, 'tier-away') || isOverload(error)) throw error;
       const { status = 500, code, message } = (error.cause ?? error) as Error & { status?: number; code?: unknown };
       // A full tier can be listed but not written, and a refused read says nothing about its other objects.
       const isRefusedRead = operation === 'restore' && isRejectionStatus(status, code);

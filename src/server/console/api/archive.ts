@@ -2,10 +2,14 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
+import { backoffMs, pause } from '../../../shared/base/index.js';
 import type { RequestHandler } from '../../../shared/net/index.js';
 import { encodePath } from '../../s3/index.js';
 import { OwnConnection } from './own-connection.js';
 import { ZipStream } from '../../../shared/encoding/index.js';
+
+const ATTEMPTS_MAX = 5;
+const BACKOFF = { firstMs: 250, maxMs: 2000 };
 
 export interface ArchiveOptions {
   readonly bucket: string;
@@ -16,6 +20,7 @@ export interface ArchiveOptions {
 
 /**
  * Resolves when the archive is sent or the browser disconnects. A file at the end lists the unreadable objects.
+ * An object that is only unavailable for now is never left out: the download fails instead.
  *
  * @param s3 the S3 handler, which treats requests as those of the logged-in user
  */
@@ -40,7 +45,7 @@ export async function sendArchive(
     for (const key of keys) {
       // In-memory requests that are refused need no I/O.
       await setImmediate();
-      const answer = await endpoint.send(`/${bucket}/${encodePath(key)}`, { signal: gone.signal });
+      const answer = await getObject(endpoint, `/${bucket}/${encodePath(key)}`, gone.signal);
       if (answer.statusCode === 200)
         await zip.add({
           name: distinctName(nameBelow(prefix, key), uses),
@@ -68,6 +73,17 @@ export async function sendArchive(
   } catch {
     // Only a broken connection tells the browser that the archive is incomplete.
     response.destroy();
+  }
+}
+
+/** Retries status 503, and throws if it persists. */
+async function getObject(endpoint: OwnConnection, path: string, signal: AbortSignal): Promise<IncomingMessage> {
+  for (let attempt = 1; ; attempt++) {
+    const answer = await endpoint.send(path, { signal });
+    if (answer.statusCode !== 503) return answer;
+    answer.resume();
+    if (attempt === ATTEMPTS_MAX) throw new Error(`${path} is unavailable`);
+    await pause(backoffMs(attempt, BACKOFF), signal);
   }
 }
 

@@ -28,5 +28,5 @@ const BY_MESSAGE: readonly (readonly [message: RegExp, reason: string | undefine
 export function connectionFault(error: unknown, address: string): Error {
   const { code = '', message } = error as Error & { readonly code?: string };
   const reason = REASONS[code] ?? BY_MESSAGE.find(([pattern]) => pattern.test(message))?.[1];
-  return new Error(`cannot connect to ${address}: ${reason ?? (message || code)}`);
+  return new Error(`cannot connect to ${address}: ${reason ?? (message || code)}`, { cause: error });
 }

@@ -29,7 +29,7 @@ interface WebhookOptions {
 
 interface Response {
   readonly status: number;
-  readonly location: string | undefined;
+  readonly headers: Dispatcher.ResponseData['headers'];
 }
 
 /** Posts the body, or sends a GET request if there is none. */
@@ -61,12 +61,12 @@ export async function openWebhook(
     timeoutMs: 2 * RESPONSE_MS_MAX,
     async send(json) {
       const used = authorization;
-      let status = await post(request, endpoint, used, json);
-      if ((status === 401 || status === 403) && fallback !== undefined && used !== fallback) {
-        status = await post(request, endpoint, fallback, json);
-        if (isSuccess(status)) authorization = fallback;
+      let response = await post(request, endpoint, used, json);
+      if ([401, 403].includes(response.status) && fallback !== undefined && used !== fallback) {
+        response = await post(request, endpoint, fallback, json);
+        if (isSuccess(response.status)) authorization = fallback;
       }
-      if (!isSuccess(status)) throw statusError(status);
+      if (!isSuccess(response.status)) throw statusError(response);
     },
     close: () => dispatcher.destroy(),
   };
@@ -133,16 +133,15 @@ function requester(dispatcher: Dispatcher, headers: Readonly<Record<string, stri
         throw ambiguous(`the endpoint sent an invalid response (${reasonOf(error)})`);
       });
     await response.body.dump().catch(() => undefined);
-    const { location } = response.headers;
-    return { status: response.statusCode, location: typeof location === 'string' ? location : undefined };
+    return { status: response.statusCode, headers: response.headers };
   };
 }
 
 /**
- * Follows redirects and returns the final status. A 301 or 302 either moves the endpoint or points to a result page. The
+ * Follows redirects and returns the last response. A 301 or 302 either moves the endpoint or points to a result page. The
  * event is posted again so that the first case does not lose it; a location that does not support POST is the second.
  */
-async function post(request: Request, endpoint: URL, credentials: string | undefined, json: string): Promise<number> {
+async function post(request: Request, endpoint: URL, credentials: string | undefined, json: string): Promise<Response> {
   let [url, authorization, mayBeResultPage] = [endpoint, credentials, false];
   let body: string | undefined = json;
   for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
@@ -151,8 +150,9 @@ async function post(request: Request, endpoint: URL, credentials: string | undef
       body = undefined;
       response = await request(url, authorization);
     }
-    const { status, location } = response;
-    if (![301, 302, 303, 307, 308].includes(status) || location === undefined) return status;
+    const { status } = response;
+    const { location } = response.headers;
+    if (![301, 302, 303, 307, 308].includes(status) || typeof location !== 'string') return response;
     const next = URL.parse(location, url.href);
     if (next === null || !isHttp(next)) throw ambiguous('the endpoint redirects to a location that is not an HTTP URL');
     mayBeResultPage = status === 301 || status === 302;
@@ -174,8 +174,8 @@ const OUTAGES = [401, 405, 407, 408, 410, 421, 423, 425, 426, 429, 501, 502, 503
 const CREDENTIALS = ': check `auth_token` or the credentials in `endpoint`';
 const HINTS: Readonly<Record<number, string>> = { 401: CREDENTIALS, 403: CREDENTIALS, 404: ': check `endpoint`' };
 
-function statusError(status: number): Error {
+function statusError({ status, headers }: Response): Error {
   const message = `the endpoint returned HTTP ${status}${HINTS[status] ?? ''}`;
-  if (status < 400 || OUTAGES.includes(status)) return new Error(message);
+  if (status < 400 || OUTAGES.includes(status)) return Object.assign(new Error(message), { status, headers });
   return new RejectedError(message, { isAmbiguous: status === 403 || status === 404 || status >= 500 });
 }

@@ -28,6 +28,7 @@ export function fsDeployment({ path, format }: FsDrive, drive: Drive): OpenedDep
     reducedParity: 0,
     drives: [drive],
     isHealing: () => false,
+    isHealingUnknown: () => false,
     setHealing: () => undefined,
   };
   const status = (): DriveStatus => {

@@ -1,12 +1,12 @@
 /** Sends one bucket's changes to one target: schedules keys, retries them, and follows the target's health. */
 import { setMaxListeners } from 'node:events';
-import { errorMessage, scheduleByTimers, type Log } from '../../../shared/base/index.js';
+import { errorMessage, isOverload, scheduleByTimers, type Log } from '../../../shared/base/index.js';
 import { RateLimit, type S3 } from '../../../shared/client/index.js';
 import { PeriodicTask } from '../../../engine/jobs/index.js';
 import { LoadMeter, type LoadSample } from '../load-meter.js';
 import { pendingVersions, totalOf } from '../pending.js';
 import type { Amount, TargetStatus } from '../status.js';
-import { checkVersioning } from '../target-checks.js';
+import { checkVersioning, isLive } from '../target-checks.js';
 import { targetName, targetUrl, type RemoteTarget } from '../targets.js';
 import { scanBacklog } from './backlog-scan.js';
 import { Backlog, type Entry, type PendingWork } from './backlog.js';
@@ -20,6 +20,8 @@ const CONCURRENCY = 32;
 const NODE_CONCURRENCY = 128;
 const TICK_MS = 500;
 const CHECK_TIMEOUT_MS = 5000;
+/** For a target that is live: under load, it queues a request for 10 s by default before it refuses it. */
+const QUEUED_CHECK_TIMEOUT_MS = 30_000;
 /** Between health checks while the target is offline, or transfers fail or stand still. */
 const CHECK_SOON_MS = 1000;
 const CHECK_IDLE_MS = 60_000;
@@ -315,8 +317,15 @@ export class TargetSender {
     this.#isSuspect = false;
     this.#health.checkedMs = startedMs;
     const deadline = new AbortController();
-    const abort = (): void => deadline.abort(new Error(`no response within ${CHECK_TIMEOUT_MS / 1000} s`));
-    const timer = setTimeout(abort, CHECK_TIMEOUT_MS);
+    let limitMs = CHECK_TIMEOUT_MS;
+    const abort = (): void => deadline.abort(new Error(`no response within ${limitMs / 1000} s`));
+    let timer = setTimeout(abort, limitMs);
+    const extendIfLive = async (): Promise<void> => {
+      if (!(await isLive(s3, target, deadline.signal)) || deadline.signal.aborted) return;
+      clearTimeout(timer);
+      timer = setTimeout(abort, (limitMs = QUEUED_CHECK_TIMEOUT_MS));
+    };
+    const probeTimer = setTimeout(() => void extendIfLive(), CHECK_SOON_MS);
     stopped.addEventListener('abort', abort);
     try {
       await checkVersioning(s3, target, deadline.signal);
@@ -328,7 +337,7 @@ export class TargetSender {
       // On a saturated link the check can time out while transfers advance.
       if (stopped.aborted || (deadline.signal.aborted && this.#progressMs > startedMs + CHECK_SOON_MS)) return;
       this.#setError(errorMessage(error));
-      if (!this.#health.failed()) return;
+      if (isOverload(error) || !this.#health.failed()) return;
       log.warn('a replication target is offline; changes are kept until it returns', {
         ...fields,
         reason: errorMessage(error),
@@ -338,6 +347,8 @@ export class TargetSender {
       this.#backlog.dismissWaiters();
     } finally {
       clearTimeout(timer);
+      clearTimeout(probeTimer);
+      deadline.abort();
       stopped.removeEventListener('abort', abort);
     }
   }

@@ -1,5 +1,5 @@
 /** Reads and tag changes of an object that this server lacks are answered by a replication target that has it. */
-import { isStorageError } from '../../../shared/base/index.js';
+import { isStorageError, rethrowShortage } from '../../../shared/base/index.js';
 import { bucketSiteState, type BucketSettings } from '../../../shared/bucket/index.js';
 import type { ProxiedOperation } from '../../replication/index.js';
 import { hideLock } from '../access/seen-lock.js';
@@ -42,6 +42,12 @@ async function refuseOtherBucket({ store }: S3Context, request: S3Request & RawR
   if (source === undefined && bucketSiteState(request.bucket, settings).isPartlyLinked) throw new S3Error('NoSuchKey');
 }
 
+const targetOverloaded = (): S3Error =>
+  new S3Error(
+    'SlowDown',
+    'A replication target may have this object, but cannot be asked because of overload. Try again.',
+  );
+
 export const isMissing = (error: unknown): boolean => isStorageError(error, 'object-not-found', 'version-not-found');
 
 /** Undefined if no target applied the change. @param document undefined removes the tags */
@@ -61,6 +67,7 @@ export async function proxyTagChange(
     headers: {},
     body: document === undefined ? undefined : Buffer.from(document),
   });
+  if (response === 'overloaded') throw targetOverloaded();
   if (response === undefined) return undefined;
   const changedId = response.headers['x-amz-version-id']?.toString();
   return {
@@ -76,7 +83,7 @@ async function proxyingSettings(
 ): Promise<BucketSettings | undefined> {
   // A policy that depends on the object's tags was evaluated without them.
   if (permission.dependsOnTags()) return undefined;
-  const settings = await store.bucketSettings(bucket).catch(() => undefined);
+  const settings = await store.bucketSettings(bucket).catch(rethrowShortage);
   return settings?.documents.has('ReplicationConfigXML') === true ? settings : undefined;
 }
 
@@ -99,6 +106,7 @@ async function askTargets(
     query: Object.fromEntries(target.query.pairs.filter(([name]) => PASSED_QUERY.test(name))),
     headers: Object.fromEntries(passed.map((name) => [name, header(request, name)])),
   });
+  if (response === 'overloaded') throw targetOverloaded();
   if (response === 412) throw failed('If-Match or If-Unmodified-Since');
   if (response === 416) throw new S3Error('InvalidRange');
   if (typeof response !== 'object') return response === undefined ? undefined : { status: response };

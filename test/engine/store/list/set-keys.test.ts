@@ -27,6 +27,7 @@ it('lists the keys of sixteen remote drives without a Node.js warning about leak
     reducedParity: 2,
     drives,
     isHealing: () => false,
+    isHealingUnknown: () => false,
     setHealing: () => {},
   };
   for await (const { key } of keysOfSet(set, 'bucket', { prefix: '', from: '', signal })) expect.unreachable(key);

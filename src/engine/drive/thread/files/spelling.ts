@@ -5,6 +5,7 @@
  */
 import { readdirSync, statSync, type BigIntStats } from 'node:fs';
 
+import { rethrowShortage } from '../../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../../shared/format/index.js';
 import { isErrno } from '../../failures.js';
 import { hasSettled } from '../walk/settled.js';
@@ -57,7 +58,8 @@ export class Spelling {
   mayConflict(path: string): boolean {
     try {
       return this.#ignoresCase() || (NON_ASCII.test(path) && this.#existsInOtherForm(path));
-    } catch {
+    } catch (error) {
+      rethrowShortage(error);
       // The drive is failing, which the call that uses the path reports.
       return false;
     }
