@@ -64,7 +64,7 @@ export async function openOutgoing(
   const length = content?.size ?? version.size;
   const own = content?.parts ?? version.parts;
   const isMultipart = own.length > 1 || (own.length === 1 && /-\d+$/.test(etag));
-  // S3's limit for one request. MinIO accepts more, so larger objects of one part exist.
+  // Amazon S3 and mts 0.5 take no more in one request.
   const isSplit = !isMultipart && !isSealed && length > PUT_SIZE_MAX;
   return {
     key,

@@ -1,7 +1,7 @@
 /**
  * The POST policy, which restricts a form's fields and file. See "Creating a POST policy" in the S3 reference. Pure.
  */
-import { isRecord, PUT_SIZE_MAX } from '../../../shared/base/index.js';
+import { isRecord, OBJECT_SIZE_MAX } from '../../../shared/base/index.js';
 import { nsToMs, rfc3339ToNs } from '../../../shared/format/index.js';
 import { parseJson, SchemaError } from '../../../shared/encoding/index.js';
 import { S3Error } from '../errors.js';
@@ -72,7 +72,7 @@ function parsePolicy(text: string): Policy {
   if (expires === undefined) throw invalid(`Invalid 'expiration' value: ${JSON.stringify(expiration)}`);
   if (!Array.isArray(conditions)) throw invalid('Policy missing conditions.');
   const fieldConditions: FieldCondition[] = [];
-  let size: SizeRange = { min: 0, max: PUT_SIZE_MAX };
+  let size: SizeRange = { min: 0, max: OBJECT_SIZE_MAX };
   for (const condition of conditions as unknown[]) {
     if (Array.isArray(condition) && isWord(condition[0], 'content-length-range'))
       size = parseSizeRange(condition, size);

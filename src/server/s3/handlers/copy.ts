@@ -1,5 +1,5 @@
 /** CopyObject and UploadPartCopy. */
-import { PUT_SIZE_MAX } from '../../../shared/base/index.js';
+import { OBJECT_SIZE_MAX, PUT_SIZE_MAX } from '../../../shared/base/index.js';
 import type { BucketSettings, VersionLock } from '../../../shared/bucket/index.js';
 import { clientSize, etagOpener, NewContent, type Content, type Encryption } from '../../../engine/content/index.js';
 import { NULL_VERSION_ID } from '../../../shared/format/index.js';
@@ -154,11 +154,7 @@ async function copyBytes(
   precondition: ReturnType<typeof writePrecondition>,
 ): Promise<ObjectInfo> {
   const size = clientSize(info);
-  if (size > PUT_SIZE_MAX && request.body.fileTransfer === undefined)
-    throw new S3Error(
-      'InvalidRequest',
-      'The specified copy source is larger than the maximum allowable size for a copy source: 5 GiB.',
-    );
+  if (size > OBJECT_SIZE_MAX) throw new S3Error('EntityTooLarge');
   const digests: DigestName[] = ['md5', ALGORITHMS[plan.checksumName].digest];
   const { settings, metaUser } = plan;
   const keeping = contentEncodingFor(context, plan.encryption, { settings, key: request.key, metaUser, size });
@@ -270,7 +266,7 @@ export const uploadPartCopy: Handler<PartCopyParameters> = async (context, reque
 
 function copyRange(text: string | undefined, size: number): ByteRange {
   const range = text === undefined ? { start: 0, length: size } : parseCopyRange(text, size);
-  if (range.length > PUT_SIZE_MAX) throw new S3Error('EntityTooLarge');
+  if (range.length > OBJECT_SIZE_MAX) throw new S3Error('EntityTooLarge');
   return range;
 }
 

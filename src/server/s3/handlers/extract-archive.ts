@@ -1,7 +1,7 @@
 /** PutObject of a tar archive whose files become objects, each as if it had been sent in a request of its own. */
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { PUT_SIZE_MAX, shortened, toError } from '../../../shared/base/index.js';
+import { OBJECT_SIZE_MAX, shortened, toError } from '../../../shared/base/index.js';
 import { InlineDigest } from '../../../shared/hash/index.js';
 import { neededFor } from '../access/needed-actions.js';
 import { S3Error, toS3Error } from '../errors.js';
@@ -15,6 +15,7 @@ import { Query } from '../request/query.js';
 import type { RawRequest } from '../request/request.js';
 import { tarEntries, verifyCompression, type TarEntry } from '../request/tar.js';
 import { receiveUpload, verifiedHeader, type Received } from '../request/upload-body.js';
+import { withInterimResponses } from '../response/interim.js';
 import { putObject } from './put-object.js';
 
 /** The checksums of the request describe the archive, not its files. */
@@ -55,9 +56,11 @@ export async function extractArchive(
   const spooled = await context.store.spool(bucket, key, { size: body.uploadSize(), stream }, signal);
   try {
     const read = (): AsyncIterable<Uint8Array> => body.whileAuthorized(spooled.read());
-    await verifyCompression(read);
-    // One piece of the archive can hold many files, so a revocation is also checked for each file.
-    await putFiles(context, request, archive, body.whileAuthorized(tarEntries(read())));
+    await withInterimResponses(body, async () => {
+      await verifyCompression(read);
+      // One piece of the archive can hold many files, so a revocation is also checked for each file.
+      await putFiles(context, request, archive, body.whileAuthorized(tarEntries(read())));
+    });
   } finally {
     await spooled.discard();
   }
@@ -118,7 +121,7 @@ async function authorizeFile(
       'XMinioInvalidObjectName',
       `The name ${key} is not valid UTF-8, or contains U+FFFD. Rename the file.`,
     );
-  if (size > PUT_SIZE_MAX) throw new S3Error('EntityTooLarge');
+  if (size > OBJECT_SIZE_MAX) throw new S3Error('EntityTooLarge');
   if (isSparse(entry))
     throw new S3Error('NotImplemented', `${key} is a sparse file or of an unknown type. Run tar without --sparse.`);
   const own = fileRequest(archive.request, key, entry);

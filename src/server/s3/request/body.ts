@@ -1,7 +1,7 @@
 /** A request body: its length, how it is signed, and its payload as a stream or (for documents) a buffer. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createHash } from 'node:crypto';
-import { BLOCK_SIZE_BYTES, PUT_SIZE_MAX } from '../../../shared/base/index.js';
+import { BLOCK_SIZE_BYTES, OBJECT_SIZE_MAX } from '../../../shared/base/index.js';
 import { MessageReader } from '../../../shared/http/index.js';
 import { S3Error } from '../errors.js';
 import { fileTransferOf, type FileTransfer } from './file-transfer.js';
@@ -109,9 +109,9 @@ export class RequestBody implements UploadBody {
   uploadSize(): number | undefined {
     if (this.fileTransfer !== undefined) return this.size;
     if (this.size === undefined) throw new S3Error('MissingContentLength');
-    if (this.size > PUT_SIZE_MAX) {
+    if (this.size > OBJECT_SIZE_MAX) {
       throw new S3Error('EntityTooLarge', undefined, {
-        fields: { ProposedSize: String(this.size), MaxSizeAllowed: String(PUT_SIZE_MAX) },
+        fields: { ProposedSize: String(this.size), MaxSizeAllowed: String(OBJECT_SIZE_MAX) },
       });
     }
     return this.size;

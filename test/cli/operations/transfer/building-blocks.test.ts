@@ -463,7 +463,7 @@ describe('a sink', () => {
 
   it.each([
     [5 * 2 ** 40 + 1, false, 'maximum S3 object size'],
-    [5 * 2 ** 30 + 1, true, '5 GiB limit'],
+    [5 * 2 ** 30 + 1, true, undefined],
     [undefined, true, 'is unknown'],
     [5 * 2 ** 30, true, undefined],
     [5 * 2 ** 40, false, undefined],

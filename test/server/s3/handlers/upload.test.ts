@@ -84,7 +84,7 @@ describe('a plain body', () => {
     ['half a lock', { headers: { 'x-amz-object-lock-mode': 'COMPLIANCE' } }, 'InvalidArgument'],
     ['a storage class that does not exist', { headers: { 'x-amz-storage-class': 'GLACIER' } }, 'InvalidStorageClass'],
     ['more than 2 KiB of metadata', { headers: { 'x-amz-meta-big': 'x'.repeat(2048) } }, 'MetadataTooLarge'],
-    ['more than 5 GiB', { headers: { 'content-length': String(5 * 1024 ** 3 + 1) } }, 'EntityTooLarge'],
+    ['more than 5 TiB', { headers: { 'content-length': String(5 * 1024 ** 4 + 1) } }, 'EntityTooLarge'],
   ])('with %s is refused and stores nothing', async (_, spec, code) => {
     const answer = await request(api.port, { method: 'PUT', target: '/photos/refused', body: 'hello', ...spec });
     expect(answer.code).toBe(code);

@@ -182,11 +182,9 @@ export class ObjectSink implements Sink {
   #refuseSize({ name, sizeBytes }: Source): void {
     if ((sizeBytes ?? 0) > OBJECT_SIZE_MAX)
       throw new UsageError(`${name} exceeds the maximum S3 object size of 5 TiB.`);
-    if (!this.context.isMultipartDisabled || (sizeBytes ?? Infinity) <= PUT_SIZE_MAX) return;
+    if (!this.context.isMultipartDisabled || sizeBytes !== undefined) return;
     throw new UsageError(
-      sizeBytes === undefined
-        ? `The size of ${name} is unknown, but a single PUT request must state it.`
-        : `${name} exceeds the 5 GiB limit for a single PUT request.`,
+      `The size of ${name} is unknown, but a single PUT request must state it.`,
       'Omit --disable-multipart.',
     );
   }
