@@ -10,6 +10,7 @@ import { flatBucket } from './flat-bucket.js';
 import { encrypted, fourNodes, oneNode, withTls, workers } from './loads.js';
 import { mirror } from './mirror.js';
 import { Table, type BenchContext } from './table.js';
+import { warpPut } from './warp.js';
 
 const WARM_UP_SECONDS = 15;
 
@@ -27,6 +28,7 @@ export async function run(durationMs: number): Promise<void> {
     }
   };
   await inFolder(oneNode);
+  await inFolder(warpPut);
   await inFolder(fourNodes);
   await inFolder(withTls);
   await inFolder(encrypted);

@@ -16,6 +16,7 @@ const ROWS = {
   'node-put-1m': { workload: 'One node, PUT 1 MiB x8' },
   'node-put-10m': { workload: 'One node, PUT 10 MiB x8' },
   'node-delete': { workload: 'One node, DELETE x16' },
+  'warp-put-10m': { workload: 'One node, warp PUT 10 MiB x8 in signed chunks' },
   'cluster-get-10m': { workload: 'Four nodes, GET 10 MiB x8' },
   'cluster-put-10m': { workload: 'Four nodes, PUT 10 MiB x8' },
   'tls-node-get-10m': { workload: 'One node with TLS, GET 10 MiB x8' },

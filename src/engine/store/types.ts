@@ -3,7 +3,7 @@
  */
 import type { FeedProgress } from '../../shared/base/index.js';
 import type { BucketSettings, ReplicaUpdate, VersionLock, Versioning } from '../../shared/bucket/index.js';
-import type { DigestName } from '../../shared/hash/index.js';
+import type { DigestName, RangeOwner } from '../../shared/hash/index.js';
 import type { BriefObject, DeleteMarker, ObjectVersion, PartMeta, TierLocation } from '../../shared/format/index.js';
 
 export interface BucketInfo {
@@ -38,6 +38,8 @@ export interface Body {
   readonly stream: AsyncIterable<Uint8Array>;
   /** Digests of the bytes to compute (the MD5 for the etag is one of them). */
   readonly digests: readonly DigestName[];
+  /** Signed chunks, which a digest thread hashes along with the digests. */
+  readonly ranges?: RangeOwner | undefined;
   /** If the server encrypts or compresses the stream: the client's bytes, once they are being read. */
   readonly input?: () => FeedProgress | undefined;
 }

@@ -12,13 +12,18 @@ import {
   type RetainedMemory,
   type SharedRange,
 } from '../base/index.js';
-import type { Digest, DigestName, DigestValues } from './digest-types.js';
+import type { Digest, DigestName, DigestValues, HashedRange, RangeOwner } from './digest-types.js';
 
 /** A digest thread receives arrays of these. A stream is one body; its requests come in order. */
 export type DigestRequest =
   | RetainedMemory
   | { readonly kind: 'open'; readonly stream: number; readonly names: readonly DigestName[]; readonly waitMs: number }
-  | { readonly kind: 'update'; readonly stream: number; readonly chunk: Uint8Array | SharedRange }
+  | {
+      readonly kind: 'update';
+      readonly stream: number;
+      readonly chunk: Uint8Array | SharedRange;
+      readonly ranges: readonly HashedRange[] | undefined;
+    }
   | { readonly kind: 'hurry'; readonly stream: number; readonly chunkCount: number }
   | { readonly kind: 'finish'; readonly stream: number }
   | { readonly kind: 'close'; readonly stream: number };
@@ -27,6 +32,8 @@ export type DigestRequest =
 export interface DigestResponse {
   readonly stream: number;
   readonly values?: DigestValues;
+  /** Of the ranges that end in the chunk of an `update`. */
+  readonly hashes?: readonly string[] | undefined;
 }
 
 /** One core is the event loop's; more than four threads outrun any drive. */
@@ -48,8 +55,8 @@ const pool = new ThreadPool(
   (thread) => new DigestThread(thread),
 );
 
-export function openThreadedDigest(names: readonly DigestName[], waitMs: number): Digest {
-  return new ThreadedDigest(pool.pick(), names, waitMs);
+export function openThreadedDigest(names: readonly DigestName[], waitMs: number, owner?: RangeOwner): Digest {
+  return new ThreadedDigest(pool.pick(), names, waitMs, owner);
 }
 
 /** Terminates all digest threads; digests in progress fail. The next threaded digest starts new ones. */
@@ -63,6 +70,7 @@ interface Stream {
   readonly waiters: Waiter[];
   /** True from `finish` or `close` on. */
   isEnded: boolean;
+  readonly owner: RangeOwner | undefined;
 }
 
 interface Waiter {
@@ -87,22 +95,24 @@ class DigestThread {
     thread.onFailure((error) => this.#fail(error));
   }
 
-  open(names: readonly DigestName[], waitMs: number): number {
+  open(names: readonly DigestName[], waitMs: number, owner: RangeOwner | undefined): number {
     this.thread.startJob();
+    owner?.delegate();
     const stream = this.#nextStream++;
-    this.#streams.set(stream, { waiters: [], isEnded: false });
+    this.#streams.set(stream, { waiters: [], isEnded: false, owner });
     this.#post({ kind: 'open', stream, names, waitMs });
     return stream;
   }
 
   async update(stream: number, chunk: Uint8Array): Promise<void> {
+    const ranges = this.#streams.get(stream)?.owner?.takeRanges();
     if (chunk.buffer instanceof SharedArrayBuffer) {
-      await this.#request({ kind: 'update', stream, chunk: this.#ranges.rangeOf(chunk) });
+      await this.#request({ kind: 'update', stream, chunk: this.#ranges.rangeOf(chunk), ranges });
     } else {
       // Copy, because a Buffer's memory may belong to a pool and cannot be transferred.
       const copy = allocateBytes(chunk.length);
       copy.set(chunk);
-      await this.#request({ kind: 'update', stream, chunk: copy }, [copy.buffer]);
+      await this.#request({ kind: 'update', stream, chunk: copy, ranges }, [copy.buffer]);
     }
   }
 
@@ -160,6 +170,7 @@ class DigestThread {
     assert(stream && waiter, 'a digest thread responds only to pending requests');
     if (stream.isEnded && stream.waiters.length === 0) this.#remove(response.stream);
     if (--this.#pendingCount === 0) this.thread.worker.unref();
+    response.hashes?.forEach((hex) => stream.owner?.onHash(hex));
     waiter.resolve(response.values);
   }
 
@@ -179,9 +190,9 @@ class ThreadedDigest implements Digest {
   readonly #thread: DigestThread;
   readonly #stream: number;
 
-  constructor(thread: DigestThread, names: readonly DigestName[], waitMs: number) {
+  constructor(thread: DigestThread, names: readonly DigestName[], waitMs: number, owner: RangeOwner | undefined) {
     this.#thread = thread;
-    this.#stream = thread.open(names, waitMs);
+    this.#stream = thread.open(names, waitMs, owner);
   }
 
   update(chunk: Uint8Array): Promise<void> {

@@ -5,16 +5,19 @@
  */
 import { parentPort } from 'node:worker_threads';
 import { assert, freeMemory, RangeReceiver } from '../base/index.js';
-import type { DigestName } from './digest-types.js';
+import type { DigestName, HashedRange } from './digest-types.js';
 import { InlineDigest } from './digest.js';
 import type { DigestResponse, DigestRequest } from './digest-pool.js';
 import { Md5Scheduler, type ScheduledMd5 } from './md5-scheduler.js';
+import { RangeHasher } from './range-hasher.js';
 
 interface Body {
   /** All digests, or all but MD5. */
   readonly digest: InlineDigest;
   /** MD5 in the lanes. */
   readonly md5: ScheduledMd5 | undefined;
+  /** Set with the first chunk of a body that has ranges. */
+  ranges?: RangeHasher;
 }
 
 assert(parentPort, 'digest-thread runs as a worker thread');
@@ -48,13 +51,15 @@ function bodyOf(stream: number): Body {
   return body;
 }
 
-function update(stream: number, chunk: Uint8Array): void {
-  const { digest, md5 } = bodyOf(stream);
+function update(stream: number, chunk: Uint8Array, added: readonly HashedRange[] | undefined): void {
+  const body = bodyOf(stream);
+  const { digest, md5 } = body;
   digest.update(chunk);
+  const hashes = added && (body.ranges ??= new RangeHasher()).update(chunk, added);
   const done = (): void => {
     // A chunk outside shared memory is this thread's own copy.
     freeMemory(chunk);
-    answer({ stream });
+    answer({ stream, hashes });
   };
   if (md5) md5.update(chunk, done);
   else done();
@@ -82,7 +87,7 @@ function handle(request: DigestRequest): void {
       bodies.set(request.stream, openBody(request.names, request.waitMs));
       break;
     case 'update':
-      update(request.stream, ranges.bytesOf(request.chunk));
+      update(request.stream, ranges.bytesOf(request.chunk), request.ranges);
       break;
     case 'hurry':
       bodyOf(request.stream).md5?.hurry(request.chunkCount);

@@ -6,6 +6,22 @@ export type DigestName = 'md5' | 'sha256' | 'sha512' | 'sha1' | 'crc32' | 'crc32
 /** Values by name: raw bytes, CRCs big endian. */
 export type DigestValues = ReadonlyMap<DigestName, Uint8Array>;
 
+export interface HashedRange {
+  /** From the first byte of the body. */
+  readonly start: number;
+  readonly length: number;
+}
+
+/** The owner of ranges of a body that each need a SHA-256 of their own, and that become known as the body is read. */
+export interface RangeOwner {
+  /** From now on a digest thread hashes the ranges. Without this call the owner hashes them itself. */
+  delegate(): void;
+  /** The ranges that are new since the last call: in order, disjoint, not empty, and each before its first byte. */
+  takeRanges(): readonly HashedRange[];
+  /** Receives the hex SHA-256 of each range, in order, and before the digest finishes. Never throws. */
+  onHash(hex: string): void;
+}
+
 export interface Digest {
   /**
    * Adds the next bytes. The memory can be reused once the call returns or its promise resolves; await the promise to

@@ -4,7 +4,7 @@
 import { createHash } from 'node:crypto';
 import { createCrc } from './crc.js';
 import { openThreadedDigest } from './digest-pool.js';
-import type { Digest, DigestName, DigestValues } from './digest-types.js';
+import type { Digest, DigestName, DigestValues, RangeOwner } from './digest-types.js';
 import { Md5Scheduler, type ScheduledMd5 } from './md5-scheduler.js';
 
 export { closeDigestThreads } from './digest-pool.js';
@@ -14,13 +14,15 @@ export interface DigestOptions {
   readonly threaded: boolean;
   /** An MD5 may wait this long for other bodies, because hashing eight costs little more than one. */
   readonly waitMs?: number;
+  /** A threaded digest also hashes these ranges. It must be created before the body is read. */
+  readonly ranges?: RangeOwner | undefined;
 }
 
 let own: { readonly scheduler: Md5Scheduler | undefined } | undefined;
 const ownScheduler = (): Md5Scheduler | undefined => (own ??= { scheduler: Md5Scheduler.create() }).scheduler;
 
-export function createDigest(names: readonly DigestName[], { threaded, waitMs = 0 }: DigestOptions): Digest {
-  if (threaded && names.length > 0) return openThreadedDigest(names, waitMs);
+export function createDigest(names: readonly DigestName[], { threaded, waitMs = 0, ranges }: DigestOptions): Digest {
+  if (threaded && names.length > 0) return openThreadedDigest(names, waitMs, ranges);
   const scheduler = waitMs > 0 && names.join() === 'md5' ? ownScheduler() : undefined;
   return scheduler ? scheduledDigest(scheduler.open(waitMs)) : new InlineDigest(names);
 }

@@ -53,7 +53,7 @@ export class CompressedStream implements AsyncIterable<Uint8Array> {
     // One byte more than the declared size, so that a short read signals the end.
     const chunkSize = Math.min((this.bytes.size ?? Infinity) + 1, CHUNK_BYTES);
     const isLarge = chunkSize === CHUNK_BYTES;
-    const digest = createDigest(this.bytes.digests, { threaded: isLarge });
+    const digest = createDigest(this.bytes.digests, { threaded: isLarge, ranges: this.bytes.ranges });
     const read = async (memory: Uint8Array): Promise<Chunk> => {
       const bytes = memory.subarray(0, await feed.fill(memory));
       const digested = bytes.length === 0 ? undefined : digest.update(bytes);

@@ -1,6 +1,6 @@
 /** Hashes an upload as it arrives and encrypts it into DARE packages. */
 import { BLOCK_SIZE_BYTES, ByteFeed } from '../../../shared/base/index.js';
-import { createDigest, type DigestName, type DigestValues } from '../../../shared/hash/index.js';
+import { createDigest, type DigestName, type DigestValues, type RangeOwner } from '../../../shared/hash/index.js';
 import { sealInThread } from '../cipher-pool.js';
 import { PACKAGE_BYTES, PAYLOAD_BYTES, sealedSize } from '../dare.js';
 import { Block } from './block.js';
@@ -15,6 +15,8 @@ export interface ClientBytes {
   /** Each buffer is valid until the next is requested. */
   readonly stream: AsyncIterable<Uint8Array>;
   readonly digests: readonly DigestName[];
+  /** Signed chunks, which a digest thread hashes along with the digests. */
+  readonly ranges?: RangeOwner | undefined;
 }
 
 /** Can be read once; each buffer is valid until the next is requested. */
@@ -47,7 +49,7 @@ export class SealedStream implements AsyncIterable<Uint8Array> {
   async *#packages(feed: ByteFeed): AsyncGenerator<Uint8Array, void> {
     const size = Math.max(1, this.bytes.size ?? Infinity);
     const isThreaded = size >= THREADED_BYTES_MIN;
-    const digest = createDigest(this.bytes.digests, { threaded: isThreaded });
+    const digest = createDigest(this.bytes.digests, { threaded: isThreaded, ranges: this.bytes.ranges });
     const position = { key: this.key, streamNonce: newStreamNonce() };
     const read: Read = async (block, packageCount = Infinity) => {
       await block.whenUnused();

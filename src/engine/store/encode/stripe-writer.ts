@@ -70,6 +70,7 @@ export async function writeStripes(
     threaded: body.size === undefined || body.size > UNTHREADED_DIGEST_BYTES_MAX,
     // Other bodies can join its MD5 in the SIMD lanes for as long as the drives need the blocks anyway.
     waitMs: (body.size ?? 0) > RUN_BLOCKS_MAX * BLOCK_SIZE_BYTES ? RUN_MS_MAX : 0,
+    ranges: body.ranges,
   });
   const blockSize = Math.min(Math.max(body.size ?? BLOCK_SIZE_BYTES, 1), BLOCK_SIZE_BYTES);
   const share = `write ${set.poolIndex}/${set.setIndex}`;

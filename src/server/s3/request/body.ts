@@ -7,6 +7,7 @@ import { S3Error } from '../errors.js';
 import { fileTransferOf, type FileTransfer } from './file-transfer.js';
 import { collectDocument } from './large-documents.js';
 import { ChunkParser } from '../signature/sigv4/chunk-parser.js';
+import type { ChunkSignatures } from '../signature/sigv4/chunk-signatures.js';
 import type { SeedSignature, Verified } from '../signature/sigv4/verify.js';
 
 type PayloadKind =
@@ -41,6 +42,7 @@ export function payloadKind(verified: Pick<Verified, 'payloadHash' | 'seed'>): P
 export interface UploadBody extends Pick<RequestBody, 'sha256Hex' | 'trailerNames' | 'trailers' | 'stream'> {
   /** Undefined if the size is not known in advance. @throws S3Error MissingContentLength, EntityTooLarge */
   uploadSize(): number | undefined;
+  readonly signatures?: ChunkSignatures | undefined;
 }
 
 /** Content that is not a request's own body, and so has no payload hash and no trailers. */
@@ -101,6 +103,11 @@ export class RequestBody implements UploadBody {
     return this.#parser?.trailers ?? new Map<string, string>();
   }
 
+  /** Of a body in signed chunks, once `stream` has been called. */
+  get signatures(): ChunkSignatures | undefined {
+    return this.#parser?.signatures;
+  }
+
   get fileTransfer(): FileTransfer | undefined {
     return fileTransferOf(this.message);
   }
@@ -118,7 +125,8 @@ export class RequestBody implements UploadBody {
   }
 
   /**
-   * The payload, readable once. Each buffer is valid until the next is requested. Throws on an invalid chunk signature.
+   * The payload, readable once. Each buffer is valid until the next is requested. Throws on an invalid chunk signature,
+   * unless `signatures` were delegated to a digest: its creator must then confirm them.
    */
   stream(): AsyncIterable<Uint8Array> {
     // Even for an empty body: Node.js closes the connection if `100 Continue` was never sent.

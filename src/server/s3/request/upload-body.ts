@@ -25,7 +25,11 @@ export interface Upload {
   readonly body: Body;
   /** The client's checksum algorithm, known before the body is read. */
   readonly checksumName: VerifiableName | undefined;
-  /** Verifies every digest that the client declared. @throws S3Error BadDigest, XAmzContentSHA256Mismatch */
+  /**
+   * Verifies every chunk signature and digest that the client sent. Only it yields the ETag, so no write can skip it.
+   *
+   * @throws S3Error SignatureDoesNotMatch, BadDigest, XAmzContentSHA256Mismatch
+   */
   readonly verify: (digests: ReadonlyMap<DigestName, Uint8Array>) => Received;
 }
 
@@ -37,7 +41,10 @@ export function receiveUpload(body: UploadBody, claims: BodyClaims): Upload {
   const digests = new Set<DigestName>(['md5']);
   if (body.sha256Hex !== undefined) digests.add('sha256');
   if (expected) digests.add(VERIFIABLE[expected.name].digest);
+  const stream = body.stream();
+  const { signatures } = body;
   const verify = (computed: ReadonlyMap<DigestName, Uint8Array>): Received => {
+    signatures?.confirm();
     if (md5 !== undefined && digestBase64(computed, 'md5') !== md5) {
       throw new S3Error('BadDigest', 'The Content-MD5 you specified did not match what we received.', {
         fields: { ExpectedDigest: md5, CalculatedDigest: digestBase64(computed, 'md5') },
@@ -48,7 +55,7 @@ export function receiveUpload(body: UploadBody, claims: BodyClaims): Upload {
     const checksum = expected && { name: expected.name, base64: verifyChecksum(expected, body, computed) };
     return { etag: digestHex(computed, 'md5'), checksum };
   };
-  return { body: { size, stream: body.stream(), digests: [...digests] }, checksumName: expected?.name, verify };
+  return { body: { size, stream, digests: [...digests], ranges: signatures }, checksumName: expected?.name, verify };
 }
 
 /** The response header that confirms a verified checksum. */

@@ -5,14 +5,13 @@
  *   [<trailer name>:<value> CRLF]...  [x-amz-trailer-signature:<64 hex> CRLF]  CRLF
  *
  * Clients differ in how the lines after the last chunk end (LF, CRLF or nothing) and where they put empty lines, so any
- * form is accepted. Each signature covers the previous one, so chunks cannot be omitted, repeated or reordered.
+ * form is accepted.
  * Sources: "Signature calculations: transferring payload in multiple chunks" and "Including trailing headers" of the S3
  * API reference.
  */
-import { createHash, hash, type Hash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { S3Error } from '../../errors.js';
-import { EMPTY_SHA256 } from './canonical.js';
-import { sign, signaturesEqual } from './signing-key.js';
+import { ChunkSignatures } from './chunk-signatures.js';
 import type { SeedSignature } from './verify.js';
 
 /** A chunk header is at most 16 digits and a signature; a trailer a name and a base64 digest. */
@@ -35,25 +34,23 @@ type State = 'chunk-header' | 'data' | 'data-end' | 'trailers';
 export class ChunkParser {
   /** Trailers by lower-case name; complete after `finish`. */
   readonly trailers = new Map<string, string>();
+  /** Undefined if the chunks are not signed. */
+  readonly signatures: ChunkSignatures | undefined;
   #state: State = 'chunk-header';
   #line = '';
   #remaining = 0;
   #total = 0;
-  /** Only for a chunk that arrives in several pieces, because creating one is slow. */
-  #hash: Hash | undefined;
-  #chunkSignature = '';
   /** As they were sent, without the signature. */
   readonly #trailerLines: string[] = [];
   #trailerLineCount = 0;
-  #previousSignature: string;
 
   constructor(readonly encoding: ChunkedEncoding) {
-    this.#previousSignature = encoding.seed?.signature ?? '';
+    this.signatures = encoding.seed && new ChunkSignatures(encoding.seed);
   }
 
   /**
-   * @returns slices of `bytes` that are payload. A chunk's signature is checked when its last byte has been seen: bytes
-   * handed out are not to be trusted before `finish` has returned.
+   * @returns slices of `bytes` that are payload. They are not to be trusted before `finish` has returned, nor, if their
+   * hashes were delegated, before `signatures.confirm` has.
    * @throws S3Error SignatureDoesNotMatch, IncompleteBody, InvalidRequest
    */
   feed(bytes: Buffer): Buffer[] {
@@ -82,15 +79,13 @@ export class ChunkParser {
       );
     }
     this.#checkTrailers();
+    this.signatures?.end();
   }
 
   #takeData(piece: Buffer): void {
     this.#remaining -= piece.length;
     if (this.#remaining === 0) this.#state = 'data-end';
-    if (!this.encoding.seed) return;
-    if (this.#remaining > 0) return void (this.#hash ??= createHash('sha256')).update(piece);
-    this.#checkChunk(this.#hash?.update(piece).digest('hex') ?? hash('sha256', piece));
-    this.#hash = undefined;
+    this.signatures?.update(piece, this.#remaining === 0);
   }
 
   /** Consumes bytes up to and including the next line feed. @returns the offset after them */
@@ -122,34 +117,14 @@ export class ChunkParser {
     if (this.#total + size > this.encoding.size) {
       throw new S3Error('IncompleteBody', 'The chunks contain more bytes than x-amz-decoded-content-length declares.');
     }
-    this.#total += size;
-    if (this.encoding.seed) {
+    if (this.signatures) {
       const signature = /;\s*chunk-signature=([0-9a-f]+)\s*$/.exec(line)?.[1];
       if (signature === undefined) throw malformedChunk('a chunk header has no signature');
-      this.#chunkSignature = signature;
+      this.signatures.startChunk({ start: this.#total, length: size }, signature);
     }
-    if (size > 0) {
-      this.#remaining = size;
-      this.#state = 'data';
-    } else {
-      if (this.encoding.seed) this.#checkChunk(EMPTY_SHA256);
-      this.#state = 'trailers';
-    }
-  }
-
-  #checkChunk(payloadHash: string): void {
-    this.#advance('AWS4-HMAC-SHA256-PAYLOAD', [`${EMPTY_SHA256}\n${payloadHash}`], this.#chunkSignature);
-  }
-
-  /** Verifies a signature that covers the previous signature and one of the `covered` texts, then chains from it. */
-  #advance(algorithm: string, covered: readonly string[], given: string): void {
-    const { seed } = this.encoding;
-    if (!seed) return;
-    const before = `${algorithm}\n${seed.amzDate}\n${seed.scope}\n${this.#previousSignature}\n`;
-    if (!covered.some((text) => signaturesEqual(sign(seed.key, before + text), given))) {
-      throw new S3Error('SignatureDoesNotMatch', 'The signature of a chunk does not match its data.');
-    }
-    this.#previousSignature = given;
+    this.#total += size;
+    this.#remaining = size;
+    this.#state = size > 0 ? 'data' : 'trailers';
   }
 
   #takeTrailer(line: string): void {
@@ -177,7 +152,7 @@ export class ChunkParser {
     // The specification requires sorted lower-case names and trimmed values; some clients sign the lines as sent.
     const canonical = [...this.trailers].map(([name, value]) => `${name}:${value}`).sort();
     const covered = [canonical, this.#trailerLines].map((lines) => sha256(lines.map((line) => `${line}\n`).join('')));
-    this.#advance('AWS4-HMAC-SHA256-TRAILER', covered, signature);
+    this.signatures?.checkTrailers(covered, signature);
   }
 }
 
