@@ -82,14 +82,21 @@ export async function storeKeepingRevocations(
   await draft.write(path, document);
 }
 
-/** A third site may change the identity before the sender reaches it. Until it has the revocation, this site keeps it. */
+/**
+ * A third site may change the identity before the sender reaches it. Until it has the revocation, this site keeps it,
+ * and adds the time of a later grant, which the revocation would otherwise undo.
+ */
 async function forwardRevocations(draft: Draft, arrival: Arrival, document: Document): Promise<void> {
   const { outbox, peers, minios, source, subject, atMs, times } = arrival;
   const others = peers.filter((peer) => peer !== source && !minios.includes(peer));
-  if (others.length === 0 || !(await takesAway(draft, arrival, document))) return;
+  if (others.length === 0 || Object.keys(times ?? {}).length === 0) return;
+  const isForAll = await takesAway(draft, arrival, document);
   await outbox.locked(subject, async (lock) => {
     for (const peer of others) {
-      const { detail } = (await outbox.pending(peer, subject)) ?? { detail: FORWARDED };
+      const entry = await outbox.pending(peer, subject);
+      const endsRevocation = Object.keys(times ?? {}).some((key) => `-${key.slice(1)}` in (entry?.grantTimes ?? {}));
+      if (!isForAll && !endsRevocation) continue;
+      const { detail } = entry ?? { detail: FORWARDED };
       await outbox.add([peer], { ...subject, atMs, detail, grantTimes: times }, lock);
     }
   });

@@ -111,6 +111,18 @@ it('queues a revocation for a third site, and keeps it against a change that sit
   expect(documentOf(site, 'group', 'team')?.['members']).toEqual(['bob']);
 });
 
+it('keeps a later grant when the revoking site returns with the revocation still queued', async () => {
+  const site = await populated('mts', ['p', 'q']);
+  await receive(site, members([]), 2000, { from: 'p', grantTimes: { '-ada': 2000 } });
+  await receive(site, members(['ada']), 3000, { from: 'p', grantTimes: { '+ada': 3000 } });
+  // This site adds a member, which joins the entry for the revoking site.
+  const { grantTimes } = site.entries.get('q group/team')!;
+  await receive(site, members(['ada', 'bob']), 4000);
+  site.entries.set('q group/team', { atMs: 4000, grantTimes: { ...grantTimes, '+bob': 4000 } });
+  await receive(site, members([]), 2000, { from: 'q', grantTimes: { '-ada': 2000 } });
+  expect(documentOf(site, 'group', 'team')?.['members']).toEqual(['ada', 'bob']);
+});
+
 it('keeps a later grant when an outdated revocation arrives again', async () => {
   const site = await populated('mts', ['p', 'q']);
   await receive(site, members(['ada']), 3000, { from: 'p', grantTimes: { '+ada': 3000 } });
