@@ -48,6 +48,8 @@ export interface HealNotices {
   damaged(set: ErasureSet, volume: string, path: string, scan: 'normal' | 'deep'): void;
   /** Heals an object without delay. Resolves when the attempt has ended, and never rejects. Only jobs set `scan`. */
   healNow(set: ErasureSet, volume: string, path: string, scan?: 'normal' | 'deep'): Promise<void>;
+  /** A write to another pool has replaced the key's null version in this set. See `pools/replaced-copies.ts`. */
+  replaced?: ((set: ErasureSet, bucket: string, key: string) => void) | undefined;
 }
 
 /** `emptying`: a decommission is running or has failed. `emptied`: it is complete, and the drives will be removed. */

@@ -21,7 +21,7 @@ import { expireUploads, listUploads } from './multipart/list-uploads.js';
 import { completedUpload, findUpload } from './multipart/upload.js';
 import { LockTime } from './lock-time.js';
 import { recentDriveInfo } from './transfer/recent-drive-info.js';
-import { replacedCopiesHook } from './pools/replaced-copies.js';
+import { ReplacedCopies, replacedCopiesHook } from './pools/replaced-copies.js';
 import { announcePools, openPools } from './pools/open-pools.js';
 import { rememberPools } from './pools/pool-list.js';
 import { PoolStates } from './pools/pool-states.js';
@@ -153,11 +153,13 @@ export function createStore(options: StoreOptions): Store {
   const expiryOf = expiryIn(context, settings, activity.working(tiering.following('deletion', expire)));
   const expiryHook: ScanHook = (scan) =>
     scan.isClockSuspect ? undefined : expiryOf(scan.bucket, scan.nowMs, scan.fail, scan.totals);
-  const copiesHook = replacedCopiesHook(context, () => announcePools(poolStates, options));
+  const endReads = (): Promise<boolean> => announcePools(poolStates, options);
+  const copiesHook = replacedCopiesHook(context, endReads);
   const hooks: ScanHook[] = options.isIsolated === true ? [] : [expiryHook, tiering.scanHook, copiesHook];
   const healing = new StoreHealing({
     context,
     notices,
+    replacedCopies: options.isIsolated === true ? undefined : new ReplacedCopies(context, endReads, schedule),
     listBuckets,
     schedule,
     objects,
@@ -232,6 +234,7 @@ export function createStore(options: StoreOptions): Store {
       changed: () => activity.change(),
       damaged: (set, volume, path, scan) => notices.damaged(set, volume, path, scan),
       healNow: (set, volume, path) => notices.healNow(set, volume, path),
+      replaced: (set, bucket, key) => notices.replaced?.(set, bucket, key),
     },
     importBucket: (bucket, imported) => buckets.import(bucket, imported),
     importVersion: activity.working((source, imported) => importVersion(context, source, imported)),

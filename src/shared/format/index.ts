@@ -76,7 +76,13 @@ export {
   entryShardIndex,
   withShardIndex,
 } from './xl-meta/record-members.js';
-export { hasMarkedNullVersion, hasSupersededMark, mayBeSuperseded, withSupersededMark } from './xl-meta/superseded.js';
+export {
+  hasMarkedNullVersion,
+  hasSupersededMark,
+  mayBeSuperseded,
+  withoutSupersededMark,
+  withSupersededMark,
+} from './xl-meta/superseded.js';
 export { revisionOf, supersedes, withRevision, type Revision } from './xl-meta/revision.js';
 export * from './xl-meta/tiered.js';
 export { restoreState, tierChecksum, transitioned, withoutRestoredCopy, withRestore } from './xl-meta/tier-changes.js';

@@ -23,6 +23,9 @@ export class DamageNotices implements HealNotices {
   readonly #waiting = new Map<string, DamagedObject>();
   #onNew: ((object: DamagedObject) => Promise<void>) | undefined;
 
+  /** Set while healing runs. The scanner finds the copies that are replaced at other times. */
+  replaced: HealNotices['replaced'];
+
   /** The number of queued objects. */
   get count(): number {
     return this.#waiting.size;

@@ -58,6 +58,8 @@ export interface HealingOptions extends Pick<ScannerOptions, 'visitorsOf'> {
   readonly context: StoreContext;
   /** Receives the damage that operations detect. */
   readonly notices: DamageNotices;
+  /** Removes the copies that overwrites in another pool have replaced. */
+  readonly replacedCopies?: { readonly add: DamageNotices['replaced']; close(): Promise<void> } | undefined;
   /** Throws read-quorum. */
   readonly listBuckets: () => Promise<readonly { readonly name: string; readonly createdMs: number }[]>;
   readonly schedule: Schedule;
@@ -276,6 +278,7 @@ export class StoreHealing implements Healing {
 
   start(): void {
     this.#boot ??= this.recordParity().then(() => this.#healBuckets());
+    this.options.notices.replaced = this.options.replacedCopies?.add;
     for (const rounds of this.#rounds) rounds.start();
     this.#scanner.start();
   }
@@ -284,7 +287,13 @@ export class StoreHealing implements Healing {
     // Tasks are aborted first, so that they take the closed queue for an interruption.
     const loops = [this.#scanner, ...this.#rounds].map((loop) => loop.close());
     this.#queue.close();
-    await Promise.all([this.#boot, ...loops, this.noticed.close(), this.losses.close()]);
+    await Promise.all([
+      this.#boot,
+      ...loops,
+      this.noticed.close(),
+      this.losses.close(),
+      this.options.replacedCopies?.close(),
+    ]);
   }
 
   async #newestFirst(): Promise<string[]> {

@@ -16,7 +16,7 @@ import { hasRebuildingDrive } from '../repair/rebuilding-drives.js';
 import { healUpload } from './heal-upload.js';
 import { rejectIfReplacingLocked } from '../locks.js';
 import { LONG_GRACE, gather, outcomeOf } from '../outcomes.js';
-import { supersedeOtherPools } from '../write/superseded.js';
+import { markedIfOlder, supersedeOtherPools } from '../write/superseded.js';
 import { writeOnlyCopy } from '../write/only-copy.js';
 import type { ChangeRecorder } from '../write/change-recorder.js';
 import { isHealable, restoreRedundancy } from '../write/redundancy.js';
@@ -239,7 +239,7 @@ async function commit(
   await rejectIfReplacingLocked(context, ref, versionId);
   const others = await supersedeOtherPools(context, { ref, set, lock, versionId }, options.origin?.modTimeNs);
   const modTimeNs = options.origin?.modTimeNs ?? nextModTime(context, key, others.newestNs);
-  let version = { ...finalVersion(upload, chosen, bodyMetadata, modTimeNs), versionId };
+  let version = markedIfOlder({ ...finalVersion(upload, chosen, bodyMetadata, modTimeNs), versionId }, others);
   if (options.recorder !== undefined) version = await options.recorder.created(version);
   const { dataShards, parityShards, distribution } = version.erasure;
   const quorum = writeQuorum(dataShards, parityShards);

@@ -5,7 +5,7 @@
  * The newest version goes first. New writes then follow it to the destination, and a delete marker is never the only
  * version left in the source, where MinIO would drop it.
  */
-import { StorageError, isStorageError } from '../../../shared/base/index.js';
+import { StorageError, isStorageError, orUndefined } from '../../../shared/base/index.js';
 import { halfOf, withCurrentDrives, type ErasureSet, type Held } from '../../cluster/index.js';
 import type { Drive, DriveInfo } from '../../drive/index.js';
 import {
@@ -13,6 +13,7 @@ import {
   sharesTierData,
   tierAloneOf,
   tieredObject,
+  withoutSupersededMark,
   type Version,
 } from '../../../shared/format/index.js';
 import { lockName, setWithSpace, setsOf, withLock, type ObjectRef, type StoreContext } from '../context.js';
@@ -26,11 +27,15 @@ import { StripeReader } from '../read/stripe-reader.js';
 import type { ByteRange } from '../types.js';
 import { keyVersions } from '../commit/key-versions.js';
 import { removeFrom } from '../commit/remove-from.js';
+import { markInSource } from './superseded-mark.js';
 import { StagedCopy } from './staged-copy.js';
 import { isSameVersion, type VersionSource } from './version-source.js';
 
 /** Larger versions are copied without the key's lock, so that writers do not wait for them. */
 const LOCKED_COPY_BYTES_MAX = 1024 * 1024;
+
+/** How long a move that ends early waits for the key's lock, to mark the versions that stay. */
+const MARK_WAIT_MS = 5000;
 
 export interface MoveOptions {
   readonly signal?: AbortSignal | undefined;
@@ -95,6 +100,8 @@ class KeyMove {
   readonly #failures = new Map<string, MoveFailure>();
   /** A drive that missed the removal of a free version still has it. */
   readonly #movedFree = new Set<string>();
+  /** The time of the newest version that has left the source. */
+  #movedNs: bigint | undefined;
   /** The outcome of the last copy without the lock. */
   #staged: { readonly version: Version; readonly copy: StagedCopy | StorageError } | undefined;
 
@@ -107,16 +114,29 @@ class KeyMove {
 
   async all(): Promise<readonly MoveFailure[]> {
     const { context, ref, options } = this;
+    let isEmpty = false;
     try {
       for (;;) {
         const step = await withLock(context, lockName(ref), (lock) => this.#step(lock), options.signal);
+        isEmpty = step === 'done' && this.#failures.size === 0;
         if (step === 'done') return [...this.#failures.values()];
         await this.#discard();
         if (step !== 'continue') await step();
       }
     } finally {
       await this.#discard();
+      if (!isEmpty) await this.#markRest();
     }
+  }
+
+  /** The older versions that stay must not be read as the latest while the destination is offline. */
+  async #markRest(): Promise<void> {
+    const { context, ref, from } = this;
+    const movedNs = this.#movedNs;
+    if (movedNs === undefined) return;
+    const mark = (lock: Held): Promise<void> =>
+      markInSource(context, { ref, lock }, withCurrentDrives(from), ({ modTimeNs }) => modTimeNs < movedNs);
+    await orUndefined(withLock(context, lockName(ref), mark, AbortSignal.timeout(MARK_WAIT_MS)));
   }
 
   async written(versionId: string | undefined, lock: Held): Promise<void> {
@@ -140,8 +160,15 @@ class KeyMove {
       else if (staged?.copy instanceof StorageError) throw staged.copy;
       else if (staged === undefined && storedBytes(version) > LOCKED_COPY_BYTES_MAX)
         return () => this.#stageUnlocked(held, elsewhere);
-      else await this.#replace(held, staged?.copy ?? (await this.#stage(held, elsewhere)), elsewhere, lock);
+      else {
+        const copy = staged?.copy ?? (await this.#stage(held, elsewhere));
+        // The source has no newer version unless one has failed to move.
+        const isReunited = this.#failures.size === 0 && elsewhere.pools.every((pool) => pool === copy.set.poolIndex);
+        const moved = isReunited ? withoutSupersededMark(version) : version;
+        await this.#replace({ ...held, version: moved }, copy, elsewhere, lock);
+      }
       if (isFree(version)) this.#movedFree.add(version.versionId);
+      else if (version.modTimeNs > (this.#movedNs ?? -1n)) this.#movedNs = version.modTimeNs;
       this.options.onMoved?.(version, !isFree(version) && version.modTimeNs >= elsewhere.newestNs);
     } catch (error) {
       if (!isStorageError(error) || error.code === 'aborted') throw error;

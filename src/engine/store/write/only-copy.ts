@@ -52,7 +52,11 @@ export async function writeOnlyCopy<T>(context: StoreContext, copy: Copy, write:
     const other = copies.find(({ queried: requested }) => requested.poolIndex === set.poolIndex)?.version;
     // An interrupted move can leave a copy below the quorum, which recovery would complete with the old metadata.
     const mayHaveCopy = other !== undefined || (isChangeInSource && set.poolIndex !== copy.set.poolIndex);
-    if (!mayHaveCopy || (other !== undefined && isLeftToScanner(other, record))) continue;
+    if (!mayHaveCopy) continue;
+    if (other !== undefined && isRemovedLater(other, record)) {
+      context.notices.replaced?.(set, ref.bucket, ref.key);
+      continue;
+    }
     try {
       const keepsTierData = record !== undefined && sharesTierData(record, other ?? record);
       await removeFrom(context, ref, set, versionId, lock, { keepsTierData });
@@ -72,7 +76,7 @@ export async function writeOnlyCopy<T>(context: StoreContext, copy: Copy, write:
 }
 
 /** A running listing may have missed the write that superseded this copy, and would then omit the key. */
-function isLeftToScanner(other: Version, record: Version | undefined): boolean {
+function isRemovedLater(other: Version, record: Version | undefined): boolean {
   const isOlder = record === undefined || other.modTimeNs < record.modTimeNs;
   return other.versionId === NULL_VERSION_ID && mayBeSuperseded(other) && isOlder;
 }

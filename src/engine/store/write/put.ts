@@ -24,7 +24,7 @@ import { encodeInline } from '../encode/inline-shards.js';
 import { rejectIfReplacingLocked } from '../locks.js';
 import type { ChangeRecorder } from './change-recorder.js';
 import { setForNewVersion } from './full-pool.js';
-import { supersedeOtherPools } from './superseded.js';
+import { markedIfOlder, supersedeOtherPools } from './superseded.js';
 import { writeOnlyCopy } from './only-copy.js';
 import { hasSpareShard, isHealable, restoreRedundancy } from './redundancy.js';
 import { reportingRemoval, type RemovalObserver } from './removed-bytes.js';
@@ -159,7 +159,7 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
     const place = { ref, set, lock, versionId: isNew ? undefined : versionId };
     const others = await supersedeOtherPools(context, place, options.origin?.modTimeNs);
     const modTimeNs = options.origin?.modTimeNs ?? nextModTime(context, key, others.newestNs);
-    let version = newVersion(put, written, { versionId, modTimeNs });
+    let version = markedIfOlder(newVersion(put, written, { versionId, modTimeNs }), others);
     if (options.recorder !== undefined) version = await options.recorder.created(version);
     const { dataShards, parityShards, distribution } = version.erasure;
     const changes = (newestModTimeNs: bigint | undefined): DriveChange[] => {

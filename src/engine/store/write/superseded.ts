@@ -4,35 +4,21 @@
  *
  * Every function requires the key's lock.
  */
-import { isStorageError } from '../../../shared/base/index.js';
-import type { ErasureSet, Held } from '../../cluster/index.js';
+import type { ErasureSet } from '../../cluster/index.js';
 import {
   NULL_VERSION_ID,
   SYSTEM_VOLUME,
   mayBeSuperseded,
   sharesTierData,
   withSupersededMark,
+  type Version,
 } from '../../../shared/format/index.js';
-import { removeFrom, replaceWithMarker } from '../commit/remove-from.js';
-import {
-  isClosedPool,
-  isComplete,
-  isEmptiedPool,
-  locate,
-  setsOf,
-  type ObjectRef,
-  type StoreContext,
-} from '../context.js';
+import { removeFrom } from '../commit/remove-from.js';
+import { isClosedPool, isComplete, locate, setsOf, type ObjectRef, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
 import { agreedVersions } from '../read/merge-versions.js';
-import { findVersion, type FoundVersion } from '../read/read-version.js';
-import type { Copy } from './only-copy.js';
-import { writeInPlace } from './update-metadata.js';
-
-interface LockedKey {
-  readonly ref: ObjectRef;
-  readonly lock: Held;
-}
+import type { FoundVersion } from '../read/read-version.js';
+import { findIn, mark, markInSource, type LockedKey } from '../transfer/superseded-mark.js';
 
 interface OtherPools {
   /** The time of the key's newest version in another pool. A transaction sees only those of its own set. */
@@ -49,7 +35,7 @@ interface OtherPools {
  */
 export async function supersedeOtherPools(
   context: StoreContext,
-  copy: Copy,
+  copy: LockedKey & { readonly set: ErasureSet; readonly versionId: string | undefined },
   originNs: bigint | undefined,
 ): Promise<OtherPools> {
   const { ref, set, versionId } = copy;
@@ -75,13 +61,21 @@ export async function supersedeOtherPools(
     const { modTimeNs } = version;
     if (newestNs === undefined || modTimeNs > newestNs) newestNs = modTimeNs;
     const wasLatest = ownNs === undefined || modTimeNs > ownNs;
-    // Reads already distrust a pool that is being emptied, and read it first.
-    if (!wasLatest || (originNs !== undefined && originNs <= modTimeNs) || isClosedPool(leaving, queried.poolIndex))
+    if (!wasLatest || (originNs !== undefined && originNs <= modTimeNs)) continue;
+    if (isClosedPool(leaving, queried.poolIndex)) {
+      await markInSource(context, copy, queried, ({ versionId: id }) => id !== versionId);
       continue;
+    }
     await mark(context, copy, queried, version.versionId);
     if (versionId === NULL_VERSION_ID && version.versionId !== versionId) await mark(context, copy, queried, versionId);
   }
   return { newestNs, areEmpty: false };
+}
+
+/** A late replica gets the mark itself, because it becomes the latest in its pool when the newer ones there are deleted. */
+export function markedIfOlder<T extends Version>(version: T, { newestNs }: OtherPools): T {
+  const isOlder = newestNs !== undefined && newestNs > version.modTimeNs && version.versionId !== NULL_VERSION_ID;
+  return isOlder ? withSupersededMark(version) : version;
 }
 
 /** Before a marked version is removed, the next older one in its set gets the mark, because it may become the latest there. */
@@ -115,31 +109,6 @@ export async function removeReplacedCopy(
   await removeFrom(context, key.ref, copy.queried, NULL_VERSION_ID, key.lock, { keepsTierData });
 }
 
-async function mark(context: StoreContext, { ref, lock }: LockedKey, set: ErasureSet, id: string): Promise<void> {
-  const found = await findIn(context, ref, set, id, true);
-  if (found === undefined) return;
-  const { version } = found;
-  // An existing mark is written again, because a failed attempt may have left it on too few drives.
-  if (version.kind === 'object')
-    await writeInPlace(context, { ref, found, lock }, version, withSupersededMark(version));
-  else await replaceWithMarker(context, ref, found, withSupersededMark(version), lock);
-}
-
 function otherSets(context: StoreContext, ref: ObjectRef, own: ErasureSet): ErasureSet[] {
   return setsOf(context, ref).filter(({ poolIndex }) => poolIndex !== own.poolIndex);
-}
-
-/** A new pool may lack the bucket's directory, and no request depends on a decommissioned pool. */
-function findIn(
-  context: StoreContext,
-  { bucket, key, path }: ObjectRef,
-  set: ErasureSet,
-  versionId: string | undefined,
-  isForChange = false,
-): Promise<FoundVersion | undefined> {
-  const query = { set, bucket, key, versionId, volume: bucket, path, inline: isForChange, isForChange };
-  return findVersion(query, context.metaLatency).catch((error: unknown) => {
-    if (!isStorageError(error, 'bucket-not-found') && !isEmptiedPool(context, set.poolIndex)) throw error;
-    return undefined;
-  });
 }

@@ -4,8 +4,8 @@ import type { Peer, PeerService } from '../../../shared/net/index.js';
 import type { HealNotices } from '../../../engine/store/index.js';
 
 type Notice = readonly [poolIndex: number, setIndex: number, volume: string, path: string, heal: Heal];
-/** The scan mode of a queued heal, or `now`. */
-type Heal = 'normal' | 'deep' | 'now';
+/** The scan mode of a queued heal, `now`, or `replaced` for a copy to remove, whose `path` is its key. */
+type Heal = 'normal' | 'deep' | 'now' | 'replaced';
 
 const CALL = 'object.damaged';
 
@@ -22,6 +22,7 @@ export function nodeNotices(node: Peer): HealNotices {
   return {
     damaged: (...object) => void report(...object),
     healNow: (set, volume, path) => report(set, volume, path, 'now'),
+    replaced: (set, bucket, key) => void report(set, bucket, key, 'replaced'),
   };
 }
 
@@ -31,6 +32,7 @@ export function serveNotices(service: PeerService, opened: OpenedDeployment, not
     const set = opened.deployment.pools[poolIndex]?.sets[setIndex];
     if (set === undefined) return;
     if (heal === 'now') await notices.healNow(set, volume, path);
+    else if (heal === 'replaced') notices.replaced?.(set, volume, path);
     else notices.damaged(set, volume, path, heal);
   });
 }

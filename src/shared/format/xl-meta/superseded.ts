@@ -15,6 +15,11 @@ export const withSupersededMark = <T extends Version>(version: T): T => ({
   metaSys: new Map(version.metaSys).set(SUPERSEDED_KEY, Buffer.from('true')),
 });
 
+export function withoutSupersededMark<T extends Version>(version: T): T {
+  if (!mayBeSuperseded(version)) return version;
+  return { ...version, metaSys: new Map([...version.metaSys].filter(([name]) => name !== SUPERSEDED_KEY)) };
+}
+
 /** The record is not decoded, so user metadata that contains the name gives a false positive. */
 export const hasSupersededMark = ({ record }: XlVersionEntry): boolean =>
   Buffer.from(record.buffer, record.byteOffset, record.length).includes(KEY_BYTES);

@@ -243,3 +243,24 @@ it.each(READS)('frees the replaced copy only after a slow %s has found the key',
     await other.idle();
   }
 });
+
+it('removes the replaced copy without waiting for the scanner, because a bulk delete on MinIO would expose it', async () => {
+  await using pools = await begin();
+  const { store } = pools;
+  store.healing.start();
+  try {
+    await put(store, 'key', NEW);
+  } finally {
+    await store.healing.close();
+  }
+  await store.idle();
+  expect([pools.has(0, 'key'), await read(store, 'key')]).toEqual([false, NEW]);
+});
+
+it('marks the old version again if concurrent overwrites have taken all spare files', async () => {
+  await using pools = await begin();
+  for (const drive of pools.faulty[0]!)
+    vi.spyOn(drive, 'stage').mockRejectedValueOnce(new StorageError('drive-full', 'full'));
+  await put(pools.store, 'key', NEW);
+  await expectUnreadable(pools, 1);
+});
