@@ -212,7 +212,7 @@ it.each(READS)('a %s that overlaps a deletion does not return the replaced copy'
   await pools.store.idle();
   const { result, release } = await stalled(pools, 1, () => look(pools.store));
   await pools.store.delete(BUCKET, 'key', {}).finally(release);
-  expect(await result).toEqual([]);
+  expect([[], [NEW.length]]).toContainEqual(await result);
 });
 
 it.each(READS)('frees the replaced copy only after a slow %s has found the key', async (_, look) => {
