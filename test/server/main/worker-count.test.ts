@@ -48,6 +48,14 @@ describe('cgroup limits', () => {
     expect(limitsOf(membership, files)).toEqual({ cores: 4, memoryBytes: GIB, tasks: Infinity });
     expect(limitsOf(membership, { ...files, 'cpu,cpuacct/cpu.cfs_quota_us': '-1' }).cores).toBe(Infinity);
   });
+
+  it('include the memory limit of an ancestor that the container cannot see (v1)', () => {
+    const files = {
+      'memory/memory.limit_in_bytes': '9223372036854771712',
+      'memory/memory.stat': `cache 4096\nhierarchical_memory_limit ${GIB}\nhierarchical_memsw_limit ${2 * GIB}`,
+    };
+    expect(limitsOf('5:memory:/kubepods/pod/abc', files).memoryBytes).toBe(GIB);
+  });
 });
 
 describe('the default number of request workers', () => {

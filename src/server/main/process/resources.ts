@@ -38,6 +38,9 @@ export function cgroupLimits(root: string): Resources {
       lowest.cores = Math.min(lowest.cores, limit(Number(quota) / Number(period)));
       for (const name of ['memory.max', 'memory.high', 'memory.limit_in_bytes'])
         lowest.memoryBytes = Math.min(lowest.memoryBytes, limit(Number(file(name))));
+      // With cgroup v1, this is the only trace of an ancestor that is not mounted in the container.
+      const inherited = /^hierarchical_memory_limit (\d+)$/m.exec(file('memory.stat'))?.[1];
+      lowest.memoryBytes = Math.min(lowest.memoryBytes, limit(Number(inherited)));
       lowest.tasks = Math.min(lowest.tasks, limit(Number(file('pids.max'))));
       if (group === dirname(group)) break;
     }
