@@ -217,3 +217,22 @@ it('reports a lack of file descriptors as overload, and keeps its drives online'
   expect(server.output).toContain('raise the open file limit');
   expect(server.output).not.toMatch(/check the drive|went offline/);
 });
+
+it.each(sampled(['1'], ['2']))(
+  'replicates synchronously to itself beyond requests_max in %s processes',
+  async (workers) => {
+    const { server, send, set } = await open(1, { MTS_REQUEST_WORKERS: workers });
+    const credentials = { accessKeyId: ACCESS_KEY, secretAccessKey: SECRET_KEY };
+    const sdk = new Sdk({ endpoint: server.url, region: 'us-east-1', forcePathStyle: true, credentials });
+    await server.mts('version', 'enable', 'srv/bkt');
+    await server.mts('mb', '--with-versioning', 'srv/copy');
+    const target = server.url.replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`);
+    await server.mts('replicate', 'add', 'srv/bkt', '--remote-bucket', `${target}/copy`, '--sync');
+    await set('api requests_max=2 requests_deadline=10m');
+    const write = async (index: number): Promise<void> => {
+      expect(await send('PUT', `bkt/${index}`, 'text')).toMatchObject(OK);
+      await expect(sdk.headObject({ Bucket: 'copy', Key: String(index) })).resolves.toMatchObject({ ContentLength: 4 });
+    };
+    await Promise.all(times(8, write));
+  },
+);

@@ -162,6 +162,8 @@ export interface ThreadData {
   readonly writesParts?: boolean;
   /** The threads of libuv's pool that the drive may occupy. With 0, it waits for the device in its own thread. */
   readonly poolShare?: number;
+  /** The files that the drive may keep open, apart from the part files that are being written. Default: no limit. */
+  readonly filesMax?: number;
 }
 
 /** Byte strings that are not large share buffers of up to this size. */

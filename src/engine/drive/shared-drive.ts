@@ -58,11 +58,14 @@ export class SharedDrive extends RemoteDrive {
     return this.#files?.walk(volume, options) ?? super.walk(volume, options);
   }
 
-  /** A single part is kept readable by its open file. For several, the owner postpones the removal of the directory. */
+  /**
+   * A single part is kept readable by its open file. For several, or if descriptors are short, the owner postpones the
+   * removal of the directory.
+   */
   override openData(volume: string, path: string, dataDir: string, onlyPart?: number): DataReader {
     const files = this.#files;
     if (files === undefined) return super.openData(volume, path, dataDir);
-    if (onlyPart !== undefined) return files.openData(volume, path, dataDir, onlyPart);
+    if (onlyPart !== undefined && files.canHoldFile) return files.openData(volume, path, dataDir, onlyPart);
     return new HeldReader(this.openAtOwner(volume, path, dataDir), files.openData(volume, path, dataDir));
   }
 

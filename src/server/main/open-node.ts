@@ -17,10 +17,10 @@ import {
   type ListenAddress,
   type Listener,
 } from '../../shared/net/index.js';
-import { Traffic, type Admission } from '../s3/index.js';
+import { Traffic, type RequestQueue } from '../s3/index.js';
 import { findFsDrive, type FsDrive } from '../../engine/store/index.js';
 import type { Closing } from './closing.js';
-import { openRequestQueue } from './endpoints/request-limits.js';
+import { filesPerDrive, openRequestQueue } from './endpoints/request-limits.js';
 import type { RequestRouter } from './endpoints/request-router.js';
 import type { S3Settings } from './endpoints/s3.js';
 import { openNodeDeployment, type DeploymentSettings } from './node/deployment.js';
@@ -102,7 +102,7 @@ export interface OpenNode {
   readonly log: RecentLog;
   readonly tracer: Tracer;
   readonly traffic: Traffic;
-  readonly admission: Admission;
+  readonly admission: RequestQueue;
 }
 
 function s3Settings(config: ServerConfig): S3Settings {
@@ -143,7 +143,7 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
   const clientAuthorities = clientCaCertificates(environment, s3.authorities);
 
   const layout = await readLayout(config.drives, { listen: address, scheme, setDriveCount, stopped, log });
-  const threads = await DiskThreads.of(ownFolders(layout));
+  const threads = await DiskThreads.of(ownFolders(layout), 1, filesPerDrive(layout));
   const fsDrive = await findFsDrive(layout);
   const isReadOnly = config.isReadOnly === true || fsDrive !== undefined;
 

@@ -229,6 +229,7 @@ async function openServices(
     kms,
     ...outgoing,
     onOutcome: replicated.call,
+    withoutPlace: node.admission.withoutPlace,
     clock,
     random,
     log,

@@ -24,6 +24,8 @@ export interface ReplicationOptions
   readonly deploymentId: string;
   readonly instanceId: string;
   readonly authorities: readonly string[];
+  /** Frees the place of a request while it waits for a target, whose requests may need that place. */
+  readonly withoutPlace?: (wait: Promise<unknown>) => Promise<void>;
 }
 
 /** A version of which some target lacks something. */
@@ -109,7 +111,9 @@ export class Replication {
     if (targets.length === 0) return;
     const isSynchronous = await this.#isSynchronous(change);
     const delivery = this.#senders.deliver({ ...change, kind: 'change' }, isSynchronous ? TRANSFER_WAIT_MS : undefined);
-    if (isSynchronous) await withLimit(delivery, TRANSFER_WAIT_MS);
+    if (!isSynchronous) return;
+    const wait = withLimit(delivery, TRANSFER_WAIT_MS);
+    await (this.options.withoutPlace?.(wait) ?? wait);
   }
 
   /** Queues a version for all targets, whatever its status says. */

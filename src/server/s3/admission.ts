@@ -1,15 +1,18 @@
-/** Admission control: limits the S3 requests that run at once. Further ones wait in order, for a limited time. */
-import type { IncomingMessage } from 'node:http';
+/**
+ * Admission control: a running S3 request has a place, which is one of `requests_max` or else a charge on the memory.
+ * Further requests wait in order, for a limited time. Uploads and Select queries are charged for more where they take it.
+ */
+import { charges, onRoom } from '../../shared/base/index.js';
 import type { Resource } from './errors.js';
 
+/** The memory of a paused transfer, apart from its blocks. */
+export const REQUEST_BYTES = 192 * 1024;
+
 export interface RequestLimits {
-  readonly runningMax: number;
-  /** A large upload counts as this many running requests. Default 1. */
-  readonly uploadWeight?: number;
+  /** This node's part of `requests_max`. Without it, the memory is the limit. */
+  readonly runningMax: number | undefined;
   readonly waitingMax: number;
   readonly waitMs: number;
-  /** The resource that `runningMax` follows from. */
-  readonly resource: Resource;
 }
 
 /** One request's place among the running or the waiting ones. */
@@ -21,19 +24,16 @@ export interface Ticket {
 }
 
 export interface Admission {
-  enter(isLargeUpload?: boolean): Ticket;
+  enter(): Ticket;
 }
 
-const SMALL_BODY_BYTES_MAX = 256 * 1024;
-
-export const hasLargeBody = ({ headers }: IncomingMessage): boolean =>
-  Number(headers['content-length']) > SMALL_BODY_BYTES_MAX || headers['transfer-encoding'] !== undefined;
-
 export class RequestQueue implements Admission {
-  #limits: RequestLimits = { runningMax: Infinity, waitingMax: 0, waitMs: 0, resource: 'requests_max' };
+  #limits: RequestLimits = { runningMax: Infinity, waitingMax: 0, waitMs: 0 };
   #runningCount = 0;
+  #chargedBytes = 0;
   /** The functions that start the waiting requests, in order of arrival. */
   readonly #waiting = new Set<() => void>();
+  #stopListening: (() => void) | undefined;
 
   get limits(): RequestLimits {
     return this.#limits;
@@ -42,46 +42,72 @@ export class RequestQueue implements Admission {
   /** Running requests continue, and count towards the new limit. */
   setLimits(limits: RequestLimits): void {
     this.#limits = limits;
-    this.#startWaiting();
+    this.#count(0);
   }
 
-  enter(isLargeUpload = false): Ticket {
-    const { runningMax, waitingMax, waitMs, resource } = this.#limits;
-    if (this.#runningCount < runningMax) return { leave: this.#occupy(isLargeUpload) };
+  enter(): Ticket {
+    const { waitingMax, waitMs } = this.#limits;
+    if (this.#hasRoom) return { leave: this.#occupy() };
     let leave = (): void => undefined;
     const refusal = new Promise<Resource | undefined>((resolve) => {
-      if (this.#waiting.size >= waitingMax) return resolve(resource);
+      if (this.#waiting.size >= waitingMax) return resolve(this.#resource);
       const endWait = (outcome: Resource | undefined): void => {
         clearTimeout(timer);
-        this.#waiting.delete(start);
+        if (this.#waiting.delete(start) && this.#waiting.size === 0) this.#stopListening?.();
         resolve(outcome);
       };
       const start = (): void => {
-        leave = this.#occupy(isLargeUpload);
         endWait(undefined);
+        leave = this.#occupy();
       };
-      leave = () => endWait(this.#limits.resource);
+      leave = () => endWait(this.#resource);
       const timer = setTimeout(leave, waitMs);
+      if (this.#waiting.size === 0) this.#stopListening = onRoom(() => this.#startWaiting());
       this.#waiting.add(start);
     });
     return { refusal, leave: () => leave() };
   }
 
-  #occupy(isLargeUpload: boolean): () => void {
-    const weight = isLargeUpload ? (this.#limits.uploadWeight ?? 1) : 1;
+  /**
+   * Frees a place while a running request waits for other requests, which may need that place. Afterwards the request
+   * continues at once, even beyond the limit, because its change is already committed.
+   */
+  readonly withoutPlace = async (wait: Promise<unknown>): Promise<void> => {
+    const count = this.#runningCount > 0 ? 1 : 0;
+    this.#count(-count);
+    await wait.finally(() => this.#count(count));
+  };
+
+  get #resource(): Resource {
+    return this.#limits.runningMax === undefined ? 'memory' : 'requests_max';
+  }
+
+  get #hasRoom(): boolean {
+    const { runningMax } = this.#limits;
+    return runningMax === undefined ? charges.requests.fits(REQUEST_BYTES) : this.#runningCount < runningMax;
+  }
+
+  #occupy(): () => void {
     let isRunning = true;
-    this.#runningCount += weight;
+    this.#count(1);
     return () => {
       if (!isRunning) return;
       isRunning = false;
-      this.#runningCount -= weight;
-      this.#startWaiting();
+      this.#count(-1);
     };
+  }
+
+  #count(change: number): void {
+    this.#runningCount += change;
+    const before = this.#chargedBytes;
+    this.#chargedBytes = this.#limits.runningMax === undefined ? Math.max(0, this.#runningCount) * REQUEST_BYTES : 0;
+    charges.requests.add(this.#chargedBytes - before);
+    if (change <= 0) this.#startWaiting();
   }
 
   #startWaiting(): void {
     for (const start of this.#waiting) {
-      if (this.#runningCount >= this.#limits.runningMax) return;
+      if (!this.#hasRoom) return;
       start();
     }
   }

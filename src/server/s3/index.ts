@@ -18,7 +18,7 @@ export {
   type Delegation,
 } from './access/delegation.js';
 export type { RequestDetails } from './access/request-keys.js';
-export { RequestQueue, type Admission, type RequestLimits, type Ticket } from './admission.js';
+export { REQUEST_BYTES, RequestQueue, type Admission, type RequestLimits, type Ticket } from './admission.js';
 export { createAuthenticator, type ServerAction, type SignedRequest } from './signature/authenticator.js';
 export { corsHeaders, isPreflight } from './response/cors.js';
 export { createS3Handler, type S3RequestHandler } from './request-handler.js';

@@ -7,7 +7,7 @@ import { isStorageError, type Tracer } from '../../shared/base/index.js';
 import type { CompressionRules } from '../../engine/content/index.js';
 import type { EventSource, EventDispatcher } from '../events/index.js';
 import { SITE_ACCESS_KEY, type Authority, type Requester } from '../iam/index.js';
-import { ClientDisconnected, clientOf } from '../../shared/net/index.js';
+import { ClientDisconnected, clientOf, connections } from '../../shared/net/index.js';
 import { AccessLog } from './access-log/access-log.js';
 import { Access } from './access/access.js';
 import { bucketPolicyFor } from './access/bucket-policies.js';
@@ -15,7 +15,7 @@ import { neededFor } from './access/needed-actions.js';
 import { requirePermissions, type Permission } from './access/permission.js';
 import { RevocationWatch, type WatchedRequest } from './access/revocation.js';
 import { requireMemberSite } from './access/site-sender.js';
-import { hasLargeBody, type Admission, type Ticket } from './admission.js';
+import type { Admission, Ticket } from './admission.js';
 import { corsRulesOf, isPreflight, preflight } from './response/cors.js';
 import { publishEvent } from './response/events.js';
 import type { S3Context, S3Response } from './handler.js';
@@ -154,6 +154,8 @@ class S3Handler {
       const answer = isPreflight(message)
         ? preflight(message, exchange.corsRules)
         : await (exchange.isWebsite ? this.#handleWebsite(request, exchange) : this.#handle(request, exchange));
+      // A query has a queue of its own, and starts when its response is read.
+      if (exchange.operation === 'SelectObjectContent') exchange.ticket?.leave();
       await this.#responder.send(exchange, answer);
     } catch (error) {
       // A refused client must not keep its place while its body is discarded.
@@ -218,9 +220,12 @@ class S3Handler {
   #admit(exchange: Exchange): Promise<void> | undefined {
     const { operation, message, response } = exchange;
     const isListener = operation === 'ListenNotification' || operation === 'ListenBucketNotification';
-    if (isListener || fileTransferOf(message) !== undefined) return undefined;
-    const ticket = (exchange.ticket ??= this.#options.admission?.enter(hasLargeBody(message)));
-    return ticket?.refusal === undefined ? undefined : this.#wait(ticket, response);
+    const { admission } = this.#options;
+    if (admission === undefined || fileTransferOf(message) !== undefined) return undefined;
+    if (exchange.ticket === undefined && connections.isOverloaded) throw new OverloadError('files');
+    if (isListener) return undefined;
+    const ticket = (exchange.ticket ??= admission.enter());
+    return ticket.refusal === undefined ? undefined : this.#wait(ticket, response);
   }
 
   async #wait({ refusal, leave }: Ticket, response: ServerResponse): Promise<void> {

@@ -2,6 +2,7 @@
  * S3 API counters since startup: requests, errors, bytes and time to first byte, by operation and by bucket. Counting a
  * request takes a few additions; reports are computed on demand.
  */
+import { charges } from '../../shared/base/index.js';
 import { getOrInsert } from '../../shared/base/index.js';
 import type { Resource } from './errors.js';
 import type { OperationName } from './operations.js';
@@ -137,7 +138,7 @@ export class Traffic {
       buckets: Object.fromEntries(buckets),
       rejected: { ...this.#rejected },
       overloaded: { ...this.#overloaded },
-      waiting: frozen + this.queued,
+      waiting: frozen + this.queued + charges.waitingCount,
     };
   }
 }

@@ -28,6 +28,8 @@ export const PATTERN_LENGTH_MAX = 256 * 1024;
 
 /** The JavaScript heap of one query. */
 export const HEAP_MB = 512;
+/** The memory that a query is charged for when it starts. */
+export const THREAD_BYTES = 32 * MIB;
 /** Queries that run at one time in one server process. */
 export const RUNNING_MAX = 4;
 /** Queries that wait for a thread. */

@@ -1,4 +1,6 @@
 /**
+ * The memory of a query. Its thread asks the server before it outgrows what it is charged for.
+ *
  * Node stops a thread that reaches its heap limit, but only if the last allocation is small: one of more than 16 MB
  * aborts the whole process. Code that may allocate that much at once checks first that there is room.
  */
@@ -13,6 +15,44 @@ const HEADROOM_BYTES = 48 * 1024 * 1024;
 /** Two bytes for each character, and the copies that converting and escaping make. */
 const BYTES_PER_CHARACTER = 16;
 
+/** The memory of a thread that its heap statistics leave out. */
+const THREAD_OVERHEAD_BYTES = 8 * 1024 * 1024;
+/** A query asks for more than it needs, so that it asks rarely. */
+const GROWTH_FACTOR = 1.25;
+/** Smaller allocations are noticed with the next batch of rows. */
+const CHARGED_BYTES_MIN = 1024 * 1024;
+/** Before an allocation of this size, a full collection costs little, and frees the previous row group. */
+const COLLECTED_BYTES_MIN = 32 * 1024 * 1024;
+
+interface Account {
+  readonly grant: BigInt64Array;
+  readonly ask: (bytes: number) => void;
+}
+
+let account: Account | undefined;
+
+/** Sets the account of the query that this thread runs next. */
+export function useAccount(next: Account): void {
+  account = next;
+}
+
+function usedBytes(): number {
+  const { total_physical_size: heap, external_memory: buffers } = getHeapStatistics();
+  return THREAD_OVERHEAD_BYTES + heap + buffers;
+}
+
+/** Blocks until the query is charged for its present memory and `bytes` more. A refused query's thread is stopped. */
+export function charge(bytes: number): void {
+  if (account === undefined) return;
+  const granted = Atomics.load(account.grant, 0);
+  if (usedBytes() + bytes <= granted) return;
+  if (bytes >= COLLECTED_BYTES_MIN) collectGarbage('full');
+  const needed = usedBytes() + bytes;
+  if (needed <= granted) return;
+  account.ask(Math.ceil(needed * GROWTH_FACTOR));
+  while (Atomics.load(account.grant, 0) === granted) Atomics.wait(account.grant, 0, granted);
+}
+
 function hasRoom(bytes: number): boolean {
   const { used_heap_size: used, heap_size_limit: limit } = getHeapStatistics();
   return used + bytes + HEADROOM_BYTES <= limit;
@@ -20,6 +60,7 @@ function hasRoom(bytes: number): boolean {
 
 /** @throws SelectError OverMaxQueryMemory */
 export function reserve(bytes: number): void {
+  if (bytes >= CHARGED_BYTES_MIN) charge(bytes);
   if (bytes < SMALL_BYTES || hasRoom(bytes)) return;
   collectGarbage('full');
   if (!hasRoom(bytes)) throw outOfMemory();

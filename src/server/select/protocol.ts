@@ -8,6 +8,8 @@ export interface Job {
   readonly request: SelectRequest;
   readonly size: number;
   readonly port: MessagePort;
+  /** The bytes of memory that the query may use, in shared memory. The thread blocks until the server has raised them. */
+  readonly grant: BigInt64Array;
 }
 
 export type ThreadMessage =
@@ -17,6 +19,8 @@ export type ThreadMessage =
   | { readonly kind: 'pull' }
   /** The thread sends no further result until this one is acknowledged. */
   | { readonly kind: 'result'; readonly bytes: Uint8Array; readonly processedBytes: number; readonly isLast: boolean }
+  /** Asks for this much memory in all. */
+  | { readonly kind: 'grow'; readonly bytes: number }
   | { readonly kind: 'refusal'; readonly code: SelectErrorCode; readonly message: string };
 
 export type ServerMessage =

@@ -1,9 +1,17 @@
-/** Limits the running and the waiting queries. Each running query has a thread to itself. */
-import { startThread, ThreadPool, type PooledThread } from '../../shared/base/index.js';
+/**
+ * Limits the running and the waiting queries, and charges their memory. Each running query has a thread to itself.
+ *
+ * Queries grow while they hold memory, so they could wait for each other forever. One *large* query at a time may therefore
+ * exceed the part that the others share. Its charge has a ceiling, which leaves room for other requests.
+ */
+import { charges, onRoom, startThread, StorageError, ThreadPool, type PooledThread } from '../../shared/base/index.js';
 import { SelectError } from './errors.js';
-import { HEAP_MB, RUNNING_MAX, STALL_MS_MAX, WAITING_MAX } from './limits.js';
+import { HEAP_MB, RUNNING_MAX, STALL_MS_MAX, THREAD_BYTES, WAITING_MAX } from './limits.js';
 
 const YOUNG_HEAP_MB = 24;
+/** The parts of the memory for buffers: for all queries, and for those that are not large. */
+const CHARGED_PART = 0.9;
+const SHARED_PART = 0.45;
 
 export interface QueueLimits {
   readonly running: number;
@@ -12,10 +20,25 @@ export interface QueueLimits {
   readonly stallMs: number;
 }
 
+/** A query, as the queue sees it. */
+export interface Member {
+  start(thread: PooledThread): void;
+  /** The query may now use this much memory in all. */
+  granted(bytes: number): void;
+  fail(error: unknown): void;
+}
+
 export class QueryQueue {
   readonly #pool: ThreadPool<PooledThread>;
-  readonly #waiting = new Set<() => void>();
-  #runningCount = 0;
+  /** The queries without a thread, in order of arrival. */
+  readonly #waiting = new Set<Member>();
+  /** The memory that each running query has, and that some of them wait for. */
+  readonly #running = new Map<Member, number>();
+  readonly #growing = new Map<Member, number>();
+  #large: Member | undefined;
+  #chargedBytes = 0;
+  /** Ends the wait for memory that other kinds of request hold. */
+  #endShortage: (() => void) | undefined;
   readonly limits: QueueLimits;
 
   constructor(limits: Partial<QueueLimits> = {}) {
@@ -25,54 +48,122 @@ export class QueryQueue {
     this.#pool = new ThreadPool({ name: 'Select', threadCountMax: Infinity, start }, (thread) => thread);
   }
 
-  get hasWaiters(): boolean {
-    return this.#waiting.size > 0;
+  /** True if a query other than this one waits for a thread or for memory. */
+  hasWaitersBeside(query: Member): boolean {
+    return [...this.#waiting, ...this.#growing.keys()].some((other) => other !== query);
   }
 
   /**
-   * Calls `start` as soon as a thread is free, in the order of arrival. The caller must release the thread.
-   * @returns a function that leaves the queue
+   * Starts the query as soon as it can have a thread, in the order of arrival. It must call `leave` in any case.
    * @throws SelectError SlowDown
    */
-  acquire(start: (thread: PooledThread) => void, fail: (error: unknown) => void): () => void {
-    const { running, waiting } = this.limits;
-    if (this.#runningCount >= running && this.#waiting.size >= waiting)
+  enter(query: Member): void {
+    if (this.#waiting.size >= this.limits.waiting)
       throw new SelectError(
         'SlowDown',
-        `${running} Select queries are running and ${waiting} are waiting; retry later`,
+        `${this.#running.size} Select queries are running and ${this.#waiting.size} are waiting; retry later`,
       );
-    const run = (): void => {
-      let thread: PooledThread;
-      try {
-        thread = this.#pool.pick();
-      } catch (error) {
-        return fail(error);
-      }
-      thread.startJob();
-      thread.worker.ref();
-      this.#runningCount++;
-      start(thread);
-    };
-    this.#waiting.add(run);
+    this.#waiting.add(query);
     this.#admit();
-    return () => this.#waiting.delete(run);
+  }
+
+  /** Raises the memory of a running query to `bytes`, as soon as there is room. */
+  grow(query: Member, bytes: number): void {
+    this.#growing.set(query, bytes);
+    this.#admit();
   }
 
   /** @param isFinished false if the thread may still be computing; it is then stopped, which is how a query is cancelled */
-  release(thread: PooledThread, isFinished: boolean): void {
-    if (isFinished) {
-      thread.worker.unref();
-      thread.finishJob();
-    } else void thread.terminate();
-    this.#runningCount--;
+  async leave(query: Member, thread: PooledThread | undefined, isFinished: boolean): Promise<void> {
+    this.#waiting.delete(query);
+    this.#growing.delete(query);
+    // An idle thread is not charged, so it must not keep the memory of a large query.
+    if (isFinished && (this.#large !== query || this.#running.get(query) === THREAD_BYTES)) {
+      thread?.worker.unref();
+      thread?.finishJob();
+    } else if (thread !== undefined) await thread.terminate();
+    if (this.#large === query) this.#large = undefined;
+    this.#running.delete(query);
+    this.#charge(this.#usedBytes);
     this.#admit();
   }
 
+  get #usedBytes(): number {
+    return [...this.#running.values()].reduce((sum, bytes) => sum + bytes, 0);
+  }
+
   #admit(): void {
-    for (const run of this.#waiting) {
-      if (this.#runningCount >= this.limits.running) return;
-      this.#waiting.delete(run);
-      run();
+    const outcomes = [...this.#growing].map(([query, bytes]) => {
+      const outcome = this.#grant(query, bytes);
+      if (outcome === 'granted') this.#growing.delete(query);
+      return outcome;
+    });
+    for (const query of this.#waiting) {
+      if (this.#growing.size > 0 || this.#running.size >= this.limits.running) break;
+      outcomes.push(this.#grant(query, THREAD_BYTES));
+      if (outcomes.at(-1) !== 'granted') break;
+      this.#waiting.delete(query);
+      this.#start(query);
+    }
+    if (outcomes.includes('short')) this.#endShortage ??= this.#awaitRoom();
+    else {
+      this.#endShortage?.();
+      this.#endShortage = undefined;
     }
   }
+
+  /** A query waits for other queries without a limit, because they end. */
+  #grant(query: Member, bytes: number): 'granted' | 'behind-queries' | 'short' {
+    const { buffers } = charges;
+    const totalBytes = this.#usedBytes - (this.#running.get(query) ?? 0) + bytes;
+    const isLarge = totalBytes > SHARED_PART * buffers.max;
+    if (isLarge && (this.#large ?? query) !== query) return 'behind-queries';
+    const addedBytes = chargeFor(totalBytes) - this.#chargedBytes;
+    if (addedBytes > 0 && !buffers.fits(addedBytes)) return 'short';
+    if (isLarge) this.#large = query;
+    this.#running.set(query, bytes);
+    this.#charge(totalBytes);
+    query.granted(bytes);
+    return 'granted';
+  }
+
+  #charge(totalBytes: number): void {
+    const before = this.#chargedBytes;
+    this.#chargedBytes = chargeFor(totalBytes);
+    charges.buffers.add(this.#chargedBytes - before);
+  }
+
+  #awaitRoom(): () => void {
+    const stopListening = onRoom(() => this.#admit());
+    const timer = setTimeout(() => {
+      const error = new StorageError(
+        'out-of-memory',
+        'Other requests hold the memory that the query needs; retry later',
+      );
+      const refused = [...this.#growing.keys(), ...this.#waiting];
+      this.#growing.clear();
+      this.#waiting.clear();
+      for (const query of refused) query.fail(error);
+      this.#admit();
+    }, charges.waitMs);
+    return () => {
+      stopListening();
+      clearTimeout(timer);
+    };
+  }
+
+  #start(query: Member): void {
+    let thread: PooledThread;
+    try {
+      thread = this.#pool.pick();
+    } catch (error) {
+      // The query leaves the queue when it fails, which must not happen inside `#admit`.
+      return queueMicrotask(() => query.fail(error));
+    }
+    thread.startJob();
+    thread.worker.ref();
+    query.start(thread);
+  }
 }
+
+const chargeFor = (bytes: number): number => Math.floor(Math.min(bytes, CHARGED_PART * charges.buffers.max));

@@ -1,6 +1,7 @@
 /** The entry point of a query thread. It runs one query at a time; an unexpected error ends the thread. */
 import { parentPort, type MessagePort } from 'node:worker_threads';
 import { SelectError } from './errors.js';
+import { charge, useAccount } from './memory.js';
 import type { Job, ServerMessage, ThreadMessage } from './protocol.js';
 import type { Source } from './request.js';
 import { runQuery, type Batch } from './run-query.js';
@@ -53,13 +54,15 @@ class Channel {
   }
 }
 
-async function run({ request, size, port }: Job): Promise<void> {
+async function run({ request, size, port, grant }: Job): Promise<void> {
   const channel = new Channel(port);
+  useAccount({ grant, ask: (bytes) => channel.send({ kind: 'grow', bytes }) });
   const source: Source = { size, read: (start, length) => channel.read(start, length) };
   let pending: Batch = { text: '', encoding: 'utf8', processedBytes: 0 };
   let sentMs = performance.now();
   try {
     for await (const batch of runQuery(request, source)) {
+      charge(0);
       pending = { ...batch, text: pending.text + batch.text };
       if (pending.text.length < RESULT_LENGTH && performance.now() - sentMs < RESULT_DELAY_MS) continue;
       await channel.sendResult(pending, false);

@@ -1,9 +1,9 @@
 /** The server's side of a query: feeds the object to a thread and passes the results on. It evaluates nothing itself. */
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
-import { StorageError, type PooledThread } from '../../shared/base/index.js';
+import { charges, StorageError, type PooledThread } from '../../shared/base/index.js';
 import { outOfMemory, SelectError } from './errors.js';
 import type { Job, ServerMessage, ThreadMessage } from './protocol.js';
-import { QueryQueue } from './query-queue.js';
+import { QueryQueue, type Member } from './query-queue.js';
 import type { SelectRequest, Source } from './request.js';
 
 /** Clients and proxies give up on a silent response. */
@@ -46,7 +46,7 @@ export async function* select(
       const progress = await query.next(heartbeatMs);
       isLast = progress.isLast;
       stallTimer = setInterval(() => {
-        if (queue.hasWaiters)
+        if (queue.hasWaitersBeside(query))
           query.end(
             new SelectError(
               'RequestTimeout',
@@ -65,10 +65,10 @@ export async function* select(
   }
 }
 
-class RunningQuery {
+class RunningQuery implements Member {
   #thread: PooledThread | undefined;
   #port: MessagePort | undefined;
-  readonly #leaveQueue: () => void;
+  readonly #grant = new BigInt64Array(new SharedArrayBuffer(8));
   #isEnded = false;
   #failure: { readonly error: unknown } | undefined;
   #result: Extract<ThreadMessage, { kind: 'result' }> | undefined;
@@ -84,10 +84,9 @@ class RunningQuery {
     private readonly source: Source,
     private readonly queue: QueryQueue,
   ) {
-    this.#leaveQueue = queue.acquire(
-      (thread) => this.#start(thread),
-      (error) => (this.#failure = { error }),
-    );
+    queue.enter(this);
+    // A waiting query has given up the place of its request, but keeps its text.
+    charges.requests.add(2 * request.expression.length);
   }
 
   /** After `end`: resolves when the source has been released. */
@@ -121,20 +120,30 @@ class RunningQuery {
     if (this.#isEnded) return;
     this.#isEnded = true;
     if (error !== undefined) this.#failure = { error };
-    this.#leaveQueue();
+    charges.requests.add(-2 * this.request.expression.length);
     this.#port?.close();
     this.#thread?.worker.off('error', this.#onError).off('exit', this.#onExit);
-    if (this.#thread !== undefined) this.queue.release(this.#thread, isFinished);
+    void this.queue.leave(this, this.#thread, isFinished);
     this.#enqueue(() => this.#closeRead());
     this.#wake?.();
   }
 
-  #start(thread: PooledThread): void {
+  fail(error: unknown): void {
+    this.end(error);
+  }
+
+  granted(bytes: number): void {
+    Atomics.store(this.#grant, 0, BigInt(bytes));
+    Atomics.notify(this.#grant, 0);
+  }
+
+  start(thread: PooledThread): void {
     const { port1, port2 } = new MessageChannel();
     this.#thread = thread;
     thread.worker.on('error', this.#onError).on('exit', this.#onExit);
     this.#port = port1.on('message', (message: ThreadMessage) => this.#receive(message));
-    thread.worker.postMessage({ request: this.request, size: this.source.size, port: port2 } satisfies Job, [port2]);
+    const job: Job = { request: this.request, size: this.source.size, port: port2, grant: this.#grant };
+    thread.worker.postMessage(job, [port2]);
   }
 
   readonly #onError = (error: Error): void => {
@@ -154,6 +163,8 @@ class RunningQuery {
         });
       case 'pull':
         return this.#enqueue(() => this.#pull());
+      case 'grow':
+        return this.queue.grow(this, message.bytes);
       case 'refusal':
         return this.end(new SelectError(message.code, message.message), true);
       case 'result':

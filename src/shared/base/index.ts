@@ -3,6 +3,7 @@
  * module.
  */
 export { ByteFeed, type FeedProgress } from './byte-feed.js';
+export * from './charges.js';
 export * from './clock.js';
 export * from './closest.js';
 export type * from './confirmed.js';

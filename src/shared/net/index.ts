@@ -13,6 +13,7 @@ export {
   type Certificate,
 } from './certificates.js';
 export { actForClient, clientOf, TrustedProxies, type ClientInfo } from './client.js';
+export { connections, type ConnectionLimits } from './connections.js';
 export { connectInMemory } from './in-memory.js';
 export { LISTENER_LIMITS, type ListenerLimits } from './limits.js';
 export {

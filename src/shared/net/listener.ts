@@ -1,6 +1,6 @@
 /**
  * The HTTP listener: a node server hardened against slow, dead and malformed clients, that finishes what is in flight before
- * it closes. It knows nothing of S3 but the form of an error.
+ * it closes. It knows nothing of S3 but the form of an error and the path of the health probes.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:https';
@@ -13,6 +13,7 @@ import { detachParser, trackConnections } from '../platform/index.js';
 import type { ListenAddress } from './address.js';
 import { contextsByHost, type Certificate } from './certificates.js';
 import { TrustedProxies, trustProxies } from './client.js';
+import { connections } from './connections.js';
 import { LISTENER_LIMITS, type ListenerLimits } from './limits.js';
 import { withEncodedTarget, type ParseError } from './raw-target.js';
 
@@ -104,6 +105,7 @@ interface Exchange {
 
 /** How long a closing listener without requests waits for one on the connections that are still open. */
 const QUIET_CLOSE_MS = 2000;
+const PROBE_PATH = '/minio/health/';
 
 class HttpListener implements Listener, ConnectionServer {
   readonly scheme: 'http' | 'https';
@@ -158,6 +160,8 @@ class HttpListener implements Listener, ConnectionServer {
     if (certificate !== undefined) this.#contextFor = contextsByHost(certificate, this.#tls);
     this.#server.maxHeadersCount = 0;
     this.#server.timeout = Math.min(limits.uploadIdleMs, limits.downloadIdleMs);
+    this.#server.on('connection', (socket: Socket) => connections.add(socket, certificate !== undefined));
+    this.#server.on('secureConnection', (socket: Socket) => connections.secured(socket));
     this.#server.on('request', (request: IncomingMessage, response: ServerResponse) =>
       this.#serveInTurn(request, response),
     );
@@ -266,8 +270,12 @@ class HttpListener implements Listener, ConnectionServer {
     const { socket } = request;
     const exchange: Exchange = { request, response, idleMs: 0, bytes: -1 };
     this.#exchanges.set(socket, exchange);
+    connections.markBusy(socket);
     response.once('close', () => {
-      if (this.#exchanges.get(socket) === exchange) this.#exchanges.delete(socket);
+      if (this.#exchanges.get(socket) === exchange) {
+        this.#exchanges.delete(socket);
+        connections.markIdle(socket, request.url?.startsWith(PROBE_PATH));
+      }
       // A connection that was busy when closing began becomes idle only now.
       if (this.#closing !== undefined) setImmediate(() => this.#closeIdle());
       this.#hangUpIfDone();
@@ -292,6 +300,7 @@ class HttpListener implements Listener, ConnectionServer {
 
   #upgrade(upgrades: UpgradeHandler, request: IncomingMessage, socket: Duplex, early: Buffer): void {
     if (upgrades.isForPeers(request)) {
+      connections.markBusy(socket);
       this.#upgraded.add(socket);
       socket.once('close', () => this.#upgraded.delete(socket));
       upgrades.upgrade(request, socket, early);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 
 import { threadPoolSize } from '../../../bin/thread-pool.js';
-import { requestLimits } from '../../../src/server/main/endpoints/request-limits.js';
+import { fileLimits, requestLimits } from '../../../src/server/main/endpoints/request-limits.js';
 import { RequestQueue } from '../../../src/server/s3/index.js';
 import { Settings } from '../../../src/shared/config/index.js';
 
@@ -14,37 +14,44 @@ it.each([
   ['2', 1],
 ])('divides a requests_max of %s among four nodes', (MINIO_API_REQUESTS_MAX, runningMax) => {
   const limits = limitsOf({ nodeCount: 4 }, { MINIO_API_REQUESTS_MAX, MINIO_API_REQUESTS_DEADLINE: '2m' });
-  expect(limits).toMatchObject({ runningMax, waitMs: 120_000, resource: 'requests_max' });
+  expect(limits).toMatchObject({ runningMax, waitMs: 120_000 });
 });
 
-it.each([256, 1024, 20_000])('keeps running and waiting requests within %i open files', (filesMax) => {
+it.each([256, 1024, 20_000])('divides %i open files without exceeding them', (filesMax) => {
   for (const setSize of [1, 4, 16]) {
-    const { runningMax, waitingMax, resource } = limitsOf({ filesMax, setSize, ownDriveCount: setSize });
-    expect(resource).toBe('files');
-    expect(runningMax * (setSize + 1) + waitingMax).toBeLessThan(filesMax - 40);
-    expect(runningMax).toBeGreaterThan(filesMax === 20_000 ? 800 : 1);
+    const limits = fileLimits({ ...MACHINE, filesMax, setSize, ownDriveCount: setSize });
+    expect(limits.openMax + limits.partFiles + setSize * limits.filesPerDrive).toBeLessThan(filesMax - 40);
+    expect(limits.openMax).toBeGreaterThan(limits.busyMax);
+    expect(limits.partFiles / setSize).toBeGreaterThan(filesMax === 20_000 ? 350 : 1);
   }
 });
 
-it.each([4096, 1_048_576])('admits 200 large uploads in a 512 MB container with %i files, but not 250', (filesMax) => {
-  const queue = new RequestQueue();
-  queue.setLimits(limitsOf({ budgetBytes: 512e6 / 6, filesMax }));
-  for (let round = 0; round < 2; round++) {
-    const tickets = Array.from({ length: 250 }, () => queue.enter(true));
-    expect(tickets.findIndex(({ refusal }) => refusal !== undefined)).toBeGreaterThanOrEqual(200);
-    for (const { leave } of tickets) leave();
-  }
+it('has room for thousands of connections and uploads with the usual limits', () => {
+  const { busyMax, partFiles } = fileLimits({ ...MACHINE, filesMax: 65_536, setSize: 16, ownDriveCount: 16 });
+  expect(busyMax).toBeGreaterThan(25_000);
+  expect(partFiles / 16).toBeGreaterThan(1200);
 });
 
 it('starts waiting requests in order, and refuses those beyond the queue at once', async () => {
   const queue = new RequestQueue();
-  queue.setLimits({ runningMax: 1, waitingMax: 2, waitMs: 600_000, resource: 'memory' });
+  queue.setLimits({ runningMax: 1, waitingMax: 2, waitMs: 600_000 });
   const [running, first, second, beyond] = [queue.enter(), queue.enter(), queue.enter(), queue.enter()];
-  expect(await beyond.refusal).toBe('memory');
+  expect(await beyond.refusal).toBe('requests_max');
   for (const ticket of [beyond, running, running, second]) ticket.leave();
-  expect([await first.refusal, await second.refusal]).toEqual([undefined, 'memory']);
+  expect([await first.refusal, await second.refusal]).toEqual([undefined, 'requests_max']);
   first.leave();
   expect(queue.enter().refusal).toBeUndefined();
+});
+
+it('frees the place of a request for as long as it waits for another one', async () => {
+  const queue = new RequestQueue();
+  queue.setLimits({ runningMax: 1, waitingMax: 2, waitMs: 600_000 });
+  const [write, replica] = [queue.enter(), queue.enter()];
+  await queue.withoutPlace(replica.refusal!.then(replica.leave));
+  const next = queue.enter();
+  expect(next.refusal).toBeDefined();
+  write.leave();
+  expect(await next.refusal).toBeUndefined();
 });
 
 it.each([

@@ -1,9 +1,13 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
+import { charges } from '../../../src/shared/base/index.js';
 import type { SelectRequest, Source } from '../../../src/server/select/index.js';
 import { select, type SelectProgress } from '../../../src/server/select/select.js';
 import { QueryQueue } from '../../../src/server/select/query-queue.js';
 import { JSON_TO_JSON, requestOf, sourceOf } from '../../support/clients/select-query.js';
+import { parquetFile } from '../../support/overload/parquet-file.js';
+import { until } from '../../support/wait.js';
 
+const MIB = 1024 * 1024;
 const COUNT = requestOf('SELECT COUNT(*) FROM S3Object');
 
 function start(queue: QueryQueue, request: SelectRequest, source: Source) {
@@ -90,4 +94,46 @@ it('survives a query that exceeds the memory limit, a refused query and a failin
   };
   await expect(textOf(start(queue, COUNT, failing).results)).rejects.toThrow('the drive failed');
   expect(await textOf(start(queue, COUNT, sourceOf('a\n1\n')).results)).toBe('1\n');
+});
+
+function limitBuffers(bytes: number): void {
+  charges.buffers.max = bytes;
+  onTestFinished(() => void (charges.buffers.max = Infinity));
+}
+
+it('runs queries that exceed the whole memory one after the other, and leaves room for uploads', async () => {
+  limitBuffers(48 * MIB);
+  const queue = new QueryQueue();
+  const file = sourceOf(parquetFile(12, 3), MIB);
+  let [readers, readersMax, chargedMax] = [0, 0, 0];
+  const source: Source = {
+    size: file.size,
+    async *read(from, length) {
+      readersMax = Math.max(readersMax, ++readers);
+      chargedMax = Math.max(chargedMax, charges.buffers.used);
+      yield* file.read(from, length);
+      readers--;
+    },
+  };
+  const request = requestOf('SELECT * FROM S3Object LIMIT 1', { input: { kind: 'parquet' } });
+  const rows = await Promise.all([1, 2, 3].map(() => textOf(start(queue, request, source).results)));
+  expect(new Set(rows)).toEqual(new Set([`${'0,'.repeat(11)}0\n`]));
+  expect(readersMax).toBe(1);
+  expect(chargedMax).toBeLessThan(45 * MIB);
+  await until(() => charges.memory.used === 0);
+});
+
+it('waits for the memory of other requests, and is refused at the deadline', async () => {
+  limitBuffers(100 * MIB);
+  const queue = new QueryQueue();
+  charges.buffers.add(90 * MIB);
+  charges.waitMs = 20;
+  await expect(textOf(start(queue, COUNT, sourceOf('a\n1\n')).results)).rejects.toMatchObject({
+    code: 'out-of-memory',
+  });
+  charges.waitMs = 600_000;
+  const { results } = start(queue, COUNT, sourceOf('a\n1\n'));
+  expect((await results.next()).value).toMatchObject({ scannedBytes: 0 });
+  charges.buffers.add(-90 * MIB);
+  expect(await textOf(results)).toBe('1\n');
 });

@@ -32,26 +32,28 @@ export class DiskThreads {
     private readonly disks: ReadonlyMap<string, number>,
     private readonly perDisk: number,
     private readonly poolShare: number,
+    readonly filesMax: number,
   ) {}
 
   /**
    * Finds the disks that these directories are on, or will be on once they are created.
    * @param processes how many processes like this one share the CPU cores
+   * @param filesMax see `ThreadData`
    */
-  static async of(directories: readonly string[], processes = 1): Promise<DiskThreads> {
+  static async of(directories: readonly string[], processes = 1, filesMax = Infinity): Promise<DiskThreads> {
     const disks = new Map<string, number>();
     const looks = directories.map(async (directory) => disks.set(directory, await diskOf(directory)));
     await Promise.race([Promise.allSettled(looks), pause(STAT_TIMEOUT_MS, undefined)]);
     const poolSize = libuvPoolSize();
     const poolShare = Math.floor((poolSize - Math.min(POOL_RESERVE, poolSize / 4)) / directories.length);
-    return new DiskThreads(new Map(disks), threadsPerDisk(processes), poolShare);
+    return new DiskThreads(new Map(disks), threadsPerDisk(processes), poolShare, filesMax);
   }
 
   start(drive: ThreadData): DriveThread {
     const disk = this.disks.get(drive.root);
     // If all drives are on one disk, there is no other to protect, and a sync in their threads would delay all reads.
     const isOnlyDisk = disk !== undefined && new Set(this.disks.values()).size === 1;
-    const data = { poolShare: Math.max(this.poolShare, isOnlyDisk ? 1 : 0), ...drive };
+    const data = { poolShare: Math.max(this.poolShare, isOnlyDisk ? 1 : 0), filesMax: this.filesMax, ...drive };
     if (disk === undefined) return new DriveThreads(1).start(data);
     let threads = this.#threads.get(disk);
     if (threads === undefined) this.#threads.set(disk, (threads = new DriveThreads(this.perDisk)));

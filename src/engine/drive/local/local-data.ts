@@ -58,6 +58,7 @@ export class LocalDataReader implements DataReader {
   constructor(
     private readonly link: ThreadLink,
     private readonly reader: number,
+    private readonly onClose?: () => void,
   ) {}
 
   async read(partNumber: number, offset: number, target: Uint8Array): Promise<void> {
@@ -89,6 +90,7 @@ export class LocalDataReader implements DataReader {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.onClose?.();
     this.link.notifyLater('closeData', [this.reader]);
   }
 }

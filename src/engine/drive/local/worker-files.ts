@@ -16,19 +16,29 @@ export interface WorkerFilesOptions {
   readonly endpoint: string;
   readonly tracer: Tracer;
   readonly startThread: (data: ThreadData) => DriveThread;
+  /** See `ThreadData`. */
+  readonly filesMax?: number;
 }
 
 export class WorkerFiles {
   readonly #link: ThreadLink;
   #lastNumber = 0;
+  /** How many more readers may hold their part file open. A worker stages nothing, so they get that share. */
+  #holdableCount: number;
 
-  constructor({ directory, endpoint, tracer, startThread }: WorkerFilesOptions) {
+  constructor({ directory, endpoint, tracer, startThread, filesMax = Infinity }: WorkerFilesOptions) {
+    this.#holdableCount = Math.floor(filesMax / 3);
     const thread = startThread({ root: directory, arena: arenaMemory(), isReadOnly: true, writesParts: true });
     this.#link = new ThreadLink(thread, endpoint, DEADLINE_MS, tracer);
   }
 
   get state(): DriveState {
     return this.#link.state;
+  }
+
+  /** True if `openData` may be given a part to hold open. */
+  get canHoldFile(): boolean {
+    return this.#holdableCount > 0;
   }
 
   attach(id: string): void {
@@ -55,7 +65,9 @@ export class WorkerFiles {
   openData(volume: string, path: string, dataDir: string, openPart?: number): DataReader {
     const reader = ++this.#lastNumber;
     this.#link.notify('openData', [reader, volume, path, dataDir, openPart]);
-    return new LocalDataReader(this.#link, reader);
+    if (openPart === undefined) return new LocalDataReader(this.#link, reader);
+    this.#holdableCount--;
+    return new LocalDataReader(this.#link, reader, () => void this.#holdableCount++);
   }
 
   createPart(transaction: string, dataDir: string, partNumber: number): ShardWriter {

@@ -31,11 +31,11 @@ export class Responder {
   /** @param schedule schedules sending the responses, at the latest at the end of the turn */
   constructor(
     private readonly schedule: (write: () => OutgoingBatch<ResponseBatch>) => void,
-    { root, arena, isReadOnly, writesParts, poolShare }: ThreadData,
+    { root, arena, isReadOnly, writesParts, poolShare, filesMax }: ThreadData,
     memory: AlignedMemory,
   ) {
     this.#root = root;
-    this.#calls = new ThreadCalls(root, arena, isReadOnly, writesParts, memory, poolShare);
+    this.#calls = new ThreadCalls(root, arena, isReadOnly, writesParts, memory, poolShare, filesMax);
     // Reports that the thread is ready: call deadlines start now.
     this.#announce();
   }

@@ -11,6 +11,7 @@ import {
   type Request,
   type WalkBatch,
 } from '../messages.js';
+import { divideDescriptors } from './files/descriptors.js';
 import { createFile, syncAndClose, unlinkIfThere } from './files/file-steps.js';
 import { Removals } from './files/removals.js';
 import { DriveRoot, WHOLE_FILE_BYTES } from './files/root.js';
@@ -85,6 +86,7 @@ export class ThreadCalls {
    * @param isReadOnly rejects calls that write
    * @param writesParts see `ThreadData`
    * @param poolShare see `ThreadData`
+   * @param filesMax see `ThreadData`
    */
   constructor(
     root: string,
@@ -93,10 +95,11 @@ export class ThreadCalls {
     private readonly writesParts = false,
     memory = new AlignedMemory(),
     poolShare?: number,
+    filesMax = Infinity,
   ) {
     this.#root = new DriveRoot(root);
-    this.#syncs = new Syncs(this.#root, poolShare);
-    this.#readers = new DataReaders(this.#root);
+    this.#syncs = new Syncs(this.#root, poolShare, filesMax);
+    this.#readers = new DataReaders(this.#root, divideDescriptors(filesMax).reads);
     this.#spares = new SpareFiles(this.#root);
     this.#area = new WorkArea(this.#root, this.#spares);
     this.#writers = new PartWriters(this.#root, this.#syncs, this.#area, memory, writesParts);

@@ -5,6 +5,7 @@ import type { BodyReader } from '../encode/body-reader.js';
 import { withLock, type StoreContext } from '../context.js';
 import { copyPart } from './copy-part.js';
 import { stagedLocation } from '../transfer/stage-part.js';
+import { chargeUpload, stripedNeeds } from '../encode/upload-charge.js';
 import { ShardWriters } from '../encode/shard-writers.js';
 import { writeStripes } from '../encode/stripe-writer.js';
 import type { Body, FinalizeBody, PartInfo } from '../types.js';
@@ -36,6 +37,7 @@ export async function writePart(
   const { erasure, dataDir } = version;
   const transaction = context.random.uuid();
   const quorum = writeQuorum(erasure.dataShards, erasure.parityShards);
+  const release = await chargeUpload(stripedNeeds(set.drives.length, body.size), ref, options.signal);
   const writers = new ShardWriters(context.driveQueues, {
     bucket,
     key,
@@ -85,5 +87,6 @@ export async function writePart(
   } finally {
     context.uploads.delete(writers);
     if (!isDone) await writers.abort();
+    release();
   }
 }

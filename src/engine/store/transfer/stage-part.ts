@@ -7,6 +7,7 @@ import type { StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
 import { requireWriteQuorum, type Named, type Outcome } from '../quorum.js';
 import { BodyReader } from '../encode/body-reader.js';
+import { stripedNeeds, takeCharge } from '../encode/upload-charge.js';
 import { ShardWriters } from '../encode/shard-writers.js';
 import { writeStripes } from '../encode/stripe-writer.js';
 
@@ -52,6 +53,7 @@ export async function stagePart(
   const reader = new BodyReader(body, ref, signal);
   const options = { bucket, key, drives: set.drives, quorum, transaction, dataDir, partNumber: part.number };
   const writers = new ShardWriters(context.driveQueues, options);
+  const release = takeCharge(stripedNeeds(set.drives.length, part.size));
   try {
     await writeStripes(reader, body, { set, layout: erasure, writers });
     await writers.close();
@@ -60,6 +62,7 @@ export async function stagePart(
     await writers.abort();
     throw error;
   } finally {
+    release();
     await reader.close().catch(() => undefined);
   }
 }

@@ -29,6 +29,7 @@ import { writeOnlyCopy } from './only-copy.js';
 import { hasSpareShard, isHealable, restoreRedundancy } from './redundancy.js';
 import { reportingRemoval, type RemovalObserver } from './removed-bytes.js';
 import { isInlineSize, shapeFor, storageClassMeta, type Shape } from '../commit/shape.js';
+import { chargeUpload, stripedNeeds } from '../encode/upload-charge.js';
 import { ShardWriters } from '../encode/shard-writers.js';
 import { UNTHREADED_DIGEST_BYTES_MAX, writeStripes } from '../encode/stripe-writer.js';
 import { runTransaction, type DriveChange, type TransactionResult } from '../commit/transaction.js';
@@ -37,6 +38,11 @@ import type { Body, BodyMetadata, ObjectInfo, PutOptions } from '../types.js';
 
 type VersionedPut = PutOptions &
   RemovalObserver & { readonly versioning: KeyVersioning; readonly recorder?: ChangeRecorder };
+
+/** An inline object is in memory as its shards, and again in the messages to the drives. */
+const INLINE_COPIES = 4;
+/** The charge of the request itself covers this much. */
+const UNCHARGED_BYTES_MAX = 128 * 1024;
 
 const INLINE_MARK = [INLINE_DATA_KEY, Buffer.from('true')] as const;
 
@@ -54,15 +60,18 @@ export async function putObject(
 ): Promise<ObjectInfo> {
   const ref = objectRef(bucket, key);
   const reader = new BodyReader(body, { bucket, key }, options.signal);
+  let release: (() => void) | undefined;
   try {
     const size = body.size ?? body.clientSize;
     const set = await setForNewVersion(context, ref, size, options.origin);
     const shape = shapeFor(set, ref, options.storageClass);
     const put = { context, ref, set, shape, options };
-    return isInlineSize(size, shape.erasure, await currentVersioning(options.versioning))
-      ? await putInline(put, reader, body)
-      : await putStriped(put, reader, body);
+    const isInline = isInlineSize(size, shape.erasure, await currentVersioning(options.versioning));
+    const needs = isInline ? { bytes: INLINE_COPIES * (size ?? 0), files: 0 } : stripedNeeds(set.drives.length, size);
+    if (!isInline || needs.bytes > UNCHARGED_BYTES_MAX) release = await chargeUpload(needs, ref, options.signal);
+    return await (isInline ? putInline(put, reader, body) : putStriped(put, reader, body));
   } finally {
+    release?.();
     await reader.close().catch(() => undefined);
   }
 }

@@ -13,6 +13,7 @@ import type { Body, SpooledBody } from '../types.js';
 import { setForNewVersion } from './full-pool.js';
 import { BodyReader } from '../encode/body-reader.js';
 import { shapeFor } from '../commit/shape.js';
+import { chargeUpload, stripedNeeds } from '../encode/upload-charge.js';
 import { ShardWriters } from '../encode/shard-writers.js';
 import { writeStripes } from '../encode/stripe-writer.js';
 
@@ -35,6 +36,8 @@ export async function spoolBody(
   const [transaction, dataDir] = [context.random.uuid(), context.random.uuid()];
   const quorum = writeQuorum(erasure.dataShards, erasure.parityShards);
   const target = { bucket, key, drives: set.drives, quorum, transaction, dataDir, partNumber: 1 };
+  const needs = { ...stripedNeeds(set.drives.length, body.size), startsOthers: true };
+  const release = await chargeUpload(needs, ref, signal);
   const writers = new ShardWriters(context.driveQueues, target);
   const reader = new BodyReader(body, { bucket, key }, signal);
   let stripes: StripeReader | undefined;
@@ -44,6 +47,7 @@ export async function spoolBody(
     stripes?.close();
     context.uploads.delete(writers);
     await writers.abort();
+    release();
   }
 
   async function* decrypted(size: number): AsyncGenerator<Uint8Array, void> {

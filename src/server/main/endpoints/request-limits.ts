@@ -1,22 +1,26 @@
-/** The limits of admission control: `api requests_max`, or else what the memory and the file descriptors allow. */
-import { memoryBudget } from '../../../shared/base/index.js';
+/** Divides the memory and the file descriptors of a process among the places that take them. */
+import { charges, memoryBudget } from '../../../shared/base/index.js';
 import type { Settings } from '../../../shared/config/index.js';
+import { connections, type ConnectionLimits } from '../../../shared/net/index.js';
 import type { ClusterLayout } from '../../../engine/cluster/index.js';
-import { RequestQueue, type RequestLimits } from '../../s3/index.js';
+import { REQUEST_BYTES, RequestQueue, type RequestLimits } from '../../s3/index.js';
 import { ownFolders } from '../node/layout.js';
 import type { ServedSettings } from '../node/served-settings.js';
 import { openFilesMax } from '../process/resources.js';
 
-/** A paused transfer takes about 0.2 MB outside the budget, so all of them take about 1.5 times the budget. */
-const BUDGET_BYTES_PER_REQUEST = 128 * 1024;
-/** A slow upload also holds a block, even if the budget is exhausted. */
-const UPLOAD_WEIGHT = 3;
-/** Descriptors for threads, peers, background work, probes and admin calls. */
+/** In multiples of the memory budget, which is a sixth of the machine: all charges, and the most for each kind. */
+const MEMORY_SHARES = { all: 2.25, requests: 1.5, buffers: 1.75 };
+/** Idle connections can take about as much memory as the budget. */
+const CONNECTION_BYTES = 16 * 1024;
+/** The descriptors of threads, and of the connections to other nodes. */
 const RESERVED_FILES = 48;
-const RESERVED_FILES_PER_DRIVE_OR_NODE = 8;
-/** The part of the descriptors that is left to the connections of waiting requests. */
-const WAITING_SHARE = 1 / 4;
-const RUNNING_MIN = 4;
+const RESERVED_FILES_PER_DRIVE = 4;
+const RESERVED_FILES_PER_NODE = 8;
+/** The parts of the other descriptors. The rest is for healing and for outgoing requests. */
+const FILE_SHARES = { busyConnections: 0.44, idleConnections: 0.07, partFiles: 0.31, driveThreads: 0.14 };
+/** An archive needs its own part files and those of the file that is being extracted. */
+const UPLOADS_MIN = 2;
+const CONNECTIONS_MIN = 16;
 /** A worker's waiting requests are calls to its main process, which must leave room for its commits. */
 const WAITING_MAX = 4096;
 const DEFAULT_WAIT_MS = 10_000;
@@ -31,37 +35,62 @@ interface Capacity {
   readonly setSize: number;
 }
 
-/** The queue of this process, which follows the settings. */
+interface FileLimits extends ConnectionLimits {
+  readonly partFiles: number;
+  /** The files that the thread of one drive keeps open, apart from those. */
+  readonly filesPerDrive: number;
+}
+
+const capacityOf = (layout: ClusterLayout): Capacity => ({
+  budgetBytes: memoryBudget(),
+  filesMax: openFilesMax(),
+  nodeCount: Math.max(1, layout.nodes.length),
+  ownDriveCount: ownFolders(layout).length,
+  setSize: Math.max(...layout.pools.map(({ setSize }) => setSize)),
+});
+
+export const filesPerDrive = (layout: ClusterLayout): number => fileLimits(capacityOf(layout)).filesPerDrive;
+
+/** Sets the limits of this process. Returns its queue, which follows the settings. */
 export function openRequestQueue(served: ServedSettings, layout: ClusterLayout): RequestQueue {
-  const capacity: Capacity = {
-    budgetBytes: memoryBudget(),
-    filesMax: openFilesMax(),
-    nodeCount: Math.max(1, layout.nodes.length),
-    ownDriveCount: ownFolders(layout).length,
-    setSize: Math.max(...layout.pools.map(({ setSize }) => setSize)),
-  };
+  const capacity = capacityOf(layout);
+  const files = fileLimits(capacity);
+  connections.limits = files;
+  charges.partFiles.max = files.partFiles;
+  charges.memory.max = MEMORY_SHARES.all * capacity.budgetBytes;
+  charges.requests.max = MEMORY_SHARES.requests * capacity.budgetBytes;
+  charges.buffers.max = MEMORY_SHARES.buffers * capacity.budgetBytes;
   const queue = new RequestQueue();
-  served.follow((latest) => queue.setLimits(requestLimits(latest, capacity)));
+  served.follow((latest) => {
+    queue.setLimits(requestLimits(latest, capacity));
+    charges.waitMs = queue.limits.waitMs;
+  });
   return queue;
 }
 
-export function requestLimits(settings: Settings, capacity: Capacity): RequestLimits {
-  const { budgetBytes, filesMax, nodeCount, ownDriveCount, setSize } = capacity;
-  const byMemory = Math.floor(budgetBytes / BUDGET_BYTES_PER_REQUEST);
-  const reservedFiles = RESERVED_FILES + RESERVED_FILES_PER_DRIVE_OR_NODE * (ownDriveCount + nodeCount);
-  // A request has a socket and a file on each drive. In a cluster, the other nodes' requests open as many files here as
-  // this node's open there.
-  const byFiles = Math.max(RUNNING_MIN, Math.floor((filesMax * (1 - WAITING_SHARE) - reservedFiles) / (1 + setSize)));
+/**
+ * An upload is charged on its own node for the part files on all drives. The uploads of the other nodes then open no more
+ * files here than this node's may open there.
+ */
+export function fileLimits({ budgetBytes, filesMax, nodeCount, ownDriveCount, setSize }: Capacity): FileLimits {
+  const reserved = RESERVED_FILES + RESERVED_FILES_PER_DRIVE * ownDriveCount + RESERVED_FILES_PER_NODE * nodeCount;
+  const part = (share: number): number => Math.floor((filesMax - reserved) * share);
+  const byMemory = Math.floor(budgetBytes / CONNECTION_BYTES);
+  const busyMax = Math.max(CONNECTIONS_MIN, Math.min(part(FILE_SHARES.busyConnections), byMemory));
+  return {
+    busyMax,
+    openMax: busyMax + Math.max(CONNECTIONS_MIN, Math.min(part(FILE_SHARES.idleConnections), byMemory)),
+    partFiles: Math.max(UPLOADS_MIN * setSize, part(FILE_SHARES.partFiles)),
+    filesPerDrive: part(FILE_SHARES.driveThreads / Math.max(1, ownDriveCount)),
+  };
+}
+
+export function requestLimits(settings: Settings, { budgetBytes, nodeCount }: Capacity): RequestLimits {
   const deadlineMs = settings.milliseconds('api.requests_deadline');
-  const waiting = {
-    waitingMax: Math.min(byMemory, Math.floor(filesMax * WAITING_SHARE), WAITING_MAX),
+  const configured = Number(settings.text('api.requests_max'));
+  return {
+    runningMax: configured > 0 ? Math.max(1, Math.floor(configured / nodeCount)) : undefined,
+    waitingMax: Math.min(Math.floor((MEMORY_SHARES.requests * budgetBytes) / REQUEST_BYTES), WAITING_MAX),
     waitMs: deadlineMs > 0 ? Math.min(deadlineMs, WAIT_MS_MAX) : DEFAULT_WAIT_MS,
   };
-  const configured = Number(settings.text('api.requests_max'));
-  if (configured > 0)
-    return { ...waiting, runningMax: Math.max(1, Math.floor(configured / nodeCount)), resource: 'requests_max' };
-  const runningMax = Math.min(byMemory, byFiles);
-  // Quarters add up without rounding errors.
-  const uploadWeight = Math.max(1, Math.ceil((4 * UPLOAD_WEIGHT * runningMax) / byMemory) / 4);
-  return { ...waiting, runningMax, uploadWeight, resource: byFiles < byMemory ? 'files' : 'memory' };
 }

@@ -10,9 +10,10 @@ import type { Admission, RequestQueue, Ticket } from '../../s3/index.js';
 export function nodeAdmission(node: Peer, own: RequestQueue): Admission {
   let lastId = 0;
   return {
-    enter(isLargeUpload): Ticket {
-      const { resource, waitMs } = own.limits;
-      if (resource !== 'requests_max') return own.enter(isLargeUpload);
+    enter(): Ticket {
+      const { runningMax, waitMs } = own.limits;
+      if (runningMax === undefined) return own.enter();
+      const resource = 'requests_max';
       const id = ++lastId;
       let left: Promise<unknown> | undefined;
       return {

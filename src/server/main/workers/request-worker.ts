@@ -152,6 +152,8 @@ export class RequestWorker implements WorkerCalls {
     const kms = await openKms(settings.kms);
     this.#kms = kms;
     this.#tiers = openTiers(() => store, { ...common, ...settings, kms, services: this.#services });
+    const served = new ServedSettings(settings.environment, this.#log, deployment.storedSettings);
+    const queue = openRequestQueue(served, deployment.layout);
     const store: Store = createStore({
       ...common,
       tiers: this.#tiers,
@@ -159,7 +161,7 @@ export class RequestWorker implements WorkerCalls {
       deployment: this.#opened.deployment,
       locker: new NodeLocker(node),
       quotas: nodeQuotas(node),
-      onRecorded: reportingTo(node),
+      onRecorded: reportingTo(node, queue),
       announceBucket: async (bucket) =>
         void (await node
           .call('bucket.changed', bucket, { connectionKind: 'control', deadlineMs: 2 * ANNOUNCE_MS })
@@ -171,7 +173,6 @@ export class RequestWorker implements WorkerCalls {
     const documents = new Documents(store, keysOf(settings, kms));
     const caches = await CacheSync.open({ ...common, documents, log: this.#log, role: 'worker' });
     this.#caches = caches;
-    const served = new ServedSettings(settings.environment, this.#log, deployment.storedSettings);
     followClasses(served, this.#opened, silentLog);
     this.#identities = openIdentities(settings, {
       ...common,
@@ -225,7 +226,7 @@ export class RequestWorker implements WorkerCalls {
         deploymentId: this.#opened.deployment.id,
         instanceId: settings.instanceId,
       }),
-      admission: nodeAdmission(node, openRequestQueue(served, deployment.layout)),
+      admission: nodeAdmission(node, queue),
       sites: workerSites(node),
       deploymentId: this.#opened.deployment.id,
       events,

@@ -29,6 +29,7 @@ import {
 import { PeriodicTask } from '../../../engine/jobs/index.js';
 import { connectPeer, PeerServer, type Peer } from '../../../shared/net/index.js';
 import { DRIVE_MONITOR } from '../node/deployment.js';
+import { filesPerDrive } from '../endpoints/request-limits.js';
 import { ownFolders } from '../node/layout.js';
 import { internodeOptions } from '../node/peers.js';
 import type { ServedDeployment, WorkerSettings } from './messages.js';
@@ -71,7 +72,7 @@ export class WorkerDrives {
   ): Promise<OpenedDeployment> {
     const { node, clock, random, log, tracer } = tools;
     while (node.state.kind !== 'connected') await pause(START_PAUSE_MS, undefined);
-    const threads = await DiskThreads.of(ownFolders(layout), settings.count);
+    const threads = await DiskThreads.of(ownFolders(layout), settings.count, filesPerDrive(layout));
     // The main process logs the state of other nodes.
     const quiet = { ...silentLog, error: log.error.bind(log) };
     const internode =
@@ -96,7 +97,13 @@ export class WorkerDrives {
         const current = (): Peer | undefined => this.#peers.get(endpoints.get(name)?.node?.name ?? '');
         const peer = current();
         return peer === undefined
-          ? new SharedDrive({ ...viaNode(name), directory: path, tracer, startThread: (data) => threads.start(data) })
+          ? new SharedDrive({
+              ...viaNode(name),
+              directory: path,
+              tracer,
+              filesMax: threads.filesMax,
+              startThread: (data) => threads.start(data),
+            })
           : new PeerDrive({
               ...viaNode(name),
               direct: {

@@ -2,13 +2,13 @@
 import type { Peer } from '../../../shared/net/index.js';
 import { senderName, TargetClients, TargetProxy, TRANSFER_WAIT_MS } from '../../replication/index.js';
 import type { RecordedChange } from '../../../engine/store/index.js';
-import type { SenderRefusal, SiteChecks } from '../../s3/index.js';
+import type { RequestQueue, SenderRefusal, SiteChecks } from '../../s3/index.js';
 
 /** A change that does not reach the node is still marked on the drives, where the scanner finds it. */
-export function reportingTo(node: Peer): (change: RecordedChange) => Promise<void> {
+export function reportingTo(node: Peer, queue: RequestQueue): (change: RecordedChange) => Promise<void> {
   return async (change) => {
     const call = node.call('replication.recorded', change, { deadlineMs: TRANSFER_WAIT_MS }).catch(() => undefined);
-    if (change.targets.length > 0) await call;
+    if (change.targets.length > 0) await queue.withoutPlace(call);
   };
 }
 

@@ -1,7 +1,7 @@
 /** Completes and sends every S3 response: common headers, CORS, error documents and the logging of server errors. */
 import { createHash } from 'node:crypto';
 import type { Clock, Log, Random } from '../../../shared/base/index.js';
-import { ClientDisconnected } from '../../../shared/net/index.js';
+import { ClientDisconnected, connections } from '../../../shared/net/index.js';
 import { OverloadError, OVERLOADS, reasonsOf, toS3Error } from '../errors.js';
 import type { Exchange } from '../exchange.js';
 import type { S3Response } from '../handler.js';
@@ -85,6 +85,7 @@ export class Responder {
     const { bucket, key, rawPath } = request.target;
     if (s3Error instanceof OverloadError) {
       const { resource, cause } = s3Error;
+      connections.markIdle(exchange.message.socket);
       // The message is the same for all requests, so that the log limits its rate.
       this.#options.log.warn(`the server is overloaded and refuses requests: ${OVERLOADS[resource]}`, {
         resource,

@@ -4,7 +4,7 @@ import { markGeoColumns } from 'hyparquet/src/geoparquet.js';
 import { getTreePath } from 'hyparquet/src/schema.js';
 import { invalidData, SelectError } from '../errors.js';
 import { inMib, PARQUET_FOOTER_BYTES_MAX, PARQUET_ROW_GROUP_BYTES_MAX } from '../limits.js';
-import { reserve } from '../memory.js';
+import { charge, reserve } from '../memory.js';
 import type { ScanRange, Source } from '../request.js';
 import type { Query } from '../sql/expression.js';
 import { recordsGetter } from '../values/paths.js';
@@ -155,6 +155,7 @@ export class ParquetReader extends ValueRecords implements RecordReader {
   async #read(start: number, length: number): Promise<Uint8Array<ArrayBuffer>> {
     if (!(start >= 0 && length >= 0 && start + length <= this.source.size))
       invalidData('Invalid Parquet file: its metadata points outside the object');
+    charge(length);
     const bytes = new Uint8Array(length);
     let at = 0;
     for await (const chunk of this.source.read(start, length)) {

@@ -1,6 +1,7 @@
 /** The part of a text object that is in memory, as UTF-8. */
 import { isAscii, isUtf8 } from 'node:buffer';
 import { invalidData, quoted, SelectError } from '../errors.js';
+import { charge } from '../memory.js';
 import type { Compression, Source } from '../request.js';
 import { decompress } from './decompress.js';
 
@@ -76,6 +77,8 @@ export class TextWindow {
       }
     }
     this.offset += keepFrom;
+    // The window is held as bytes and as text.
+    charge(2 * parts.reduce((sum, { length }) => sum + length, 0));
     this.bytes = Buffer.concat(parts);
     this.text = this.bytes.toString('latin1');
     this.isAscii = isAscii(this.bytes);

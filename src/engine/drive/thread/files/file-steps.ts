@@ -1,6 +1,7 @@
 /** File helpers shared by the calls of the drive's thread. */
 import {
   closeSync,
+  fdatasyncSync,
   linkSync,
   openSync,
   readdirSync,
@@ -34,9 +35,13 @@ export async function createDurable(path: string, bytes: Uint8Array, syncs: Sync
 
 /** Makes a file's contents durable and closes it in any case. */
 export async function syncAndClose(fd: number, syncs: Syncs): Promise<void> {
+  const canWait = syncs.descriptors.tryTake();
   try {
-    await syncs.data(fd);
+    // Blocking the thread keeps it from opening the files of further calls.
+    if (canWait) await syncs.data(fd);
+    else fdatasyncSync(fd);
   } finally {
+    if (canWait) syncs.descriptors.give();
     closeSync(fd);
   }
 }

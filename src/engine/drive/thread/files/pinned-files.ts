@@ -27,16 +27,21 @@ export class PinnedFiles {
     const isNeeded = this.root.fileSystem.freesSynchronously === true;
     const fds = isNeeded ? paths.flatMap((path) => this.#pin(path) ?? []) : [];
     const removed = (async () => remove())();
-    await Promise.all([removed, ...fds.map((fd) => this.syncs.close(fd).finally(() => this.#count--))]);
+    await Promise.all([removed, ...fds.map((fd) => this.syncs.close(fd).finally(() => this.#unpin()))]);
+  }
+
+  #unpin(): void {
+    this.#count--;
+    this.syncs.descriptors.give();
   }
 
   #pin(path: string): number | undefined {
-    if (this.#count === PINNED_MAX) return undefined;
+    if (this.#count === PINNED_MAX || !this.syncs.descriptors.tryTake()) return undefined;
+    this.#count++;
     try {
-      const fd = openSync(path, 'r');
-      this.#count++;
-      return fd;
+      return openSync(path, 'r');
     } catch {
+      this.#unpin();
       // It is gone already or descriptors are scarce. The removal works without the pin, and reports a failing drive.
       return undefined;
     }

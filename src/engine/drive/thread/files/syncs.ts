@@ -8,6 +8,7 @@ import { dirname } from 'node:path';
 import { skipBytes, toError, totalLength } from '../../../../shared/base/index.js';
 import { IS_WINDOWS } from '../../../../shared/platform/index.js';
 import { isErrno } from '../../failures.js';
+import { divideDescriptors, SpareDescriptors } from './descriptors.js';
 import type { DriveRoot } from './root.js';
 
 /** The limit for a drive with a larger share, and for one that a command opens without a server. */
@@ -52,6 +53,8 @@ function blocking(call: () => number | void, done: Done): void {
 }
 
 export class Syncs {
+  /** For files that stay open only so that their calls can run here, and not in the drive's thread. */
+  readonly descriptors: SpareDescriptors;
   readonly #calls: DeviceCalls;
   readonly #runningMax: number;
   #running = 0;
@@ -62,9 +65,12 @@ export class Syncs {
   constructor(
     private readonly root: DriveRoot,
     poolShare = RUNNING_MAX,
+    filesMax = Infinity,
   ) {
+    const { syncs, spare } = divideDescriptors(filesMax);
+    this.descriptors = new SpareDescriptors(spare);
     this.#calls = poolShare === 0 ? IN_THREAD : IN_POOL;
-    this.#runningMax = Math.min(Math.max(poolShare, 1), RUNNING_MAX);
+    this.#runningMax = Math.min(Math.max(poolShare, 1), RUNNING_MAX, syncs);
   }
 
   /** Contents of an open file. */

@@ -1,8 +1,8 @@
 /**
- * Open data dirs in the drive's thread. Each part file stays open, so that it can be read to its end even when an
- * overwrite replaces it. Code that removes a data dir checks here first.
+ * Open data dirs in the drive's thread. Code that removes a data dir checks here first, so it can be read to its end even
+ * when an overwrite replaces it. Part files stay open between reads as far as there are descriptors.
  */
-import { closeSync, openSync, statSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, statSync } from 'node:fs';
 
 import { assert, StorageError, totalLength } from '../../../../shared/base/index.js';
 import { driveFailure, isErrno } from '../../failures.js';
@@ -23,6 +23,8 @@ interface Reader {
   readonly volume: string;
   folder: string;
   readonly files: Map<number, number>;
+  /** The size and time of the part files that were closed for lack of descriptors. */
+  closed?: Map<number, string>;
 }
 
 export class DataReaders {
@@ -30,7 +32,13 @@ export class DataReaders {
   readonly #openFolders = new Map<string, number>();
   readonly #atClose = new Map<string, (() => void)[]>();
 
-  constructor(private readonly root: DriveRoot) {}
+  /** The open files that can be opened again, by descriptor. The least recently read comes first. */
+  readonly #closable = new Map<number, readonly [reader: Reader, partNumber: number]>();
+
+  constructor(
+    private readonly root: DriveRoot,
+    private readonly filesMax = Infinity,
+  ) {}
 
   /** @param openPart opened now, so that it stays readable if another process removes the directory */
   open(id: number, volume: string, path: string, dataDir: string, openPart?: number): void {
@@ -47,7 +55,7 @@ export class DataReaders {
     this.#readers.set(id, reader);
     this.#openFolders.set(folder, (this.#openFolders.get(folder) ?? 0) + 1);
     try {
-      if (openPart !== undefined) this.#openPart(reader, openPart);
+      if (openPart !== undefined) this.#closable.delete(this.#openPart(reader, openPart));
     } catch {
       // The first read tries again and reports the error.
     }
@@ -75,6 +83,7 @@ export class DataReaders {
     try {
       // The drive's identity is checked when the file is opened; the descriptor stays with that drive.
       const fd = reader.files.get(partNumber) ?? this.#openPart(reader, partNumber);
+      if (this.#closable.delete(fd)) this.#closable.set(fd, [reader, partNumber]);
       const end = readAll(fd, targets, offset);
       const wantedEnd = offset + totalLength(targets);
       if (end < wantedEnd) {
@@ -89,26 +98,41 @@ export class DataReaders {
   /** Checks the drive's identity: the same file name on another disk is another shard, undetectable by content. */
   #openPart(reader: Reader, partNumber: number): number {
     const [oldest] = reader.files;
-    if (oldest !== undefined && reader.files.size >= OPEN_FILES_MAX) {
-      reader.files.delete(oldest[0]);
-      closeSync(oldest[1]);
+    if (oldest !== undefined && reader.files.size >= OPEN_FILES_MAX) this.#closeFile(reader, ...oldest);
+    for (const [other, [owner, number]] of this.#closable) {
+      if (this.#closable.size < this.filesMax) break;
+      (owner.closed ??= new Map()).set(number, identityOf(other));
+      this.#closeFile(owner, number, other);
     }
     const fd = openSync(partFileOf(reader.folder, partNumber), 'r');
     try {
       this.root.checkIs(reader.driveId);
+      // Healing can have put another shard in the file's place, which its hashes would not reveal.
+      const identity = reader.closed?.get(partNumber);
+      if (identity !== undefined && identity !== identityOf(fd)) {
+        const message = `part.${partNumber} in ${reader.folder} was replaced while it was being read`;
+        throw new StorageError('file-not-found', message, { drive: this.root.path });
+      }
     } catch (error) {
       closeSync(fd);
       throw error;
     }
     reader.files.set(partNumber, fd);
+    this.#closable.set(fd, [reader, partNumber]);
     return fd;
+  }
+
+  #closeFile(reader: Reader, partNumber: number, fd: number): void {
+    reader.files.delete(partNumber);
+    this.#closable.delete(fd);
+    closeSync(fd);
   }
 
   close(id: number): void {
     const reader = this.#readers.get(id);
     if (reader === undefined) return;
     this.#readers.delete(id);
-    for (const fd of reader.files.values()) closeSync(fd);
+    for (const file of reader.files) this.#closeFile(reader, ...file);
     const others = (this.#openFolders.get(reader.folder) ?? 1) - 1;
     if (others > 0) {
       this.#openFolders.set(reader.folder, others);
@@ -161,6 +185,17 @@ export class DataReaders {
       if (missing.code !== 'file-not-found') throw missing;
     }
     return sizes;
+  }
+}
+
+/** It leaves out the inode number, which some file systems do not keep while a file is closed. */
+function identityOf(fd: number): string {
+  try {
+    const { size, mtimeMs } = fstatSync(fd);
+    return `${size} ${mtimeMs}`;
+  } catch {
+    // The failure belongs to this file's reader, and not to the one that needs its descriptor.
+    return 'unknown';
   }
 }
 

@@ -26,7 +26,7 @@ export class PartFile {
   #chunk: Uint8Array | undefined;
   #used = 0;
   #position = 0;
-  /** Descriptor for direct I/O: not opened yet, or refused by the file system or the settings. */
+  /** Descriptor for direct I/O: not opened yet, or refused by the file system, the settings or the open file limit. */
   #direct: number | 'not-opened' | 'refused';
   #last: Promise<void> = Promise.resolve();
   #callCount = 0;
@@ -128,8 +128,12 @@ export class PartFile {
   /** False if the chunks, and the rest of the file, must go through the page cache. */
   async #writeDirect(chunks: readonly Uint8Array[]): Promise<boolean> {
     if (this.#direct === 'refused') return false;
+    if (this.#direct === 'not-opened' && !this.syncs.descriptors.tryTake()) {
+      this.#direct = 'refused';
+      return false;
+    }
     try {
-      if (this.#direct === 'not-opened') this.#direct = openSync(this.path, constants.O_WRONLY | constants.O_DIRECT);
+      if (this.#direct === 'not-opened') this.#direct = this.#openDirect();
       await this.syncs.direct(this.#direct, chunks, this.#position);
       return true;
     } catch (error) {
@@ -139,8 +143,20 @@ export class PartFile {
     }
   }
 
+  #openDirect(): number {
+    try {
+      return openSync(this.path, constants.O_WRONLY | constants.O_DIRECT);
+    } catch (error) {
+      this.syncs.descriptors.give();
+      throw error;
+    }
+  }
+
   #closeDirect(): void {
-    if (typeof this.#direct === 'number') closeQuietly(this.#direct);
+    if (typeof this.#direct === 'number') {
+      closeQuietly(this.#direct);
+      this.syncs.descriptors.give();
+    }
     this.#direct = 'refused';
   }
 
