@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 
 import { chargeUpload, stripedNeeds } from '../../../src/engine/store/encode/upload-charge.js';
 import { charges } from '../../../src/shared/base/index.js';
@@ -6,10 +6,20 @@ import { charges } from '../../../src/shared/base/index.js';
 const NAMED = { bucket: 'bkt', key: 'key' };
 const NEEDS = stripedNeeds(4, undefined);
 const { buffers, partFiles } = charges;
-let before: readonly [number, number, number];
 
-beforeEach(() => void (before = [buffers.max, partFiles.max, charges.waitMs]));
-afterEach(() => void ([buffers.max, partFiles.max, charges.waitMs] = before));
+// Earlier files in this process can have left limits, and the charges of uploads on simulated nodes that crashed.
+beforeEach(() => {
+  const { waitMs } = charges;
+  const saved = [buffers, partFiles].map((allowance) => ({ allowance, max: allowance.max, used: allowance.used }));
+  for (const { allowance, used } of saved) allowance.add(-used);
+  return () => {
+    charges.waitMs = waitMs;
+    for (const { allowance, max, used } of saved) {
+      allowance.max = max;
+      allowance.add(used);
+    }
+  };
+});
 
 it.each([
   ['out-of-files', partFiles],
