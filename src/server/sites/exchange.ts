@@ -90,6 +90,9 @@ export class Exchange {
     const { context } = this;
     context.log.warn(`this site was restored from a backup; site ${site.name} sends what has changed since`);
     await adoptSites(context, await context.clients.connect(site));
+    // The peer was reachable after the backup and got its revocations, so they must not undo what was granted since.
+    for (const peer of (await context.recorder.state())?.peers ?? [])
+      await context.outbox.dropGrantTimes(peer, context.replication.startedMs);
     this.reset();
     await eachBucket(context, (bucket) =>
       changeSiteState(context, bucket, ({ awaited }) => ({

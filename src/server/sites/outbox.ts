@@ -220,6 +220,20 @@ export class Outbox {
       await this.documents.remove(path, lock);
   }
 
+  /** The entries that were written before `beforeMs` then no longer prevail against a later change. */
+  async dropGrantTimes(peer: Site, beforeMs: number): Promise<void> {
+    const isAffected = (entry: Entry | undefined): entry is Entry =>
+      entry?.grantTimes !== undefined && entry.writtenMs < beforeMs;
+    for await (const { path } of this.list(peer, 'identities')) {
+      const listed = await this.read(path);
+      if (isAffected(listed))
+        await this.locked(listed, async (lock) => {
+          const entry = await this.read(path);
+          if (isAffected(entry)) await this.#write(peer, { ...entry, grantTimes: undefined }, lock);
+        });
+    }
+  }
+
   /** Drops the changes of a subject that a peer's change has made obsolete. */
   async discard(peers: readonly Site[], subject: Subject, lock: Held): Promise<void> {
     for (const peer of peers)
