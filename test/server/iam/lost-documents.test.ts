@@ -107,7 +107,7 @@ it.each([POLICY, GROUP])('keeps denying for %s if MinIO cannot have deleted it, 
   expect((await site.start()).lossOf('ann')).toBe(path);
 });
 
-it('denies nobody for a group that MinIO deleted while a drive was offline', async () => {
+it('denies no user for a group that MinIO deleted while a drive was offline', async () => {
   await using site = await deployment();
   site.scene.attributeToMinio(IDENTITIES + GROUP, '.minio.sys');
   site.erase(pathOf.attachedToGroup('staff'));
@@ -115,7 +115,7 @@ it('denies nobody for a group that MinIO deleted while a drive was offline', asy
   expect((await site.start()).lossOf('ann')).toBeUndefined();
 });
 
-it.each(['remains', 'record'])('denies nobody for the %s of a group that mts wrote and MinIO deleted', async (left) => {
+it.each(['remains', 'record'])('denies no user for the %s of a group that mts wrote and MinIO deleted', async (left) => {
   await using site = await deployment();
   for (const path of [pathOf.attachedToGroup('staff'), GROUP])
     if (left === 'record') await site.lose(path);
@@ -145,7 +145,7 @@ it.each(['before', 'after'])('ends a loss for good by a restore in a process tha
 });
 
 it.each(['before', 'after'])(
-  'denies nobody for an attached policy that another server deleted %s a start',
+  'denies no user for an attached policy that another server deleted %s a start',
   async (when) => {
     await using site = await deployment();
     const early = await site.start();
@@ -156,7 +156,7 @@ it.each(['before', 'after'])(
   },
 );
 
-it('denies nobody for an attached policy that is deleted, as by a peer site', async () => {
+it('denies no user for an attached policy that is deleted, as by a peer site', async () => {
   await using site = await deployment();
   const { lossOf, changes } = await site.start();
   await changes.make((draft) => draft.remove(POLICY));
