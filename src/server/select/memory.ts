@@ -5,7 +5,7 @@
  * aborts the whole process. Code that may allocate that much at once checks first that there is room.
  */
 import { getHeapStatistics } from 'node:v8';
-import { collectGarbage } from '../../shared/base/index.js';
+import { collectGarbage, formatSize } from '../../shared/base/index.js';
 import { outOfMemory, SelectError } from './errors.js';
 import { TEXT_LENGTH_MAX } from './limits.js';
 
@@ -23,9 +23,12 @@ const GROWTH_FACTOR = 1.25;
 const CHARGED_BYTES_MIN = 1024 * 1024;
 /** Before an allocation of this size, a full collection costs little, and frees the previous row group. */
 const COLLECTED_BYTES_MIN = 32 * 1024 * 1024;
+/** A query up to this part of the memory limit fits once other requests have ended, so its client may retry. */
+const RETRYABLE_PART = 1 / 4;
 
 interface Account {
   readonly grant: BigInt64Array;
+  readonly residentBytesMax: number;
   readonly ask: (bytes: number) => void;
 }
 
@@ -41,7 +44,10 @@ function usedBytes(): number {
   return THREAD_OVERHEAD_BYTES + heap + buffers;
 }
 
-/** Blocks until the query is charged for its present memory and `bytes` more. A refused query's thread is stopped. */
+/**
+ * Blocks until the query is charged for its present memory and `bytes` more. If the wait fails, the thread is stopped.
+ * @throws SelectError OverMaxQueryMemory or SlowDown if the machine or container lacks that memory
+ */
 export function charge(bytes: number): void {
   if (account === undefined) return;
   const granted = Atomics.load(account.grant, 0);
@@ -49,8 +55,26 @@ export function charge(bytes: number): void {
   if (bytes >= COLLECTED_BYTES_MIN) collectGarbage('full');
   const needed = usedBytes() + bytes;
   if (needed <= granted) return;
-  account.ask(Math.ceil(needed * GROWTH_FACTOR));
+  // Growth within the grant is not checked again, so the grant must fit too.
+  const spareBytes = spareAfter(bytes, account.residentBytesMax);
+  account.ask(Math.ceil(Math.min(needed * GROWTH_FACTOR, needed + spareBytes)));
   while (Atomics.load(account.grant, 0) === granted) Atomics.wait(account.grant, 0, granted);
+}
+
+/** The memory that the process has left after it has taken `bytes` more. @throws SelectError if there is none */
+function spareAfter(bytes: number, residentBytesMax: number): number {
+  const freeBytes = (): number => residentBytesMax - process.memoryUsage.rss();
+  if (freeBytes() < bytes) collectGarbage('full');
+  const free = freeBytes();
+  if (free >= bytes) return free - bytes;
+  const needed = usedBytes() + bytes;
+  if (needed <= RETRYABLE_PART * residentBytesMax)
+    throw new SelectError('SlowDown', 'Other requests hold the memory that the query needs; retry later');
+  throw new SelectError(
+    'OverMaxQueryMemory',
+    `The query needs at least ${formatSize(needed)} of memory, which is more than the server's machine or container ` +
+      'has left; select fewer columns, write smaller row groups or records, or give the server more memory',
+  );
 }
 
 function hasRoom(bytes: number): boolean {

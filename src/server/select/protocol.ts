@@ -10,6 +10,8 @@ export interface Job {
   readonly port: MessagePort;
   /** The bytes of memory that the query may use, in shared memory. The thread blocks until the server has raised them. */
   readonly grant: BigInt64Array;
+  /** See `charges.residentBytesMax`. */
+  readonly residentBytesMax: number;
 }
 
 export type ThreadMessage =

@@ -54,9 +54,9 @@ class Channel {
   }
 }
 
-async function run({ request, size, port, grant }: Job): Promise<void> {
+async function run({ request, size, port, grant, residentBytesMax }: Job): Promise<void> {
   const channel = new Channel(port);
-  useAccount({ grant, ask: (bytes) => channel.send({ kind: 'grow', bytes }) });
+  useAccount({ grant, residentBytesMax, ask: (bytes) => channel.send({ kind: 'grow', bytes }) });
   const source: Source = { size, read: (start, length) => channel.read(start, length) };
   let pending: Batch = { text: '', encoding: 'utf8', processedBytes: 0 };
   let sentMs = performance.now();

@@ -142,7 +142,14 @@ class RunningQuery implements Member {
     this.#thread = thread;
     thread.worker.on('error', this.#onError).on('exit', this.#onExit);
     this.#port = port1.on('message', (message: ThreadMessage) => this.#receive(message));
-    const job: Job = { request: this.request, size: this.source.size, port: port2, grant: this.#grant };
+    const { residentBytesMax } = charges;
+    const job: Job = {
+      request: this.request,
+      size: this.source.size,
+      port: port2,
+      grant: this.#grant,
+      residentBytesMax,
+    };
     thread.worker.postMessage(job, [port2]);
   }
 

@@ -67,6 +67,8 @@ export const charges = {
   buffers: new Allowance(memory),
   /** The part files of uploads, on the drives of any node. */
   partFiles: new Allowance(),
+  /** The resident size beyond which the system may kill this process. A query that would exceed it is refused. */
+  residentBytesMax: Infinity,
   /** How long a request waits for room before it is refused. */
   waitMs: 10_000,
   /** The uploads that are waiting for room. */

@@ -9,6 +9,7 @@ import type { Duplex } from 'node:stream';
 import { isAdminPath, loadCpuProfile, processReport, type WorkerReport } from '../../admin/index.js';
 import {
   assert,
+  charges,
   pause,
   setMemoryBudget,
   silentLog,
@@ -53,6 +54,7 @@ import { ServedSettings } from '../node/served-settings.js';
 import { SETTINGS_PATH } from '../node/settings-document.js';
 import { followClasses } from '../node/storage-classes.js';
 import { openTiers } from '../node/tiers.js';
+import { availableResources } from '../process/resources.js';
 import { LoadMeter } from './load-meter.js';
 import type {
   NodeAddress,
@@ -68,6 +70,7 @@ import { nodeNotices } from './node-notices.js';
 import { nodeQuotas } from './node-quotas.js';
 import { relayRequest } from './relay.js';
 import { reportingTo, workerProxy, workerSites } from './worker-replication.js';
+import { residentBytesMax } from './worker-count.js';
 import { WorkerDrives } from './worker-drives.js';
 
 /** A bucket change is acknowledged once all processes know of it; this limits the wait for an unresponsive one. */
@@ -112,6 +115,7 @@ export class RequestWorker implements WorkerCalls {
     const { node, certificate, clientAuthorities, isClustered, number } = settings;
     this.#settings = settings;
     setMemoryBudget(settings.memoryBudgetBytes);
+    charges.residentBytesMax = residentBytesMax(availableResources(), settings.count);
     // A killed main process cannot clean up. This listener runs first, because another one exits the process.
     process.prependListener('disconnect', () => removeSocket(node));
     this.#node = connectPeer({

@@ -1,6 +1,6 @@
 /** Opens the node's port, with or without request workers. */
 import type { ClusterLayout } from '../../../engine/cluster/index.js';
-import { setMemoryBudget } from '../../../shared/base/index.js';
+import { charges, setMemoryBudget } from '../../../shared/base/index.js';
 import { listen, type Listener } from '../../../shared/net/index.js';
 import type { RequestRouter } from '../endpoints/request-router.js';
 import { ownFolders } from '../node/layout.js';
@@ -9,7 +9,7 @@ import { availableResources } from '../process/resources.js';
 import { processBudget } from '../settings/memory.js';
 import { NoSocketError } from './node-endpoint.js';
 import { RequestWorkers, type RequestWorkersOptions } from './request-workers.js';
-import { defaultWorkerCount } from './worker-count.js';
+import { defaultWorkerCount, residentBytesMax } from './worker-count.js';
 
 interface ListeningTools extends Pick<RequestWorkersOptions, 'clock' | 'log' | 'tracer'> {
   readonly layout: ClusterLayout;
@@ -28,6 +28,7 @@ export async function startListening(
   const resources = availableResources();
   const count = wanted === 'auto' ? defaultWorkerCount(resources, ownFolders(layout).length) : wanted;
   setMemoryBudget(processBudget(environment, resources.memoryBytes, count));
+  charges.residentBytesMax = residentBytesMax(resources, count);
   if (count > 1) {
     try {
       const workers = await RequestWorkers.start({

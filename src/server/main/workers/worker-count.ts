@@ -15,6 +15,15 @@ const WORKERS_MAX = 32;
 /** A worker writes only some of the part files and commits nothing, so its libuv pool is smaller than the main process's. */
 export const workerPoolSize = (): number => Math.max(32, Math.ceil(libuvPoolSize() / 3));
 
+/**
+ * The resident size that one process may reach while the node's other processes are under load. It needs no margin,
+ * because it includes about 60 MiB of program files, which the kernel can reclaim.
+ */
+export function residentBytesMax({ memoryBytes }: Resources, workerCount: number): number {
+  const otherCount = workerCount === 1 ? 0 : workerCount;
+  return Math.max(memoryBytes - otherCount * WORKER_BYTES, memoryBytes / (otherCount + 1));
+}
+
 /** The workers and the main process take at most half of the memory and tasks. 1 means a single process. */
 export function defaultWorkerCount({ cores, memoryBytes, tasks }: Resources, driveCount: number): number {
   const processes = Math.min(

@@ -6,7 +6,7 @@ import { convert } from 'hyparquet/src/convert.js';
 import { getMaxDefinitionLevel, isFlatColumn } from 'hyparquet/src/schema.js';
 import { invalidData, SelectError } from '../errors.js';
 import { inMib, RECORD_VALUES_MAX, PARQUET_PAGES_BYTES_MAX } from '../limits.js';
-import { reserve } from '../memory.js';
+import { charge, reserve } from '../memory.js';
 import type { Value } from '../values/value.js';
 import {
   checkDataPage,
@@ -114,6 +114,7 @@ export class LeafColumn {
       throw new Error('a page is truncated or its header is invalid');
     this.#page = { skipped: 0 };
     this.#hold(size);
+    charge(size);
     const page = decompressed(stored, header, this.#decoder);
     reserve(count * (dataHeader?.encoding.endsWith('_DICTIONARY') ? INDEX_BYTES : VALUE_BYTES) + 2 * size);
     if (!isDictionary) this.#hold(size + checkDataPage(page, header, this.#decoder));

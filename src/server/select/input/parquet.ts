@@ -2,6 +2,7 @@
 import { parquetMetadata, parquetSchema, type ColumnMetaData, type RowGroup, type SchemaTree } from 'hyparquet';
 import { markGeoColumns } from 'hyparquet/src/geoparquet.js';
 import { getTreePath } from 'hyparquet/src/schema.js';
+import { collectAfter } from '../../../shared/base/index.js';
 import { invalidData, SelectError } from '../errors.js';
 import { inMib, PARQUET_FOOTER_BYTES_MAX, PARQUET_ROW_GROUP_BYTES_MAX } from '../limits.js';
 import { charge, reserve } from '../memory.js';
@@ -22,6 +23,8 @@ const BATCH_ROWS = 8192;
 /** Heap for each character of the GeoParquet metadata, which hyparquet reads with JSON.parse. */
 const GEO_METADATA_BYTES = 64;
 const REASON_LENGTH_MAX = 500;
+/** Chunks that were copied are not charged, so they must not pile up beside a large row group. */
+const UNCOLLECTED_BYTES_MAX = 8 * 1024 * 1024;
 
 export class ParquetReader extends ValueRecords implements RecordReader {
   /** Bytes fetched so far. */
@@ -161,6 +164,7 @@ export class ParquetReader extends ValueRecords implements RecordReader {
     for await (const chunk of this.source.read(start, length)) {
       bytes.set(chunk, at);
       at += chunk.length;
+      collectAfter(chunk.length, UNCOLLECTED_BYTES_MAX);
     }
     this.processedBytes += length;
     return bytes;
