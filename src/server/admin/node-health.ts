@@ -100,11 +100,7 @@ export class NodeHealth {
     await (this.#looking ??= this.#lookAtDrives().finally(() => (this.#looking = undefined)));
     const sets = this.#sets((set, slot) => {
       const drive = set.drives[slot];
-      if (drive === undefined) {
-        // The node that the arguments name for an empty slot still votes on locks.
-        const given = this.options.statuses().filter(({ poolIndex }) => poolIndex === set.poolIndex);
-        return { ...ABSENT, node: hostOf(given[set.setIndex * set.size + slot]?.path ?? '') ?? '' };
-      }
+      if (drive === undefined) return ABSENT;
       const info = this.#infos.get(drive);
       return {
         endpoint: drive.endpoint,
@@ -115,11 +111,6 @@ export class NodeHealth {
       };
     });
     return { nodes: [], sets };
-  }
-
-  /** The nodes to which this node has no connection. */
-  disconnected(): ReadonlySet<string> {
-    return new Set(this.options.cluster?.peers.flatMap(({ node, state }) => (state.kind === 'connected' ? [] : node)));
   }
 
   /** Queries every node, after this call began. One query runs at a time, which its waiting callers share. */

@@ -105,15 +105,3 @@ export function clusterHealth({ nodes, sets }: ClusterFacts): ClusterHealth {
     sets: all.map(({ tolerance }) => tolerance),
   };
 }
-
-/**
- * True for a set of the first pool with no majority of its nodes online. Those nodes vote on the locks of all pools, even
- * after a decommission, so writes fail although the drives have a quorum.
- */
-export function lacksLockQuorum(
-  { pool, drives }: { readonly pool: number; readonly drives: readonly { readonly node: string }[] },
-  offline: ReadonlySet<string>,
-): boolean {
-  const voters = [...new Set(pool === 0 ? drives.flatMap(({ node }) => node || []) : [])];
-  return voters.length > 0 && 2 * voters.filter((node) => offline.has(node)).length >= voters.length;
-}

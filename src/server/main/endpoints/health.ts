@@ -6,7 +6,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isIP } from 'node:net';
 
 import type { NodeHealth } from '../../admin/index.js';
-import { clusterHealth, decideStop, lacksLockQuorum } from '../../../shared/health/index.js';
+import { clusterHealth, decideStop } from '../../../shared/health/index.js';
 import { systemHosts } from '../../../shared/net/index.js';
 import { corsHeaders, isPreflight } from '../../s3/index.js';
 
@@ -63,8 +63,6 @@ async function answer(
     ...(healing > 0 && { 'X-Minio-Healing-Drives': String(healing) }),
     'X-Minio-Storage-Class-Defaults': String(options.hasDefaultClasses()),
   };
-  const offline = node.disconnected();
-  if (need === 'write' && facts.sets.some((set) => lacksLockQuorum(set, offline))) return end(response, 503, headers);
   const isServing = need === 'read' ? canRead : canWrite;
   if (query.get('maintenance') !== 'true') return end(response, isServing ? 200 : 503, headers);
   // A full cluster must remain restartable: that is how it gets another pool.

@@ -1,5 +1,5 @@
 /** Translates the views of a cluster into the input of the health model. */
-import { lacksLockQuorum, type DriveFacts, type SetFacts } from '../../health/index.js';
+import type { DriveFacts, SetFacts } from '../../health/index.js';
 import type { ClusterState, DriveView, SetView } from './cluster-views.js';
 
 /** True if the drive responds, even if it has other problems. */
@@ -7,10 +7,16 @@ export function isOnline({ isReadable, isWritable, refusesWrites }: DriveView): 
   return isReadable || isWritable || refusesWrites !== undefined;
 }
 
-/** The sets whose nodes cannot grant locks. */
+/**
+ * The sets of the first pool with no majority of their nodes online. Those nodes vote on the locks of all pools, even
+ * after a decommission, so writes fail although the drives have a quorum.
+ */
 export function setsWithoutLocks({ nodes, sets }: Pick<ClusterState, 'nodes' | 'sets'>): SetView[] {
   const offline = new Set(nodes.flatMap(({ endpoint, state }) => (state === 'offline' ? endpoint : [])));
-  return sets.filter((set) => lacksLockQuorum(set, offline));
+  return sets.filter(({ pool, drives }) => {
+    const voters = [...new Set(pool === 0 ? drives.flatMap(({ node }) => node || []) : [])];
+    return voters.length > 0 && 2 * voters.filter((node) => offline.has(node)).length >= voters.length;
+  });
 }
 
 function driveFacts(drive: DriveView): DriveFacts {
