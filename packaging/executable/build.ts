@@ -36,7 +36,9 @@ export async function buildExecutable(
   const assets: Record<string, string> = { 'start.js': main };
   const generate = (name: string, content: string | Buffer): void =>
     writeFileSync((assets[`dist/bundles/${name}`] = join(work, name)), content);
-  for (const file of files) if (/^dist\/|^[^/]+\.json$/.test(file)) assets[file] = file;
+  // Only `startServer` runs the embedded thread, and no program can import that from the executable.
+  for (const file of files)
+    if (/^dist\/|^[^/]+\.json$/.test(file) && basename(file) !== 'embedded-thread.js') assets[file] = file;
   // A code cache is valid only for the binary that created it.
   if (isForThisMachine)
     for (const name of bundles.CACHED) generate(`${name}.js${bundles.CACHE_SUFFIX}`, bundles.createCache(name));
