@@ -27,6 +27,7 @@ const isolated = [
   'test/e2e/mirror-options/mirror-options.test.ts',
   'test/server/s3/access-log/buffer.test.ts',
   'test/server/select/threads.test.ts',
+  'test/server/select/memory-limit.test.ts',
   'test/server/main/housekeeping.test.ts',
   'test/engine/store/large-transfers.test.ts',
   'test/engine/store/read/runs.test.ts',

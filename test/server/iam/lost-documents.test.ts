@@ -115,14 +115,17 @@ it('denies no user for a group that MinIO deleted while a drive was offline', as
   expect((await site.start()).lossOf('ann')).toBeUndefined();
 });
 
-it.each(['remains', 'record'])('denies no user for the %s of a group that mts wrote and MinIO deleted', async (left) => {
-  await using site = await deployment();
-  for (const path of [pathOf.attachedToGroup('staff'), GROUP])
-    if (left === 'record') await site.lose(path);
-    else site.scene.destroy(IDENTITIES + path, '.minio.sys');
-  const { lossOf } = await site.start();
-  expect([lossOf('ann'), lossOf('bob')]).toEqual([undefined, undefined]);
-});
+it.each(['remains', 'record'])(
+  'denies no user for the %s of a group that mts wrote and MinIO deleted',
+  async (left) => {
+    await using site = await deployment();
+    for (const path of [pathOf.attachedToGroup('staff'), GROUP])
+      if (left === 'record') await site.lose(path);
+      else site.scene.destroy(IDENTITIES + path, '.minio.sys');
+    const { lossOf } = await site.start();
+    expect([lossOf('ann'), lossOf('bob')]).toEqual([undefined, undefined]);
+  },
+);
 
 it('denies all users for a group without a policy whose remains no deletion explains', async () => {
   await using site = await deployment();
