@@ -39,7 +39,7 @@ export default class Apply extends AdminCommand<typeof Apply> {
     const { applyPlan, connect, makePlan, readProvisioningFile } = await import('../src/shared/provision/index.js');
     const file = await readProvisioningFile(path, process.env);
     const target = await connect(this.wholeServer(alias));
-    const compare = (): Promise<Plan> => makePlan(target, file, { prunes: prune });
+    const compare = (): Promise<Plan> => makePlan(target, file, { prunes: prune, wait: this.peerWait });
     const plan = await compare();
     const { changes } = plan;
     const { changeText } = await loadProvisioningView();

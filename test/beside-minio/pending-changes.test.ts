@@ -36,14 +36,25 @@ it('gives peer sites the policies that a user or group got while it was disabled
   };
   const onPeer = (): Promise<string[][]> => Promise.all([user, member].map((key) => b.permissions(key)));
 
-  await apply('disabled', 'wide');
   await apply('enabled', 'wide');
   expect(await onPeer()).toEqual(Array(2).fill(['list', 'tags']));
   await apply('disabled', 'wide');
-  await apply('disabled', 'narrow');
-  expect((await b.iam.users.info(user.accessKey)).policyName).toBe('narrow');
+  const other = await a.addUser('other', 'wide');
+  await a.iam.users.setStatus(other.accessKey, 'disabled');
+  // A run that is interrupted during its wait leaves this state. Both commands then wait for the same healing.
+  for (const { accessKey } of [user, other])
+    await a.iam.importEntry('user_mappings', accessKey, { version: 1, policy: 'narrow' });
+  // One of them runs as a process, which must stay alive during the wait.
+  const seen = await Promise.all([
+    apply('disabled', 'narrow').then(async () => (await b.iam.users.info(user.accessKey)).policyName),
+    mts(a, 'admin', 'user', 'enable', 'a', other.accessKey).then(() => b.permissions(other)),
+  ]);
+  expect(seen).toEqual(['narrow', ['list']]);
   await apply('enabled', 'narrow');
   expect(await onPeer()).toEqual([['list'], ['list']]);
+  await apply('disabled', 'narrow');
+  await apply('enabled', 'wide');
+  expect(await onPeer()).toEqual(Array(2).fill(['list', 'tags']));
 });
 
 it('keeps the status that a provider has got since the start of MinIO', TIMEOUT, async () => {

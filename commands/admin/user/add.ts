@@ -36,7 +36,7 @@ export default class AdminUserAdd extends AdminCommand<typeof AdminUserAdd> {
     const [target = '', ...given] = await this.given();
     const { users } = await this.identities(target);
     const [accessKey = '', secretKey = ''] = await this.#keys(given);
-    const status = await users.add(accessKey, secretKey).catch(failWith('Unable to add the user.'));
+    const status = await users.add(accessKey, secretKey, this.peerWait).catch(failWith('Unable to add the user.'));
     this.say(
       { status: 'success', accessKey, secretKey, userStatus: status ?? 'enabled' },
       `Added user \`${accessKey}\` successfully.${status === 'disabled' ? ' The user is still disabled.' : ''}`,

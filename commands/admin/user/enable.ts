@@ -14,7 +14,7 @@ export default class AdminUserEnable extends AdminCommand<typeof AdminUserEnable
   async run(): Promise<void> {
     const [target = '', user = ''] = await this.given();
     const { users } = await this.identities(target);
-    await users.setStatus(user, 'enabled').catch(failWith('Unable to enable the user.'));
+    await users.enable(user, this.peerWait).catch(failWith('Unable to enable the user.'));
     this.say({ status: 'success', accessKey: user }, `Enabled user \`${user}\` successfully.`);
   }
 }

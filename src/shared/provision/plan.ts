@@ -1,5 +1,6 @@
 /** Compares a server with a file, and makes the changes. */
 import { forEachParallel, mapParallel, UsageError } from '../base/index.js';
+import type { PeerWait } from '../client/index.js';
 import { planBucket } from './buckets/plan.js';
 import { Support } from './buckets/support.js';
 import { denialsOf, notAmong, type PolicyUpdate } from './documents.js';
@@ -8,6 +9,7 @@ import { callerAccess } from './identities/caller.js';
 import { HOLD_POLICY } from './identities/holds.js';
 import { checkWithoutLdap } from './identities/ldap.js';
 import { checkBucketLockout, checkIdentityLockout } from './identities/lockout.js';
+import { peerSteps } from './identities/peer-policies.js';
 import { IDENTITY_SECTIONS, readIdentities } from './identities/state.js';
 import { identitySteps, policyUpdates } from './identities/steps.js';
 import { Transition } from './identities/transition.js';
@@ -27,7 +29,11 @@ export interface Plan {
 }
 
 /** Only reads. Throws UsageError if the file cannot be applied to this server. */
-export async function makePlan(target: Target, written: ProvisioningFile, { prunes = false } = {}): Promise<Plan> {
+export async function makePlan(
+  target: Target,
+  written: ProvisioningFile,
+  { prunes = false, wait = {} }: { readonly prunes?: boolean; readonly wait?: PeerWait } = {},
+): Promise<Plan> {
   const support = new Support(target);
   const { warnings } = support;
   const file = await storableFile(target, written, support);
@@ -53,7 +59,8 @@ export async function makePlan(target: Target, written: ProvisioningFile, { prun
   const access = transition && (await callerAccess(target, transition));
   if (access) checkIdentityLockout(access);
   const namedPolicies = transition ? policyUpdates(target.iam, transition) : [];
-  const others = transition ? identitySteps(target.iam, transition, await support.isMinioSite()) : [];
+  const isMinioSite = transition !== undefined && (await support.isMinioSite());
+  const others = transition ? identitySteps(target.iam, transition, isMinioSite) : [];
   if (transition) await checkWithoutLdap(target, file, transition, others);
   for (const user of transition?.remainingHolds().keys() ?? [])
     warnings.add(
@@ -71,6 +78,7 @@ export async function makePlan(target: Target, written: ProvisioningFile, { prun
     ...buckets.map(({ step }) => step),
     ...[...writes].flatMap(([update, list]) => stepsOf(update, list)),
     ...others,
+    ...(isMinioSite ? peerSteps(target.iam, transition, file.declared, wait) : []),
   ];
   return {
     changes: [...buckets.map(({ change }) => change), ...(transition?.changes() ?? [])],

@@ -92,6 +92,7 @@ export const ifSet = (field: string, value: unknown): unknown =>
 
 /** A stage starts when the previous one has ended. docs/internals/provisioning.md explains why this order is safe. */
 export const STAGES = [
+  'peers',
   'buckets',
   'deny',
   'revoke',

@@ -17,14 +17,33 @@ describe('a new expiration that the server refuses', () => {
 describe('a disabled user of a MinIO site', () => {
   const options = {
     minio: { info: { services: { ldap: {} } }, isSite: true },
-    responses: { 'users.siteStatus': () => Promise.resolve({ Enabled: false }) },
   };
 
   it('keeps a record of the removal of their last policy, so that no peer restores it', async () => {
     expect(await requestsOf(DISABLED, ann({ policies: [] }), options)).toEqual([
       'import user_mappings ann {version=1 policy=,}',
-      'users.siteStatus ann',
+      'users.awaitPeerPolicies [ann] {isRequired=true}',
     ]);
+  });
+
+  it('is compared with the peers although the site already matches the file', async () => {
+    const file = ann({ status: 'disabled', policies: ['read'] });
+    expect(await requestsOf(DISABLED, file, options)).toEqual(['users.awaitPeerPolicies [ann] {isRequired=false}']);
+    expect(await requestsOf(DISABLED, file, { minio: { ...options.minio, isSite: false } })).toEqual([]);
+    expect(await requestsOf(DISABLED, file)).toEqual([]);
+  });
+
+  it('is compared with the peers before the first write of a run that enables them', async () => {
+    const [first, ...writes] = await requestsOf(DISABLED, ann({ status: 'enabled', policies: ['write'] }), options);
+    expect(first).toBe('users.awaitPeerPolicies [ann] {isRequired=false}');
+    expect(writes.at(-1)).toBe('users.put ann ann-secret enabled');
+  });
+
+  it('shares one comparison with 200 others', async () => {
+    const names = Array.from({ length: 200 }, (_, index) => `user-${index}`);
+    const server = { users: Object.fromEntries(names.map((name) => [name, DISABLED.users.ann])) };
+    const file = { users: names.map((accessKey) => ({ accessKey, status: 'disabled' })) };
+    expect(await requestsOf(server, file, options)).toEqual([expect.stringContaining('user-199')]);
   });
 
   it.each([[['write']], [['read', 'deny']]])(

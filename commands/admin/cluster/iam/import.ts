@@ -28,7 +28,7 @@ export default class AdminClusterIamImport extends AdminCommand<typeof AdminClus
     const [target = '', file = ''] = await this.given();
     const identities = await this.identities(target);
     const archive = await readFile(file).catch(failWith('Unable to read IAM info.'));
-    const report = await identities.import(archive).catch(failWith('Unable to import IAM info.'));
+    const report = await identities.import(archive, this.peerWait).catch(failWith('Unable to import IAM info.'));
     if (report === undefined) this.say({ status: 'success' }, `mts: IAM info imported to ${target} from ${file}`);
     else this.say(report, importText(report));
     if (report !== undefined && hasFailures(report)) this.exit(EXIT.failed);

@@ -8,6 +8,7 @@ import {
   type Admin,
   type Configuration,
   type Identities,
+  type PeerWait,
   type S3,
 } from '../../../shared/client/index.js';
 import type { LocationUse, RemoteLocation } from '../../operations/index.js';
@@ -25,6 +26,11 @@ export interface AdminTarget {
 export abstract class AdminCommand<T extends typeof Command> extends MtsCommand<T> {
   protected readonly noteDisabled = (target: string): void =>
     this.note({ status: 'success', disabled: target }, `${target} stays disabled; add enable=on to enable it.`);
+
+  /** For calls that wait until the peers of a MinIO site have a user's policies. */
+  protected get peerWait(): PeerWait {
+    return { signal: this.signal, notify: (message) => this.note({ type: 'warning', message }, `mts: ${message}`) };
+  }
 
   /** The server of `ALIAS[/BUCKET/PREFIX]`. Throws a Failure for an unknown alias. */
   protected async target(text: string, use: LocationUse = 'look'): Promise<AdminTarget> {

@@ -9,6 +9,7 @@ import { AccessKeys } from './access-keys.js';
 import { archiveReader, withKeyDetails, type ArchiveReader } from './archive.js';
 import { IdentityCalls } from './calls.js';
 import { Groups } from './groups.js';
+import type { PeerWait } from './peer-policies.js';
 import { Policies } from './policies.js';
 import { IdentityProviders } from './providers.js';
 import { Users } from './users.js';
@@ -18,6 +19,7 @@ export { ldapLogin } from './ldap-login.js';
 export type * from './access-keys.js';
 export type { ExportedEntry } from './archive.js';
 export type * from './groups.js';
+export type { PeerWait } from './peer-policies.js';
 export type * from './policies.js';
 export type * from './providers.js';
 export type * from './users.js';
@@ -75,8 +77,11 @@ export class Identities {
    * Imports an archive. Resolves to undefined on older servers, which send no report. Throws before sending an invalid
    * archive.
    */
-  async import(archive: Buffer): Promise<ImportReport | undefined> {
-    const disabled = await disabledIn(archive);
+  async import(archive: Buffer, wait: PeerWait = {}): Promise<ImportReport | undefined> {
+    const read = await archiveReader(archive);
+    const disabled = disabledIn(read);
+    const enabled = read('users', true).flatMap(([name, user]) => (user?.status === 'disabled' ? [] : name));
+    await this.users.beforeEnabling(enabled, wait);
     const report = await this.#send(archive);
     // MinIO enables all groups and access keys that it imports.
     const isIn = (kind: 'groups' | 'serviceAccounts', name: string): boolean =>
@@ -116,8 +121,7 @@ const notDisabled =
 type Disabled = readonly (readonly [name: string, policy: object | undefined])[];
 
 /** The disabled groups and access keys in an archive. */
-async function disabledIn(archive: Buffer): Promise<{ readonly groups: Disabled; readonly accessKeys: Disabled }> {
-  const read = await archiveReader(archive);
+function disabledIn(read: ArchiveReader): { readonly groups: Disabled; readonly accessKeys: Disabled } {
   const withStatus = (file: string, status: string): Disabled =>
     read(file, true).flatMap(([name, entry]) =>
       entry?.status === status ? [[name, entry.sessionPolicy ?? undefined] as const] : [],

@@ -1,8 +1,8 @@
 /** The server's own users. */
 import { isRejectionStatus } from '../../base/index.js';
 import { isS3Error } from '../errors.js';
-import type { SitesStatus } from '../replication/types.js';
 import type { IdentityCalls } from './calls.js';
+import { awaitPeerPolicies, mayBeMinio, type PeerWait } from './peer-policies.js';
 
 export type AccountStatus = 'enabled' | 'disabled';
 
@@ -36,12 +36,15 @@ export class Users {
    * For an existing user, changes only the secret key. Returns the user's status, unless the caller may not read it. MinIO
    * needs a status, so there such a caller enables the user.
    */
-  async add(accessKey: string, secretKey: string): Promise<AccountStatus | undefined> {
+  async add(accessKey: string, secretKey: string, wait: PeerWait = {}): Promise<AccountStatus | undefined> {
     const status = await this.info(accessKey).then(
       (user): AccountStatus => (user.status === 'disabled' ? 'disabled' : 'enabled'),
       async (error: unknown) => {
         if (!isS3Error(error) || !isRejectionStatus(error.status)) throw error;
-        return error.code === 'AccessDenied' && (await this.calls.s3.runs(['mts'])) ? undefined : ('enabled' as const);
+        if (error.code !== 'AccessDenied') return 'enabled' as const;
+        if (await this.calls.s3.runs(['mts'])) return undefined;
+        await this.awaitPeerPolicies([accessKey], wait);
+        return 'enabled' as const;
       },
     );
     await this.put(accessKey, secretKey, status);
@@ -68,9 +71,25 @@ export class Users {
     await this.calls.bytes('PUT', 'set-user-status', { query: { accessKey, status } });
   }
 
-  /** How the user compares between this site and its peers. */
-  siteStatus(accessKey: string): Promise<SitesStatus> {
-    return this.calls.json('GET', 'site-replication/status', { query: { entity: 'user', entityvalue: accessKey } });
+  /** On a MinIO site, a disabled user is enabled only when the peers have the same policies. */
+  async enable(accessKey: string, wait: PeerWait): Promise<void> {
+    if (await mayBeMinio(this.calls)) {
+      const user = await this.info(accessKey).catch(() => undefined);
+      if (user?.status !== 'enabled') await this.awaitPeerPolicies([accessKey], wait);
+    }
+    await this.setStatus(accessKey, 'enabled');
+  }
+
+  /** Waits like `enable`, for those of the users who are disabled. A caller who may not list them waits for all. */
+  async beforeEnabling(names: readonly string[], wait: PeerWait): Promise<void> {
+    if (names.length === 0 || !(await mayBeMinio(this.calls))) return;
+    const users = await this.list().catch(() => undefined);
+    await this.awaitPeerPolicies(users ? names.filter((name) => users[name]?.status === 'disabled') : names, wait);
+  }
+
+  /** Throws unless the peers of a MinIO site come to show the same policies for these users. */
+  awaitPeerPolicies(names: readonly string[], wait: PeerWait): Promise<void> {
+    return awaitPeerPolicies(this.calls, names, wait);
   }
 
   /**

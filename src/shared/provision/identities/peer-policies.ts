@@ -1,37 +1,31 @@
-/** MinIO sends the imported policies of a disabled user to its peer sites only in its periodic healing. */
-import { errorMessage, pause } from '../../base/index.js';
-import type { Identities } from '../../client/index.js';
+/** The waits of a run on a MinIO site, whose peers get the policies of a disabled user only in the periodic healing. */
+import type { Identities, PeerWait } from '../../client/index.js';
+import { denialsOf } from '../documents.js';
+import type { Declared, Step } from '../types.js';
+import { without, type Transition } from './transition.js';
 
-/** Healing runs about every 30 seconds. */
-const WAIT_MS = 180_000;
-const POLL_MS = 1000;
+export function narrows({ wanted }: Transition, before: readonly string[], after: readonly string[]): boolean {
+  const isDenying = (name: string): boolean => denialsOf(wanted.policies.get(name)?.policy).length > 0;
+  return without(before, after).length > 0 || without(after, before).some(isDenying);
+}
 
-/** Throws unless all sites come to show the same policies for the user. @param hasNone the user has no policies here */
-export async function awaitPeerPolicies(
-  users: Pick<Identities['users'], 'siteStatus'>,
-  name: string,
-  hasNone: boolean,
-  waitMs = WAIT_MS,
-): Promise<void> {
-  const obstacle = async (): Promise<string | undefined> => {
-    const { Enabled, Sites, UserStats } = await users.siteStatus(name);
-    if (!Enabled) return undefined;
-    const rows = Object.entries(Sites ?? {}).map(([id, site]) => ({ site: site.name, flags: UserStats?.[name]?.[id] }));
-    const silent = rows.find(({ flags }) => flags === undefined);
-    if (rows.length === 0 || silent !== undefined) return `site ${silent?.site ?? 'status'} does not respond`;
-    const count = (flag: string): number => rows.filter(({ flags }) => flags?.[flag] === true).length;
-    // This site keeps a record without policies, which an mts peer does not store.
-    return count('PolicyMismatch') === 0 || (hasNone && count('HasPolicyMapping') <= 1)
-      ? undefined
-      : 'the sites differ';
-  };
-  for (const deadlineMs = performance.now() + waitMs; ; await pause(POLL_MS, undefined)) {
-    const reason = await obstacle().catch(errorMessage);
-    if (reason === undefined) return;
-    if (performance.now() >= deadlineMs)
-      throw new Error(
-        `a peer site may still have the former policies (${reason}). ` +
-          `Keep ${name} disabled until "mts admin replicate status" shows no difference for that user`,
-      );
-  }
+/** The waits do not depend on a difference from the file, because an interrupted run may have made the change. */
+export function peerSteps(iam: Identities, transition: Transition, declared: Declared, wait: PeerWait): Step[] {
+  const { current, wanted } = transition;
+  const step = (stage: Step['stage'], users: readonly string[], isRequired: boolean): Step[] =>
+    users.slice(0, 1).map((first) => ({
+      stage,
+      subject: users.length === 1 ? `user ${first}` : `${users.length} disabled users`,
+      needs: isRequired ? [{ action: 'admin:SiteReplicationInfo' }] : [],
+      run: () => iam.users.awaitPeerPolicies(users, { ...wait, isRequired }),
+    }));
+  const isNarrowed = (name: string): boolean =>
+    current.users.has(name) &&
+    narrows(transition, current.attached.users.get(name) ?? [], wanted.users.get(name)?.policies ?? []);
+  const ending = (status: string): string[] =>
+    [...wanted.users].flatMap(([name, user]) => (user.status === status ? name : []));
+  const enabled = ending('enabled').filter((name) => current.users.get(name)?.status === 'disabled');
+  // Any client may enable these users after the run, and would expose the policies that the peers have.
+  const disabled = ending('disabled').filter((name) => declared.users.has(name) || isNarrowed(name));
+  return [...step('peers', enabled, false), ...step('cleanup', disabled, disabled.some(isNarrowed))];
 }

@@ -3,9 +3,9 @@ import { randomBytes } from 'node:crypto';
 import { UsageError } from '../../base/index.js';
 import type { AccountStatus, Identities } from '../../client/index.js';
 import { BUILT_IN_DOCUMENTS } from '../../policy/index.js';
-import { denialsOf, statementsOf, type PolicyUpdate } from '../documents.js';
+import { statementsOf, type PolicyUpdate } from '../documents.js';
 import { inGroupsOf, isEmpty, nameSet, SECTIONS, type Entries, type Json, type Need, type Step } from '../types.js';
-import { awaitPeerPolicies } from './peer-policies.js';
+import { narrows } from './peer-policies.js';
 import type { IdentitySection } from './state.js';
 import { without, type Transition } from './transition.js';
 
@@ -105,14 +105,6 @@ function userSteps(iam: Identities, transition: Transition, name: string, add: A
   const isUnsent = isMinioSite && !isHeld && status === 'enabled' && UNKNOWN_SECRET.test(before?.secretKey ?? '');
   const enablesOnSites = isMinioSite && status !== after.status;
   if (enablesOnSites) checkKeysOnSites(transition, name, existing, after.policies);
-  // Any client may enable the user after this run, and would expose the policies that the peers have.
-  if (
-    isMinioSite &&
-    before !== undefined &&
-    after.status === 'disabled' &&
-    narrows(transition, attached, after.policies)
-  )
-    add('cleanup', ['SiteReplicationInfo'], () => awaitPeerPolicies(iam.users, name, after.policies.length === 0));
   if (setsSecret || setsPolicies)
     add('attach', [setsSecret && 'CreateUser', (setsPolicies || isUnsent) && toAttach(status)], async () => {
       if (isUnsent) await attach(existing);
@@ -136,11 +128,6 @@ function userSteps(iam: Identities, transition: Transition, name: string, add: A
         else if (status !== after.status) await iam.users.setStatus(name, after.status);
       },
     );
-}
-
-function narrows({ wanted }: Transition, before: readonly string[], after: readonly string[]): boolean {
-  const isDenying = (name: string): boolean => denialsOf(wanted.policies.get(name)?.policy).length > 0;
-  return without(before, after).length > 0 || without(after, before).some(isDenying);
 }
 
 /** Throws UsageError if `enableOnSites` would let an access key use on the peers what this run takes from its user. */

@@ -1,0 +1,101 @@
+/**
+ * MinIO sends the imported policies of a disabled user to its peer sites only in its periodic healing. Enabling the user
+ * before that would give them their former policies on the peers.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../../base/index.js';
+import { isS3Error } from '../errors.js';
+import type { SitesStatus } from '../replication/types.js';
+import type { IdentityCalls } from './calls.js';
+
+/** Healing runs about every 30 seconds. */
+const WAIT_MS = 180_000;
+const POLL_MS = 2000;
+
+export interface PeerWait {
+  readonly signal?: AbortSignal;
+  /** Gets one line when the wait begins, or if the caller may not compare the sites. */
+  readonly notify?: (message: string) => void;
+  /** A caller who may not compare the sites gets an error instead of that line. */
+  readonly isRequired?: boolean;
+  readonly waitMs?: number;
+}
+
+interface Obstacle {
+  readonly users: readonly string[];
+  readonly reason: string;
+}
+
+interface OwnRecords {
+  readonly UserPolicies?: Readonly<Record<string, { readonly policy?: string }>> | null;
+}
+
+const named = ([first, ...others]: readonly string[]): string =>
+  `user ${first}${others.length > 0 ? ` and ${others.length} more` : ''}`;
+
+/** Undefined if the server has no peers, or if all of them have this site's policies for these users. */
+async function obstacleOf(calls: IdentityCalls, users: readonly string[]): Promise<Obstacle | undefined> {
+  // The status of all users lists only those that differ, but each site reads all of its users for it.
+  const query = users.length === 1 ? { entity: 'user', entityvalue: users[0] } : { users: 'true' };
+  const { Enabled, Sites, UserStats, mts } = await calls.json<SitesStatus>('GET', 'site-replication/status', { query });
+  if (!Enabled || mts !== undefined) return undefined;
+  const sites = Object.entries(Sites ?? {});
+  if (sites.length === 0) return { users, reason: 'the status names no site' };
+  const stats = new Map(Object.entries(UserStats ?? {}));
+  const listed = users.filter((user) => stats.has(user));
+  const silent = sites.find(([id]) => listed.some((user) => stats.get(user)?.[id] === undefined));
+  if (silent !== undefined) return { users, reason: `site ${silent[1].name} does not respond` };
+
+  const count = (user: string, flag: string): number =>
+    sites.filter(([id]) => stats.get(user)?.[id]?.[flag] === true).length;
+  const mismatched = listed.filter((user) => count(user, 'PolicyMismatch') > 0 && count(user, 'HasPolicyMapping') > 0);
+  // This site may keep a record without policies, which an mts peer does not store.
+  const isOnOneSite = (user: string): boolean => count(user, 'HasPolicyMapping') === 1;
+  const own: OwnRecords = mismatched.some(isOnOneSite)
+    ? await calls.json('GET', 'site-replication/metainfo', { query })
+    : {};
+  const differing = mismatched.filter((user) => !(isOnOneSite(user) && own.UserPolicies?.[user]?.policy === ','));
+  return differing.length > 0 ? { users: differing, reason: 'the sites differ' } : undefined;
+}
+
+/** An mts server needs no wait, because it sends its changes to each peer in their order. */
+export async function mayBeMinio({ s3 }: IdentityCalls): Promise<boolean> {
+  return ['minio', 'unknown'].includes(await s3.identify());
+}
+
+/** Throws unless all sites come to show the same policies for these users. */
+export async function awaitPeerPolicies(
+  calls: IdentityCalls,
+  users: readonly string[],
+  { signal, notify, isRequired = false, waitMs = WAIT_MS }: PeerWait,
+): Promise<void> {
+  if (users.length === 0 || !(await mayBeMinio(calls))) return;
+  const deadlineMs = performance.now() + waitMs;
+  let obstacle = await obstacleOf(calls, users).catch((error: unknown): Obstacle | undefined => {
+    if (!isS3Error(error) || isRequired) return { users, reason: errorMessage(error) };
+    // Nothing else tells this caller whether the server has peers, so a refusal would also affect every single server.
+    if (error.code === 'AccessDenied')
+      return void notify?.(
+        `If this server has peer sites, they may have former policies of ${named(users)}. Checking that needs admin:SiteReplicationInfo.`,
+      );
+    return [404, 426, 501].includes(error.status) ? undefined : { users, reason: errorMessage(error) };
+  });
+  if (obstacle !== undefined)
+    notify?.(
+      `Waiting up to ${waitMs / 1000} seconds for the peer sites to get the policies of ${named(obstacle.users)} (${obstacle.reason}).`,
+    );
+  while (obstacle !== undefined) {
+    if (performance.now() >= deadlineMs)
+      throw new Error(
+        `A peer site may still have former policies of ${named(obstacle.users)} (${obstacle.reason}), who must stay disabled until then. ` +
+          'See "mts admin replicate status". Start a site that is offline, or remove it with "mts admin replicate remove". ' +
+          'If a difference remains, remove the user and add them again',
+      );
+    await sleep(POLL_MS, undefined, { signal });
+    const pending = obstacle.users;
+    obstacle = await obstacleOf(calls, pending).catch((error: unknown) => ({
+      users: pending,
+      reason: errorMessage(error),
+    }));
+  }
+}
