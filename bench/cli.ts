@@ -16,6 +16,7 @@ import { median, selectRows } from './throughput/table.js';
 
 const ROUNDS = 3;
 const ROUND_TRIP_MS = 50;
+const MC = process.env['MTS_MC'];
 
 type Verb = 'cp' | 'ls' | 'mirror';
 
@@ -32,6 +33,8 @@ interface Row {
   readonly route?: Route;
   /** Compared with `node -e 0` instead of mc. */
   readonly isStartUp?: boolean;
+  /** mts verifies MD5 and mc does not, so a second line gives the same job: the other clients followed by `md5sum`. */
+  readonly verifiesMd5?: boolean;
 }
 
 const TREES = { one: [1, 4096], few: [600, 4096], small: [3000, 4096], medium: [20, 10 * MIB], large: [1, 512 * MIB] };
@@ -52,7 +55,13 @@ const ROWS: readonly Row[] = [
   MEDIUM_UP,
   ...alsoWithTls(MEDIUM_DOWN),
   { id: 'up-large', name: '`cp` up, 512 MiB', verb: 'cp', paths: ['large/0/0', 'bucket/out/0'] },
-  ...alsoWithTls({ id: 'down-large', name: '`cp` down, 512 MiB', verb: 'cp', paths: ['bucket/large/0/0', 'out/0'] }),
+  ...alsoWithTls({
+    id: 'down-large',
+    name: '`cp` down, 512 MiB',
+    verb: 'cp',
+    paths: ['bucket/large/0/0', 'out/0'],
+    verifiesMd5: true,
+  }),
   ...mirrors('few', `600 x 4 KiB, ${ROUND_TRIP_MS} ms round trip`, 'distant'),
 ];
 
@@ -67,7 +76,7 @@ interface Client {
 const mcArgs: Client['args'] = (verb, paths) => [verb, verb === 'ls' ? '-r' : '-q', ...paths];
 const CLIENTS: readonly Client[] = [
   { name: 'mts', program: process.env['MTS_EXECUTABLE'] ?? MTS, remote: 'bench/', args: mcArgs },
-  { name: 'mc', program: process.env['MTS_MC'], remote: 'bench/', args: mcArgs },
+  { name: 'mc', program: MC, remote: 'bench/', args: mcArgs },
   {
     name: 'rclone',
     program: process.env['MTS_RCLONE'],
@@ -107,6 +116,8 @@ function environment(home: string, { protocol, host, origin }: URL): NodeJS.Proc
 interface Cost {
   readonly seconds: number;
   readonly peakMb: number;
+  /** The time of the `md5sum` that followed the command, if one did. */
+  readonly md5sumSeconds?: number;
 }
 
 async function timed(program: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<Cost> {
@@ -171,32 +182,35 @@ export async function run(): Promise<void> {
   }
 }
 
-/** Writes the trees that the rows read, and uploads them. */
+/** Writes the trees that the rows read, and uploads them. mc uploads the large object, which gets no checksum. */
 async function seed(folder: string, rows: readonly Row[], env: NodeJS.ProcessEnv): Promise<void> {
   await timed(MTS, ['mb', 'bench/bucket'], env);
   for (const [name, [count = 0, sizeBytes = 0]] of Object.entries(TREES)) {
     if (!rows.some(({ paths }) => paths[0]?.split('/').includes(name))) continue;
     const tree = join(folder, name);
     if (!existsSync(tree)) writeTree(tree, count, sizeBytes);
-    await timed(MTS, ['mirror', '-q', tree, `bench/bucket/${name}`], env);
+    await timed(name === 'large' ? (MC ?? MTS) : MTS, ['mirror', '-q', tree, `bench/bucket/${name}`], env);
   }
 }
 
 async function compare(folder: string, rows: readonly Row[], routes: Record<Route, NodeJS.ProcessEnv>): Promise<void> {
   const { near } = routes;
-  const measure = async ({ program = '', remote, args }: Client, { verb, paths, route }: Row): Promise<Cost> => {
+  const measure = async ({ name, program = '', remote, args }: Client, row: Row): Promise<Cost> => {
+    const { verb, paths, route, verifiesMd5 } = row;
     const full = paths.map((path) => (path.startsWith('bucket/') ? remote + path : join(folder, path)));
     mkdirSync(join(folder, 'out'));
     const cost = await timed(program, args(verb, full), routes[route ?? 'near']);
+    const md5sum = verifiesMd5 === true && name !== 'mts' ? await timed('md5sum', full.slice(1), near) : undefined;
     rmSync(join(folder, 'out'), { recursive: true });
     if (paths[1]?.startsWith('bucket/out') === true)
       await timed(MTS, ['rm', '-r', '--force', 'bench/bucket/out'], near);
-    return cost;
+    return md5sum === undefined ? cost : { ...cost, md5sumSeconds: md5sum.seconds };
   };
   const tlsRows = rows.filter(({ route }) => route === 'tls');
   await seed(folder, rows, near);
   await seed(folder, tlsRows, routes.tls);
   const clients = CLIENTS.filter(({ program }) => program !== undefined);
+  const mcIndex = clients.findIndex(({ name }) => name === 'mc');
   console.log(`| Workload | ${clients.map(({ name }) => name).join(' | ')} | Ratio | Peak memory of mts |`);
   console.log(`${'|---'.repeat(clients.length + 3)}|`);
   for (const row of rows) {
@@ -206,12 +220,16 @@ async function compare(folder: string, rows: readonly Row[], routes: Record<Rout
       for (const [index, client] of clients.entries()) costs[index]?.push(await measure(client, row));
       if (row.isStartUp === true) nodeSeconds.push((await timed(process.execPath, ['-e', '0'], near)).seconds);
     }
-    const seconds = costs.map((all) => median(all.map((cost) => cost.seconds)));
-    const baseline =
-      row.isStartUp === true ? median(nodeSeconds) : seconds[clients.findIndex(({ name }) => name === 'mc')];
-    const ratio = baseline === undefined ? '' : ((seconds[0] ?? NaN) / baseline).toFixed(2);
-    const peakMb = Math.max(...(costs[0] ?? []).map((cost) => cost.peakMb));
-    const cells = [row.name, ...seconds.map((value) => `${value.toFixed(2)} s`), ratio, `${peakMb.toFixed(0)} MB`];
-    console.log(`| ${cells.join(' | ')} |`);
+    const print = (name: string, secondsOf: (cost: Cost) => number): void => {
+      const seconds = costs.map((all) => median(all.map(secondsOf)));
+      const baseline = row.isStartUp === true ? median(nodeSeconds) : seconds[mcIndex];
+      const ratio = baseline === undefined ? '' : ((seconds[0] ?? NaN) / baseline).toFixed(2);
+      const peakMb = Math.max(...(costs[0] ?? []).map((cost) => cost.peakMb));
+      const cells = [name, ...seconds.map((value) => `${value.toFixed(2)} s`), ratio, `${peakMb.toFixed(0)} MB`];
+      console.log(`| ${cells.join(' | ')} |`);
+    };
+    print(row.name, ({ seconds }) => seconds);
+    if (row.verifiesMd5 === true)
+      print(`${row.name}; \`md5sum\` follows all but mts`, ({ seconds, md5sumSeconds = 0 }) => seconds + md5sumSeconds);
   }
 }
