@@ -15,7 +15,7 @@ import { Query } from '../request/query.js';
 import type { RawRequest } from '../request/request.js';
 import { tarEntries, verifyCompression, type TarEntry } from '../request/tar.js';
 import { receiveUpload, verifiedHeader, type Received } from '../request/upload-body.js';
-import { withInterimResponses } from '../response/interim.js';
+import { withInterimResponse } from '../response/interim.js';
 import { putObject } from './put-object.js';
 
 /** The checksums of the request describe the archive, not its files. */
@@ -32,7 +32,7 @@ const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/;
 /** The same limit as for request headers. */
 const METADATA_BYTES_MAX = 8 * 1024;
 
-/** The client waits for the whole extraction, so small files are buffered and stored concurrently. */
+/** The client waits for the whole extraction, so files are stored concurrently. Small ones are buffered for that. */
 const BUFFERED_BYTES_MAX = 128 * 1024;
 const CONCURRENT_FILES_MAX = 32;
 
@@ -56,7 +56,7 @@ export async function extractArchive(
   const spooled = await context.store.spool(bucket, key, { size: body.uploadSize(), stream }, signal);
   try {
     const read = (): AsyncIterable<Uint8Array> => body.whileAuthorized(spooled.read());
-    await withInterimResponses(body, async () => {
+    await withInterimResponse(body, async () => {
       await verifyCompression(read);
       // One piece of the archive can hold many files, so a revocation is also checked for each file.
       await putFiles(context, request, archive, body.whileAuthorized(tarEntries(read())));
@@ -84,12 +84,16 @@ async function putFiles(
     // Entries with the same name are stored in the order of the archive.
     await writes.get(key);
     const put = await authorizeFile(context, request, archive, key, entry);
-    if ((entry.header.size ?? 0) > BUFFERED_BYTES_MAX) return put(entry.content);
-    const write = put(Readable.from(await buffer(entry.content))).catch(onError);
-    writes.set(
-      key,
-      write.finally(() => writes.delete(key)),
-    );
+    const store = (content: AsyncIterable<Uint8Array>): Promise<unknown> => {
+      const write = put(content)
+        .catch(onError)
+        .finally(() => writes.delete(key));
+      writes.set(key, write);
+      return write;
+    };
+    if ((entry.header.size ?? 0) <= BUFFERED_BYTES_MAX) return void store(Readable.from(await buffer(entry.content)));
+    // The archive moves on once a large file has been read, so its syncs and its commit delay no other file.
+    await new Promise<void>((moveOn) => void store(followedBy(entry.content, moveOn)).then(() => moveOn()));
   };
   try {
     for await (const entry of entries) {
@@ -102,6 +106,11 @@ async function putFiles(
     await Promise.all(writes.values());
   }
   if (failure !== undefined) throw failure;
+}
+
+async function* followedBy<T>(items: AsyncIterable<T>, onEnd: () => void): AsyncGenerator<T, void> {
+  yield* items;
+  onEnd();
 }
 
 /** Validates and authorizes a file. Returns the function that stores its content. */

@@ -1,20 +1,25 @@
 /**
  * Keeps a connection active while a response takes long, so that the client's read timeout does not expire. Unlike an
  * early 200 followed by whitespace, `100 Continue` leaves the status open, and clients of PutObject read only the status.
+ *
+ * OkHttp fails at the second interim response, so there is only one, whose header is sent a byte at a time.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
 
 const INTERVAL_MS = 2000;
+const START = 'HTTP/1.1 100 Continue\r\nx-mts-progress: ';
 
 /**
- * RFC 9110 requires every client to skip interim responses, but Go before 1.24 fails at the sixth, OkHttp 4 at the second,
- * and undici at the first. So a client that names itself gets them only if its HTTP library is known to skip them all.
+ * RFC 9110 requires every client to skip interim responses, but undici fails at the first. So a client that names itself
+ * gets one only if its HTTP library is known to skip it. Go would gain nothing, because it limits the whole wait.
  */
-const TOLERANT_AGENT = /^$|\b(?:botocore|boto3|aws-cli|minio-py|python-requests|python-urllib3?|curl|aws-sdk-js)\//i;
+const TOLERANT_AGENT =
+  /^$|\b(?:botocore|boto3|aws-cli|minio-(?:py|java)|python-requests|python-urllib3?|curl|aws-sdk-js)\/|\bhttp[#/]Apache\b/i;
 /** A proxy may take an interim response for the final one. */
 const PROXY_HEADERS = ['via', 'forwarded', 'x-forwarded-for', 'x-forwarded-proto', 'x-forwarded-host', 'x-real-ip'];
 
-function skipsInterimResponses({ httpVersion, headers }: IncomingMessage): boolean {
+function skipsInterimResponse({ httpVersion, headers }: IncomingMessage): boolean {
   return (
     httpVersion === '1.1' &&
     TOLERANT_AGENT.test(headers['user-agent'] ?? '') &&
@@ -23,15 +28,23 @@ function skipsInterimResponses({ httpVersion, headers }: IncomingMessage): boole
 }
 
 /** Call it once the body of the request has been read. `work` must not begin the response. */
-export async function withInterimResponses<T>(
+export async function withInterimResponse<T>(
   { message, response }: { readonly message: IncomingMessage; readonly response: ServerResponse },
   work: () => Promise<T>,
 ): Promise<T> {
-  if (!skipsInterimResponses(message)) return work();
-  const timer = setInterval(() => response.writeContinue(), INTERVAL_MS);
+  if (!skipsInterimResponse(message)) return work();
+  let begunOn: Socket | undefined;
+  const timer = setInterval(() => {
+    // A pipelined request has no socket until the responses before it are complete.
+    const { socket } = response;
+    if (socket?.writable !== true) return;
+    socket.write(begunOn === undefined ? `${START}.` : '.');
+    begunOn = socket;
+  }, INTERVAL_MS);
   try {
     return await work();
   } finally {
     clearInterval(timer);
+    if (begunOn?.writable === true) begunOn.write('\r\n\r\n');
   }
 }

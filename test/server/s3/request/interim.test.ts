@@ -34,46 +34,50 @@ function slowDown(failure?: Error): void {
   });
 }
 
-/** The statuses of all responses, interim and final. */
-function statuses(more: Record<string, string>): Promise<number[]> {
+/** The statuses of all responses, interim and final. An interim one is followed by the number of its sent pieces. */
+function statuses(more: Record<string, string>): Promise<(number | undefined)[]> {
   const [method, path] = ['PUT', '/photos/files.tar'];
   const own = { 'x-amz-meta-snowball-auto-extract': 'true', ...more };
   const { headers } = sign({ method, target: path, body: archive, headers: own, timeMs: Date.now() });
-  const seen: number[] = [];
+  const seen: (number | undefined)[] = [];
   return new Promise((resolve, reject) => {
     httpRequest({ host: '127.0.0.1', port: api.port, method, path, headers, agent: false })
-      .on('information', ({ statusCode }) => seen.push(statusCode))
+      .on('information', ({ statusCode, headers }) => seen.push(statusCode, headers['x-mts-progress']?.length))
       .on('response', (response) => resolve([...seen, response.resume().statusCode!]))
       .on('error', reject)
       .end(archive);
   });
 }
 
-const INTERIM = [100, 100, 100, 100, 100];
+const INTERIM = [100, 5];
 
-it.each([{}, { 'user-agent': 'Boto3/1.35.0 md/Botocore#1.35.0' }, { 'user-agent': 'curl/8.5.0' }])(
-  'a long extraction keeps the connection of a client with %j active',
-  async (headers) => {
-    slowDown();
-    expect(await statuses(headers)).toEqual([...INTERIM, 200]);
-  },
-);
+it.each([
+  {},
+  { 'user-agent': 'Boto3/1.35.0 md/Botocore#1.35.0' },
+  { 'user-agent': 'curl/8.5.0' },
+  { 'user-agent': 'MinIO (Linux; amd64) minio-java/8.5.17' },
+  { 'user-agent': 'aws-sdk-java/2.29.0 md/io#sync md/http#Apache' },
+])('a long extraction keeps the connection of a client with %j active', async (headers) => {
+  slowDown();
+  expect(await statuses(headers)).toEqual([...INTERIM, 200]);
+});
 
-it('a failure after interim responses has its own status', async () => {
+it('a failure after the interim response has its own status', async () => {
   slowDown(new StorageError('storage-full', 'The drives are full'));
   expect(await statuses({})).toEqual([...INTERIM, 507]);
 });
 
 it.each([
   { 'user-agent': 'MinIO (linux; amd64) minio-go/v7.0.90' },
-  { 'user-agent': 'MinIO (Linux; amd64) minio-java/8.5.17' },
+  { 'user-agent': 'undici' },
+  { 'user-agent': 'aws-sdk-java/2.29.0 md/io#async md/http#NettyNio' },
   { 'user-agent': 'curl/8.5.0', 'x-forwarded-for': '192.0.2.1' },
 ])('a client or proxy that may misread interim responses gets none (%j)', async (headers) => {
   slowDown();
   expect(await statuses(headers)).toEqual([200]);
 });
 
-it('the AWS SDK reads the final response after interim ones', async () => {
+it('the AWS SDK reads the final response after the interim one', async () => {
   slowDown();
   const Metadata = { 'snowball-auto-extract': 'true' };
   const put = new PutObjectCommand({ Bucket: 'photos', Key: 'files.tar', Body: archive, Metadata });
