@@ -4,7 +4,9 @@ import { createHash, X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { Agent } from 'undici';
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { shortageOf } from '../../../../src/shared/base/index.js';
 import { kmsSettings, openKms, type Kms } from '../../../../src/engine/content/index.js';
 import { API_KEY, IDENTITY, KesServer } from '../../../support/doubles/kes-server.js';
 import { temporaryFolder } from '../../../support/folders.js';
@@ -115,6 +117,26 @@ it('fails over between servers, and fails immediately while all are offline', as
     .poll(() => Promise.resolve(kms.newDataKey(context)).catch(() => undefined), { timeout: 10_000 })
     .toBeDefined();
   await kms.close();
+});
+
+it('a lack of file descriptors changes the status of no server', async () => {
+  const [kms, unused] = [await client({ MINIO_KMS_KES_ENDPOINT: `${kes.url},${other.url}` }), await client()];
+  await other.stop();
+  onTestFinished(async () => void (await other.start()));
+  const before = await kms.status();
+  expect([...before.values()]).toEqual([undefined, expect.any(String)]);
+
+  const shortage = Object.assign(new Error('connect EMFILE'), { code: 'EMFILE' });
+  const spy = vi.spyOn(Agent.prototype, 'request').mockRejectedValue(shortage);
+  onTestFinished(() => spy.mockRestore());
+  expect(await kms.status()).toEqual(before);
+  expect(kms.uptimeSeconds).toBe(3600);
+  for (const refused of [() => kms.newDataKey(context), () => kms.check('my-key'), () => unused.status()])
+    expect(await Promise.resolve(refused()).catch(shortageOf)).toBe('files');
+
+  spy.mockRestore();
+  expect(await kms.check('my-key')).toEqual({});
+  await Promise.all([kms.close(), unused.close()]);
 });
 
 it('an unresponsive server delays only the first request', { tags: ['long'] }, async () => {

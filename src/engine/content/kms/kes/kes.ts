@@ -1,7 +1,7 @@
 /** A KMS backed by a KES server, which seals and unseals data keys without revealing its master keys. */
 import { createHash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
-import { isStorageError, StorageError, type StorageErrorCode } from '../../../../shared/base/index.js';
+import { isStorageError, rethrowShortage, StorageError, type StorageErrorCode } from '../../../../shared/base/index.js';
 import { contextText, type DataKey, type KeyErrors, type Kms, type KmsContext, type KmsCounts } from '../kms.js';
 import { KesServers, messageOf, type KesResponse, type KesServersOptions } from './servers.js';
 
@@ -80,6 +80,7 @@ export class KesKms implements Kms {
       await this.#open(keyName, { ciphertext: base64(made.sealed), context: base64(contextText(context)) });
       return {};
     } catch (error) {
+      rethrowShortage(error);
       if (isStorageError(error)) return made === undefined ? { sealing: error } : { opening: error };
       throw error;
     }

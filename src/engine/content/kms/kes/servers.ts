@@ -4,6 +4,7 @@ import {
   errorCode,
   isInterruptedCode,
   pause,
+  shortageOf,
   StorageError,
   tryParseJson,
   UsageError,
@@ -32,6 +33,8 @@ interface Server {
   /** Why the server is skipped; undefined while it responds. */
   fault: string | undefined;
   isWatched: boolean;
+  /** The result of the latest status request. Until there is one, any response counts as healthy. */
+  known?: { readonly fault: string | undefined };
   uptimeSeconds?: number | undefined;
 }
 
@@ -88,12 +91,13 @@ export class KesServers {
     return (await this.#connections).identity;
   }
 
-  /** Throws kms-away if no server responds, immediately if all are known to be offline. */
+  /** Throws kms-away if no server responds, immediately if all are known to be offline, or if this process is overloaded. */
   async request(method: 'GET' | 'POST', path: string, body?: object): Promise<KesResponse> {
     const reasons: string[] = [];
     for (const server of this.#servers) {
       const answer = server.fault ?? (await this.#send(server, method, path, body, RESPONSE_TIMEOUT_MS));
       if (typeof answer !== 'string' && answer.status < 500) {
+        server.known ??= { fault: undefined };
         this.#counts[answer.status === 200 ? 'answered' : 'refused']++;
         return answer;
       }
@@ -107,14 +111,18 @@ export class KesServers {
   /** Maps each server's URL to the reason why it is unavailable, or to undefined if it is healthy. */
   async status(): Promise<ReadonlyMap<string, string | undefined>> {
     return new Map(
-      await Promise.all(
-        this.#servers.map(async (server) => {
-          const answer = await this.#look(server);
-          server.uptimeSeconds = typeof answer === 'string' ? undefined : uptimeOf(answer);
-          return [server.url, typeof answer === 'string' ? answer : faultOf(answer)] as const;
-        }),
-      ),
+      await Promise.all(this.#servers.map(async (server) => [server.url, await this.#statusOf(server)] as const)),
     );
+  }
+
+  /** An overloaded process repeats the last result, and throws if it has none. */
+  async #statusOf(server: Server): Promise<string | undefined> {
+    try {
+      await this.#look(server);
+    } catch (error) {
+      if (server.known === undefined) throw error;
+    }
+    return server.known?.fault;
   }
 
   async close(): Promise<void> {
@@ -128,7 +136,7 @@ export class KesServers {
     server.isWatched = true;
     const { signal } = this.#closing;
     while (!signal.aborted) {
-      const answer = await this.#look(server);
+      const answer = await this.#look(server).catch(() => server.fault);
       server.fault = typeof answer === 'string' ? answer : undefined;
       if (server.fault === undefined) break;
       await pause(RETRY_MS, signal);
@@ -136,11 +144,14 @@ export class KesServers {
     server.isWatched = false;
   }
 
-  #look(server: Server): Promise<KesResponse | string> {
-    return this.#send(server, 'GET', '/v1/status', undefined, CONNECT_MS);
+  async #look(server: Server): Promise<KesResponse | string> {
+    const answer = await this.#send(server, 'GET', '/v1/status', undefined, CONNECT_MS);
+    server.uptimeSeconds = typeof answer === 'string' ? undefined : uptimeOf(answer);
+    server.known = { fault: typeof answer === 'string' ? answer : faultOf(answer) };
+    return answer;
   }
 
-  /** Returns the failure reason if there is no response. */
+  /** Returns the failure reason if there is no response. Throws only for a shortage, which says nothing about the server. */
   async #send(
     { url }: Pick<Server, 'url'>,
     method: 'GET' | 'POST',
@@ -161,6 +172,10 @@ export class KesServers {
       });
       return { status: statusCode, text: await answer.text() };
     } catch (error) {
+      if (shortageOf(error) !== undefined)
+        throw new StorageError('kms-away', 'This server is too busy to contact the KES server; retry later.', {
+          cause: error,
+        });
       // The server may have closed the connection just as it was reused.
       if (!isRepeated && isInterruptedCode(errorCode(error)))
         return this.#send({ url }, method, path, body, limitMs, true);
