@@ -19,11 +19,18 @@ const CAUSE_DEPTH_MAX = 8;
 export function shortageOf(error: unknown, depth = 0): Shortage | undefined {
   if (!(error instanceof Error) || depth === CAUSE_DEPTH_MAX) return undefined;
   const code = errorCode(error);
-  // A thread that cannot start names the errno only in its message.
-  let shortage = SHORTAGES.get(code === 'ERR_WORKER_INIT_FAILED' ? error.message.replace(/.*\s/, '') : code);
+  // The module loader of a starting thread reports no errno.
+  if (code === 'ERR_INVALID_PACKAGE_CONFIG' && error.message.includes('too many open files')) return 'files';
+  let shortage = code === 'ERR_WORKER_INIT_FAILED' ? threadShortage(error) : SHORTAGES.get(code);
   const causes: readonly unknown[] = error instanceof AggregateError ? error.errors : [error.cause];
   for (const cause of causes) shortage ??= shortageOf(cause, depth + 1);
   return shortage;
+}
+
+/** A thread that cannot start names the errno only in its message. EAGAIN is the limit of tasks, or no room for a stack. */
+function threadShortage({ message }: Error): Shortage | undefined {
+  const name = message.replace(/.*\s/, '');
+  return name === 'EAGAIN' ? 'memory' : SHORTAGES.get(name);
 }
 
 /** For a `catch` that takes a failure for absence: throws a shortage again, and returns undefined for any other error. */

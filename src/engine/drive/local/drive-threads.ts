@@ -3,15 +3,18 @@
  * other, so a hung drive blocks the others. This is not a `ThreadPool`: a drive's open files and transactions live in
  * its thread, so the drive stays there until it is closed.
  */
+import { EventEmitter } from 'node:events';
 import type { Worker } from 'node:worker_threads';
 
-import { startThread } from '../../../shared/base/index.js';
+import { shortageOf, startThread, toError } from '../../../shared/base/index.js';
 import { Mailbox, type OutgoingBatch, type BatchEnvelope } from '../mailbox.js';
 import type { ResponseBatch, RequestBatch, ThreadData } from '../messages.js';
 import type { DriveThread } from './thread-link.js';
 
 /** A thread allocates only small objects; without a limit each would accumulate tens of megabytes of garbage. */
 const YOUNG_HEAP_MB = 12;
+/** The pause before a thread that could not start is started again. */
+const RETRY_MS = 250;
 
 export class DriveThreads {
   readonly #threads: SharedThread[] = [];
@@ -35,36 +38,40 @@ export class DriveThreads {
   }
 }
 
-/** A thread, with a numbered channel for each of its drives. */
-class SharedThread {
-  readonly worker: Worker;
-  readonly mailbox: Mailbox<RequestBatch>;
+/**
+ * A thread, with a numbered channel for each of its drives. If it cannot start for lack of descriptors or threads, it
+ * emits `error` without `exit`, and starts again. Batches are held back until it runs, so that none is lost.
+ */
+class SharedThread extends EventEmitter {
+  #worker: Worker | undefined;
+  /** Exists once the thread has responded. */
+  #mailbox: Mailbox<RequestBatch> | undefined;
+  readonly #held = new Map<number, () => OutgoingBatch<RequestBatch>>();
+  #retryTimer: NodeJS.Timeout | undefined;
+  readonly #drives = new Map<number, ThreadData>();
   readonly #channels = new Map<number, (batch: ResponseBatch) => void>();
   /** The channels that keep the process alive. */
   readonly #referenced = new Set<number>();
   #lastChannel = 0;
-  #driveCount = 0;
 
   constructor(private readonly onEmpty: () => void) {
-    this.worker = startThread(new URL('../thread/drive-thread.js', import.meta.url), YOUNG_HEAP_MB);
+    super();
     // Each drive listens for the thread's exit.
-    this.worker.setMaxListeners(0);
-    this.worker.on('message', (post: BatchEnvelope<ResponseBatch>) => {
-      for (const [channel, batch] of post) this.#channels.get(channel)?.(batch);
-    });
-    this.mailbox = new Mailbox(this.worker);
+    this.setMaxListeners(0);
+    this.#start();
   }
 
   get driveCount(): number {
-    return this.#driveCount;
+    return this.#drives.size;
   }
 
   open(data: ThreadData): number {
     const channel = ++this.#lastChannel;
-    this.#driveCount++;
+    this.#drives.set(channel, data);
     this.#referenced.add(channel);
-    this.worker.ref();
-    this.worker.postMessage({ channel, data });
+    this.#retryTimer?.ref();
+    this.#worker?.ref();
+    this.#worker?.postMessage({ channel, data });
     return channel;
   }
 
@@ -72,20 +79,69 @@ class SharedThread {
     this.#channels.set(channel, listener);
   }
 
+  schedule(channel: number, write: () => OutgoingBatch<RequestBatch>): void {
+    if (this.#mailbox === undefined) this.#held.set(channel, write);
+    else this.#mailbox.schedule(channel, write);
+  }
+
+  flushSoon(): void {
+    this.#mailbox?.flushSoon();
+  }
+
   release(channel: number): void {
     this.#referenced.delete(channel);
-    if (this.#referenced.size === 0) this.worker.unref();
+    this.#unrefIfUnused();
   }
 
   async close(channel: number): Promise<void> {
     this.#channels.delete(channel);
+    this.#held.delete(channel);
+    this.#drives.delete(channel);
     this.release(channel);
-    if (--this.#driveCount > 0) {
-      this.worker.postMessage({ channel });
-      return;
-    }
+    if (this.#drives.size > 0) return this.#worker?.postMessage({ channel });
     this.onEmpty();
-    await this.worker.terminate();
+    clearTimeout(this.#retryTimer);
+    await this.#worker?.terminate();
+  }
+
+  #unrefIfUnused(): void {
+    if (this.#referenced.size > 0) return;
+    this.#retryTimer?.unref();
+    this.#worker?.unref();
+  }
+
+  #start(): void {
+    let worker: Worker;
+    try {
+      worker = startThread(new URL('../thread/drive-thread.js', import.meta.url), YOUNG_HEAP_MB);
+    } catch (error) {
+      // In the constructor, no drive listens yet.
+      return queueMicrotask(() => this.#failed(toError(error)));
+    }
+    this.#worker = worker;
+    worker.once('message', () => {
+      this.#mailbox = new Mailbox(worker);
+      for (const [channel, write] of this.#held) this.#mailbox.schedule(channel, write);
+      this.#held.clear();
+    });
+    worker.on('message', (post: BatchEnvelope<ResponseBatch>) => {
+      for (const [channel, batch] of post) this.#channels.get(channel)?.(batch);
+    });
+    worker.on('error', (error: Error) => this.#failed(error));
+    worker.on('exit', () => this.#worker === worker && this.emit('exit'));
+    for (const [channel, data] of this.#drives) worker.postMessage({ channel, data });
+  }
+
+  #failed(error: Error): void {
+    if (this.#mailbox === undefined && this.#drives.size > 0 && shortageOf(error) !== undefined) {
+      this.#worker = undefined;
+      this.#retryTimer = setTimeout(() => {
+        this.#start();
+        this.#unrefIfUnused();
+      }, RETRY_MS);
+      this.#unrefIfUnused();
+    }
+    this.emit('error', error);
   }
 }
 
@@ -108,15 +164,15 @@ class DriveChannel implements DriveThread {
   ): unknown {
     return event === 'message'
       ? this.thread.listen(this.#channel, listener as (batch: ResponseBatch) => void)
-      : this.thread.worker.on(event, listener as () => void);
+      : this.thread.on(event, listener as () => void);
   }
 
   schedule(write: () => OutgoingBatch<RequestBatch>): void {
-    this.thread.mailbox.schedule(this.#channel, write);
+    this.thread.schedule(this.#channel, write);
   }
 
   flushSoon(): void {
-    this.thread.mailbox.flushSoon();
+    this.thread.flushSoon();
   }
 
   terminate(): Promise<unknown> {

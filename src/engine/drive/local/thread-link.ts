@@ -1,5 +1,12 @@
 /** The link between a LocalDrive and its thread: batches, deadlines, and errors for a hung or exited thread. */
-import { InFlightMap, StorageError, type DriveErrorCode, type Tracer } from '../../../shared/base/index.js';
+import {
+  InFlightMap,
+  shortageOf,
+  StorageError,
+  type DriveErrorCode,
+  type Shortage,
+  type Tracer,
+} from '../../../shared/base/index.js';
 import { CallMeter, type DriveCalls } from '../call-meter.js';
 import { MINIO_CALLS, pathOf } from '../call-names.js';
 import type { DriveState } from '../drive.js';
@@ -29,6 +36,7 @@ const DEFERRED_MS = 100;
 /** The part of a worker thread that a drive depends on. */
 export interface DriveThread {
   on(event: 'message', listener: (batch: ResponseBatch) => void): unknown;
+  /** A thread that cannot start for a shortage does not exit. It is started again, and takes no batch until then. */
   on(event: 'error', listener: (error: Error) => void): unknown;
   on(event: 'exit', listener: () => void): unknown;
   /** Calls `write` for the batch to send at the end of this turn of the event loop. */
@@ -79,7 +87,11 @@ export class ThreadLink {
     private readonly tracer?: Tracer,
   ) {
     worker.on('message', (batch: ResponseBatch) => this.#receive(batch));
-    worker.on('error', (error) => this.#stop('drive-faulty', `the thread of drive ${drive} failed: ${error.message}`));
+    worker.on('error', (error) => {
+      const shortage = this.#isReady ? undefined : shortageOf(error);
+      if (shortage === undefined) this.#stop('drive-faulty', `the thread of drive ${drive} failed: ${error.message}`);
+      else this.#refuseUnsent(shortage, error);
+    });
     worker.on('exit', () => this.#stop('drive-faulty', `the thread of drive ${drive} has exited`));
   }
 
@@ -293,13 +305,29 @@ export class ThreadLink {
     this.#push([this.#probeId, 'probe', []]);
   }
 
+  /** Fails the calls that wait for the thread to start. Notifications stay queued, and carry no packed bytes. */
+  #refuseUnsent(shortage: Shortage, { message }: Error): void {
+    const limits = shortage === 'files' ? 'the open file limit (ulimit -n)' : 'the limits of tasks and memory';
+    const error = this.#error(
+      `out-of-${shortage}`,
+      `the thread of drive ${this.drive} cannot start (${message}): retry later, or raise ${limits}`,
+    );
+    this.#requests = this.#requests.filter(([id]) => id === 0);
+    this.#batchBuffer.seal();
+    this.#failPending(error);
+  }
+
   /** Fails all pending and future calls with one error. */
   #stop(code: DriveErrorCode, message: string): void {
     if (this.#end !== undefined) return;
     this.#end = this.#error(code, message);
     clearInterval(this.#probeTimer);
     clearTimeout(this.#deadlineTimer);
-    for (const pending of this.#pending.values()) pending.reject(this.#end);
+    this.#failPending(this.#end);
+  }
+
+  #failPending(error: StorageError): void {
+    for (const pending of this.#pending.values()) pending.reject(error);
     this.#pending.clear();
     this.#whenIdle?.();
   }
