@@ -4,4 +4,5 @@
  */
 export { SelectError } from './errors.js';
 export type { Compression, CsvSyntax, Input, Output, ScanRange, SelectRequest, Source } from './request.js';
-export { select, type SelectProgress } from './select.js';
+export { TurnOrder, type NodeTurn } from './node-turn.js';
+export { select, shareQueryMemory, type SelectProgress } from './select.js';

@@ -2,11 +2,13 @@
  * Limits the running and the waiting queries, and charges their memory. Each running query has a thread to itself.
  *
  * Queries grow while they hold memory, so they could wait for each other forever. One *large* query at a time may therefore
- * exceed the part that the others share. Its charge has a ceiling, which leaves room for other requests.
+ * exceed the part that the others share. Its charge has a ceiling, which leaves room for other requests. Beyond the
+ * process's own part of the node's memory, it also waits for the node's turn.
  */
 import { charges, onRoom, startThread, StorageError, ThreadPool, type PooledThread } from '../../shared/base/index.js';
 import { SelectError } from './errors.js';
 import { HEAP_MB, RUNNING_MAX, STALL_MS_MAX, THREAD_BYTES, WAITING_MAX } from './limits.js';
+import { TurnClaim, type NodeTurn } from './node-turn.js';
 
 const YOUNG_HEAP_MB = 24;
 /** The parts of the memory for buffers: for all queries, and for those that are not large. */
@@ -36,10 +38,14 @@ export class QueryQueue {
   readonly #running = new Map<Member, number>();
   readonly #growing = new Map<Member, number>();
   #large: Member | undefined;
+  /** The claim of the large query. */
+  #claim: TurnClaim | undefined;
   #chargedBytes = 0;
   /** Ends the wait for memory that other kinds of request hold. */
   #endShortage: (() => void) | undefined;
   readonly limits: QueueLimits;
+  /** Undefined if the node has no other process. */
+  turn: NodeTurn | undefined;
 
   constructor(limits: Partial<QueueLimits> = {}) {
     this.limits = { running: RUNNING_MAX, waiting: WAITING_MAX, heapMb: HEAP_MB, stallMs: STALL_MS_MAX, ...limits };
@@ -48,9 +54,10 @@ export class QueryQueue {
     this.#pool = new ThreadPool({ name: 'Select', threadCountMax: Infinity, start }, (thread) => thread);
   }
 
-  /** True if a query other than this one waits for a thread or for memory. */
-  hasWaitersBeside(query: Member): boolean {
-    return [...this.#waiting, ...this.#growing.keys()].some((other) => other !== query);
+  /** True if a query other than this one waits for a thread or for memory, or in another process for this one's turn. */
+  async hasWaitersBeside(query: Member): Promise<boolean> {
+    if ([...this.#waiting, ...this.#growing.keys()].some((other) => other !== query)) return true;
+    return this.#large === query && this.#claim?.isHeld === true && (await this.turn?.isContended()) === true;
   }
 
   /**
@@ -82,7 +89,10 @@ export class QueryQueue {
       thread?.worker.unref();
       thread?.finishJob();
     } else if (thread !== undefined) await thread.terminate();
-    if (this.#large === query) this.#large = undefined;
+    if (this.#large === query) {
+      this.#claim?.end();
+      this.#large = this.#claim = undefined;
+    }
     this.#running.delete(query);
     this.#charge(this.#usedBytes);
     this.#admit();
@@ -99,7 +109,8 @@ export class QueryQueue {
       return outcome;
     });
     for (const query of this.#waiting) {
-      if (this.#growing.size > 0 || this.#running.size >= this.limits.running) break;
+      // Growing queries come first, unless they wait for this one, which has claimed the node's turn.
+      if ((this.#growing.size > 0 && query !== this.#large) || this.#running.size >= this.limits.running) break;
       outcomes.push(this.#grant(query, THREAD_BYTES));
       if (outcomes.at(-1) !== 'granted') break;
       this.#waiting.delete(query);
@@ -118,6 +129,11 @@ export class QueryQueue {
     const totalBytes = this.#usedBytes - (this.#running.get(query) ?? 0) + bytes;
     const isLarge = totalBytes > SHARED_PART * buffers.max;
     if (isLarge && (this.#large ?? query) !== query) return 'behind-queries';
+    if (isLarge && totalBytes > charges.ownQueryBytes && this.turn !== undefined) {
+      this.#large = query;
+      this.#claim ??= new TurnClaim(this.turn, () => this.#admit());
+      if (!this.#claim.isHeld) return 'behind-queries';
+    }
     const addedBytes = chargeFor(totalBytes) - this.#chargedBytes;
     if (addedBytes > 0 && !buffers.fits(addedBytes)) return 'short';
     if (isLarge) this.#large = query;

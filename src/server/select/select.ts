@@ -2,6 +2,7 @@
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { charges, StorageError, type PooledThread } from '../../shared/base/index.js';
 import { outOfMemory, SelectError } from './errors.js';
+import type { NodeTurn } from './node-turn.js';
 import type { Job, ServerMessage, ThreadMessage } from './protocol.js';
 import { QueryQueue, type Member } from './query-queue.js';
 import type { SelectRequest, Source } from './request.js';
@@ -27,6 +28,11 @@ export interface SelectOptions {
 
 const sharedQueue = new QueryQueue();
 
+/** Makes the largest queries of this process take turns with those of the node's other processes. */
+export function shareQueryMemory(turn: NodeTurn): void {
+  sharedQueue.turn = turn;
+}
+
 /**
  * Runs a query in a thread. Yields results as they come, and a heartbeat when there has been none for a while.
  * @throws SelectError, StorageError aborted, and whatever the source throws
@@ -38,6 +44,15 @@ export async function* select(
 ): AsyncGenerator<SelectProgress, void> {
   const query = new RunningQuery(request, source, queue);
   const cancel = (): void => query.end(new StorageError('aborted', 'The client closed the connection'));
+  const cancelIfAwaited = async (): Promise<void> => {
+    if (await queue.hasWaitersBeside(query))
+      query.end(
+        new SelectError(
+          'RequestTimeout',
+          'The query was cancelled because its results were not read while other queries were waiting',
+        ),
+      );
+  };
   let stallTimer: NodeJS.Timeout | undefined;
   try {
     signal.addEventListener('abort', cancel);
@@ -45,15 +60,7 @@ export async function* select(
     for (let isLast = false; !isLast;) {
       const progress = await query.next(heartbeatMs);
       isLast = progress.isLast;
-      stallTimer = setInterval(() => {
-        if (queue.hasWaitersBeside(query))
-          query.end(
-            new SelectError(
-              'RequestTimeout',
-              'The query was cancelled because its results were not read while other queries were waiting',
-            ),
-          );
-      }, queue.limits.stallMs).unref();
+      stallTimer = setInterval(() => void cancelIfAwaited(), queue.limits.stallMs).unref();
       yield progress;
       clearInterval(stallTimer);
     }

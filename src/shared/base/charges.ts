@@ -69,6 +69,8 @@ export const charges = {
   partFiles: new Allowance(),
   /** The resident size beyond which the system may kill this process. A query that would exceed it is refused. */
   residentBytesMax: Infinity,
+  /** With request workers: the memory that the queries of every process can have at once. More needs the node's turn. */
+  ownQueryBytes: Infinity,
   /** How long a request waits for room before it is refused. */
   waitMs: 10_000,
   /** The uploads that are waiting for room. */

@@ -8,7 +8,9 @@ import type { Admission } from '../../s3/index.js';
 import type { Sites } from '../../sites/index.js';
 import type { RecordedChange, Store } from '../../../engine/store/index.js';
 import type { NodeDrives } from '../node/drives.js';
+import { shareQueryMemory } from '../../select/index.js';
 import { serveAdmission } from './node-admission.js';
+import { serveQueryTurns } from './node-queries.js';
 import { serveNotices } from './node-notices.js';
 import { serveQuotas } from './node-quotas.js';
 
@@ -33,6 +35,7 @@ export function serveWorkers(
   serveDrives(service, { find: opened.findDrive, openUnattached: (name) => drives.openUnattached(name) });
   serveNodeLocks(service, locker, () => store.reported.changed());
   serveAdmission(service, admission);
+  shareQueryMemory(serveQueryTurns(service));
   serveQuotas(service, store.quotas);
   service.handle('bucket.changed', async ({ payload }) => {
     store.forgetBucket(payload as string);

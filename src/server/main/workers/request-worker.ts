@@ -38,6 +38,7 @@ import {
 } from '../../../shared/net/index.js';
 import { socketOf } from '../../../shared/platform/index.js';
 import { isReplicationCall, listensForEvents, Traffic } from '../../s3/index.js';
+import { shareQueryMemory } from '../../select/index.js';
 import { Documents, createStore, type Store } from '../../../engine/store/index.js';
 import type { RemoteTiers } from '../../tiers/index.js';
 import { isForConsole } from '../../console/index.js';
@@ -67,10 +68,11 @@ import type {
 import { nodeAdmission } from './node-admission.js';
 import { NODE_NAME, removeSocket } from './node-endpoint.js';
 import { nodeNotices } from './node-notices.js';
+import { nodeQueryTurn } from './node-queries.js';
 import { nodeQuotas } from './node-quotas.js';
 import { relayRequest } from './relay.js';
 import { reportingTo, workerProxy, workerSites } from './worker-replication.js';
-import { residentBytesMax } from './worker-count.js';
+import { queryMemoryLimits } from './worker-count.js';
 import { WorkerDrives } from './worker-drives.js';
 
 /** A bucket change is acknowledged once all processes know of it; this limits the wait for an unresponsive one. */
@@ -115,7 +117,7 @@ export class RequestWorker implements WorkerCalls {
     const { node, certificate, clientAuthorities, isClustered, number } = settings;
     this.#settings = settings;
     setMemoryBudget(settings.memoryBudgetBytes);
-    charges.residentBytesMax = residentBytesMax(availableResources(), settings.count);
+    Object.assign(charges, queryMemoryLimits(availableResources(), settings.count));
     // A killed main process cannot clean up. This listener runs first, because another one exits the process.
     process.prependListener('disconnect', () => removeSocket(node));
     this.#node = connectPeer({
@@ -129,6 +131,7 @@ export class RequestWorker implements WorkerCalls {
       // Locks and commits share a connection, so that no commit arrives after its lock was lost with the connection.
       hasOneConnection: true,
     });
+    shareQueryMemory(nodeQueryTurn(this.#node));
     this.#listener = serveConnections({
       certificate,
       clientAuthorities,

@@ -9,7 +9,7 @@ import { availableResources } from '../process/resources.js';
 import { processBudget } from '../settings/memory.js';
 import { NoSocketError } from './node-endpoint.js';
 import { RequestWorkers, type RequestWorkersOptions } from './request-workers.js';
-import { defaultWorkerCount, residentBytesMax } from './worker-count.js';
+import { defaultWorkerCount, queryMemoryLimits } from './worker-count.js';
 
 interface ListeningTools extends Pick<RequestWorkersOptions, 'clock' | 'log' | 'tracer'> {
   readonly layout: ClusterLayout;
@@ -28,7 +28,7 @@ export async function startListening(
   const resources = availableResources();
   const count = wanted === 'auto' ? defaultWorkerCount(resources, ownFolders(layout).length) : wanted;
   setMemoryBudget(processBudget(environment, resources.memoryBytes, count));
-  charges.residentBytesMax = residentBytesMax(resources, count);
+  Object.assign(charges, queryMemoryLimits(resources, count));
   if (count > 1) {
     try {
       const workers = await RequestWorkers.start({

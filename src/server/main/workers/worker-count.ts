@@ -16,12 +16,18 @@ const WORKERS_MAX = 32;
 export const workerPoolSize = (): number => Math.max(32, Math.ceil(libuvPoolSize() / 3));
 
 /**
- * The resident size that one process may reach while the node's other processes are under load. It needs no margin,
- * because it includes about 60 MiB of program files, which the kernel can reclaim.
+ * Divides the memory that the node's processes leave under load. Each has an equal part of one half for its queries, and
+ * the other half goes to one query at a time. The resident size needs no margin, because it includes about 60 MiB of program
+ * files, which the kernel can reclaim.
  */
-export function residentBytesMax({ memoryBytes }: Resources, workerCount: number): number {
+export function queryMemoryLimits(
+  { memoryBytes }: Pick<Resources, 'memoryBytes'>,
+  workerCount: number,
+): { readonly residentBytesMax: number; readonly ownQueryBytes: number } {
   const otherCount = workerCount === 1 ? 0 : workerCount;
-  return Math.max(memoryBytes - otherCount * WORKER_BYTES, memoryBytes / (otherCount + 1));
+  const equalBytes = memoryBytes / (otherCount + 1);
+  const ownQueryBytes = Math.max(0, equalBytes - WORKER_BYTES) / 2;
+  return { residentBytesMax: equalBytes + otherCount * ownQueryBytes, ownQueryBytes };
 }
 
 /** The workers and the main process take at most half of the memory and tasks. 1 means a single process. */
