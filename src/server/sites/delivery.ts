@@ -1,7 +1,7 @@
 /** Delivers the outbox. For each peer and category, one node of the deployment sends at a time. */
 import { backoffMs, errorMessage, getOrInsert, isStorageError, withLimit } from '../../shared/base/index.js';
 import { isS3Error } from '../../shared/client/index.js';
-import { accountOf, parseDocument, pathOf, type IdentityKind } from '../iam/index.js';
+import { accountOf, parseDocument, pathOf, type Document } from '../iam/index.js';
 import { findBucket } from './buckets/identity.js';
 import { sendRemoval } from './buckets/send-removal.js';
 import { sendBucketChange } from './buckets/send.js';
@@ -9,6 +9,7 @@ import type { SiteContext } from './context.js';
 import { confirmRevocation } from './identities/confirm.js';
 import { isCredential } from './identities/precedence.js';
 import { sendIdentity } from './identities/send.js';
+import { UntimedPeer, type IdentityEntry } from './identities/untimed-peer.js';
 import { FORWARDED, CATEGORIES, type Entry, type Category } from './outbox.js';
 import type { Peer } from './peer.js';
 import type { Site, SiteState } from './state.js';
@@ -160,6 +161,7 @@ export class Delivery {
     const { outbox, clients, clock, log } = this.context;
     const gone = new Set(channel.refusals.keys());
     let peer: Peer | undefined;
+    let untimed: UntimedPeer | undefined;
     let hasSent = false;
     for await (const { path, tag } of outbox.list(site, category)) {
       gone.delete(path);
@@ -168,6 +170,7 @@ export class Delivery {
       if (refusal !== undefined && clock.monotonicMs() < refusal.retryMs && !(isRetry && refusal.attempts === 1))
         continue;
       peer ??= await clients.connect(site);
+      if (!peer.takesGrantTimes) untimed ??= new UntimedPeer(this.context, state, peer);
       channel.responses++;
       if (category === 'buckets' && !peer.isSettled) throw new Error('the sites are exchanging their deletions');
       // MinIO cannot recognize the outdated changes of a restored site, nor those of a second copy.
@@ -176,7 +179,7 @@ export class Delivery {
       try {
         entry = await outbox.read(path);
         if (entry === undefined) continue;
-        await this.#send(state, peer, entry);
+        await this.#send(state, peer, entry, untimed);
         channel.refusals.delete(path);
         hasSent = true;
       } catch (error) {
@@ -193,37 +196,60 @@ export class Delivery {
     return hasSent;
   }
 
-  async #send(state: SiteState, peer: Peer, listed: Entry): Promise<void> {
+  async #send(state: SiteState, peer: Peer, listed: Entry, untimed: UntimedPeer | undefined): Promise<void> {
     const { context } = this;
-    const { outbox, identityDocuments, known } = context;
+    const { outbox } = context;
     const { kind, name } = listed;
-    const isIdentity = Object.hasOwn(pathOf, kind);
+    if (Object.hasOwn(pathOf, kind)) return this.#sendIdentity(state, peer, listed as IdentityEntry, untimed);
     // An entry is written before its change; the lock is free once both are done.
-    const [entry, bytes] = await outbox.locked(listed, () =>
-      Promise.all([
-        outbox.pending(peer.site, listed),
-        isIdentity ? identityDocuments.read(pathOf[kind as IdentityKind](name)) : undefined,
-      ]),
-    );
+    const entry = await outbox.locked(listed, () => outbox.pending(peer.site, listed));
     if (entry === undefined) return;
-    const document = bytes && parseDocument(bytes);
-    if (bytes !== undefined && document === undefined) throw new Error('its document on this site cannot be read');
-    if (isIdentity) {
-      const mayBeOutdated = entry.detail === FORWARDED || entry.writtenMs < context.replication.startedMs;
-      if (!peer.isMts && document === undefined && isCredential(kind) && mayBeOutdated)
-        await this.#requireRemoved(state, peer, name);
-      await sendIdentity(context, peer, entry, document);
-      // The peer may have a later state than what another site has passed on.
-      if (entry.detail !== FORWARDED) await confirmRevocation(peer, entry, document);
-    } else if (kind === 'site') await this.#sendSite(state, peer, entry);
+    if (kind === 'site') await this.#sendSite(state, peer, entry);
     else if (kind === 'bucket-removal') await sendRemoval(context, state, peer, entry);
     else await sendBucketChange(context, state, peer, entry);
-    if (isIdentity && !peer.isMts) known.note(peer.site, entry, document !== undefined);
-    const isRevoked = document === undefined || accountOf(document, name)?.isEnabled === false;
-    await outbox.settle(peer.site, entry, isIdentity && isRevoked);
+    await outbox.settle(peer.site, entry, false);
     // A bucket that has been created again could not be linked with this peer until now.
     if (kind === 'bucket-removal' && (await findBucket(context.store, name)) !== undefined)
       await outbox.queue([peer.site], { kind: 'bucket', name, atMs: context.clock.now(), detail: 'resync' });
+  }
+
+  async #sendIdentity(state: SiteState, peer: Peer, listed: IdentityEntry, untimed?: UntimedPeer): Promise<void> {
+    const { context } = this;
+    let pending = await this.#pendingIdentity(peer, listed);
+    if (pending !== undefined && untimed !== undefined) {
+      await untimed.mergeBeforeDelivery(pending.entry, pending.document);
+      pending = await this.#pendingIdentity(peer, listed);
+    }
+    if (pending === undefined) return;
+    const { entry, document } = pending;
+    const mayBeOutdated = entry.detail === FORWARDED || entry.writtenMs < context.replication.startedMs;
+    if (!peer.isMts && document === undefined && isCredential(entry.kind) && mayBeOutdated)
+      await this.#requireRemoved(state, peer, entry.name);
+    await sendIdentity(context, peer, entry, document);
+    if (await untimed?.prepareOverride(entry, document)) {
+      const current = await this.#pendingIdentity(peer, listed);
+      if (current?.document !== undefined) await sendIdentity(context, peer, current.entry, current.document, true);
+    }
+    // The peer may have a later state than what another site has passed on.
+    if (entry.detail !== FORWARDED) await confirmRevocation(peer, entry, document);
+    if (!peer.isMts) context.known.note(peer.site, entry, document !== undefined);
+    const isRevoked = document === undefined || accountOf(document, entry.name)?.isEnabled === false;
+    await context.outbox.settle(peer.site, entry, isRevoked);
+  }
+
+  /** Reads the entry and its identity under the lock that covers both writes of a change. */
+  async #pendingIdentity(
+    { site }: Peer,
+    listed: IdentityEntry,
+  ): Promise<{ readonly entry: IdentityEntry; readonly document: Document | undefined } | undefined> {
+    const { outbox, identityDocuments } = this.context;
+    const [entry, bytes] = await outbox.locked(listed, () =>
+      Promise.all([outbox.pending(site, listed), identityDocuments.read(pathOf[listed.kind](listed.name))]),
+    );
+    if (entry === undefined) return undefined;
+    const document = bytes && parseDocument(bytes);
+    if (bytes !== undefined && document === undefined) throw new Error('its document on this site cannot be read');
+    return { entry: entry as IdentityEntry, document };
   }
 
   /** MinIO applies a removal also to a user who was created again, of whom another site may know first. */

@@ -262,6 +262,7 @@ export const siteInfoSchema = defineSchema((v) => {
     mts: v.optional(v.boolean(), false),
     mtsTombstones: v.optional(v.boolean(), false),
     mtsNamesSender: flag(v),
+    mtsGrantTimes: flag(v),
     mtsHasSender: v.optional(v.boolean()),
     mtsQuarantine: v.optional(v.string()),
     mtsEpochs: each(

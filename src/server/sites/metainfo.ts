@@ -38,6 +38,7 @@ export async function metainfo(context: SiteContext, state: SiteState | undefine
     mtsHasSender: query['mts-sender'] && (await context.replication.hasSender(query['mts-sender'])),
     mtsQuarantine: query['mts-quarantine'] && (await quarantineNotice(context, self.name)),
     mts: true,
+    mtsGrantTimes: true,
     mtsNamesSender: true,
     mtsTombstones: true,
   };

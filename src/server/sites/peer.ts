@@ -142,6 +142,8 @@ export interface Peer {
   readonly takesTombstones: boolean;
   /** False for MinIO and earlier releases of mts. */
   readonly namesSender: boolean;
+  /** False for MinIO and earlier releases of mts, which keep the later of two states of an identity as a whole. */
+  readonly takesGrantTimes: boolean;
   /** Converts the times of MinIO. An mts peer keeps the times that it is sent, so they need no conversion. */
   readonly clock: PeerClock;
   /** Its view of the membership. */
@@ -208,12 +210,13 @@ export class PeerClients {
   /** Checks who responds at the site's endpoint before anything is sent there. */
   async connect(site: Site): Promise<Peer> {
     const client = await this.of(site);
-    // Each checkpoint that was confirmed is read before the one that is held, because both grow meanwhile.
+    // Checkpoints grow during this call. Reading a confirmed one before the held one keeps a site from looking restored.
     const own = await this.epochs.of(site);
     const {
       mtsEpochs,
       State,
       mts: isMts,
+      mtsGrantTimes: takesGrantTimes,
       mtsNamesSender: namesSender,
       mtsTombstones: takesTombstones,
     } = await client.info(site, { 'peer-state': 'true' }, PROBE_TIMEOUT_MS);
@@ -249,6 +252,7 @@ export class PeerClients {
       isMts,
       takesTombstones,
       namesSender,
+      takesGrantTimes,
       clock: isMts ? new PeerClock() : client.peerClock,
       state,
       epoch,

@@ -16,11 +16,11 @@ import {
 } from '../../iam/index.js';
 import { isCredential } from './precedence.js';
 
-/** By `+GRANT` and `-GRANT`. A grant is a member, an attached policy, an SSH key, or one of the three below. */
+/** By `+GRANT` and `-GRANT`. A grant is a member, an attached policy, an SSH key, or one of the four below. */
 export type GrantTimes = Readonly<Record<string, number>>;
 
 /** The name of a user or policy cannot contain a comma. */
-export const [STATUS, EXPIRATION, POLICY] = [',status', ',expiration', ',policy'];
+export const [STATUS, EXPIRATION, POLICY, SECRET] = [',status', ',expiration', ',policy', ',secret'];
 
 /** A quarter of the largest message. It holds about 30,000 times. */
 const LENGTH_MAX = 1024 * 1024;
@@ -75,6 +75,8 @@ async function namedBy(kind: IdentityKind, before?: Document, after?: Document):
   const isNew = before === undefined && after !== undefined;
   if ((kind === 'group' || isCredential(kind)) && (isNew || isDisabled(kind, before) !== isDisabled(kind, after)))
     keys.push((isDisabled(kind, after) ? '-' : '+') + STATUS);
+  if (isCredential(kind) && before && after && accountOf(before, '')?.secretKey !== accountOf(after, '')?.secretKey)
+    keys.push(`-${SECRET}`);
   if (kind === 'accessKey' && (isNew || expiryOf(before) !== expiryOf(after)))
     keys.push((isNew || expiryOf(after) > expiryOf(before) ? '+' : '-') + EXPIRATION);
   if (kind === 'accessKey' || kind === 'policy') {

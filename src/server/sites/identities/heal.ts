@@ -84,7 +84,7 @@ export function* ownIdentities(
   }
 }
 
-function peerIdentity(info: SiteInfo, { kind, name }: IdentitySubject): PeerIdentity | undefined {
+export function peerIdentity(info: SiteInfo, { kind, name }: IdentitySubject): PeerIdentity | undefined {
   if (kind === 'policy') {
     const found = info.Policies.get(name);
     const adoption = (): IdentityChange => policyChange(name, found?.policy);
@@ -168,7 +168,7 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
       } else if (!isMts) {
         const adoption = remote.adoption();
         if (adoption !== undefined)
-          await applyIdentity(context, state, adoption, peerMs ?? Math.max(startedMs, ownMs + 1));
+          await applyIdentity(context, state, adoption, peerMs ?? Math.max(startedMs, ownMs + 1), { listedBy: site });
       }
     } catch (error) {
       if (signal.aborted) throw error;
@@ -200,8 +200,14 @@ function* listedIdentities(info: SiteInfo): Generator<IdentitySubject, void> {
 const BUILT_IN_POLICIES = ['consoleAdmin', 'diagnostics', 'readonly', 'readwrite', 'writeonly'];
 
 /** A MinIO that is still starting lists no policies or groups, which must not pass for their removal. */
-const hasLoadedIdentities = ({ Policies }: SiteInfo): boolean =>
+export const hasLoadedIdentities = ({ Policies }: SiteInfo): boolean =>
   BUILT_IN_POLICIES.filter((name) => Policies.has(name)).length > BUILT_IN_POLICIES.length / 2;
 
 /** Without `buckets`, MinIO responds with a cached listing that lacks the changes of the last 30 seconds. */
-const IDENTITY_QUERY = { users: 'true', groups: 'true', policies: 'true', buckets: 'true', 'mts-accounts': 'true' };
+export const IDENTITY_QUERY = {
+  users: 'true',
+  groups: 'true',
+  policies: 'true',
+  buckets: 'true',
+  'mts-accounts': 'true',
+};

@@ -3,26 +3,45 @@
  * of it, or replaced its secret key, would therefore undo that revocation.
  */
 import { isStorageError } from '../../../shared/base/index.js';
-import { grantsMore } from '../../../shared/policy/index.js';
+import { grantsMore, PolicyError } from '../../../shared/policy/index.js';
 import { accountOf, pathOf, wasRetired, type Document, type Draft, type IdentityKind } from '../../iam/index.js';
 import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
 import type { IdentityItem } from '../messages.js';
 import { FORWARDED, type Outbox } from '../outbox.js';
 import type { Site } from '../state.js';
-import { isDisabled, isRevocation, itemsOf, joinTimes, type GrantTimes } from './grant-times.js';
+import {
+  EXPIRATION,
+  isAttachment,
+  isDisabled,
+  isNarrower,
+  isRevocation,
+  itemsOf,
+  joinTimes,
+  POLICY,
+  policyIn,
+  SECRET,
+  STATUS,
+  type GrantTimes,
+} from './grant-times.js';
 import { disabled, merged, type IdentityState, type Restricts } from './merge.js';
 import { documentTimeMs, isCredential } from './precedence.js';
 
-export interface Arrival {
+/** An identity of this site, and the time of the change that concerns it. */
+interface Target {
   readonly outbox: Outbox;
   readonly peers: readonly Site[];
+  readonly subject: { readonly kind: IdentityKind; readonly name: string };
+  readonly atMs: number;
+}
+
+export interface Arrival extends Target {
   readonly minios: readonly Site[];
   /** Undefined unless an mts peer has sent the change. */
   readonly source: Site | undefined;
-  readonly subject: { readonly kind: IdentityKind; readonly name: string };
-  readonly atMs: number;
-  /** Undefined if the sender is MinIO or release 0.5, whose later change applies as a whole. */
+  /** The source, or else each peer from which the change may come. */
+  readonly senders: readonly Site[];
+  /** Undefined if the sender is MinIO or release 0.5. Its change then misses the revocations that are queued for it. */
   readonly times: GrantTimes | undefined;
   /** The account has this site's secret key instead of the one that was sent. */
   readonly keepsSecret: boolean;
@@ -30,21 +49,25 @@ export interface Arrival {
 
 /**
  * Returns the item with the current secret key if it would restore a replaced one, and otherwise undefined. A sender that
- * has itself replaced the current one restores the other on purpose. MinIO and earlier releases do not show that.
+ * has itself replaced the current one restores the other on purpose. MinIO and earlier releases do not show that, so their
+ * change counts as deliberate once they have been sent the current one.
  */
 export async function withCurrentSecret(
-  { changes, retiredSecrets }: SiteContext,
+  { changes, retiredSecrets, outbox }: SiteContext,
   item: IdentityItem,
+  senders: readonly Site[],
 ): Promise<IdentityItem | undefined> {
   const [{ iamUser: user, serviceAccountChange: key }, { retired }] = [item, item.mts];
   const keyChange = key?.crSvcAccCreate ?? key?.crSvcAccUpdate;
   const [name, sent] = [(user ?? keyChange)?.accessKey, (user?.userReq ?? keyChange)?.secretKey];
-  if (retired === undefined || name === undefined || !sent) return undefined;
+  if (name === undefined || !sent) return undefined;
+  const subject = { kind: user ? 'user' : 'accessKey', name } as const;
+  if (retired === undefined && !(`-${SECRET}` in (await queuedTimes(outbox, senders, subject)))) return undefined;
   const secretKey = (await changes.directory()).account(name)?.secretKey;
   if (secretKey === undefined || secretKey === sent) return undefined;
   const [own] = (await retiredSecrets.of([name])).accounts;
   if (own === undefined || !(await wasRetired(own, sent))) return undefined;
-  if (retired[0] !== undefined && (await wasRetired(retired[0], secretKey))) return undefined;
+  if (retired?.[0] !== undefined && (await wasRetired(retired[0], secretKey))) return undefined;
   const kept = <Fields>(fields: Fields): Fields => fields && { ...fields, secretKey };
   return {
     ...item,
@@ -68,47 +91,34 @@ export async function storeKeepingRevocations(
 ): Promise<void> {
   const { subject, times } = arrival;
   const path = pathOf[subject.kind](subject.name);
-  const own = await ownState(draft, arrival);
-  const result =
-    times === undefined
-      ? { document: sent, times: {} }
-      : await merged(subject.kind, { document: sent, times }, own, restrictions(draft, arrival));
+  const own = await ownState(draft, arrival, times === undefined ? arrival.senders : arrival.peers);
+  const result = await merged(subject.kind, { document: sent, times: times ?? {} }, own, restrictions(draft, arrival));
   let { document } = result;
   if (document !== undefined && (await missesDisabling(arrival, own.document, document)))
     document = disabled(subject.kind, document);
   if (document === undefined) return draft.remove(path);
   if (document !== sent || arrival.keepsSecret) return writeForAll(draft, arrival, document, result.times);
-  if (arrival.atMs > documentTimeMs(own.document)) await forwardRevocations(draft, arrival, document);
+  if (arrival.atMs > documentTimeMs(own.document)) await forwardTimes(arrival, own.document);
   await draft.write(path, document);
 }
 
 /**
- * A third site may change the identity before the sender reaches it. Until it has the revocation, this site keeps it,
- * and adds the time of a later grant, which the revocation would otherwise undo.
+ * This site may reach a third one before the sender does. Without the times, the third site's own change would undo a
+ * revocation, and its own revocation would undo a later grant.
  */
-async function forwardRevocations(draft: Draft, arrival: Arrival, document: Document): Promise<void> {
-  const { outbox, peers, minios, source, subject, atMs, times } = arrival;
+async function forwardTimes(arrival: Arrival, before: Document | undefined): Promise<void> {
+  const { outbox, peers, minios, source, subject, atMs, times = {} } = arrival;
   const others = peers.filter((peer) => peer !== source && !minios.includes(peer));
-  if (others.length === 0 || Object.keys(times ?? {}).length === 0) return;
-  const isForAll = await takesAway(draft, arrival, document);
+  if (others.length === 0 || Object.keys(times).length === 0) return;
+  // No site has revoked a part of a new identity. A new attachment can have a Deny.
+  const isNew = before === undefined && (await outbox.tombstone(subject)) === undefined;
+  if (isNew && !isAttachment(subject.kind) && !Object.keys(times).some(isRevocation)) return;
   await outbox.locked(subject, async (lock) => {
     for (const peer of others) {
-      const entry = await outbox.pending(peer, subject);
-      const endsRevocation = Object.keys(times ?? {}).some((key) => `-${key.slice(1)}` in (entry?.grantTimes ?? {}));
-      if (!isForAll && !endsRevocation) continue;
-      const { detail } = entry ?? { detail: FORWARDED };
+      const { detail } = (await outbox.pending(peer, subject)) ?? { detail: FORWARDED };
       await outbox.add([peer], { ...subject, atMs, detail, grantTimes: times }, lock);
     }
   });
-}
-
-async function takesAway(draft: Draft, arrival: Arrival, document: Document): Promise<boolean> {
-  const { subject, times = {} } = arrival;
-  if (Object.keys(times).some(isRevocation)) return true;
-  const restricts = restrictions(draft, arrival);
-  for (const [grant, item] of itemsOf(subject.kind, document))
-    if (`+${grant}` in times && (await restricts(item, isDisabled(subject.kind, document)))) return true;
-  return false;
 }
 
 /** Applies the revocations of an earlier change, if this site has made its later one without knowing of them. */
@@ -122,35 +132,85 @@ export async function adoptRevocations(
   // A change that the sender has received was merged there, and one of a third site is merged where it was made.
   const undelivered = await outbox.pending(source, subject);
   if (undelivered === undefined || undelivered.detail === FORWARDED) return;
+  const sent = await resultOf(draft, arrival, apply);
+  if (sent !== undefined) await mergeEarlier(draft, arrival, await ownState(draft, arrival), { ...sent, times });
+}
+
+/**
+ * Applies the revocations in the earlier state of a peer without grant times. That peer has revoked each grant that it
+ * lacks, unless an undelivered change of this site names it.
+ * @param asSent gives a policy in the form in which the peer stores it
+ */
+export async function adoptUnnamedRevocations(
+  draft: Draft,
+  target: Target,
+  apply: (draft: Draft) => Promise<unknown>,
+  asSent: (policy: unknown) => Promise<unknown>,
+): Promise<void> {
+  const { kind } = target.subject;
+  const [own, listed] = [await ownState(draft, target), await resultOf(draft, target, apply)];
+  // A change that has arrived since the peer's state was read may have granted more.
+  if (listed === undefined || own.document === undefined || documentTimeMs(own.document) > target.atMs) return;
+  const { document } = listed;
+  const keys = [`-${STATUS}`, ...[...itemsOf(kind, document).keys()].map((grant) => `+${grant}`)];
+  const [restricts, held] = [restrictions(draft, target), itemsOf(kind, document)];
+  for (const [grant, item] of itemsOf(kind, own.document))
+    if (!held.has(grant) && !(await restricts(item, isDisabled(kind, own.document)))) keys.push(`-${grant}`);
+  if (kind === 'accessKey') keys.push(`-${EXPIRATION}`);
+  if (kind === 'accessKey' || kind === 'policy') {
+    const sent = await asSent(policyIn(kind, own.document)).catch((error: unknown) => {
+      if (error instanceof PolicyError) return {};
+      throw error;
+    });
+    if (!(await isNarrower(sent as Document | undefined, policyIn(kind, document)))) keys.push(`-${POLICY}`);
+  }
+  // The earliest possible time yields to every change that this site has named.
+  await mergeEarlier(draft, target, own, { document, times: Object.fromEntries(keys.map((key) => [key, 1])) });
+}
+
+async function mergeEarlier(draft: Draft, target: Target, own: IdentityState, earlier: IdentityState): Promise<void> {
+  const result = await merged(target.subject.kind, own, earlier, restrictions(draft, target));
+  if (result.document !== undefined && result.document !== own.document)
+    await writeForAll(draft, target, result.document, result.times);
+}
+
+/** The identity as a change would leave it. Nothing is written. */
+async function resultOf(
+  draft: Draft,
+  { subject }: Target,
+  apply: (draft: Draft) => Promise<unknown>,
+): Promise<Pick<IdentityState, 'document'> | undefined> {
   const path = pathOf[subject.kind](subject.name);
-  let sent: IdentityState | undefined;
+  let sent: Pick<IdentityState, 'document'> | undefined;
   const write = (at: string, document?: Document): Promise<void> => {
-    if (at === path) sent = { document, times };
+    if (at === path) sent = { document };
     return Promise.resolve();
   };
   // An outdated change is not refused. It may name a user or group that has been removed since.
   await apply({ ...draft, write, remove: write }).catch((error: unknown) => {
     if (!(error instanceof SiteError) && !isStorageError(error, 'access-key-not-found', 'user-not-found')) throw error;
   });
-  if (sent === undefined) return;
-  const own = await ownState(draft, arrival);
-  const result = await merged(subject.kind, own, sent, restrictions(draft, arrival));
-  if (result.document !== undefined && result.document !== own.document)
-    await writeForAll(draft, arrival, result.document, result.times);
+  return sent;
 }
 
-async function ownState(draft: Draft, { outbox, peers, subject }: Arrival): Promise<IdentityState> {
-  const document = await draft.read(pathOf[subject.kind](subject.name));
+async function queuedTimes(outbox: Outbox, peers: readonly Site[], subject: Target['subject']): Promise<GrantTimes> {
   const entries = await Promise.all(peers.map((peer) => outbox.pending(peer, subject)));
-  return { document, times: joinTimes(...entries.map((entry) => entry?.grantTimes)) ?? {} };
+  return joinTimes(...entries.map((entry) => entry?.grantTimes)) ?? {};
+}
+
+/** The identity, with the times of the changes that these peers still lack. */
+async function ownState(draft: Draft, target: Target, peers = target.peers): Promise<IdentityState> {
+  const { outbox, subject } = target;
+  const document = await draft.read(pathOf[subject.kind](subject.name));
+  return { document, times: await queuedTimes(outbox, peers, subject) };
 }
 
 /** Dates the document after both states, and queues it for every peer. */
-async function writeForAll(draft: Draft, arrival: Arrival, document: Document, times: GrantTimes): Promise<void> {
-  const { outbox, peers, subject } = arrival;
+async function writeForAll(draft: Draft, target: Target, document: Document, times: GrantTimes): Promise<void> {
+  const { outbox, peers, subject } = target;
   await outbox.locked(subject, async (lock) => {
     const entries = await Promise.all([outbox.tombstone(subject), ...peers.map((one) => outbox.pending(one, subject))]);
-    const atMs = Math.max(arrival.atMs, documentTimeMs(document), ...entries.map((entry) => entry?.atMs ?? 0)) + 1;
+    const atMs = Math.max(target.atMs, documentTimeMs(document), ...entries.map((entry) => entry?.atMs ?? 0)) + 1;
     await outbox.add(peers, { ...subject, atMs, grantTimes: joinTimes(times) }, lock);
     const time = { [subject.kind === 'policy' ? 'UpdateDate' : 'updatedAt']: new Date(atMs).toISOString() };
     await draft.write(pathOf[subject.kind](subject.name), { ...document, ...time });
@@ -158,7 +218,7 @@ async function writeForAll(draft: Draft, arrival: Arrival, document: Document, t
 }
 
 /** Attaching a policy with a Deny takes permissions away, as does joining a group that has one or is disabled. */
-function restrictions({ directory }: Draft, { outbox, subject: { kind, name } }: Arrival): Restricts {
+function restrictions({ directory }: Draft, { outbox, subject: { kind, name } }: Target): Restricts {
   const documentOf = (policy: string): unknown => directory.storedPolicies.get(policy)?.document;
   return async (item, isGroupDisabled) => {
     if (kind === 'user' || (kind === 'group' && !directory.users.has(item))) return false;

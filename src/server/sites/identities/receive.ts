@@ -27,7 +27,7 @@ import { SiteError } from '../errors.js';
 import type { IdentityItem } from '../messages.js';
 import { FORWARDED } from '../outbox.js';
 import { skippingRefusal, type RefusableItem } from '../refusals.js';
-import { SKEW_MS, timeMs, type SiteState } from '../state.js';
+import { SKEW_MS, timeMs, type Site, type SiteState } from '../state.js';
 import { readGrantTimes, type GrantTimes } from './grant-times.js';
 import { adoptRevocations, storeKeepingRevocations, withCurrentSecret } from './missed-revocations.js';
 import { creationTimeMs, documentTimeMs, isCredential, revokes, withCreationTime, type Lineage } from './precedence.js';
@@ -62,10 +62,11 @@ export async function receiveIdentity(
   const sentMs = from === '' ? await context.clients.minioTime(state.peers, shownMs) : shownMs;
   // A user's temporary credentials are removed too, and other processes do not announce those that they issue.
   if (item.iamUser?.isDeleteReq === true) await context.changes.prepareRemoval(item.iamUser.accessKey);
-  const amended = await withCurrentSecret(context, item);
-  const sender = from === '' ? undefined : { from, removedMs, createdMs, times, missesSecret: amended !== undefined };
+  const sender = from === '' ? undefined : { from, removedMs, createdMs, times };
+  const amended = await withCurrentSecret(context, item, possibleSenders(context, state, { sender }));
+  const origin = { sender, missesSecret: amended !== undefined };
   const apply = async (): Promise<void> =>
-    applyIdentity(context, state, await changeIn(context, amended ?? item), sentMs, sender);
+    applyIdentity(context, state, await changeIn(context, amended ?? item), sentMs, origin);
   if (sender !== undefined || !isSiteKey) return apply();
   await skippingRefusal(context, context.clients.possibleMinios(state.peers), refusableItem(item), () =>
     apply().catch((error: unknown) => {
@@ -100,22 +101,41 @@ function refusableItem(item: IdentityItem): RefusableItem {
 interface Sender extends Lineage {
   readonly from: string;
   readonly times?: GrantTimes | undefined;
-  /** It has sent a secret key that this site has replaced. */
+}
+
+/** Where a change comes from. Without a sender or a listing, that is one of the MinIO peers. */
+interface Origin {
+  readonly sender?: Sender | undefined;
+  /** The peer on which this site has found the change. */
+  readonly listedBy?: Site;
+  /** The change had a secret key that this site has replaced. */
   readonly missesSecret?: boolean;
+}
+
+function possibleSenders(
+  { clients }: SiteContext,
+  { peers }: SiteState,
+  { sender, listedBy }: Origin,
+): readonly Site[] {
+  if (listedBy !== undefined) return [listedBy];
+  return sender === undefined
+    ? clients.possibleMinios(peers)
+    : peers.filter((peer) => peer.deploymentID === sender.from);
 }
 
 /**
  * The later change wins. `sentMs` is 0 for a change without a time, which applies unless this site has an undelivered
  * change or a recent removal of the identity. Between mts sites, the removal of a user or access key also wins against
- * every change that was made without knowing of it, and other revocations survive a change that did not name them.
+ * every change that was made without knowing of it. Other revocations survive a change that did not name them.
  */
 export async function applyIdentity(
-  { changes, outbox, known, clients }: SiteContext,
-  { peers }: SiteState,
+  context: SiteContext,
+  state: SiteState,
   { kind, name, apply, isRemoval = false }: IdentityChange,
   sentMs: number,
-  sender?: Sender,
+  origin: Origin = {},
 ): Promise<void> {
+  const [{ changes, outbox, known, clients }, { peers }, { sender }] = [context, state, origin];
   checkName('identity', name);
   const subject = { kind, name };
   const path = pathOf[kind](name);
@@ -133,8 +153,10 @@ export async function applyIdentity(
       if (sender.createdMs !== undefined) return;
     }
     const atMs = sentMs || draft.nowMs;
-    const [times, keepsSecret] = [source && sender?.times, source !== undefined && sender?.missesSecret === true];
-    const arrival = { outbox, peers, minios: clients.knownMinios(peers), source, subject, atMs, times, keepsSecret };
+    const senders = possibleSenders(context, state, origin);
+    const [times, keepsSecret] = [source && sender?.times, senders.length > 0 && origin.missesSecret === true];
+    const minios = clients.knownMinios(peers);
+    const arrival = { outbox, peers, minios, source, senders, subject, atMs, times, keepsSecret };
     const isEarlier = async (): Promise<boolean> =>
       (sentMs > 0 && documentTimeMs(before) > sentMs) || outbox.overrides(peers, subject, sentMs);
     if (!isUnseenRemoval && (await isEarlier())) return adoptRevocations(draft, arrival, apply);
@@ -292,7 +314,7 @@ export function mappingChange(mapping: Mapping): IdentityChange {
   return { kind, name, apply };
 }
 
-function accessKeyChange(change: NonNullable<IdentityItem['serviceAccountChange']>): IdentityChange {
+export function accessKeyChange(change: NonNullable<IdentityItem['serviceAccountChange']>): IdentityChange {
   const { crSvcAccCreate: created, crSvcAccUpdate, crSvcAccDelete } = change;
   const sent = created ?? crSvcAccUpdate;
   if (sent === undefined || sent === null)

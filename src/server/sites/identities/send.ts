@@ -21,6 +21,7 @@ import { readMessage, userInfoSchema } from '../messages.js';
 import { FORWARDED, type Entry } from '../outbox.js';
 import { policyFor, type Peer } from '../peer.js';
 import { timeMs, wireTime } from '../state.js';
+import { SECRET } from './grant-times.js';
 import { creationTimeMs, isCredential } from './precedence.js';
 
 /** Marks the unusable credentials that replace revoked ones: the protocol cannot remove temporary credentials. */
@@ -40,6 +41,7 @@ interface Sending {
   readonly entry: Entry;
   /** Undefined if the identity was removed. */
   readonly document: Document | undefined;
+  readonly isOverride: boolean;
   /** `isFollowUp` omits the time, which MinIO would compare with that of the item before. */
   readonly send: (
     item: { readonly mts?: object; readonly [member: string]: unknown },
@@ -47,11 +49,13 @@ interface Sending {
   ) => Promise<void>;
 }
 
+/** @param isOverride the peer has been sent this user or access key, and must apply it even if it holds a later change */
 export async function sendIdentity(
   context: SiteContext,
   peer: Peer,
   entry: Entry,
   document: Document | undefined,
+  isOverride = false,
 ): Promise<void> {
   const { kind, name, detail } = entry;
   const removedMs = (await context.outbox.tombstone(entry))?.removedMs ?? 0;
@@ -72,9 +76,11 @@ export async function sendIdentity(
           grantTimes: peer.isMts ? (entry.grantTimes ?? {}) : undefined,
         },
       });
-    const sent = SENDERS[kind as IdentityKind]({ context, peer, entry, document: state, send });
+    const sent = SENDERS[kind as IdentityKind]({ context, peer, entry, document: state, isOverride, send });
     return state === undefined ? sent.catch(ignoreMissing) : sent;
   };
+  // Release 0.5 drops a change without a time while it has an undelivered one.
+  if (isOverride) return deliver(document, peer.isMts ? Math.max(context.clock.now(), entry.atMs) : 0);
   // The keys, groups and policies that the peer has for the previous user of this name must not pass to the new one.
   const wasRemoved = entry.removedMs !== undefined && removedMs >= entry.removedMs;
   // MinIO would also remove the new user, which the site that made the change may have sent there already.
@@ -202,7 +208,8 @@ async function sendAccessKey(sending: Sending): Promise<void> {
   await sendKeyWith(sending, policy);
 }
 
-async function sendKeyWith({ context, peer, entry, document, send }: Sending, policy: unknown): Promise<void> {
+async function sendKeyWith(sending: Sending, policy: unknown): Promise<void> {
+  const { context, peer, entry, document, isOverride, send } = sending;
   const accessKey = entry.name;
   const account = document && accountOf(document, accessKey);
   const change = (member: object, isFollowUp = false): Promise<void> =>
@@ -213,20 +220,22 @@ async function sendKeyWith({ context, peer, entry, document, send }: Sending, po
   if (!peer.isMts && (account.expiresMs ?? Infinity) <= context.clock.now()) return remove().catch(ignoreMissing);
   const { sessionPolicy: _, ...claims } = tokenClaims(account.sessionToken);
   const fields = keyFields(account, policy);
+  // MinIO refuses an expiration that is too near. A change of the other fields must still arrive.
+  const update = (changed: object): Promise<void> =>
+    change({ crSvcAccUpdate: changed }).catch(() => change({ crSvcAccUpdate: { ...changed, expiration: undefined } }));
+  if (isOverride) {
+    // An empty field keeps the value of the peer, which may be a later one.
+    const secretKey = `-${SECRET}` in (entry.grantTimes ?? {}) ? account.secretKey : '';
+    return update({ ...fields, secretKey, name: '', description: '' });
+  }
   const create = { crSvcAccCreate: { ...fields, parent: account.parent, groups: account.groups, claims } };
   try {
     await change(create);
   } catch (error) {
     if (peer.isMts || !isS3Error(error)) throw error;
-    if (/taken by another user/.test(error.message)) {
-      await remove();
-      await change(create);
-    } else {
-      // It exists, or MinIO refuses its expiration as too near. A change of the other fields must still arrive.
-      return change({ crSvcAccUpdate: fields }).catch(() =>
-        change({ crSvcAccUpdate: { ...fields, expiration: undefined } }),
-      );
-    }
+    if (!/taken by another user/.test(error.message)) return update(fields);
+    await remove();
+    await change(create);
   }
   // MinIO creates every key as enabled.
   if (!peer.isMts && !account.isEnabled) await change({ crSvcAccUpdate: fields }, true);

@@ -95,12 +95,34 @@ describe.each(['earlier', 'later'])('if this site has made the %s change', (firs
   });
 });
 
-it.each([{}, { from: 'p' }])('lets the later change of a site without grant times win (%o)', async (sender) => {
+it.each([{}, { from: 'p' }])(
+  'lets a site without grant times repeat a grant after its revocation (%o)',
+  async (sender) => {
+    const site = await populated('mts', ['p', 'q']);
+    await receive(site, members([]), 2000, { from: 'q', grantTimes: { '-ada': 2000 } });
+    site.entries.clear();
+    await receive(site, members(['ada']), 3000, sender);
+    await receive(site, members([]), 2000, { from: 'q', grantTimes: { '-ada': 2000 } });
+    expect(documentOf(site, 'group', 'team')?.['members']).toEqual(['ada']);
+  },
+);
+
+it.each([
+  ['minio', {}],
+  ['old', { from: 'p' }],
+] as const)('keeps a revocation that a site without grant times has not been sent (%s)', async (kind, sender) => {
+  const site = await populated(kind);
+  await receive(site, members([]), 2000);
+  site.entries.set('p group/team', { atMs: 2000, grantTimes: { '-ada': 2000 } });
+  await receive(site, members(['ada', 'bob']), 3000, sender);
+  expect(documentOf(site, 'group', 'team')?.['members']).toEqual(['bob']);
+  expect(site.queued).toBe('p group/team@3001');
+});
+
+it('passes on the time of a grant, which a third site may have revoked earlier', async () => {
   const site = await populated('mts', ['p', 'q']);
-  await receive(site, members([]), 2000, { from: 'q', grantTimes: { '-ada': 2000 } });
-  await receive(site, members(['ada']), 3000, sender);
-  await receive(site, members([]), 2000, { from: 'q', grantTimes: { '-ada': 2000 } });
-  expect(documentOf(site, 'group', 'team')?.['members']).toEqual(['ada']);
+  await receive(site, members(['ada', 'bob']), 3000, { from: 'p', grantTimes: { '+bob': 3000 } });
+  expect(site.entries.get('q group/team')).toMatchObject({ detail: 'forwarded', grantTimes: { '+bob': 3000 } });
 });
 
 it('queues a revocation for a third site, and keeps it against a change that site has made meanwhile', async () => {

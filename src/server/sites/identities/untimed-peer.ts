@@ -1,0 +1,132 @@
+/**
+ * MinIO and release 0.5 keep the later of two states of an identity as a whole, and MinIO never repeats a change that it
+ * could not deliver. So this site reads what such a peer holds before it sends a change, and merges the two states itself.
+ */
+import { isRejectionStatus } from '../../../shared/base/index.js';
+import { isS3Error } from '../../../shared/client/index.js';
+import { accountOf, type Document } from '../../iam/index.js';
+import type { SiteContext } from '../context.js';
+import type { SiteInfo } from '../messages.js';
+import { FORWARDED, type Entry } from '../outbox.js';
+import { policyFor, type Peer } from '../peer.js';
+import type { SiteState } from '../state.js';
+import { EXPIRATION, POLICY, SECRET, STATUS } from './grant-times.js';
+import { hasLoadedIdentities, IDENTITY_QUERY, peerIdentity } from './heal.js';
+import { keyOf } from './known.js';
+import { adoptUnnamedRevocations } from './missed-revocations.js';
+import { documentTimeMs, isCredential } from './precedence.js';
+import { accessKeyChange, applyIdentity, removal, type IdentityChange, type IdentitySubject } from './receive.js';
+
+export type IdentityEntry = Entry & IdentitySubject;
+
+interface PeerState {
+  /** Undefined for users and access keys, whose times the peer does not show. */
+  readonly atMs?: number | undefined;
+  /** Makes this site's identity equal to the peer's. Undefined if there is nothing to merge. */
+  readonly change: IdentityChange | undefined;
+}
+
+const ENTITIES = { policy: 'policy', group: 'group', attachedToGroup: 'group' } as Partial<Record<string, string>>;
+
+const names = ({ grantTimes = {} }: Entry, ...keys: readonly string[]): boolean =>
+  keys.some((key) => key in grantTimes);
+
+/** One peer during one pass over its outbox. */
+export class UntimedPeer {
+  #known: Promise<ReadonlySet<string>> | undefined;
+  #listing: Promise<SiteInfo> | undefined;
+
+  constructor(
+    private readonly context: SiteContext,
+    private readonly state: SiteState,
+    private readonly peer: Peer,
+  ) {}
+
+  /** Before a delivery, takes over the peer's later change, or the revocations of its earlier one. */
+  mergeBeforeDelivery(entry: IdentityEntry, document: Document | undefined): Promise<void> {
+    // With a third site, a grant that the peer lacks may still be on its way from there.
+    return this.#merge(entry, document, this.state.peers.length === 1);
+  }
+
+  /**
+   * The peer drops a restriction of a user or access key if it holds a later change, and does not show that. This returns
+   * true if the delivery must therefore be repeated as an override, and first merges the revocations that it would undo.
+   */
+  async prepareOverride(entry: IdentityEntry, document: Document | undefined): Promise<boolean> {
+    if (!isCredential(entry.kind) || document === undefined || entry.detail === FORWARDED) return false;
+    if (!names(entry, `-${SECRET}`, `-${POLICY}`, `-${EXPIRATION}`)) return false;
+    await this.#merge(entry, document, true);
+    return true;
+  }
+
+  /** @param wasSentAll the peer has been sent every grant that the entry does not name */
+  async #merge(entry: IdentityEntry, document: Document | undefined, wasSentAll: boolean): Promise<void> {
+    if (!this.#mayConflict(entry, document)) return;
+    const { context, state, peer } = this;
+    const ownMs = Math.max(entry.atMs, documentTimeMs(document));
+    const remote = await this.#read(entry);
+    if (remote === 'removed' && isCredential(entry.kind)) {
+      // MinIO also removes a key that has expired.
+      if (names(entry, `+${STATUS}`, `+${EXPIRATION}`)) return;
+      return applyIdentity(context, state, removal(entry), ownMs + 1);
+    }
+    const { change, atMs = 0 }: PeerState = remote === 'removed' ? { change: removal(entry) } : remote;
+    if (change === undefined) return;
+    const peerMs = peer.clock.earliest(atMs);
+    if (peerMs > ownMs) return applyIdentity(context, state, change, peerMs, { listedBy: peer.site });
+    if (!wasSentAll && remote !== 'removed') return;
+    const target = { outbox: context.outbox, peers: state.peers, subject: change, atMs: entry.atMs };
+    const asSent = (policy: unknown): Promise<unknown> => policyFor(peer, policy);
+    await context.changes.make((draft) => adoptUnnamedRevocations(draft, target, change.apply, asSent));
+  }
+
+  #mayConflict(entry: IdentityEntry, document: Document | undefined): boolean {
+    if (entry.kind === 'temporary' || entry.detail === FORWARDED) return false;
+    // An entry without times comes from a comparison or a join, which has decided already.
+    if (!isCredential(entry.kind)) return entry.grantTimes !== undefined;
+    const account = document && accountOf(document, entry.name);
+    const isValid = account?.isEnabled === true && (account.expiresMs ?? Infinity) > this.context.clock.now();
+    return isValid && entry.removedMs === undefined;
+  }
+
+  async #read(subject: IdentitySubject): Promise<PeerState | 'removed'> {
+    const { client, site, isMts } = this.peer;
+    const found =
+      subject.kind === 'accessKey'
+        ? await this.#readAccessKey(subject.name)
+        : stateIn(
+            await client.info(site, { entity: ENTITIES[subject.kind] ?? 'user', entityvalue: subject.name }),
+            subject,
+          );
+    if (found !== undefined) return found;
+    // Release 0.5 sends its removals itself.
+    if (isMts || !(await (this.#known ??= this.context.known.of(site))).has(keyOf(subject)))
+      return { change: undefined };
+    const listing = await (this.#listing ??= client.info(site, IDENTITY_QUERY));
+    if (!hasLoadedIdentities(listing)) throw new Error('the site has not loaded its identities yet');
+    return stateIn(listing, subject) ?? 'removed';
+  }
+
+  async #readAccessKey(accessKey: string): Promise<PeerState | undefined> {
+    const { Identities } = await import('../../../shared/client/identities/index.js');
+    try {
+      const key = await new Identities(this.peer.client.s3).accessKeys.serviceAccount(accessKey);
+      const fields = {
+        ...{ accessKey, secretKey: '', name: '', description: '' },
+        status: key.accountStatus === 'on',
+        sessionPolicy: key.impliedPolicy ? undefined : (JSON.parse(key.policy) as unknown),
+        expiration: key.expiration,
+      };
+      return { change: accessKeyChange({ crSvcAccUpdate: fields }) };
+    } catch (error) {
+      if (!isS3Error(error) || !isRejectionStatus(error.status)) throw error;
+      return error.status === 404 ? undefined : { change: undefined };
+    }
+  }
+}
+
+/** MinIO lists a policy or group that does not exist as an empty one without a time. */
+function stateIn(info: SiteInfo, subject: IdentitySubject): PeerState | undefined {
+  const found = peerIdentity(info, subject);
+  return found === undefined || found.atMs === 0 ? undefined : { atMs: found.atMs, change: found.adoption() };
+}
