@@ -8,8 +8,6 @@ import { throttled, type RateLimit } from './rate-limit.js';
 import type { Source } from './source/source.js';
 
 interface ReaderOptions {
-  /** Opens the range instead of the source. */
-  readonly input?: Pick<Source, 'open'>;
   readonly digestName: DigestName;
   /** The parts of the range that get a digest each. */
   readonly segments: readonly ByteRange[];
@@ -129,8 +127,8 @@ export class RangeReader {
   }
 
   #open(): AsyncIterable<Uint8Array> {
-    const { input = this.source, limit, signal } = this.options;
-    return throttled(input.open(this.range), limit, signal);
+    const { limit, signal } = this.options;
+    return throttled(this.source.open(this.range), limit, signal);
   }
 
   #count(pass: Pass, { length }: Uint8Array): void {

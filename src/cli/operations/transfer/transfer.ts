@@ -5,7 +5,6 @@ import type { Segment } from './body-digest.js';
 import { digestOfBytes } from './digests.js';
 import type { TransferContext } from './context.js';
 import { Repeatable } from './errors.js';
-import { planRuns, RunReader } from './part-runs.js';
 import { choosePartSize, partSize, planParts, SMALL_BYTES_MAX, type PartRange } from './parts.js';
 import type { CopyingSink, Sink } from './sink/sink.js';
 import type { Source } from './source/source.js';
@@ -149,38 +148,25 @@ async function moveInRanges(move: Move, ranges: readonly PartRange[]): Promise<M
   };
   const segments = [...resumed.values()];
   for (const segment of segments) count(partSize(segment));
-  const write = async (range: PartRange, input: RunReader): Promise<void> => {
+  let hasFailed = false;
+  const write = async (range: PartRange): Promise<void> => {
+    // Another range may have failed while this one waited for its slot.
+    if (hasFailed) return;
     signal.throwIfAborted();
     if (!isSingle && !source.hasRanges) throw new Repeatable(`The server of \`${source.name}\` ignores ranges.`);
-    const reader = new RangeReader(source, range, {
-      ...options,
-      input,
-      segments: isSingle ? verification.units : [range],
-    });
+    const reader = new RangeReader(source, range, { ...options, segments: isSingle ? verification.units : [range] });
     try {
       await sink.write(range, reader);
       segments.push(...(await reader.segments()));
     } catch (error) {
+      hasFailed = true;
       throw reader.failure ?? error;
     } finally {
       reader.close();
     }
   };
-  let hasFailed = false;
-  const writeRun = async (run: readonly PartRange[]): Promise<void> => {
-    const input = new RunReader(source, run);
-    try {
-      for (const range of run) if (!hasFailed) await write(range, input);
-    } catch (error) {
-      hasFailed = true;
-      throw error;
-    } finally {
-      await input.close();
-    }
-  };
   const missing = ranges.filter(({ number }) => !resumed.has(number));
-  const runs = sink.isRemote ? missing.map((range) => [range]) : planRuns(missing, context.partParallel);
-  await forEachParallel(runs, context.partParallel, (run) => context.slots.run(() => writeRun(run)));
+  await forEachParallel(missing, context.partParallel, (range) => context.slots.run(() => write(range)));
   segments.sort((a, b) => a.first - b.first);
   if (!isSingle) await verification.verify(segments, sink.readBack);
   return { segments, state: await sink.commit() };

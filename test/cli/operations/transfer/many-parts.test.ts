@@ -5,7 +5,6 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Slots } from '../../../../src/shared/base/index.js';
 import type { TransferContext } from '../../../../src/cli/operations/transfer/context.js';
-import { planRuns } from '../../../../src/cli/operations/transfer/part-runs.js';
 import { planParts, type ByteRange, type PartRange } from '../../../../src/cli/operations/transfer/parts.js';
 import type { RangeReader } from '../../../../src/cli/operations/transfer/range-reader.js';
 import type { Sink } from '../../../../src/cli/operations/transfer/sink/sink.js';
@@ -13,21 +12,9 @@ import type { Source } from '../../../../src/cli/operations/transfer/source/sour
 import { transfer } from '../../../../src/cli/operations/transfer/transfer.js';
 import { scaled } from '../../../support/soak.js';
 
-const MIB = 1024 * 1024;
 const PART_BYTES = 40_000;
 const DATA = randomBytes(90 * PART_BYTES);
 const md5Of = ({ first, last }: ByteRange): string => hash('md5', DATA.subarray(first, last + 1));
-
-it.each([
-  { count: 15, mib: 16, parallel: 1, lengths: '1'.repeat(15) },
-  { count: 32, mib: 16, parallel: 8, lengths: '44444444' },
-  { count: 51, mib: 16, parallel: 8, lengths: '4444444422222222111' },
-  { count: 32, mib: 16, parallel: 16, lengths: '2'.repeat(16) },
-  { count: 16, mib: 33, parallel: 8, lengths: '1'.repeat(16) },
-])('groups $count parts of $mib MiB for $parallel connections', ({ count, mib, parallel, lengths }) => {
-  const runs = planRuns(planParts(count * mib * MIB, mib * MIB), parallel);
-  expect(runs.map(({ length }) => length).join('')).toBe(lengths);
-});
 
 const download = fc.record({
   sizeBytes: fc.integer({ min: 4 * PART_BYTES, max: DATA.length }),
@@ -38,7 +25,6 @@ const download = fc.record({
 });
 
 it('writes each missing part, closes every response, and commits only a complete copy', async () => {
-  let sharedResponseCount = 0;
   const property = fc.asyncProperty(download, async ({ sizeBytes, chunkBytes, partParallel, resumed, fault }) => {
     const parts = planParts(sizeBytes, PART_BYTES);
     const kept = parts.filter(({ number }) => resumed.includes(number));
@@ -47,7 +33,6 @@ it('writes each missing part, closes every response, and commits only a complete
     for (const { first, last } of kept) sentBytes += DATA.copy(copy, first, first, last + 1);
     async function* open({ first, last }: ByteRange): AsyncGenerator<Uint8Array> {
       const chunk = Buffer.alloc(chunkBytes);
-      if (last - first >= PART_BYTES) sharedResponseCount++;
       openCount++;
       try {
         for (let at = first; at <= last; at += chunkBytes) {
@@ -97,5 +82,4 @@ it('writes each missing part, closes every response, and commits only a complete
     if (fault === 'none') expect(sentBytes).toBe(sizeBytes);
   });
   await fc.assert(property, { numRuns: scaled(40, 1000), unbiased: true });
-  expect(sharedResponseCount).toBeGreaterThan(0);
 });
