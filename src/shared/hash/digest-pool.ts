@@ -17,14 +17,18 @@ import type { Digest, DigestName, DigestValues, HashedRange, RangeOwner } from '
 /** A digest thread receives arrays of these. A stream is one body; its requests come in order. */
 export type DigestRequest =
   | RetainedMemory
-  | { readonly kind: 'open'; readonly stream: number; readonly names: readonly DigestName[]; readonly waitMs: number }
+  | {
+      readonly kind: 'open';
+      readonly stream: number;
+      readonly names: readonly DigestName[];
+      readonly prefersLanes: boolean;
+    }
   | {
       readonly kind: 'update';
       readonly stream: number;
       readonly chunk: Uint8Array | SharedRange;
       readonly ranges: readonly HashedRange[] | undefined;
     }
-  | { readonly kind: 'hurry'; readonly stream: number; readonly chunkCount: number }
   | { readonly kind: 'finish'; readonly stream: number }
   | { readonly kind: 'close'; readonly stream: number };
 
@@ -55,8 +59,8 @@ const pool = new ThreadPool(
   (thread) => new DigestThread(thread),
 );
 
-export function openThreadedDigest(names: readonly DigestName[], waitMs: number, owner?: RangeOwner): Digest {
-  return new ThreadedDigest(pool.pick(), names, waitMs, owner);
+export function openThreadedDigest(names: readonly DigestName[], prefersLanes: boolean, owner?: RangeOwner): Digest {
+  return new ThreadedDigest(pool.pick(), names, prefersLanes, owner);
 }
 
 /** Terminates all digest threads; digests in progress fail. The next threaded digest starts new ones. */
@@ -95,12 +99,12 @@ class DigestThread {
     thread.onFailure((error) => this.#fail(error));
   }
 
-  open(names: readonly DigestName[], waitMs: number, owner: RangeOwner | undefined): number {
+  open(names: readonly DigestName[], prefersLanes: boolean, owner: RangeOwner | undefined): number {
     this.thread.startJob();
     owner?.delegate();
     const stream = this.#nextStream++;
     this.#streams.set(stream, { waiters: [], isEnded: false, owner });
-    this.#post({ kind: 'open', stream, names, waitMs });
+    this.#post({ kind: 'open', stream, names, prefersLanes });
     return stream;
   }
 
@@ -114,11 +118,6 @@ class DigestThread {
       copy.set(chunk);
       await this.#request({ kind: 'update', stream, chunk: copy, ranges }, [copy.buffer]);
     }
-  }
-
-  hurry(id: number, chunkCount: number): void {
-    const stream = this.#streams.get(id);
-    if (stream?.isEnded === false && stream.waiters.length > 0) this.#post({ kind: 'hurry', stream: id, chunkCount });
   }
 
   async finish(stream: number): Promise<DigestValues> {
@@ -190,17 +189,18 @@ class ThreadedDigest implements Digest {
   readonly #thread: DigestThread;
   readonly #stream: number;
 
-  constructor(thread: DigestThread, names: readonly DigestName[], waitMs: number, owner: RangeOwner | undefined) {
+  constructor(
+    thread: DigestThread,
+    names: readonly DigestName[],
+    prefersLanes: boolean,
+    owner: RangeOwner | undefined,
+  ) {
     this.#thread = thread;
-    this.#stream = thread.open(names, waitMs, owner);
+    this.#stream = thread.open(names, prefersLanes, owner);
   }
 
   update(chunk: Uint8Array): Promise<void> {
     return this.#thread.update(this.#stream, chunk);
-  }
-
-  hurry(chunkCount: number): void {
-    this.#thread.hurry(this.#stream, chunkCount);
   }
 
   finish(): Promise<DigestValues> {

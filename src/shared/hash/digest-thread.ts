@@ -37,12 +37,12 @@ function sendAnswers(): void {
   if (answers.length > 0) port.postMessage(answers.splice(0));
 }
 
-function openBody(names: readonly DigestName[], waitMs: number): Body {
-  const expectsOthers = bodies.size > 0 || (waitMs > 0 && didOverlap);
+function openBody(names: readonly DigestName[], prefersLanes: boolean): Body {
+  const expectsOthers = bodies.size > 0 || (prefersLanes && didOverlap);
   didOverlap = bodies.size > 0;
   if (!scheduler || !expectsOthers || !names.includes('md5'))
     return { digest: new InlineDigest(names), md5: undefined };
-  return { digest: new InlineDigest(names.filter((name) => name !== 'md5')), md5: scheduler.open(waitMs) };
+  return { digest: new InlineDigest(names.filter((name) => name !== 'md5')), md5: scheduler.open() };
 }
 
 function bodyOf(stream: number): Body {
@@ -84,13 +84,10 @@ function handle(request: DigestRequest): void {
       ranges.keep(request);
       break;
     case 'open':
-      bodies.set(request.stream, openBody(request.names, request.waitMs));
+      bodies.set(request.stream, openBody(request.names, request.prefersLanes));
       break;
     case 'update':
       update(request.stream, ranges.bytesOf(request.chunk), request.ranges);
-      break;
-    case 'hurry':
-      bodyOf(request.stream).md5?.hurry(request.chunkCount);
       break;
     case 'finish':
       finish(request.stream);

@@ -28,8 +28,6 @@ export interface Digest {
    * limit the chunks in flight. Calls need not wait for each other: chunks are hashed in call order.
    */
   update(chunk: Uint8Array): Promise<void> | void;
-  /** The first `chunkCount` chunks wait no longer for other bodies. */
-  hurry?(chunkCount: number): void;
   /** The values over all chunks. Called once, after which no chunk may follow. */
   finish(): Promise<DigestValues>;
   /** Abandons an unfinished digest. Harmless after `finish`; the promises of chunks in flight still settle. */

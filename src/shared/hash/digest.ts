@@ -12,8 +12,8 @@ export { closeDigestThreads } from './digest-pool.js';
 export interface DigestOptions {
   /** In a digest thread: for bodies above some hundred KiB. Chunks in shared memory are read in place, others are copied. */
   readonly threaded: boolean;
-  /** An MD5 may wait this long for other bodies, because hashing eight costs little more than one. */
-  readonly waitMs?: number;
+  /** The body is likely to be hashed beside others. In SIMD lanes, the MD5 of eight costs little more than that of one. */
+  readonly prefersLanes?: boolean;
   /** A threaded digest also hashes these ranges. It must be created before the body is read. */
   readonly ranges?: RangeOwner | undefined;
 }
@@ -21,15 +21,17 @@ export interface DigestOptions {
 let own: { readonly scheduler: Md5Scheduler | undefined } | undefined;
 const ownScheduler = (): Md5Scheduler | undefined => (own ??= { scheduler: Md5Scheduler.create() }).scheduler;
 
-export function createDigest(names: readonly DigestName[], { threaded, waitMs = 0, ranges }: DigestOptions): Digest {
-  if (threaded && names.length > 0) return openThreadedDigest(names, waitMs, ranges);
-  const scheduler = waitMs > 0 && names.join() === 'md5' ? ownScheduler() : undefined;
-  return scheduler ? scheduledDigest(scheduler.open(waitMs)) : new InlineDigest(names);
+export function createDigest(
+  names: readonly DigestName[],
+  { threaded, prefersLanes = false, ranges }: DigestOptions,
+): Digest {
+  if (threaded && names.length > 0) return openThreadedDigest(names, prefersLanes, ranges);
+  const scheduler = prefersLanes && names.join() === 'md5' ? ownScheduler() : undefined;
+  return scheduler ? scheduledDigest(scheduler.open()) : new InlineDigest(names);
 }
 
 const scheduledDigest = (md5: ScheduledMd5): Digest => ({
   update: (chunk) => new Promise<void>((resolve) => md5.update(chunk, resolve)),
-  hurry: (chunkCount) => md5.hurry(chunkCount),
   finish: () => new Promise((resolve) => md5.finish((value) => resolve(new Map([['md5', value]])))),
   close: () => md5.close(),
 });

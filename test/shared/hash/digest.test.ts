@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import {
   closeDigestThreads,
   crc,
@@ -113,7 +112,7 @@ describe('digest threads', () => {
 
   it.each([true, false])('do not let a body wait for one that has stalled (threaded: %s)', async (threaded) => {
     const chunk = Buffer.alloc(100_000, 'x');
-    const open = (): ReturnType<typeof createDigest> => createDigest(['md5'], { threaded, waitMs: 10 });
+    const open = (): ReturnType<typeof createDigest> => createDigest(['md5'], { threaded, prefersLanes: true });
     const digests = Array.from({ length: 12 }, open);
     await Promise.all(digests.map(async (digest) => digest.update(chunk)));
     for (const digest of digests.reverse()) {
@@ -122,27 +121,6 @@ describe('digest threads', () => {
       expect(Buffer.from(md5)).toEqual(createHash('md5').update(chunk).update(chunk).digest());
     }
   });
-
-  it.each([true, false])(
-    'wait for other bodies only with chunks that are not hurried (threaded: %s)',
-    async (threaded) => {
-      const chunk = Buffer.alloc(100_000, 'x');
-      const open = (): ReturnType<typeof createDigest> => createDigest(['md5'], { threaded, waitMs: 3_600_000 });
-      const [first, stalled, fast] = [open(), open(), open()];
-      first.close();
-      const updates = [fast.update(chunk), fast.update(chunk)];
-      const second = vi.fn<() => void>();
-      void updates[1]?.then(second);
-      fast.hurry?.(1);
-      await updates[0];
-      await sleep(20);
-      expect(second).not.toHaveBeenCalled();
-      await Promise.all([stalled.update(chunk), updates[1]]);
-      stalled.close();
-      const md5 = (await fast.finish()).get('md5') ?? [];
-      expect(Buffer.from(md5)).toEqual(createHash('md5').update(chunk).update(chunk).digest());
-    },
-  );
 
   it('do not detach a chunk outside shared memory', async () => {
     const digest = createDigest(['md5'], { threaded: true });

@@ -9,9 +9,8 @@ import { partSize, type ByteRange } from './parts.js';
 
 /** A thread takes longer to start than this takes to hash. */
 const THREADED_BYTES_MIN = 8 * 1024 * 1024;
-/** Smaller ranges would mostly wait for each other. A larger one is alone, and gains from a second core. */
+/** Smaller ranges would rarely share the lanes. A larger one is alone, and gains from a second core. */
 const IN_STEP_BYTES = { min: 2 * 1024 * 1024, max: 128 * 1024 * 1024 };
-const LANES_WAIT_MS = 10;
 
 /** A range of a source, with the digest of the bytes that were read there. */
 export interface Segment extends ByteRange {
@@ -94,8 +93,8 @@ export class BodyDigest {
   }
 
   #open(): Digest {
-    const waitMs = this.isThreaded || this.#isInStep ? LANES_WAIT_MS : 0;
-    return createDigest([this.name], { threaded: this.isThreaded, waitMs });
+    const prefersLanes = this.isThreaded || this.#isInStep;
+    return createDigest([this.name], { threaded: this.isThreaded, prefersLanes });
   }
 
   #finishRange(): void {

@@ -68,14 +68,13 @@ export async function writeStripes(
 ): Promise<StripedBody> {
   const digest = createDigest(body.digests, {
     threaded: body.size === undefined || body.size > UNTHREADED_DIGEST_BYTES_MAX,
-    // Other bodies can join its MD5 in the SIMD lanes for as long as the drives need the blocks anyway.
-    waitMs: (body.size ?? 0) > RUN_BLOCKS_MAX * BLOCK_SIZE_BYTES ? RUN_MS_MAX : 0,
+    prefersLanes: (body.size ?? 0) > RUN_BLOCKS_MAX * BLOCK_SIZE_BYTES,
     ranges: body.ranges,
   });
   const blockSize = Math.min(Math.max(body.size ?? BLOCK_SIZE_BYTES, 1), BLOCK_SIZE_BYTES);
   const share = `write ${set.poolIndex}/${set.setIndex}`;
   const source = { reader, share, blockSize, slabSize: stripeSize(blockSize, layout) };
-  const runs = new Runs(layout, writers, (blockCount) => digest.hurry?.(blockCount));
+  const runs = new Runs(layout, writers);
   try {
     for (;;) {
       const block = await runs.receive(source);
@@ -110,14 +109,12 @@ class Run {
 /** The run that is being filled and the one that is being written. Without spare slabs, a run is one block. */
 class Runs {
   #filling = new Run();
-  #sentBlocks = 0;
   #writing: Promise<unknown> = Promise.resolve();
   #slabCount = 0;
 
   constructor(
     private readonly layout: ErasureLayout,
     private readonly writers: ShardWriters,
-    private readonly onWritten: (blockCount: number) => void,
   ) {}
 
   /** The next block. Throws what the reader throws, and if an earlier run has failed. */
@@ -161,12 +158,11 @@ class Runs {
     const [run, previous] = [this.#filling, this.#writing];
     if (run.frames.length === 0) return previous;
     const { distribution } = this.layout;
-    const blockCount = (this.#sentBlocks += run.frames.length);
     const written = this.writers.append(
       (slot) => run.frames.flatMap((frames) => frames[(distribution[slot] ?? 1) - 1] ?? []),
       isLast,
     );
-    run.use(written.then(() => this.onWritten(blockCount)));
+    run.use(written);
     this.#filling = new Run();
     this.#writing = Promise.all(run.uses);
     this.#writing.catch(() => undefined);
