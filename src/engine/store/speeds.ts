@@ -15,7 +15,7 @@ export interface Speeds {
 
 export const DEFAULT_SPEEDS: Speeds = {
   jobs: { pauseFactor: 3, pauseMaxMs: 10_000 },
-  heal: { pauseFactor: 2, pauseMaxMs: 2000 },
+  heal: { pauseFactor: 1.5, pauseMaxMs: 2000 },
   healWorkers: 64,
   scanner: { pauseFactor: 10, pauseMaxMs: 3000 },
   scanPollMs: 60_000,

@@ -68,7 +68,7 @@ it('limits a job, a drive rebuild and the scanner together to the largest of the
   const shares = await simulated(
     Promise.all([jobs, heal, scanner].map((speed) => workingShare([30], true, { speed, active }))),
   );
-  expect(shares.reduce((sum, share) => sum + share)).toBeCloseTo(1 / 3, 1);
+  expect(shares.reduce((sum, share) => sum + share)).toBeCloseTo(2 / 5, 1);
   expect(Math.min(...shares)).toBeGreaterThan(0.03);
   expect(await simulated(workingShare([30], true, { active }))).toBeCloseTo(1 / 4, 1);
 });
