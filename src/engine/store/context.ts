@@ -271,10 +271,14 @@ async function newestInPools(
   return newest;
 }
 
-/** An interrupted move leaves two copies with the same time, and a change in place may reach only one. */
-function isLater(one: Version, other: Version): boolean {
+/**
+ * An interrupted move leaves two copies with the same time, and a change in place may reach only one. The move's mark on
+ * the source is a revision too, but counts less than any other.
+ */
+export function isLater(one: Version, other: Version): boolean {
   if (one.modTimeNs !== other.modTimeNs) return one.modTimeNs > other.modTimeNs;
-  return one.versionId === other.versionId && revisionOf(one).number > revisionOf(other).number;
+  const rank = (version: Version): number => 2 * revisionOf(version).number - Number(mayBeSuperseded(version));
+  return one.versionId === other.versionId && rank(one) > rank(other);
 }
 
 /**

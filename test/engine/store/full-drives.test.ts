@@ -156,6 +156,9 @@ describe.each(SHORTAGES)('without free %s', (shortage) => {
     const alone = storeOf({ deployment: fresh.deployment, drives: fresh.drives.slice(0, 2) });
     await alone.makeBucket('old', {});
     await put(alone, 'old', 'key', 150_000);
+    await alone.makeBucket('history', { versioning: 'enabled' });
+    const keys = Array.from({ length: 40 }, (_, index) => `key-${index}`);
+    for (const size of [100, 12_000, 3000]) await Promise.all(keys.map((key) => put(alone, 'history', key, size)));
     await alone.idle();
     fill(fresh.paths.slice(0, 2), shortage);
     const store = storeOf(fresh);
@@ -166,6 +169,7 @@ describe.each(SHORTAGES)('without free %s', (shortage) => {
     await (await store.pools.moves()).startDecommission([0], 'root');
     await expect.poll(() => store.jobs.list(), WAIT).toMatchObject([{ state: 'completed' }]);
     expect((await store.stat('old', 'key', {})).size).toBe(150_000);
+    expect((await store.listVersions('history', ALL)).versions).toHaveLength(3 * keys.length);
   });
 
   it('the server starts, and reads and deletes an object', async () => {

@@ -19,6 +19,7 @@ import { Reclaim } from '../../../src/engine/store/space/reclaim.js';
 import { RemoteReferences, removeFreeVersion } from '../../../src/engine/store/tier/remote-deletion.js';
 import { dropRestore, requestRestore } from '../../../src/engine/store/tier/restore.js';
 import { moveKey } from '../../../src/engine/store/transfer/move-key.js';
+import { unmarkIfReunited } from '../../../src/engine/store/transfer/move-marks.js';
 import { moveUpload } from '../../../src/engine/store/multipart/move-upload.js';
 import { movableDirectory } from '../../../src/engine/store/multipart/old-upload.js';
 import { upgradeVersion } from '../../../src/engine/store/transfer/upgrade-parity.js';
@@ -27,7 +28,7 @@ import { recover } from '../../../src/engine/store/commit/recovery.js';
 import { BUCKET, content, leftovers, md5 } from '../../support/drives/test-set.js';
 import { sourcesMatching } from '../../support/source-search.js';
 import { INLINE, KEY, REF, Scene, SHARDED, signal } from './lost-lock-scene.js';
-import { SYSTEM_VOLUME } from '../../../src/shared/format/index.js';
+import { SYSTEM_VOLUME, withSupersededMark } from '../../../src/shared/format/index.js';
 
 type Step = (scene: Scene) => Promise<unknown>;
 
@@ -342,6 +343,13 @@ const WRITERS: Record<string, Record<string, Writer>> = {
       hasTwoPools: true,
       given: [(scene) => scene.put(content(1_100_000))],
       write: move,
+    },
+  },
+  'transfer/move-marks.ts': {
+    'the removal of a mark after a pool move': {
+      hasTwoPools: true,
+      given: [put, ({ store }) => store.updateMetadata(BUCKET, KEY, {}, (current) => withSupersededMark(current))],
+      write: ({ context }) => unmarkIfReunited(context, REF, ['null'], signal),
     },
   },
   'tier/transition.ts': { 'a transition': { write: transition } },

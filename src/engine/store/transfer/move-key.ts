@@ -3,9 +3,10 @@
  * after its copy is durable and verified; a crash in between leaves two copies, which the next move resolves.
  *
  * The newest version goes first. New writes then follow it to the destination, and a delete marker is never the only
- * version left in the source, where MinIO would drop it.
+ * version left in the source, where MinIO would drop it. `move-marks.ts` keeps the older versions from being read as
+ * the latest meanwhile.
  */
-import { StorageError, isStorageError, orUndefined } from '../../../shared/base/index.js';
+import { StorageError, isStorageError } from '../../../shared/base/index.js';
 import { halfOf, withCurrentDrives, type ErasureSet, type Held } from '../../cluster/index.js';
 import type { Drive, DriveInfo } from '../../drive/index.js';
 import {
@@ -14,9 +15,10 @@ import {
   tierAloneOf,
   tieredObject,
   withoutSupersededMark,
+  withSupersededMark,
   type Version,
 } from '../../../shared/format/index.js';
-import { lockName, setWithSpace, setsOf, withLock, type ObjectRef, type StoreContext } from '../context.js';
+import { isLater, lockName, setWithSpace, setsOf, withLock, type ObjectRef, type StoreContext } from '../context.js';
 import { onEachDrive } from '../outcomes.js';
 import { decideFreeVersion, versionsOfError, type DriveVersions } from '../quorum.js';
 import { storedVersionOf } from '../read/identify-shards.js';
@@ -27,15 +29,12 @@ import { StripeReader } from '../read/stripe-reader.js';
 import type { ByteRange } from '../types.js';
 import { keyVersions } from '../commit/key-versions.js';
 import { removeFrom } from '../commit/remove-from.js';
-import { markInSource } from './superseded-mark.js';
+import { markBeforeCopy, markedIdsOf, markNextOlder, unmarkIfReunited } from './move-marks.js';
 import { StagedCopy } from './staged-copy.js';
 import { isSameVersion, type VersionSource } from './version-source.js';
 
 /** Larger versions are copied without the key's lock, so that writers do not wait for them. */
 const LOCKED_COPY_BYTES_MAX = 1024 * 1024;
-
-/** How long a move that ends early waits for the key's lock, to mark the versions that stay. */
-const MARK_WAIT_MS = 5000;
 
 export interface MoveOptions {
   readonly signal?: AbortSignal | undefined;
@@ -58,6 +57,8 @@ interface HeldVersion extends Pick<VersionSource, 'version' | 'read'> {
   readonly set: ErasureSet;
   /** True if no drive has anything else under this key. */
   readonly isOnly: boolean;
+  /** Absent for a free version. */
+  readonly found?: FoundVersion;
 }
 
 /** What other pools have of the key. */
@@ -66,7 +67,8 @@ interface Elsewhere {
   readonly copies: readonly FoundVersion[];
   /** Pools that have any version; those with a copy come first. */
   readonly pools: readonly number[];
-  readonly newestNs: bigint;
+  /** The latest version of each pool. */
+  readonly latest: readonly FoundVersion[];
 }
 
 /**
@@ -100,8 +102,10 @@ class KeyMove {
   readonly #failures = new Map<string, MoveFailure>();
   /** A drive that missed the removal of a free version still has it. */
   readonly #movedFree = new Set<string>();
-  /** The time of the newest version that has left the source. */
-  #movedNs: bigint | undefined;
+  /** The versions that failed because the next older one took no mark. They are retried when another version has left. */
+  readonly #deferred = new Set<string>();
+  /** The versions that had a mark in another pool at the last step. */
+  #markedElsewhere: readonly string[] = [];
   /** The outcome of the last copy without the lock. */
   #staged: { readonly version: Version; readonly copy: StagedCopy | StorageError } | undefined;
 
@@ -114,29 +118,18 @@ class KeyMove {
 
   async all(): Promise<readonly MoveFailure[]> {
     const { context, ref, options } = this;
-    let isEmpty = false;
     try {
       for (;;) {
         const step = await withLock(context, lockName(ref), (lock) => this.#step(lock), options.signal);
-        isEmpty = step === 'done' && this.#failures.size === 0;
-        if (step === 'done') return [...this.#failures.values()];
+        if (step === 'done') break;
         await this.#discard();
         if (step !== 'continue') await step();
       }
     } finally {
       await this.#discard();
-      if (!isEmpty) await this.#markRest();
     }
-  }
-
-  /** The older versions that stay must not be read as the latest while the destination is offline. */
-  async #markRest(): Promise<void> {
-    const { context, ref, from } = this;
-    const movedNs = this.#movedNs;
-    if (movedNs === undefined) return;
-    const mark = (lock: Held): Promise<void> =>
-      markInSource(context, { ref, lock }, withCurrentDrives(from), ({ modTimeNs }) => modTimeNs < movedNs);
-    await orUndefined(withLock(context, lockName(ref), mark, AbortSignal.timeout(MARK_WAIT_MS)));
+    await unmarkIfReunited(context, ref, new Set(this.#markedElsewhere), options.signal);
+    return [...this.#failures.values()];
   }
 
   async written(versionId: string | undefined, lock: Held): Promise<void> {
@@ -144,7 +137,9 @@ class KeyMove {
     if (found === undefined) return;
     const held = this.#held(found);
     const elsewhere = await this.#elsewhere(held.version);
-    await this.#replace(held, await this.#stage(held, elsewhere), elsewhere, lock);
+    // A replica can be older than the versions that stay.
+    const latest = versionId === undefined ? undefined : await this.#find(this.from, undefined, false);
+    await this.#replace(held, await this.#stage(held, elsewhere), elsewhere, latest ? [latest] : [], lock);
   }
 
   /** Moves the next version, or returns the work to do without the lock first. */
@@ -154,22 +149,23 @@ class KeyMove {
     const { version } = held;
     try {
       const elsewhere = await this.#elsewhere(version);
+      this.#markedElsewhere = elsewhere.latest.flatMap(markedIdsOf);
       const superseding = await this.#superseding(held, elsewhere);
       const staged = this.#staged !== undefined && isSameData(this.#staged.version, version) ? this.#staged : undefined;
-      if (superseding !== undefined) await this.#remove(held, superseding, lock);
-      else if (staged?.copy instanceof StorageError) throw staged.copy;
+      if (superseding !== undefined) {
+        await this.#markNextOlder(held, lock);
+        await this.#remove(held, superseding, lock);
+      } else if (staged?.copy instanceof StorageError) throw staged.copy;
       else if (staged === undefined && storedBytes(version) > LOCKED_COPY_BYTES_MAX)
         return () => this.#stageUnlocked(held, elsewhere);
       else {
         const copy = staged?.copy ?? (await this.#stage(held, elsewhere));
-        // The source has no newer version unless one has failed to move.
-        const isReunited = this.#failures.size === 0 && elsewhere.pools.every((pool) => pool === copy.set.poolIndex);
-        const moved = isReunited ? withoutSupersededMark(version) : version;
-        await this.#replace({ ...held, version: moved }, copy, elsewhere, lock);
+        await this.#replace(held, copy, elsewhere, [...this.#failures.values()], lock);
       }
       if (isFree(version)) this.#movedFree.add(version.versionId);
-      else if (version.modTimeNs > (this.#movedNs ?? -1n)) this.#movedNs = version.modTimeNs;
-      this.options.onMoved?.(version, !isFree(version) && version.modTimeNs >= elsewhere.newestNs);
+      for (const versionId of this.#deferred) this.#failures.delete(versionId);
+      this.#deferred.clear();
+      this.options.onMoved?.(version, !isFree(version) && !hasNewer(elsewhere.latest, version));
     } catch (error) {
       if (!isStorageError(error) || error.code === 'aborted') throw error;
       this.#failures.set(version.versionId, { version, error });
@@ -204,13 +200,38 @@ class KeyMove {
     return StagedCopy.stage(context, { ref, set }, held, options.signal);
   }
 
-  async #replace(held: HeldVersion, copy: StagedCopy, { copies }: Elsewhere, lock: Held): Promise<void> {
-    const { version } = held;
-    await copy.commit(lock, version);
+  /** @param staying the versions that stay in the source and may be newer */
+  async #replace(
+    held: HeldVersion,
+    copy: StagedCopy,
+    { copies, latest }: Elsewhere,
+    staying: readonly { readonly version: Version }[],
+    lock: Held,
+  ): Promise<void> {
+    const { version, found } = held;
+    const outside = [...staying, ...latest.filter(({ set }) => set.poolIndex !== copy.set.poolIndex)];
+    const isSuperseded = !isFree(version) && hasNewer(outside, version);
+    try {
+      await this.#markNextOlder(held, lock);
+      const record = found ? await markBeforeCopy(this.context, { ref: this.ref, lock }, found) : version;
+      await copy.commit(lock, isSuperseded ? withSupersededMark(record) : withoutSupersededMark(record));
+    } finally {
+      await copy.discard();
+    }
     for (const { queried: requested, version: other } of copies)
       if (requested.poolIndex !== copy.set.poolIndex)
         await this.#remove({ set: requested, version: other }, version, lock);
     await this.#remove(held, version, lock);
+  }
+
+  async #markNextOlder({ found }: HeldVersion, lock: Held): Promise<void> {
+    if (found === undefined) return;
+    try {
+      await markNextOlder(this.context, { ref: this.ref, lock }, found, (older) => this.#isIntact(older));
+    } catch (error) {
+      this.#deferred.add(found.version.versionId);
+      throw error;
+    }
   }
 
   /** If `kept` does not use the removed version's data on a tier, a free version remains and is moved next. */
@@ -224,7 +245,8 @@ class KeyMove {
     for (const copy of copies) {
       if (copy.version.modTimeNs > version.modTimeNs) return copy.version;
       // Of two equal copies, reads and metadata changes use the one in the earlier pool.
-      const isPreferred = copy.version.modTimeNs === version.modTimeNs && copy.set.poolIndex < set.poolIndex;
+      const isPreferred =
+        isLater(copy.version, version) || (!isLater(version, copy.version) && copy.set.poolIndex < set.poolIndex);
       if (isPreferred && (await this.#isIntact(copy))) return copy.version;
     }
     return undefined;
@@ -255,7 +277,7 @@ class KeyMove {
     return {
       copies,
       pools: [...copies, ...latest].map(({ set }) => set.poolIndex),
-      newestNs: latest.reduce((newest, { version: { modTimeNs } }) => (modTimeNs > newest ? modTimeNs : newest), -1n),
+      latest,
     };
   }
 
@@ -304,6 +326,7 @@ class KeyMove {
     return {
       set,
       version,
+      found,
       isOnly: tieredObject(found.entry) === undefined && metas.every((meta) => (meta?.versions.length ?? 0) <= 1),
       read: storedReader(context, ref, found, { signal: options.signal }),
     };
@@ -352,6 +375,10 @@ function paced(read: VersionSource['read'], pace: MoveOptions['pace']): VersionS
 /** The bytes that a version has on the drives, without parity. */
 export function storedBytes(version: Version): number {
   return version.kind === 'object' && tierAloneOf(version) === undefined ? version.size : 0;
+}
+
+function hasNewer(others: readonly { readonly version: Version }[], { modTimeNs }: Version): boolean {
+  return others.some(({ version }) => !isFree(version) && version.modTimeNs > modTimeNs);
 }
 
 function isFree(version: Version): boolean {

@@ -1,8 +1,15 @@
 /** Writes the mark that another pool may have a newer version of the key. The caller holds the key's lock. */
 import { isStorageError, Slots } from '../../../shared/base/index.js';
-import { withSupersededMark, type XlVersionEntry } from '../../../shared/format/index.js';
+import {
+  mayBeSuperseded,
+  withoutSupersededMark,
+  withSupersededMark,
+  type Version,
+  type XlVersionEntry,
+} from '../../../shared/format/index.js';
 import type { ErasureSet, Held } from '../../cluster/index.js';
 import { replaceWithMarker } from '../commit/remove-from.js';
+import { revisionSteps } from '../commit/revisions.js';
 import { isEmptiedPool, type ObjectRef, type StoreContext } from '../context.js';
 import { agreedVersions } from '../read/merge-versions.js';
 import { findVersion, type FoundVersion } from '../read/read-version.js';
@@ -16,8 +23,9 @@ export interface LockedKey {
 /** Concurrent marks can each hold a spare file of one full drive and wait for that of another, until all of them fail. */
 const oneAtATime = new Slots(1);
 
-export async function mark(context: StoreContext, key: LockedKey, set: ErasureSet, id: string): Promise<void> {
-  const write = (): Promise<void> => writeMark(context, key, set, id);
+/** Returns the number of the revision that has the mark, or 0 if the version does not exist. */
+export async function mark(context: StoreContext, key: LockedKey, set: ErasureSet, id: string): Promise<number> {
+  const write = (): Promise<number> => writeMark(context, key, set, id);
   if (!oneAtATime.isIdle) return oneAtATime.run(write);
   return write().catch((error: unknown) => {
     if (!isStorageError(error, 'storage-full')) throw error;
@@ -25,14 +33,29 @@ export async function mark(context: StoreContext, key: LockedKey, set: ErasureSe
   });
 }
 
-async function writeMark(context: StoreContext, { ref, lock }: LockedKey, set: ErasureSet, id: string): Promise<void> {
-  const found = await findIn(context, ref, set, id, true);
-  if (found === undefined) return;
-  const { version } = found;
+async function writeMark(context: StoreContext, key: LockedKey, set: ErasureSet, id: string): Promise<number> {
+  const found = await findIn(context, key.ref, set, id, true);
+  if (found === undefined) return 0;
   // An existing mark is written again, because a failed attempt may have left it on too few drives.
-  if (version.kind === 'object')
-    await writeInPlace(context, { ref, found, lock }, version, withSupersededMark(version));
-  else await replaceWithMarker(context, ref, found, withSupersededMark(version), lock);
+  await rewrite(context, key, found, withSupersededMark);
+  return revisionSteps(found, found.version, found.version).at(-1)?.number ?? 0;
+}
+
+/** The caller has seen, under the lock, that no other pool has the key. */
+export async function unmark(context: StoreContext, key: LockedKey, set: ErasureSet, id: string): Promise<void> {
+  const found = await findIn(context, key.ref, set, id, true);
+  if (found !== undefined && mayBeSuperseded(found.version)) await rewrite(context, key, found, withoutSupersededMark);
+}
+
+async function rewrite(
+  context: StoreContext,
+  { ref, lock }: LockedKey,
+  found: FoundVersion,
+  change: <T extends Version>(version: T) => T,
+): Promise<void> {
+  const { version } = found;
+  if (version.kind === 'object') await writeInPlace(context, { ref, found, lock }, version, change(version));
+  else await replaceWithMarker(context, ref, found, change(version), lock);
 }
 
 /**

@@ -29,7 +29,7 @@ import { versionInfo } from '../object-info.js';
 import type { FoundVersion } from '../read/read-version.js';
 import type { ChangeRecorder } from './change-recorder.js';
 import { keyVersions } from '../commit/key-versions.js';
-import { passMarkDown, removeReplacedCopies } from './superseded.js';
+import { passMarkDown, removeReplacedCopies, supersedeOtherPools } from './superseded.js';
 import { writeOnlyCopy } from './only-copy.js';
 import { changeOnAll, removeFrom, replaceWithMarker } from '../commit/remove-from.js';
 import { reportingRemoval, type RemovalObserver } from './removed-bytes.js';
@@ -205,7 +205,8 @@ async function putMarker(
   };
   const own = { modTimeNs: () => marker.modTimeNs, isNeeded };
   const copy = { ref, set, lock, versionId: versionId === NULL_VERSION_ID ? versionId : undefined };
-  const { changed } = await writeOnlyCopy(context, copy, () =>
+  const { areEmpty } = await supersedeOtherPools(context, copy, sourceNs);
+  const { changed } = await writeOnlyCopy(context, { ...copy, isAlone: areEmpty }, () =>
     changeOnAll(context, ref, set, lock, change, sourceNs === undefined ? own : {}),
   );
   if (changed) return { isDeleteMarker: true, versionId };

@@ -60,7 +60,8 @@ export async function supersedeOtherPools(
   for (const { version, queried } of found) {
     const { modTimeNs } = version;
     if (newestNs === undefined || modTimeNs > newestNs) newestNs = modTimeNs;
-    const wasLatest = ownNs === undefined || modTimeNs > ownNs;
+    // An interrupted move leaves the latest version in both pools.
+    const wasLatest = ownNs === undefined || modTimeNs >= ownNs;
     if (!wasLatest || (originNs !== undefined && originNs <= modTimeNs)) continue;
     if (isClosedPool(leaving, queried.poolIndex)) {
       await markInSource(context, copy, queried, ({ versionId: id }) => id !== versionId);

@@ -1,20 +1,21 @@
 /** A key whose versions are in two pools is never read from the pool with the older ones alone. */
 import { randomUUID } from 'node:crypto';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 
+import { StorageError } from '../../../../src/shared/base/index.js';
 import { setFor } from '../../../../src/engine/cluster/index.js';
 import { objectRef } from '../../../../src/engine/store/context.js';
 import { moveKey } from '../../../../src/engine/store/transfer/move-key.js';
 import { storeOver } from '../../../support/drives/deployment.js';
 import { content, contextOver } from '../../../support/drives/test-set.js';
-import { BUCKET, put, TwoPools } from './two-pools.js';
+import { BUCKET, put, snapshot, TwoPools } from './two-pools.js';
 
-/** The first pool has two versions of the key, of 1 and 2 bytes. */
-async function begin(): Promise<TwoPools> {
+/** The pool has a version of the key for each size. */
+async function begin(sizes = [1, 2], pool = 0): Promise<TwoPools> {
   const pools = new TwoPools([1, 1]);
   await pools.store.makeBucket(BUCKET, { versioning: 'enabled' });
-  const own = pools.only(0);
-  for (const size of [1, 2]) await put(own, 'key', content(size), { origin: { versionId: randomUUID() } });
+  const own = pools.only(pool);
+  for (const size of sizes) await put(own, 'key', content(size), { origin: { versionId: randomUUID() } });
   await own.idle();
   return pools;
 }
@@ -81,4 +82,128 @@ it('drops the mark when a move has brought all versions together', async () => {
   await moveKey(contextOver(pools.deployment), objectRef(BUCKET, 'key'), setFor(pools.deployment.pools[0]!, 'key'));
   await pools.store.delete(BUCKET, 'key', { versionId });
   expect(await latestWithout(pools, 0)).toBe(2);
+});
+
+const move = ({ deployment }: TwoPools, pool = 0): ReturnType<typeof moveKey> =>
+  moveKey(contextOver(deployment), objectRef(BUCKET, 'key'), setFor(deployment.pools[pool]!, 'key'));
+
+/** Runs a move that changes nothing after its first `count` transactions, as if it were killed. False if it ended before. */
+async function killedMove(pools: TwoPools, count: number, pool = 0): Promise<boolean> {
+  const seen = new Set<string>();
+  const spies = pools.faulty.flat().map((drive) =>
+    vi.spyOn(drive, 'stage').mockImplementation((id, ...rest) => {
+      const isAlive = [...seen.add(id)].indexOf(id) < count;
+      return isAlive ? drive.inner.stage(id, ...rest) : Promise.reject(new StorageError('drive-not-found', 'killed'));
+    }),
+  );
+  await move(pools, pool);
+  for (const spy of spies) spy.mockRestore();
+  return seen.size > count;
+}
+
+/** Leaves the only version in both pools, after the transactions of the mark and of the copy. */
+async function killBeforeRemoval(pools: TwoPools, source: number, isDegraded = false): Promise<void> {
+  const drive = pools.faulty[source]![0]!;
+  if (isDegraded) drive.pretend('offline');
+  // While a drive is offline, the mark takes two transactions.
+  await killedMove(pools, isDegraded ? 3 : 2, source);
+  drive.pretend(undefined);
+  expect([pools.has(0, 'key'), pools.has(1, 'key')]).toEqual([true, true]);
+}
+
+/** False if the change is refused. */
+async function changeWithout(pools: TwoPools, offline: number, change: () => Promise<unknown>): Promise<boolean> {
+  for (const drive of pools.faulty[offline]!) drive.pretend('offline');
+  const isDone = await change().then(
+    () => true,
+    () => false,
+  );
+  await pools.store.idle();
+  for (const drive of pools.faulty[offline]!) drive.pretend(undefined);
+  return isDone;
+}
+
+it('a move that is killed after any step exposes no older version, and the next move completes it', async () => {
+  for (let count = 1, isKilled = true; isKilled; count++) {
+    await using pools = await begin([1, 2, 3]);
+    isKilled = await killedMove(pools, count);
+    expect(await pools.store.stat(BUCKET, 'key', {})).toMatchObject({ size: 3 });
+    for (const offline of [0, 1]) expect([3, 'read-quorum']).toContain(await latestWithout(pools, offline));
+    expect(await move(pools)).toEqual([]);
+    expect(await latestWithout(pools, 0)).toBe(3);
+  }
+});
+
+it.each([0, 1].flatMap((source) => ['PUT', 'delete marker'].map((write) => ({ source, write }))))(
+  'a $write supersedes both copies that a killed move out of pool $source has left',
+  async ({ source, write }) => {
+    await using pools = await begin([1], source);
+    await killBeforeRemoval(pools, source);
+    await (write === 'PUT' ? put(pools.store, 'key', content(2)) : pools.store.delete(BUCKET, 'key', {}));
+    expect(await latestWithout(pools, source)).toBe('read-quorum');
+  },
+);
+
+it.each([0, 1])(
+  'after a killed move out of pool %i, a PUT while a pool is offline leaves no stale copy',
+  async (source) => {
+    await using pools = await begin([1], source);
+    await killBeforeRemoval(pools, source);
+    const write = (): Promise<unknown> => put(pools.store, 'key', content(2));
+    expect(await changeWithout(pools, 1 - source, write)).toBe(false);
+    expect(await changeWithout(pools, source, write)).toBe(true);
+    expect(await latestWithout(pools, 1 - source)).toBe('read-quorum');
+    expect(await latestWithout(pools, source)).toBe(2);
+  },
+);
+
+it.each([
+  ...[0, 1].flatMap((source) => [0, 1].map((offline) => ({ source, offline, isDegraded: false }))),
+  { source: 0, offline: 0, isDegraded: true },
+])(
+  'after a killed move out of pool $source, a metadata change without pool $offline survives the next move (degraded: $isDegraded)',
+  async ({ source, offline, isDegraded }) => {
+    await using pools = await begin([1], source);
+    await killBeforeRemoval(pools, source, isDegraded);
+    const { store } = pools;
+    const { versionId } = await store.stat(BUCKET, 'key', {});
+    const change = (): Promise<unknown> =>
+      store.updateMetadata(BUCKET, 'key', { versionId }, ({ metaUser, metaSys }) => ({
+        metaUser: new Map(metaUser).set('x-amz-meta-color', 'red'),
+        metaSys,
+      }));
+    const color = async (): Promise<unknown> => (await store.stat(BUCKET, 'key', {})).metaUser.get('x-amz-meta-color');
+    expect(await changeWithout(pools, offline, change)).toBe(true);
+    expect(await color()).toBe('red');
+    expect(await move(pools, source)).toEqual([]);
+    expect(await color()).toBe('red');
+  },
+);
+
+it('an older version that moves past a failed one is not read as the latest', async () => {
+  await using pools = await begin();
+  for (const drive of pools.faulty[1]!) drive.misbehave('stage', { fail: 'drive-full' }, 1);
+  expect(await move(pools)).toMatchObject([{ version: { size: 2 } }]);
+  expect(await latestWithout(pools, 0)).toBe('read-quorum');
+  expect(await pools.store.stat(BUCKET, 'key', {})).toMatchObject({ size: 2 });
+});
+
+it('moves the older versions first if the source has no space to mark them', async () => {
+  await using pools = await begin([1, 2, 3]);
+  const before = await snapshot(pools.store);
+  for (const drive of pools.faulty[0]!)
+    vi.spyOn(drive, 'stage').mockImplementation((...request) =>
+      request[3].kind === 'put'
+        ? Promise.reject(new StorageError('drive-full', 'full'))
+        : drive.inner.stage(...request),
+    );
+  expect(await move(pools)).toEqual([]);
+  expect(await snapshot(pools.only(1))).toEqual(before);
+});
+
+it('a complete move leaves no trace of its marks', async () => {
+  await using pools = await begin([1, 2, 3]);
+  const before = await snapshot(pools.store);
+  await move(pools);
+  expect(await snapshot(pools.store)).toEqual(before);
 });

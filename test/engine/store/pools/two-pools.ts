@@ -137,7 +137,8 @@ export async function snapshot(store: Store): Promise<object[]> {
   const described: object[] = [];
   for (const version of (await store.listVersions(BUCKET, ALL)).versions) {
     const { key, versionId, modTimeNs, isLatest, kind } = version;
-    const internal = [...version.metaSys].filter(([name]) => !name.endsWith('inline-data'));
+    // A move marks versions in place, which counts as a revision.
+    const internal = [...version.metaSys].filter(([name]) => !/(inline-data|mts-revision)$/.test(name));
     const metaSys = Object.fromEntries(internal.map(([name, value]) => [name, Buffer.from(value).toString()]));
     const common = { key, versionId, modTimeNs, isLatest, kind, metaSys };
     if (version.kind !== 'object') described.push(common);
