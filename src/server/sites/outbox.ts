@@ -9,7 +9,7 @@ import type { Held, Guard } from '../../engine/cluster/index.js';
 import type { IdentityKind } from '../iam/index.js';
 import { storedDocument } from '../../shared/encoding/index.js';
 import { SETTINGS, type SettingType } from './buckets/settings.js';
-import { joinTimes, type GrantTimes } from './identities/grant-times.js';
+import { combinedTimes, type GrantTimes } from './identities/grant-times.js';
 import { DELETIONS_KEPT_MS, OWN_PREFIX, siteLock, type Site } from './state.js';
 import type { Documents } from '../../engine/store/index.js';
 
@@ -30,7 +30,7 @@ export interface Change extends Subject {
   readonly detail?: string | undefined;
   /** Of an identity: when it was last removed. This stays if the identity is created again. */
   readonly removedMs?: number | undefined;
-  /** Of an identity: what the undelivered changes gave and revoked. */
+  /** Of an identity: what the undelivered changes gave and revoked. Undefined if that is unknown, as after a join. */
   readonly grantTimes?: GrantTimes | undefined;
   /** Of a bucket setting: the digests of the values that it replaced. */
   readonly replaced?: readonly string[] | undefined;
@@ -115,7 +115,7 @@ function combined(before: Change | undefined, change: Change): Change {
     atMs: Math.max(change.atMs, before.atMs),
     detail: change.kind === 'bucket' ? bucketDetail : change.detail,
     removedMs: Math.max(change.removedMs ?? 0, before.removedMs ?? 0) || undefined,
-    grantTimes: joinTimes(before.grantTimes, change.grantTimes),
+    grantTimes: combinedTimes(before.grantTimes, change.grantTimes),
     replaced: shortened([...new Set([...(before.replaced ?? []), ...(change.replaced ?? [])])]),
     removals: shortened(removals),
   };

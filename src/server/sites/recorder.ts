@@ -84,7 +84,7 @@ export class SiteRecorder {
       const atMs = Math.max(nowMs, documentTimeMs(before) + 1, (tombstone?.atMs ?? 0) + 1, leftMs + 1);
       const isRemoval = bytes === undefined && subject.kind !== 'temporary';
       const detail = subject.kind === 'temporary' ? account?.parent : undefined;
-      const grantTimes = joinTimes(await timesOfEdit({ ...subject, before, after }, atMs));
+      const grantTimes = joinTimes(await timesOfEdit({ ...subject, before, after }, atMs)) ?? {};
       const recorded = { ...subject, atMs, detail, removedMs: isRemoval ? atMs : undefined, grantTimes };
       const dated =
         after && isCredential(subject.kind) && withCreationTime(after, before ? creationTimeMs(before) : atMs);

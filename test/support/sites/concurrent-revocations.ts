@@ -34,7 +34,7 @@ class Identities {
     await site.editKey(this.#name('key'), { ...keyPolicy(Y), newExpiration: SOON });
     await site.iam.users.setStatus(this.#name('disabled'), 'disabled');
     await site.iam.users.remove(this.#name('removed'));
-    if (site.isMts) await site.putUser(rotated(this.#name('rotated')));
+    await site.putUser(rotated(this.#name('rotated')));
   }
 
   async edit(site: Member): Promise<void> {
@@ -64,7 +64,7 @@ class Identities {
   }
 }
 
-/** @param program MinIO, or release 0.5 of mts */
+/** @param program the path of MinIO */
 export async function revocationsSurvive(program: string): Promise<void> {
   shortenTimers();
   await using old = await Member.start('old', { program });
@@ -103,6 +103,8 @@ export async function revocationsSurvive(program: string): Promise<void> {
   };
   await shows(ofNext, { ...merged, oldSecret: false });
   await shows(ofOld, merged);
+  // MinIO does not repeat the delivery of its new secret key, but keeps it.
+  expect(await ofOld.on(old)).toMatchObject({ oldSecret: false });
 
   // Once the sites agree, either one can grant the same things again.
   const pending = async (): Promise<unknown> => JSON.stringify((await next.sites.sitesStatus({})).mts);
@@ -114,7 +116,12 @@ export async function revocationsSurvive(program: string): Promise<void> {
     await setPolicy(site.s3, `attached-${suffix}`, ENTRIES.join());
     await site.iam.policies.create(`policy-${suffix}`, policyOf(ENTRIES));
     await site.iam.groups.add(`group-${suffix}`, [X]);
-    await site.editKey(`key-${suffix}`, keyPolicy(...ENTRIES));
+    // MinIO drops its changes of access keys for as long as it takes the peer for offline.
+    const widen = async (): Promise<object> => {
+      await site.editKey(`key-${suffix}`, keyPolicy(...ENTRIES));
+      return identities.on(next);
+    };
+    await expect.poll(widen, { ...WAIT, interval: 1000 }).toMatchObject({ keyPolicy: ENTRIES });
     await shows(identities, { attached: ENTRIES, statements: ENTRIES, members: ENTRIES, keyPolicy: ENTRIES });
   }
 }

@@ -22,6 +22,9 @@ export type GrantTimes = Readonly<Record<string, number>>;
 /** The name of a user or policy cannot contain a comma. */
 export const [STATUS, EXPIRATION, POLICY, SECRET] = [',status', ',expiration', ',policy', ',secret'];
 
+/** Marks an entry that also stands for changes without times, as after a join. The peer may then lack any grant. */
+const UNNAMED = '+,unnamed';
+
 /** A quarter of the largest message. It holds about 30,000 times. */
 const LENGTH_MAX = 1024 * 1024;
 
@@ -75,8 +78,8 @@ async function namedBy(kind: IdentityKind, before?: Document, after?: Document):
   const isNew = before === undefined && after !== undefined;
   if ((kind === 'group' || isCredential(kind)) && (isNew || isDisabled(kind, before) !== isDisabled(kind, after)))
     keys.push((isDisabled(kind, after) ? '-' : '+') + STATUS);
-  if (isCredential(kind) && before && after && accountOf(before, '')?.secretKey !== accountOf(after, '')?.secretKey)
-    keys.push(`-${SECRET}`);
+  if (isCredential(kind) && accountOf(before ?? {}, '')?.secretKey !== accountOf(after ?? {}, '')?.secretKey)
+    keys.push((isNew ? '+' : '-') + SECRET);
   if (kind === 'accessKey' && (isNew || expiryOf(before) !== expiryOf(after)))
     keys.push((isNew || expiryOf(after) > expiryOf(before) ? '+' : '-') + EXPIRATION);
   if (kind === 'accessKey' || kind === 'policy') {
@@ -108,7 +111,19 @@ export function joinTimes(...all: readonly (GrantTimes | undefined)[]): GrantTim
     ([a, aMs], [b, bMs]) => Number(isRevocation(b)) - Number(isRevocation(a)) || bMs - aMs,
   );
   let length = 0;
-  return Object.fromEntries(sorted.filter(([key]) => (length += Buffer.byteLength(key) + 17) < LENGTH_MAX));
+  const kept = sorted.filter(([key]) => (length += Buffer.byteLength(key) + 17) < LENGTH_MAX - 64);
+  return { ...Object.fromEntries(kept), ...(kept.length < sorted.length && { [UNNAMED]: 1 }) };
 }
+
+/** The times of an outbox entry that stands for two changes. */
+export function combinedTimes(first: GrantTimes | undefined, second: GrantTimes | undefined): GrantTimes | undefined {
+  if (first === undefined && second === undefined) return undefined;
+  const mark = first === undefined || second === undefined ? { [UNNAMED]: 1 } : undefined;
+  return joinTimes(first, second, mark) ?? {};
+}
+
+/** True if the times name every grant that the undelivered changes gave. */
+export const namesAllGrants = (times: GrantTimes | undefined): times is GrantTimes =>
+  times !== undefined && !(UNNAMED in times);
 
 export const isRevocation = (key: string): boolean => key.startsWith('-');

@@ -211,7 +211,7 @@ async function writeForAll(draft: Draft, target: Target, document: Document, tim
   await outbox.locked(subject, async (lock) => {
     const entries = await Promise.all([outbox.tombstone(subject), ...peers.map((one) => outbox.pending(one, subject))]);
     const atMs = Math.max(target.atMs, documentTimeMs(document), ...entries.map((entry) => entry?.atMs ?? 0)) + 1;
-    await outbox.add(peers, { ...subject, atMs, grantTimes: joinTimes(times) }, lock);
+    await outbox.add(peers, { ...subject, atMs, grantTimes: joinTimes(times) ?? {} }, lock);
     const time = { [subject.kind === 'policy' ? 'UpdateDate' : 'updatedAt']: new Date(atMs).toISOString() };
     await draft.write(pathOf[subject.kind](subject.name), { ...document, ...time });
   });

@@ -1,5 +1,5 @@
 /** Sends the current state of one identity to one peer. */
-import { isRejectionStatus } from '../../../shared/base/index.js';
+import { errorMessage, isRecord, isRejectionStatus } from '../../../shared/base/index.js';
 import { isS3Error } from '../../../shared/client/index.js';
 import { isExternalGroup, isMisreadByMinio, PolicyError } from '../../../shared/policy/index.js';
 import {
@@ -21,7 +21,7 @@ import { readMessage, userInfoSchema } from '../messages.js';
 import { FORWARDED, type Entry } from '../outbox.js';
 import { policyFor, type Peer } from '../peer.js';
 import { timeMs, wireTime } from '../state.js';
-import { SECRET } from './grant-times.js';
+import { EXPIRATION, namesAllGrants, SECRET, STATUS } from './grant-times.js';
 import { creationTimeMs, isCredential } from './precedence.js';
 
 /** Marks the unusable credentials that replace revoked ones: the protocol cannot remove temporary credentials. */
@@ -116,16 +116,29 @@ const SENDERS: Readonly<Record<IdentityKind, (sending: Sending) => Promise<void>
   temporary: sendTemporary,
 };
 
+/** False if the entry leaves the secret key as it is. Sending it would undo a rotation that MinIO could not deliver. */
+function changesSecret({ entry: { grantTimes, removedMs } }: Sending): boolean {
+  if (!namesAllGrants(grantTimes) || removedMs !== undefined) return true;
+  return `+${SECRET}` in grantTimes || `-${SECRET}` in grantTimes;
+}
+
 async function sendUser(sending: Sending): Promise<void> {
   const { peer, entry, document, send } = sending;
   const user = document && accountOf(document, entry.name);
   const userReq = user && { secretKey: user.secretKey, status: user.isEnabled ? 'enabled' : 'disabled' };
   const groups = user === undefined && !peer.isMts ? await outdatedGroups(sending) : [];
-  try {
-    await send({
+  const change = (request: object | undefined): Promise<void> =>
+    send({
       type: 'iam-user',
-      iamUser: { accessKey: entry.name, isDeleteReq: user === undefined, userReq },
+      iamUser: { accessKey: entry.name, isDeleteReq: user === undefined, userReq: request },
       mts: { sshKeys: user?.sshKeys ?? [] },
+    });
+  const namesStatus = ['+', '-'].some((sign) => sign + STATUS in (entry.grantTimes ?? {}));
+  try {
+    if (userReq === undefined || peer.isMts || !namesStatus || changesSecret(sending)) return await change(userReq);
+    await change({ ...userReq, secretKey: '' }).catch((error: unknown) => {
+      ignoreMissing(error);
+      return change(userReq);
     });
   } finally {
     for (const name of groups) await renewGroup(sending, name);
@@ -182,6 +195,8 @@ async function sendGroup(sending: Sending): Promise<void> {
     // With a status and no members, MinIO would not create the group.
     ...(group !== undefined && remote === undefined ? [{}] : []),
     group === undefined ? { isRemove: true } : { members, groupStatus },
+    // MinIO of 2023 creates a group as disabled, and enables it only by a call without members.
+    ...(group?.isEnabled === true && members.length > 0 && remote?.status !== true ? [{ groupStatus }] : []),
   ];
   let isBegun = false;
   try {
@@ -205,7 +220,10 @@ async function sendAccessKey(sending: Sending): Promise<void> {
       throw error;
     },
   );
-  await sendKeyWith(sending, policy);
+  // MinIO ignores a policy without statements in an update.
+  const statements = isRecord(policy) && policy['Version'] ? (policy['Statement'] ?? []) : undefined;
+  const allowsNothing = Array.isArray(statements) && statements.length === 0;
+  await sendKeyWith(sending, !peer.isMts && allowsNothing ? DENY_ALL : policy);
 }
 
 async function sendKeyWith(sending: Sending, policy: unknown): Promise<void> {
@@ -221,19 +239,25 @@ async function sendKeyWith(sending: Sending, policy: unknown): Promise<void> {
   const { sessionPolicy: _, ...claims } = tokenClaims(account.sessionToken);
   const fields = keyFields(account, policy);
   // MinIO refuses an expiration that is too near. A change of the other fields must still arrive.
-  const update = (changed: object): Promise<void> =>
-    change({ crSvcAccUpdate: changed }).catch(() => change({ crSvcAccUpdate: { ...changed, expiration: undefined } }));
-  if (isOverride) {
+  const update = (changed: object): Promise<void> => {
     // An empty field keeps the value of the peer, which may be a later one.
-    const secretKey = `-${SECRET}` in (entry.grantTimes ?? {}) ? account.secretKey : '';
-    return update({ ...fields, secretKey, name: '', description: '' });
-  }
+    const all = { ...fields, ...changed, ...(!changesSecret(sending) && { secretKey: '' }) };
+    return change({ crSvcAccUpdate: all }).catch(async (error: unknown) => {
+      await change({ crSvcAccUpdate: { ...all, expiration: undefined } });
+      // The entry stays queued, so that the key is removed on the peer when it expires.
+      if (isOverride && `-${EXPIRATION}` in (entry.grantTimes ?? {}))
+        throw new Error(
+          `the key keeps its former expiration there until the new one has passed: ${errorMessage(error)}`,
+        );
+    });
+  };
+  if (isOverride) return update({ name: '', description: '' });
   const create = { crSvcAccCreate: { ...fields, parent: account.parent, groups: account.groups, claims } };
   try {
     await change(create);
   } catch (error) {
     if (peer.isMts || !isS3Error(error)) throw error;
-    if (!/taken by another user/.test(error.message)) return update(fields);
+    if (!/taken by another user/.test(error.message)) return update({});
     await remove();
     await change(create);
   }

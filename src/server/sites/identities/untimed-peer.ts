@@ -10,7 +10,7 @@ import type { SiteInfo } from '../messages.js';
 import { FORWARDED, type Entry } from '../outbox.js';
 import { policyFor, type Peer } from '../peer.js';
 import type { SiteState } from '../state.js';
-import { EXPIRATION, POLICY, SECRET, STATUS } from './grant-times.js';
+import { EXPIRATION, namesAllGrants, POLICY, SECRET, STATUS } from './grant-times.js';
 import { hasLoadedIdentities, IDENTITY_QUERY, peerIdentity } from './heal.js';
 import { keyOf } from './known.js';
 import { adoptUnnamedRevocations } from './missed-revocations.js';
@@ -44,8 +44,9 @@ export class UntimedPeer {
 
   /** Before a delivery, takes over the peer's later change, or the revocations of its earlier one. */
   mergeBeforeDelivery(entry: IdentityEntry, document: Document | undefined): Promise<void> {
-    // With a third site, a grant that the peer lacks may still be on its way from there.
-    return this.#merge(entry, document, this.state.peers.length === 1);
+    // A grant that the peer lacks may also be on its way from a third site, or be missing since a join or a restore.
+    const wasSentAll = this.state.peers.length === 1 && this.peer.isSettled && namesAllGrants(entry.grantTimes);
+    return this.#merge(entry, document, wasSentAll);
   }
 
   /**
@@ -65,8 +66,14 @@ export class UntimedPeer {
     const { context, state, peer } = this;
     const ownMs = Math.max(entry.atMs, documentTimeMs(document));
     const remote = await this.#read(entry);
+    if (remote === 'missing') {
+      // A delivery that fails halfway leaves a group without some of its members.
+      if (entry.kind === 'group' && document !== undefined && namesAllGrants(entry.grantTimes))
+        await context.outbox.queue([peer.site], { kind: entry.kind, name: entry.name, atMs: entry.atMs });
+      return;
+    }
     if (remote === 'removed' && isCredential(entry.kind)) {
-      // MinIO also removes a key that has expired.
+      // Enabling or extending it grants access again. MinIO also removes a key that has expired.
       if (names(entry, `+${STATUS}`, `+${EXPIRATION}`)) return;
       return applyIdentity(context, state, removal(entry), ownMs + 1);
     }
@@ -74,7 +81,8 @@ export class UntimedPeer {
     if (change === undefined) return;
     const peerMs = peer.clock.earliest(atMs);
     if (peerMs > ownMs) return applyIdentity(context, state, change, peerMs, { listedBy: peer.site });
-    if (!wasSentAll && remote !== 'removed') return;
+    // A state from before the last change of the membership may lack the grants of a site that has joined or left.
+    if (remote !== 'removed' && (!wasSentAll || (atMs > 0 && peerMs <= state.updatedMs))) return;
     const target = { outbox: context.outbox, peers: state.peers, subject: change, atMs: entry.atMs };
     const asSent = (policy: unknown): Promise<unknown> => policyFor(peer, policy);
     await context.changes.make((draft) => adoptUnnamedRevocations(draft, target, change.apply, asSent));
@@ -89,7 +97,7 @@ export class UntimedPeer {
     return isValid && entry.removedMs === undefined;
   }
 
-  async #read(subject: IdentitySubject): Promise<PeerState | 'removed'> {
+  async #read(subject: IdentitySubject): Promise<PeerState | 'missing' | 'removed'> {
     const { client, site, isMts } = this.peer;
     const found =
       subject.kind === 'accessKey'
@@ -100,8 +108,7 @@ export class UntimedPeer {
           );
     if (found !== undefined) return found;
     // Release 0.5 sends its removals itself.
-    if (isMts || !(await (this.#known ??= this.context.known.of(site))).has(keyOf(subject)))
-      return { change: undefined };
+    if (isMts || !(await (this.#known ??= this.context.known.of(site))).has(keyOf(subject))) return 'missing';
     const listing = await (this.#listing ??= client.info(site, IDENTITY_QUERY));
     if (!hasLoadedIdentities(listing)) throw new Error('the site has not loaded its identities yet');
     return stateIn(listing, subject) ?? 'removed';
