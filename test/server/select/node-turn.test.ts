@@ -57,7 +57,7 @@ async function expectWaiting({ results }: ReturnType<typeof start>): Promise<voi
   expect(charges.buffers.used).toBe(chargedBytes);
 }
 
-it('a large query waits for that of another process, and a cancelled one gives up its place', async () => {
+it('a large query waits for that of another process, and a canceled one leaves the queue', async () => {
   await mainTurn.take();
   const [cancelled, waiting] = [start(worker().turn), start(worker().turn)];
   await expectWaiting(cancelled);
