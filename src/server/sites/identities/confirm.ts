@@ -1,18 +1,24 @@
 /** Reads a revocation back from a peer. MinIO responds with 200 also to a change that it drops. */
 import { isS3Error } from '../../../shared/client/index.js';
-import { accountOf, attachmentOf, groupOf, namesIn, type Document } from '../../iam/index.js';
+import { accountOf, attachmentOf, groupOf, namesIn, policyDocumentOf, type Document } from '../../iam/index.js';
+import { canonicalPolicy } from '../canonical.js';
 import { exceeds } from '../buckets/precedence.js';
 import type { SiteInfo } from '../messages.js';
-import type { Subject } from '../outbox.js';
+import type { Entry, Subject } from '../outbox.js';
 import type { Peer } from '../peer.js';
 import { timeMs } from '../state.js';
+import { POLICY } from './grant-times.js';
+
+type Change = Subject & Pick<Entry, 'grantTimes'>;
 
 /** Throws if the peer still grants what the document does not. @param document undefined for a removal */
-export async function confirmRevocation(peer: Peer, subject: Subject, document: Document | undefined): Promise<void> {
-  if (await grantsMore(peer, subject, document)) throw new Error('the site accepted the change, but did not apply it');
+export async function confirmRevocation(peer: Peer, change: Change, document: Document | undefined): Promise<void> {
+  if (await grantsMore(peer, change, document)) throw new Error('the site accepted the change, but did not apply it');
 }
 
-async function grantsMore(peer: Peer, { kind, name }: Subject, document: Document | undefined): Promise<boolean> {
+async function grantsMore(peer: Peer, change: Change, document: Document | undefined): Promise<boolean> {
+  const { kind, name } = change;
+  const isNarrowed = kind === 'policy' && `-${POLICY}` in (change.grantTimes ?? {});
   const read = (entity: string): Promise<SiteInfo> => peer.client.info(peer.site, { entity, entityvalue: name });
   if (kind === 'user' || kind === 'accessKey') {
     if (document !== undefined && accountOf(document, name)?.isEnabled !== false) return false;
@@ -21,6 +27,11 @@ async function grantsMore(peer: Peer, { kind, name }: Subject, document: Documen
     const listing = kind === 'accessKey' && !peer.isMts ? peer.client.info(peer.site, { users: 'true' }) : read('user');
     const remote = (await listing).UserInfoMap.get(name);
     return remote !== undefined && (document === undefined || remote.status !== false);
+  }
+  // Release 0.5 drops a policy while it has an undelivered change of it, which arrives later and must be merged.
+  if (isNarrowed && document !== undefined && peer.isMts && !peer.takesGrantTimes) {
+    const remote = (await read('policy')).Policies.get(name);
+    return remote !== undefined && canonicalPolicy(remote.policy) !== canonicalPolicy(policyDocumentOf(document));
   }
   // A built-in policy has no time, and cannot be removed.
   if (kind === 'policy')

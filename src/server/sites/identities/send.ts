@@ -21,7 +21,7 @@ import { readMessage, userInfoSchema } from '../messages.js';
 import { FORWARDED, type Entry } from '../outbox.js';
 import { policyFor, type Peer } from '../peer.js';
 import { timeMs, wireTime } from '../state.js';
-import { EXPIRATION, namesAllGrants, SECRET, STATUS } from './grant-times.js';
+import { EXPIRATION, namesAllGrants, POLICY, SECRET, STATUS } from './grant-times.js';
 import { creationTimeMs, isCredential } from './precedence.js';
 
 /** Marks the unusable credentials that replace revoked ones: the protocol cannot remove temporary credentials. */
@@ -87,8 +87,10 @@ export async function sendIdentity(
   const mayRemove = peer.epoch === undefined ? kind === 'user' && detail !== FORWARDED : isCredential(kind);
   if (document !== undefined && wasRemoved && mayRemove) await deliver(undefined, removedMs);
   const isRevocation = isCredential(kind) && (document === undefined || accountOf(document, name)?.isEnabled === false);
+  // A narrowed policy has just been merged with that of the peer.
+  const isNarrowed = kind === 'policy' && `-${POLICY}` in (entry.grantTimes ?? {});
   // Without a time, MinIO applies it whatever it has.
-  const isUndated = !peer.isMts && isRevocation && detail !== FORWARDED;
+  const isUndated = !peer.isMts && (isRevocation || isNarrowed) && detail !== FORWARDED;
   await deliver(
     document,
     isUndated ? 0 : isCredential(kind) && document === undefined && wasRemoved ? removedMs : entry.atMs,

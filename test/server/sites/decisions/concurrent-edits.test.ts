@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 
 import type { IdentityKind } from '../../../../src/server/iam/index.js';
+import { confirmRevocation } from '../../../../src/server/sites/identities/confirm.js';
 import {
   POLICY as DOCUMENT,
   STATUS,
@@ -10,7 +11,7 @@ import {
 } from '../../../../src/server/sites/identities/grant-times.js';
 import { merged } from '../../../../src/server/sites/identities/merge.js';
 import { documentOf, group, mapping, POLICY, populated, receive } from './identities.js';
-import type { Message } from './scripted.js';
+import { failureOf, type Message } from './scripted.js';
 
 type Edit = readonly [item: Message, grantTimes: Record<string, number>];
 
@@ -167,4 +168,15 @@ it('keeps the times of a very large group within a message, those of revocations
   const times = joinTimes(await timesOfEdit({ kind: 'group', before: {}, after }, 2000), { '-ada': 1000 })!;
   expect(times['-ada']).toBe(1000);
   expect(JSON.stringify(times).length).toBeLessThan(1024 * 1024);
+});
+
+it('keeps a narrowed policy queued until a peer of release 0.5 shows it', async () => {
+  const site = await populated('old');
+  const change = { kind: 'policy', name: 'reads', grantTimes: { [`-${DOCUMENT}`]: 2000 } } as const;
+  const confirm = (policy: object): Promise<string> => {
+    site.info = { Policies: { reads: { policy } } };
+    return failureOf(confirmRevocation(site.peer, change, documentOf(site, 'policy', 'reads')));
+  };
+  expect(await confirm(allowing('s3:*'))).toContain('did not apply it');
+  expect(await confirm(POLICY)).toBe('');
 });
