@@ -3,7 +3,7 @@
  * could not deliver. So this site reads what such a peer holds before it sends a change, and merges the two states itself.
  */
 import { isRejectionStatus } from '../../../shared/base/index.js';
-import { isS3Error } from '../../../shared/client/index.js';
+import { isS3Error, loadIdentities } from '../../../shared/client/index.js';
 import { accountOf, type Document } from '../../iam/index.js';
 import type { SiteContext } from '../context.js';
 import type { SiteInfo } from '../messages.js';
@@ -115,7 +115,7 @@ export class UntimedPeer {
   }
 
   async #readAccessKey(accessKey: string): Promise<PeerState | undefined> {
-    const { Identities } = await import('../../../shared/client/identities/index.js');
+    const { Identities } = await loadIdentities();
     try {
       const key = await new Identities(this.peer.client.s3).accessKeys.serviceAccount(accessKey);
       const fields = {
