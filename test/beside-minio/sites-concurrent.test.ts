@@ -41,7 +41,7 @@ it.each(RELEASES)(
 
     // MinIO refuses an expiration that is less than 15 minutes away.
     old.gateway.refuses = /peer\/iam-item/;
-    const refusedMs = Date.now() + 5000;
+    const refusedMs = Date.now() + 10_000;
     await next.editKey('shortened', { newExpiration: new Date(refusedMs + 15 * 60_000) });
     await expect.poll(() => Date.now() > refusedMs, WAIT).toBe(true);
     old.gateway.refuses = undefined;
