@@ -19,6 +19,7 @@ import { Epochs } from './epochs.js';
 import { SiteError } from './errors.js';
 import { Exchange } from './exchange.js';
 import { healIdentities, ownIdentities } from './identities/heal.js';
+import { awaitGroupsOf } from './identities/joined-groups.js';
 import { KnownIdentities } from './identities/known.js';
 import { receiveIdentity } from './identities/receive.js';
 import { idpSettings } from './idp-settings.js';
@@ -375,7 +376,10 @@ export class SiteService {
     await this.#delivery.run(await this.#state(), { waitsForAll: true });
     this.#wakeCatchUp();
     this.#healing.wake();
-    return added.flatMap((site) => this.#delivery.errorsOf(site).map((error) => `Site ${site.name}: ${error}`));
+    const errors = added.flatMap((site) => this.#delivery.errorsOf(site).map((error) => `Site ${site.name}: ${error}`));
+    return errors.length > 0
+      ? errors
+      : (await Promise.all(added.map((site) => awaitGroupsOf(this.context, site)))).flat();
   }
 
   /** A task that is running at its short interval is not woken, because a join calls this for each bucket. */
