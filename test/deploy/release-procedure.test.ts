@@ -9,12 +9,14 @@ import { VERSION } from '../../src/server/main/version.js';
 
 const root = join(import.meta.dirname, '../..');
 
-it('the changelog has a section for this version, and every upgrade starts with notes for operators', () => {
+it('the changelog has a dated section for this version, and every upgrade starts with notes for operators', () => {
   const sections = readFileSync(join(root, 'CHANGELOG.md'), 'utf8').split(/^## /m).slice(1);
   const released = sections.filter((section) => !section.startsWith('Unreleased\n'));
-  expect(released[0]?.split('\n', 1)).toEqual([VERSION]);
+  expect(released[0]?.split(' - ', 1)).toEqual([VERSION]);
   for (const section of released.slice(0, -1))
-    expect(section).toMatch(/^[\d.]+\n\n(?:### Security\n(?:(?!### ).*\n)+)?### Before you upgrade\n/);
+    expect(section).toMatch(
+      /^[\d.]+ - \d{4}-\d\d-\d\d\n\n(?:### Security\n(?:(?!### ).*\n)+)?### Before you upgrade\n/,
+    );
 });
 
 it('the image and the workflow use the exact version of Node.js in .node-version', () => {
