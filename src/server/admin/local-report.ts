@@ -43,17 +43,13 @@ export interface LocalNodeInfo {
 export const DRIVE_ANSWER_MS = 1000;
 
 /** Never rejects. */
-export async function localReport(conditionValues: LocalNodeInfo): Promise<NodeReport> {
-  const { version, startedMs, clock, healing } = conditionValues;
-  const [health, process, workers] = await Promise.all([
-    conditionValues.health(),
-    processReport(),
-    conditionValues.workers(),
-  ]);
+export async function localReport(node: LocalNodeInfo): Promise<NodeReport> {
+  const { version, startedMs, clock, healing } = node;
+  const [health, process, workers] = await Promise.all([node.health(), processReport(), node.workers()]);
   const processes = sumProcesses([process, ...workers.flatMap((worker) => worker.process ?? [])]);
   const deviceIds = health.drives.flatMap(({ space }) => space?.deviceId ?? []);
-  const resources = await conditionValues.resources.report(process, deviceIds);
-  const more = conditionValues.more();
+  const resources = await node.resources.report(process, deviceIds);
+  const more = node.more();
   return {
     ...more,
     ...health,
@@ -62,15 +58,12 @@ export async function localReport(conditionValues: LocalNodeInfo): Promise<NodeR
     nowMs: clock.now(),
     clockOffsetMs: 0,
     roundTripMs: 0,
-    environment: shownEnvironment(conditionValues.environment),
-    ...(conditionValues.kms && { kms: sumKms([conditionValues.kms.counts, ...workers.map(({ kms }) => kms)]) }),
+    environment: shownEnvironment(node.environment),
+    ...(node.kms && { kms: sumKms([node.kms.counts, ...workers.map(({ kms }) => kms)]) }),
     tierReads: new TierReadCounter().add([more, ...workers].flatMap(({ tierReads }) => tierReads ?? [])).counts,
-    eventTargets: Object.fromEntries(conditionValues.eventTargets.states()),
-    recordTargets: Object.fromEntries(conditionValues.recordTargets.states()),
-    traffic: sumTraffic([
-      conditionValues.traffic.report(conditionValues.waiting()),
-      ...workers.map(({ traffic }) => traffic),
-    ]),
+    eventTargets: Object.fromEntries(node.eventTargets.states()),
+    recordTargets: Object.fromEntries(node.recordTargets.states()),
+    traffic: sumTraffic([node.traffic.report(node.waiting()), ...workers.map(({ traffic }) => traffic)]),
     process: processes,
     resources,
     background: healing.background(),

@@ -69,7 +69,7 @@ export async function issueAccessKey(
   const { who } = request;
   const target = textIn(options, 'targetUser') ?? who.accessKey;
   const isOwn = target === who.accessKey || target === who.user;
-  const { expires, ...conditionValues } = factsIn(options, {
+  const { expires, ...attributes } = factsIn(options, {
     policy: 'policy',
     secretKey: 'secretKey',
     name: 'name',
@@ -82,9 +82,9 @@ export async function issueAccessKey(
   if (owner === undefined)
     throw new StorageError('user-not-found', `The specified user does not exist: ${JSON.stringify(target)}`);
   const key: NewAccessKey = {
-    ...conditionValues,
+    ...attributes,
     ...(expires?.ms !== undefined && { expires }),
-    description: conditionValues.description ?? textIn(options, 'comment'),
+    description: attributes.description ?? textIn(options, 'comment'),
     accessKey: textIn(options, 'accessKey'),
     isEnabled: isEnabledBy(textIn(options, 'status') ?? 'on'),
     ...owner,
@@ -103,7 +103,7 @@ export async function editAccessKey(
 ): Promise<AdminResponse> {
   const accessKey = requiredParameter(request, 'accessKey');
   const options = validMembers(KEY_CHANGE, await readSealed(request));
-  const conditionValues = factsIn(options, {
+  const attributes = factsIn(options, {
     policy: 'newPolicy',
     secretKey: 'newSecretKey',
     name: 'newName',
@@ -111,8 +111,8 @@ export async function editAccessKey(
     expires: 'newExpiration',
   });
   const status = textIn(options, 'newStatus');
-  request.demand(['UpdateServiceAccount'], { details: lastingSeconds(conditionValues.expires?.ms, clock.now()) });
-  const change = { ...conditionValues, ...(status !== undefined && { isEnabled: isEnabledBy(status) }) };
+  request.demand(['UpdateServiceAccount'], { details: lastingSeconds(attributes.expires?.ms, clock.now()) });
+  const change = { ...attributes, ...(status !== undefined && { isEnabled: isEnabledBy(status) }) };
   await changes.make((draft) => {
     grantorOf(authority, request, draft).checkKeyChange(accessKey, change);
     return updateAccessKey(draft, accessKey, change);

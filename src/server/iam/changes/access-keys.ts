@@ -76,15 +76,11 @@ async function putAccessKey(draft: Draft, options: NewAccessKey, isImport: boole
   return write(draft, accessKey, credentials);
 }
 
-export async function updateAccessKey(
-  draft: Draft,
-  accessKey: string,
-  conditionValues: AccessKeyInfo,
-): Promise<Account> {
+export async function updateAccessKey(draft: Draft, accessKey: string, attributes: AccessKeyInfo): Promise<Account> {
   const { sessionToken } = accessKeyOf(draft, accessKey);
-  checkKeyAttributes(conditionValues, draft.nowMs);
+  checkKeyAttributes(attributes, draft.nowMs);
   const credentials = objectOf((await draft.read(pathOf.accessKey(accessKey)))?.['credentials']) ?? {};
-  return write(draft, accessKey, changed(credentials, tokenClaims(sessionToken), conditionValues));
+  return write(draft, accessKey, changed(credentials, tokenClaims(sessionToken), attributes));
 }
 
 export async function removeAccessKey(draft: Draft, accessKey: string): Promise<void> {
@@ -117,17 +113,14 @@ async function write(draft: Draft, accessKey: string, credentials: Document): Pr
 }
 
 /** An access key signs its own token, which has its policy. */
-function changed(before: Document, claims: Claims, conditionValues: AccessKeyInfo): Document {
-  const { name, description, expires, isEnabled } = conditionValues;
-  const secretKey = conditionValues.secretKey ?? String(before['secretKey']);
-  if (conditionValues.secretKey !== undefined) checkSecretKey(secretKey);
+function changed(before: Document, claims: Claims, attributes: AccessKeyInfo): Document {
+  const { name, description, expires, isEnabled } = attributes;
+  const secretKey = attributes.secretKey ?? String(before['secretKey']);
+  if (attributes.secretKey !== undefined) checkSecretKey(secretKey);
   return {
     ...before,
     secretKey,
-    sessionToken: signToken(
-      conditionValues.policy === undefined ? claims : narrowed(claims, conditionValues),
-      secretKey,
-    ),
+    sessionToken: signToken(attributes.policy === undefined ? claims : narrowed(claims, attributes), secretKey),
     ...(isEnabled !== undefined && { status: statusOf(isEnabled) }),
     ...(name !== undefined && { name }),
     ...(description !== undefined && { description }),

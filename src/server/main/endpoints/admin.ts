@@ -94,7 +94,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
   const { cluster } = options;
   const { deployment, statuses } = opened;
   const health = new NodeHealth({ self: endpoint, deployment, statuses, store, cluster, workers: options.workers });
-  const conditionValues = {
+  const nodeInfo = {
     health: () => health.report(),
     version,
     startedMs,
@@ -115,7 +115,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
       ...(cluster !== undefined && { locks: cluster.locks() }),
     }),
   };
-  const report = (): Promise<NodeReport> => localReport(conditionValues);
+  const report = (): Promise<NodeReport> => localReport(nodeInfo);
   const { healing } = store;
   // A single drive has no other drives to heal from.
   const sequences = allSets(opened.deployment).some((set) => set.size > 1)

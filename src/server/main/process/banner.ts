@@ -42,21 +42,21 @@ function frontEndUrls({ scheme, website, sftp }: BannerInfo): { websites?: strin
 }
 
 /** The human-readable banner. Test suites that launch MinIO wait for the line that begins with `API: `. */
-export function bannerLines(conditionValues: BannerInfo): string[] {
-  const { version, keys, drives } = conditionValues;
-  const urls = endpointUrls(conditionValues);
+export function bannerLines(info: BannerInfo): string[] {
+  const { version, keys, drives } = info;
+  const urls = endpointUrls(info);
   const { online, offline, healing } = countDrives(drives);
   const lines = [`mts ${version}`, `API: ${urls.join('  ')}`];
-  if (conditionValues.consolePort !== undefined)
-    lines.push(`WebUI: ${endpointUrls({ ...conditionValues, port: conditionValues.consolePort }).join('  ')}`);
+  if (info.consolePort !== undefined)
+    lines.push(`WebUI: ${endpointUrls({ ...info, port: info.consolePort }).join('  ')}`);
   if (keys.areDefaults) lines.push(`   RootUser: ${keys.accessKey}`, `   RootPass: ${keys.secretKey}`);
-  const { websites, sftp } = frontEndUrls(conditionValues);
+  const { websites, sftp } = frontEndUrls(info);
   if (websites !== undefined) lines.push(`Websites: ${websites.join('  ')}`);
   if (sftp !== undefined) lines.push(`SFTP: ${sftp.join('  ')}`);
   lines.push(
     `Drives: ${plural(online, 'drive')} online, ${plural(offline, 'drive')} offline${healing > 0 ? `, ${healing} to heal` : ''}`,
   );
-  if (conditionValues.notice !== undefined) lines.push(`NOTE: ${conditionValues.notice}`);
+  if (info.notice !== undefined) lines.push(`NOTE: ${info.notice}`);
   if (keys.areDefaults)
     lines.push('WARNING: the default credentials are in use; set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD');
   const shown = keys.areDefaults ? `${keys.accessKey} ${keys.secretKey}` : 'ACCESS_KEY SECRET_KEY';
@@ -65,20 +65,20 @@ export function bannerLines(conditionValues: BannerInfo): string[] {
 }
 
 /** The same as one log record; it includes credentials only if they are the defaults. */
-export function bannerFields(conditionValues: BannerInfo): Record<string, unknown> {
-  const { version, keys, drives } = conditionValues;
+export function bannerFields(info: BannerInfo): Record<string, unknown> {
+  const { version, keys, drives } = info;
   const { online, offline, healing } = countDrives(drives);
   return {
     version,
-    api: endpointUrls(conditionValues),
-    ...(conditionValues.consolePort !== undefined && {
-      webUI: endpointUrls({ ...conditionValues, port: conditionValues.consolePort }),
+    api: endpointUrls(info),
+    ...(info.consolePort !== undefined && {
+      webUI: endpointUrls({ ...info, port: info.consolePort }),
     }),
-    ...frontEndUrls(conditionValues),
+    ...frontEndUrls(info),
     drivesOnline: online,
     drivesOffline: offline,
     drivesHealing: healing,
-    ...(conditionValues.notice !== undefined && { notice: conditionValues.notice }),
+    ...(info.notice !== undefined && { notice: info.notice }),
     ...(keys.areDefaults && { rootUser: keys.accessKey, rootPassword: keys.secretKey }),
   };
 }

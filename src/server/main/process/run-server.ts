@@ -151,7 +151,7 @@ async function open(options: OpenOptions, address: string, log: Log, stopped: Pr
     stopped,
     requestWorkers: requestWorkers(environment),
   });
-  const conditionValues = {
+  const banner = {
     version: VERSION,
     address: server.address,
     scheme: server.scheme,
@@ -162,8 +162,8 @@ async function open(options: OpenOptions, address: string, log: Log, stopped: Pr
     drives: server.drives(),
     notice: server.notice,
   };
-  if (isJson) log.info('server is up', bannerFields(conditionValues));
-  else if (!isQuiet) printBanner(bannerLines(conditionValues), options.isMinioCommand);
+  if (isJson) log.info('server is up', bannerFields(banner));
+  else if (!isQuiet) printBanner(bannerLines(banner), options.isMinioCommand);
   if (isQuiet && server.notice !== undefined) log.warn(server.notice);
   if (keys.areDefaults && (isJson || isQuiet)) log.warn(DEFAULT_KEYS_WARNING);
   if (keys.secretKey === EXAMPLE_CREDENTIALS.secretKey)

@@ -49,10 +49,7 @@ export function shownKey(key: string, options: Pick<EntryOptions, 'isUrlEncoded'
 export function objectEntry(info: ObjectInfo, options: EntryOptions, metadata = ''): string {
   return wrap(
     'Contents',
-    keyAndTime(info.key, modTimeMs(info), options) +
-      conditionValues(info) +
-      (options.withOwner ? OWNER : '') +
-      metadata,
+    keyAndTime(info.key, modTimeMs(info), options) + objectElements(info) + (options.withOwner ? OWNER : '') + metadata,
   );
 }
 
@@ -77,7 +74,7 @@ export function versionEntry(info: VersionInfo, options: EntryOptions, metadata 
     return wrap('DeleteMarker', keyAndTime(info.key, modTimeMs(info), options) + MARKER_CLASS + version + OWNER);
   return wrap(
     'Version',
-    keyAndTime(info.key, modTimeMs(info), options) + conditionValues(info) + version + OWNER + metadata,
+    keyAndTime(info.key, modTimeMs(info), options) + objectElements(info) + version + OWNER + metadata,
   );
 }
 
@@ -89,7 +86,7 @@ function keyAndTime(key: string, modTimeMs: number, options: EntryOptions): stri
   return element('Key', shownKey(key, options)) + element('LastModified', isoTime(modTimeMs));
 }
 
-function conditionValues(info: ObjectInfo): string {
+function objectElements(info: ObjectInfo): string {
   return describe({
     etag: etagOf(info),
     size: clientSize(info),
