@@ -1,6 +1,7 @@
 /**
  * Worker threads that encrypt and decrypt the packages of large objects without blocking the event loop. They start on
- * demand and do not keep the process alive when idle.
+ * demand and do not keep the process alive when idle. WebCrypto is not used, because its cost per call falls on the
+ * event loop.
  */
 import { availableParallelism } from 'node:os';
 import {

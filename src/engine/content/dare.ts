@@ -137,8 +137,9 @@ function openOne(sealed: Buffer, key: CipherKey, position: Omit<PackagePosition,
 }
 
 /**
- * Runs a payload through a cipher. Node copies the output of each update to the memory right after it. If the distance
- * is a few bytes off a multiple of the page size, as with 64 KiB, the copy takes longer than the cipher on AMD CPUs.
+ * Runs a payload through a cipher. Node.js over-allocates the output of each update by one byte, and copies it to
+ * adjacent memory. For 64 KiB, source and destination then differ by 16 bytes modulo 4,096. At such offsets,
+ * `rep movsb` on AMD CPUs takes longer than AES itself, so a full payload passes in two pieces.
  */
 export function updateInPieces(cipher: Cipher, payload: Uint8Array): readonly Uint8Array[] {
   const cut = PAYLOAD_BYTES - 2048;

@@ -1,6 +1,6 @@
 /**
  * Frees a buffer's memory immediately. V8 counts dead buffers against a small heap, and runs full collections
- * repeatedly while bodies stream through.
+ * repeatedly while bodies stream through. The HTTP parser's buffers of 64 KiB would cause one for every 25 MB uploaded.
  */
 import type { MessagePort } from 'node:worker_threads';
 

@@ -1,7 +1,8 @@
 /**
  * Buffers that live as long as a request. glibc keeps freed memory below any allocation that is still in use, so a process
  * stays as large as its busiest moment. During a burst, large buffers are therefore mapped one by one. That costs a page
- * fault for each page, but they return to the system when they are freed.
+ * fault for each page, but they return to the system when they are freed. A server without request workers does not
+ * do this, because the page faults cost over a millisecond per MiB.
  */
 
 /** V8 maps whole pages for such a buffer, never moves it, and discards the pages that it shrinks by. */

@@ -1,6 +1,7 @@
 /**
  * Connections for large downloads, which mts reads itself. `node:http` writes each request to a stream of its own, and
  * parses the response from it. That stream omits the body of a plain successful response, and has all of any other.
+ * `node:http` would allocate two buffers for each read of the body; reused buffers save about a third of the CPU time.
  */
 import type { OnReadOpts, Socket } from 'node:net';
 import { Duplex } from 'node:stream';

@@ -1,6 +1,7 @@
 /**
  * The digests of a body in transit. One core computes some 600 MB of MD5 a second, less than a network delivers, so large
  * bodies are hashed together in SIMD lanes: in the digest threads, or on this thread if they are only written to files.
+ * For those, a thread would cost more than it saves.
  */
 import { assert } from '../../../shared/base/index.js';
 import { combineCrcs, createDigest, type CrcName, type Digest, type DigestName } from '../../../shared/hash/index.js';

@@ -19,7 +19,7 @@ export class Concurrency {
     return this.#limit;
   }
 
-  /** `wasThrottled` says that the server asked for fewer requests meanwhile. */
+  /** `wasThrottled` means a status 429 or 503 meanwhile. That halves the limit, which then grows by one per round. */
   record(durationMs: number, wasThrottled: boolean): void {
     const round = this.#round;
     this.#shortestMs = Math.min(this.#shortestMs, durationMs);

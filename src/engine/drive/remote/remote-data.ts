@@ -16,6 +16,7 @@ export interface RemoteCalls {
 
 /** Short, because the data directory can be removed until it is open. */
 const OPEN_DEFER_MS = 20;
+/** No request waits for the closing of a data directory, so it can share the record of a later message. */
 const CLOSE_DEFER_MS = 100;
 
 let lastNumber = 0;

@@ -132,7 +132,10 @@ export class ReadWindow {
     this.#replan();
   }
 
-  /** The number of blocks to have requested. */
+  /**
+   * The number of blocks to have requested. It starts with one run, or with one block if many downloads are open, and
+   * grows to two runs as the client takes them. Remote shards add a round trip's worth, and a slow client lowers it.
+   */
   #windowSize(): number {
     const { roundTripMs, version } = this.source;
     const { blockSizeBytes } = version.erasure;

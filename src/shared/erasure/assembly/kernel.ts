@@ -137,6 +137,7 @@ function one(input: usize, outputs: usize, tables: usize, start: i32, end: i32, 
 /**
  * As `multiply`, for two inputs and one or two rows whose factors add up to 1. Then c0 * a + c1 * b is a + c1 * (a + b), which
  * is one product instead of two, in one pass. An output may be one of the inputs.
+ * The factors of every row of MinIO's matrices add up to 1.
  */
 export function interpolate(inputs: usize, outputs: usize, outputCount: i32, plan: usize, length: i32): void {
   const tables = plan + outputCount * 32;

@@ -1,7 +1,8 @@
 /**
  * The kernel frees a removed file's blocks when its last reference ends, normally inside `unlink` or `rmdir`. On ext4
  * without a journal that waits for the device (for a discard, if it is mounted so), and with it all requests of the
- * drive's thread. Holding the file open moves the wait to `close`, which runs on libuv's pool.
+ * drive's thread. Holding the file open moves the wait to `close`, which runs on libuv's pool, in parallel with
+ * the sync.
  */
 import { openSync } from 'node:fs';
 

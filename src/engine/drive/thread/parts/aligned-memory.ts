@@ -9,7 +9,7 @@ const CHUNKS_MAX = 24;
 const SPARE_BELOW = 20;
 /** Short, because downloads that follow cannot reuse these pages. */
 const IDLE_MS = 3000;
-/** A file that has waited this long for its client loses its chunk to a new file. */
+/** A file that has waited this long for its client loses its chunk to a new file, and uses the page cache. */
 const PAUSED_MS = 250;
 
 export class AlignedMemory {

@@ -178,7 +178,7 @@ export class Channel {
       this.#reader.push(bytes);
       // All that is needed of it was copied out.
       if (bytes.length >= FREED_BYTES_MIN) freeMemory(bytes);
-      // Newer releases of Node.js deliver views of larger buffers, which only a collection frees.
+      // Node.js 24.24 and later deliver views of larger buffers, which only a collection frees.
       collectAfter(bytes.length, BYTES_PER_COLLECTION);
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
