@@ -97,7 +97,7 @@ describe("the caller's permissions", () => {
     ['admin:SetBucketQuota', { buckets: [{ name: 'never', quota: { size: 1 } }] }],
   ])('are checked before the first write: %s', (action, file) => expectRefusal('lead', file, action));
 
-  it('include those that the file itself takes away before they are needed', () =>
+  it('include those that the file itself revokes before they are needed', () =>
     expectRefusal(
       'lead',
       {

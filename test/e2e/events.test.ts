@@ -1,5 +1,5 @@
 // @module-tag long
-/** Programs that wait for changes of objects hear of them, whichever process did the work and whoever was away. */
+/** Bucket notifications are delivered, whichever process changed the object, and also after an outage. */
 import { join } from 'node:path';
 import {
   CreateBucketCommand,

@@ -62,7 +62,7 @@ afterAll(async () => {
 const common = () => ({ endpoint: server.url, region: 'us-east-1', maxAttempts: 1, disableClockSkewCorrection: true });
 const keysOf = ([accessKeyId, secretAccessKey]: Key) => ({ accessKeyId, secretAccessKey });
 
-/** A client of somebody: with keys, with none (`anyone`), or with temporary ones (`sts:NAME`). */
+/** A client with a user's credentials, with none (`anyone`), or with temporary ones (`sts:NAME`). */
 async function clientOf(who: string): Promise<s3.S3Client> {
   const key = manifest.keys[who.replace(/^sts:/, '')];
   if (key === null || key === undefined) {

@@ -11,7 +11,7 @@ import { drill, DRILL_SEEDS } from '../support/simulation/drill.js';
 import { LAYOUT_COUNT } from '../support/simulation/layouts.js';
 import { simulate } from '../support/simulation/simulation.js';
 
-/** Its time is virtual: it takes what the tests beside it, which mind the real one, leave of the processors. Linux has priorities for threads. */
+/** Simulations use virtual time, so they yield the CPU to other tests. Linux sets priorities per thread. */
 beforeAll(() => {
   for (const thread of readdirSync('/proc/self/task')) setPriority(Number(thread), constants.priority.PRIORITY_LOW);
 });

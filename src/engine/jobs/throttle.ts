@@ -99,7 +99,7 @@ export class Throttle {
     let leftMs = pauseMaxMs;
     let dueMs = workedMs * pauseFactor;
     do {
-      // The debt was neither a pause, nor followed by one.
+      // Work that ran during a pause counts twice: that pause is made up for, and the work needs a pause of its own.
       const delayMs = Math.min(dueMs + this.#debtMs * (pauseFactor + 1), leftMs);
       this.#debtMs = 0;
       dueMs = 0;

@@ -214,7 +214,7 @@ export interface DeleteResult {
   readonly wasMissing?: true;
 }
 
-/** It holds the upload's quota until it is released, so the `put` has `ignoresQuota`. */
+/** A reservation of bucket quota for one upload. It counts until it is released, so the `put` sets `ignoresQuota`. */
 export interface PutAdmission {
   /** Throws as `put` does, if it is known that an object of this size cannot be stored now. */
   grow(size: number, receivedBytes: number): Promise<void>;

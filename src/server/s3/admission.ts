@@ -1,5 +1,5 @@
 /**
- * Admission control: a running S3 request has a place, which is one of `requests_max` or else a charge on the memory.
+ * Admission control: a running S3 request has a slot, which is one of `requests_max` or else a charge on the memory.
  * Further requests wait in order, for a limited time. Uploads and Select queries are charged for more where they take it.
  */
 import { charges, onRoom } from '../../shared/base/index.js';
@@ -15,11 +15,11 @@ export interface RequestLimits {
   readonly waitMs: number;
 }
 
-/** One request's place among the running or the waiting ones. */
+/** One request's slot, or its position in the queue. */
 export interface Ticket {
   /** Absent if the request runs at once. Otherwise resolves when the wait ends, with a resource if the request is refused. */
   readonly refusal?: Promise<Resource | undefined>;
-  /** Gives up the place, and ends the wait. Idempotent. */
+  /** Releases the slot, and ends the wait. Idempotent. */
   readonly leave: () => void;
 }
 
@@ -69,7 +69,7 @@ export class RequestQueue implements Admission {
   }
 
   /**
-   * Frees a place while a running request waits for other requests, which may need that place. Afterwards the request
+   * Frees a slot while a running request waits for other requests, which may need that slot. Afterwards the request
    * continues at once, even beyond the limit, because its change is already committed.
    */
   readonly withoutPlace = async (wait: Promise<unknown>): Promise<void> => {

@@ -158,7 +158,7 @@ class S3Handler {
       if (exchange.operation === 'SelectObjectContent') exchange.ticket?.leave();
       await this.#responder.send(exchange, answer);
     } catch (error) {
-      // A refused client must not keep its place while its body is discarded.
+      // A refused client must not keep its request slot while its body is discarded.
       exchange.ticket?.leave();
       await this.#responder.fail(request, exchange, error);
     } finally {

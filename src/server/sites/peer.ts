@@ -210,7 +210,8 @@ export class PeerClients {
   /** Checks who responds at the site's endpoint before anything is sent there. */
   async connect(site: Site): Promise<Peer> {
     const client = await this.of(site);
-    // Checkpoints grow during this call. Reading a confirmed one before the held one keeps a site from looking restored.
+    // A site that holds an older checkpoint than it has confirmed counts as restored from a backup. Checkpoints advance
+    // during this call, so the confirmed one is read first; otherwise it could be newer than the held one.
     const own = await this.epochs.of(site);
     const {
       mtsEpochs,

@@ -23,7 +23,7 @@ let peers: readonly string[];
 
 beforeAll(async () => {
   root = mkdtempSync(join(tmpdir(), 'mts-test-ssh-'));
-  // The agent and the keys of whoever runs the tests would also authenticate.
+  // The SSH agent and the keys of the user who runs the tests would also authenticate.
   vi.stubEnv('HOME', join(root, 'home'));
   vi.stubEnv('SSH_AUTH_SOCK', '');
   mkdirSync(join(root, 'home'));

@@ -202,7 +202,7 @@ describe('an object that is damaged on more drives than the parity', () => {
         .slice(PARITY + 1)
         .forEach((folder, index) => expect(sameContent(contentOf(folder), before[PARITY + 1 + index]!)).toBe(true));
       for (const folder of damaged) expect(contentOf(folder).size).toBe(2);
-      // One drive is mended by hand: now as many are damaged as the parity carries, and reads do the rest.
+      // The test repairs one drive itself. The damage is then within the parity, so reads heal the other drives.
       const path = where === 'in its data' ? partOf(damaged[0]!) : metaOf(damaged[0]!);
       writeFileSync(path, Buffer.from(before[0]!.get(path.slice(damaged[0]!.length))!, 'latin1'));
       expect((await get(node(3), key)).equals(LARGE)).toBe(true);

@@ -25,7 +25,7 @@ describe.runIf(isRoot)('four machines with one drive each', () => {
   afterEach(async () => {
     cluster.hosts.reconnect();
     await Promise.all(cluster.nodes.map((one) => one.seesOthers()));
-    // Of a connection that broke in a long cut one end may not know yet: the next ping tells it.
+    // After a long partition, one end may notice only at its next ping that the connection has broken.
     await sleep(2500);
   });
   afterAll(() => cluster[Symbol.asyncDispose]());

@@ -20,7 +20,7 @@ import { TestCluster, type TestNode } from '../../support/cluster/harness.js';
 import { makeBucket, unfinishedPut } from '../../support/cluster/s3.js';
 import { until } from '../../support/wait.js';
 
-/** Connects anew for every request, so that all workers get some. */
+/** Opens a new connection for every request, so that all workers get requests. */
 function clientOf({ url }: TestNode): S3Client {
   return new S3Client({
     endpoint: url,

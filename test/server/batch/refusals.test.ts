@@ -94,7 +94,7 @@ it('names in a dry run the versions that the starter may not delete', async () =
   });
 });
 
-it('keyrotate does not take an object from its KMS key', async () => {
+it('keyrotate does not remove the KMS key from an object', async () => {
   const { run, s3 } = await open({ 'x-amz-server-side-encryption': 'aws:kms' });
   expect((await run(ROTATE)).failures).toMatchObject([
     { reason: expect.stringContaining('cannot be changed') as string },

@@ -153,7 +153,7 @@ async function authority(root: RootSettings = ROOT, sources = NO_SOURCES): Promi
   return new Authority(root, identities, clock, () => sources);
 }
 
-/** Which of reading, writing and listing somebody may do. */
+/** Whether a requester may read, write and list. */
 async function rightsOf(accessKey: string, sessionToken = ''): Promise<string> {
   const known = await authority();
   const who = known.requester(accessKey, sessionToken);

@@ -228,7 +228,7 @@ it('starts read-only with a file, and reports what it has not applied', async ()
   ]);
 });
 
-it('only takes away if the record of the previous file is unreadable', async () => {
+it('only revokes access if the record of the previous file is unreadable', async () => {
   using server = deployment();
   await server.start({ ...MORE, users: [user('ann', { policies: ['readwrite'] })] });
   const system = join(server.drive, '.minio.sys');

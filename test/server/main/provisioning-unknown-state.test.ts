@@ -121,7 +121,7 @@ it('creates a removed user with a new secret key, when the root password changes
   });
 });
 
-it('takes away and creates buckets while a peer site is offline, but does not overwrite its revocation with a grant', async () => {
+it('revokes access and creates buckets while a peer site is offline, but overwrites no revocation with a grant', async () => {
   using server = deployment();
   const [port, peerPort] = [await reservePort(), await reservePort()];
   const openPeer = (): Promise<RunningServer> => startServer({ drives: [`${server.drive}-peer`], port: peerPort });

@@ -221,7 +221,7 @@ const SETTINGS = {
   log: silentLog,
 };
 
-/** As soon as somebody listens. */
+/** Repeats the request until the server listens. */
 async function ask(port: number, path: string, init?: RequestInit): Promise<Response> {
   for (;;) {
     const response = await fetch(`http://127.0.0.1:${port}${path}`, init).catch(() => undefined);
@@ -229,7 +229,7 @@ async function ask(port: number, path: string, init?: RequestInit): Promise<Resp
   }
 }
 
-/** Drives look at themselves at most once a second. */
+/** Drives check their own state at most once a second. */
 async function statusBecomes(probe: () => Promise<Response>, status: number): Promise<void> {
   const deadline = Date.now() + 15_000;
   let last = 0;

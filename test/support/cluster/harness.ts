@@ -289,9 +289,9 @@ export class TestNode {
     );
   }
 
-  /** Ends it and waits until it is gone; gives its exit code. */
+  /** Signals the process, waits until it exits, and returns its exit code. */
   async end(signal: NodeJS.Signals): Promise<number | null> {
-    // It stays the one that is thawed: a process that stands still ends only then.
+    // The process stays registered so that it can be resumed, because a stopped process handles SIGTERM only then.
     const child = this.#child;
     if (child === undefined || child.exitCode !== null || child.signalCode !== null) return child?.exitCode ?? null;
     const gone = new Promise<number | null>((resolve) => child.once('exit', resolve));
@@ -309,7 +309,7 @@ export class TestNode {
     return this.end('SIGTERM');
   }
 
-  /** It stands still, with its connections open. */
+  /** Suspends the process; its connections stay open. */
   freeze(): void {
     if (!this.isRunning) return;
     this.#frozen = [this.pid, ...workersOf(this)];

@@ -37,7 +37,7 @@ export function healingOf(testSet: TestSet): StoreHealing {
   });
 }
 
-/** What a deep look at everything would mend. */
+/** The damage that a deep heal of all objects would repair. */
 export async function wanting(healing: StoreHealing): Promise<HealItem[]> {
   const items: HealItem[] = [];
   for await (const item of healing.heal({}, { recursive: true, isDryRun: true, scan: 'deep', remove: false }))

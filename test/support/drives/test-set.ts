@@ -1,4 +1,4 @@
-/** A store's operations over drives in temporary folders, each of which can be told to misbehave. */
+/** A store's operations over drives in temporary directories, with fault injection for each drive. */
 import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

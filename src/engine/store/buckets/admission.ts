@@ -22,6 +22,7 @@ import type { Quotas } from './quota.js';
 import { prepareRebuildingDrives, retryableIfBucketExists } from '../repair/rebuilding-drives.js';
 import { RecentlyChecked } from './recently-checked.js';
 
+/** Applies a bucket's settings to each change. The limit on concurrent requests is unrelated; see `RequestQueue`. */
 export class Admission {
   readonly #prepared: RecentlyChecked;
 

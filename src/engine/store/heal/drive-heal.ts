@@ -305,7 +305,7 @@ export class DriveHeal {
     const { heal, queue } = this.options;
     const path = encodeObjectPath(listed.key);
     const now = (): Promise<HealItem[]> => heal(this.set, volume, path, task.signal);
-    // Small keys take no place in the queue, so they delay no heal of a higher priority either.
+    // Small keys take no slot of the heal queue, so they delay no heal of a higher priority.
     const work = isSmall(listed) ? now : (): Promise<HealItem[]> => queue.run(this.set, 'drive', now);
     return this.#healOne({ volume, path }, listed.key, work, shortage);
   }

@@ -40,7 +40,7 @@ export class Reclaim {
   readonly #kept: ReclaimResult['kept'] = { count: 0, examples: [] };
   readonly #failures: ReclaimResult['failures'] = { count: 0, examples: [] };
   readonly #seen = new Set<string>();
-  /** The inodes that a dry run has found, by the hash of their place. A real run touches no place that has more now. */
+  /** The number of inodes that a dry run found at each location, by its hash. A real run skips one that has grown. */
   readonly #shown: Map<string, number>;
   readonly #beganMs: number;
 
@@ -85,7 +85,7 @@ export class Reclaim {
     return { leftovers, caches, orphaned, recent: useOf(tally, 'recent'), ...lists, shown };
   }
 
-  /** Notes a place during a dry run. Otherwise returns false if it holds more than the confirmed dry run has found. */
+  /** A dry run records the location. A real run gets false if it has more inodes than the confirmed dry run found. */
   #isShown(place: string, inodes: number): boolean {
     if (this.options.isDryRun && inodes > 0) this.#shown.set(hashOf(place), inodes);
     return this.options.shown === undefined || inodes <= (this.#shown.get(hashOf(place)) ?? 0);

@@ -17,7 +17,7 @@ export function nodeQueryTurn(node: Peer): NodeTurn {
   };
 }
 
-/** The node's side. A worker loses its place when its connection closes. Returns the place of the main process. */
+/** Grants the turn to workers, which lose it when they disconnect. Returns the main process's own handle. */
 export function serveQueryTurns(service: PeerService): NodeTurn {
   const order = new TurnOrder();
   const places = new WeakMap<Caller, NodeTurn>();

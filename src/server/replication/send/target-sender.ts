@@ -22,7 +22,7 @@ const TICK_MS = 500;
 const CHECK_TIMEOUT_MS = 5000;
 /** For a target that is live: under load, it queues a request for 10 s by default before it refuses it. */
 const QUEUED_CHECK_TIMEOUT_MS = 30_000;
-/** Between health checks while the target is offline, or transfers fail or stand still. */
+/** Between health checks while the target is offline, or transfers fail or stall. */
 const CHECK_SOON_MS = 1000;
 const CHECK_IDLE_MS = 60_000;
 /** A status request causes a check if the last one is older. */

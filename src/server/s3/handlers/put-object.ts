@@ -47,12 +47,12 @@ async function admitting(
   // This tests the KMS. The object's own key is generated only when its first block has arrived.
   const encryption = effectiveEncryption(context, await context.store.bucketSettings(bucket), undefined);
   await NewContent.ofObject({ encryption }, { bucket, key }, context.kms);
-  const admission = await context.store.admitPut(bucket, key);
+  const reservation = await context.store.admitPut(bucket, key);
   const check = async (size: number): Promise<void> => {
     await body.confirmAuthorized();
-    await admission.grow(size, transfer.receivedBytes);
+    await reservation.grow(size, transfer.receivedBytes);
   };
-  return transfer.checkedBy(check, upload).finally(() => admission.release());
+  return transfer.checkedBy(check, upload).finally(() => reservation.release());
 }
 
 async function storeObject(

@@ -66,7 +66,7 @@ describe('an extra that may be the only copy of a skipped file', () => {
     expect(await mirror(scene, 's x/b', dry)).toMatch(/^!x\/b\/old\(.* !x\/b\/other\(.* -x\/b\/small$/);
   });
 
-  it('holds back none of many other removals', async () => {
+  it('does not block the removal of many other files', async () => {
     const many = (name: string, first: number): string =>
       Array.from({ length: 1200 }, (_, index) => `${name}${index}=${first + index}`).join(' ');
     const [scene, totals] = [new Scene(`${many('x/b/skipped', 1000)} ${many('y/b/gone', 3000)}`), new TransferTotals()];
@@ -192,7 +192,7 @@ describe('a target that appears after the listing', () => {
     expect(readFileSync(scene.path('t/l'), 'utf8')).toBe('late');
   });
 
-  it('is not looked for on a server without conditional writes', async () => {
+  it('is not detected on a server without conditional writes', async () => {
     const scene = new Scene('s/a s/b');
     const { put } = scene.x;
     const spy = vi

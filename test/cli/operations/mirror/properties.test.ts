@@ -93,7 +93,7 @@ it('does not rewrite an object in every run for a header that the server drops',
   expect([await mirror(scene, 'x/b y/b', options), await mirror(scene, 'x/b y/b', options)]).toEqual(['+y/b/a', '']);
 });
 
-it('takes the time that --update has stored for no difference', async () => {
+it('does not treat the time that --update has stored as a difference', async () => {
   const scene = untagged('x/b/a');
   const options = { ...OVERWRITE, transfer: { ...PRESERVE.transfer, keepsNewer: true } };
   await mirror(scene, 'x/b y/b', options);

@@ -170,7 +170,7 @@ it('does not overwrite a file that it cannot examine', async () => {
   expect([await mirror(scene, 's t', OVERWRITE), scene.state]).toEqual(['!t/a(EIO)', 's/a=22 t/a']);
 });
 
-it('ends at a reason that is no error, as that of an interruption can be', async () => {
+it('ends at an abort reason that is not an Error, as after an interruption', async () => {
   const scene = new Scene('x/b/a y/b/a');
   vi.spyOn(scene.x, 'head').mockRejectedValue({ message: 'stopped' });
   expect(await mirror(scene, 'x/b y/b', { ...OVERWRITE, transfer: { ...COPY, isPreserving: true } })).toBe('(stopped)');

@@ -116,7 +116,7 @@ describe('mirror --versions', () => {
     ]);
   });
 
-  it('goes on without IDs if the server denies them, and stops a key at any other failure', async () => {
+  it('continues without version IDs if the server denies them, and stops a key at any other failure', async () => {
     await buckets('a=1 a=2 b=1 b=2');
     const put = s3.put.bind(s3);
     vi.spyOn(s3, 'put').mockImplementation((bucket, key, body, options) =>
@@ -218,7 +218,7 @@ describe('mirror --versions', () => {
     expect([await run(), sentCount, await historyOf('into')]).toEqual(['+a +a 2/0/0', 2, await historyOf('from')]);
   });
 
-  it('covers the selected buckets of two servers, and goes on after one that fails', async () => {
+  it('covers the selected buckets of two servers, and continues after one that fails', async () => {
     const other = await startServer({ drives: 1 });
     const far = new S3({ ...s3.alias, url: other.url, accessKey: other.accessKey, secretKey: other.secretKey });
     onTestFinished(() => (far.transport.close(), other.close()));

@@ -211,7 +211,7 @@ describe('temporary files', () => {
     expect(paths.flatMap(([directory, path]) => (existsSync(path) ? [] : directory)).join(' ')).toBe(expected);
   });
 
-  it('keep a second spelling away also after the first is renamed', () => {
+  it('reject a second spelling of a name, also after the first is renamed', () => {
     const scene = new Scene('one ONE two TWO');
     refuseCaseCollision(scene.path('one'), scene.path('Name'));
     renameSync(scene.path('one'), scene.path('Name'));

@@ -95,7 +95,7 @@ it.each([
   expect([evidence ? 'copied' : 'skipped', scene.state]).toEqual([expected, state]);
 });
 
-it('restores the other attributes of a file if it may not be given away', async () => {
+it('restores the other attributes of a file if its owner may not be changed', async () => {
   const path = new Scene('f').path('f');
   let code = 'EPERM';
   spyOnCall('lchown', () => {

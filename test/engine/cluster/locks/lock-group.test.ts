@@ -26,7 +26,7 @@ async function started(names: readonly string[] = THREE): Promise<LockNet> {
   return net;
 }
 
-/** Outcome of a wish for a lock, with how long it took in virtual time. */
+/** The outcome of a lock request, and its duration in virtual time. */
 interface LockAttempt {
   lock?: Held;
   error?: StorageError;

@@ -476,7 +476,7 @@ describe('a drive that goes offline at run time', () => {
 });
 
 describe('a drive that hangs', () => {
-  /** Opening a named pipe hangs until somebody writes to it. */
+  /** Opening a named pipe hangs until a writer opens it. */
   function hang(name: string): { readonly end: () => void } {
     const file = path(`${name}/.minio.sys/format.json`);
     renameSync(file, path('kept.json'));

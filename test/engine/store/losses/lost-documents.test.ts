@@ -1,4 +1,4 @@
-/** What the server is told about its own documents while drives fail, and after an upgrade. */
+/** How the store reports lost system documents to the server while drives fail, and after an upgrade. */
 import { expect, it } from 'vitest';
 
 import { unshared } from '../../../../src/engine/cluster/index.js';

@@ -37,7 +37,7 @@ it.each<[string, boolean, (scene: LossScene) => Promise<unknown>, string?]>([
   expect(await listed()).toHaveLength(stays ? 1 : 0);
 });
 
-it('a version with the same content that existed before the loss was found is no restore', async () => {
+it('a version with the same content does not count as a restore if it predates the loss report', async () => {
   await using scene = await lossScene();
   const first = await scene.put('key', LOST);
   await scene.put('key', LOST);

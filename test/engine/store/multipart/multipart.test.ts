@@ -125,7 +125,7 @@ describe('a multipart upload', () => {
     expect(await known(upload)).toMatchObject({ modTimeNs: info.modTimeNs, dataDir: info.dataDir });
     await expect(known(twin)).rejects.toMatchObject({ code: 'upload-not-found' });
     await expect(known({ ...upload, uploadId: 'x' })).rejects.toMatchObject({ code: 'upload-not-found' });
-    // The same bytes, put there by somebody else.
+    // Another writer stores the same bytes.
     await complete(twin, [part]);
     await expect(known(upload)).rejects.toMatchObject({ code: 'upload-not-found' });
     await deleteObject(testSet.context, BUCKET, 'again', { versioning: 'enabled' });

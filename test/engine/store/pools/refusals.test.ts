@@ -64,7 +64,7 @@ it('does not decommission or rebalance the only pool', async () => {
     await expect(request()).rejects.toMatchObject({ code: 'single-pool' });
 });
 
-it('does not take a pool whose drives cannot be measured for one with free space', async () => {
+it('does not assume free space in a pool whose drives cannot be measured', async () => {
   await using pools = await begin();
   const moves = await pools.moves();
   for (const drive of pools.faulty[1]!) drive.info = () => Promise.reject(new Error('no response'));

@@ -217,7 +217,7 @@ describe('healing an object', () => {
     await testSet.idle();
     const files = new ObjectFiles(testSet, BUCKET, 'key');
     for (const [a, b] of choices(4, 2) as [number, number][]) {
-      // As where two drives change places while something is written, or somebody copies folders.
+      // This happens if two drives are swapped during a write, or if an operator copies directories between drives.
       files.swap(a, b);
       expect((await testSet.get('key')).equals(bytes), `drives ${a} and ${b}`).toBe(true);
       expect(await heal(testSet, 'key', { scan: 'normal' })).toMatchObject([{ outcome: 'healed' }]);
