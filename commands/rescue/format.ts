@@ -9,8 +9,8 @@ export default class RescueFormat extends RescueCommand<typeof RescueFormat> {
     'and writes .minio.sys/format.json so that a server can start.\n' +
     "If any drive still has its pool's drive table, that table is reused. Otherwise the deployment gets a new " +
     'table and, unless you specify --deployment-id, a new ID.\n' +
-    'An existing file is backed up as format.json.mts-TIME in the same directory. Specify all surviving drives, ' +
-    'and stop all servers that use them first.\n' +
+    'An existing file is backed up as format.json.mts-TIME in the same directory. Specify all surviving drives. ' +
+    'Drives of a running server are refused, but a server on another machine is not detected.\n' +
     'This is the only rescue command that writes to the drives. Back them up first if possible; `mts rescue cp` ' +
     'recovers objects without writing to them.\n' +
     'Exit status: 0 done or nothing to do, 1 refused (nothing is written) or failed, 130 interrupted.';

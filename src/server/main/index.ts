@@ -3,7 +3,7 @@
  * shutdown order, and nothing about objects.
  */
 export { runServer } from './process/run-server.js';
-export { parseConfigFile } from './settings/environment.js';
-export { driveArguments, givenVariables, withFiles, wordsOf } from './settings/index.js';
-export { driveOptions } from './settings/root-drive.js';
+export { findServers, refuseRunningMinio } from './running/find-servers.js';
+export { serverSetup, variablesIn, type ServerSetup } from './running/server-setup.js';
+export { givenVariables, withFiles, wordsOf } from './settings/index.js';
 export { startServer, type RunningServer, type StartServerOptions } from './start-server.js';

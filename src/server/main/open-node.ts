@@ -31,6 +31,7 @@ import { fsDeployment } from './node/fs-drive.js';
 import { openNodeKms } from './node/kms.js';
 import { ownFolders, readLayout } from './node/layout.js';
 import { Peers } from './node/peers.js';
+import { refuseRunningMinio } from './running/find-servers.js';
 import {
   checkCompression,
   clientCaCertificates,
@@ -146,6 +147,7 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
   const threads = await DiskThreads.of(ownFolders(layout), 1, filesPerDrive(layout));
   const fsDrive = await findFsDrive(layout);
   const isReadOnly = config.isReadOnly === true || fsDrive !== undefined;
+  if (!isReadOnly) await refuseRunningMinio(ownFolders(layout), log, stopped);
 
   const peers =
     layout.nodes.length === 0

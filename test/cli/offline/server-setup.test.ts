@@ -1,19 +1,20 @@
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import Server from '../../../commands/server.js';
-import { serverSetup, setupInFiles } from '../../../src/cli/offline/format/server-setup.js';
+import { setupInFiles } from '../../../src/cli/offline/format/server-setup.js';
 import { inspectFormats } from '../../../src/cli/offline/index.js';
 import { Session } from '../../../src/cli/operations/index.js';
+import { serverSetup } from '../../../src/server/main/index.js';
 import { openServer } from '../../../src/server/main/server.js';
 import { silentLog } from '../../../src/shared/base/index.js';
 import { one } from '../../support/fixtures/test-certificates.js';
 import { temporaryFolder } from '../../support/folders.js';
 
-it('distinguishes every flag of the server, and its value, from a drive', async () => {
+it('distinguishes every flag of the server, and its value, from a drive', () => {
   for (const [name, { type, char }] of Object.entries(Server.flags))
     for (const flag of [`--${name}`, ...(char ? [`-${char}`] : [])])
       for (const words of type === 'boolean' ? [[flag]] : [[flag, '/value'], [`${flag}=/value`]])
-        expect((await serverSetup([...words, '/drive'], {})).drives, flag).toEqual(['/drive']);
+        expect(serverSetup([...words, '/drive'], {}).drives, flag).toEqual(['/drive']);
 });
 
 it.each([

@@ -201,6 +201,20 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     return confirmShown(shown, confirmation, { isGiven: this.flags['yes'] === true, canPrompt: this.canPrompt });
   }
 
+  /**
+   * For a risk that a script may have accepted, in a command without --yes: warns, and asks only on a terminal. Throws if
+   * the user declines.
+   */
+  protected async warnOrAsk(warning: string, question: string, declined: string): Promise<void> {
+    this.warnOf(warning);
+    if (this.canPrompt) await this.confirm({}, { question, declined, unasked: new UsageError(warning) });
+  }
+
+  /** Prints a warning on standard error, also with --quiet. */
+  protected warnOf(message: string): void {
+    this.note({ type: 'warning', message }, `mts: <WARN> ${message}`);
+  }
+
   /** The confirmation of writing drive identities. */
   protected identityConfirmation<Plan>(count: number): Confirmation<Plan> {
     return {

@@ -22,6 +22,7 @@ import {
   type Store,
 } from '../../../engine/store/index.js';
 import { expandLocations, lookAt } from '../format/observation.js';
+import { loadServer } from '../format/server-setup.js';
 
 /** The read operations that a conversion needs. */
 export interface SourceStore extends Pick<ObjectStore, 'listBuckets' | 'bucketSettings' | 'open' | 'listVersions'> {
@@ -125,6 +126,7 @@ export async function pathsOf(paths: readonly string[]): Promise<string[]> {
 /** Opens drives to write to; new ones are formatted. Throws a UsageError. */
 export async function openTarget(paths: readonly string[], log: Log): Promise<OpenedDrives> {
   requirePosix('convert drives');
+  await (await loadServer()).refuseRunningMinio(await pathsOf(paths), log);
   const opened = await openDrives(paths, false, log);
   // Recovers the interrupted writes of an earlier run that was killed.
   await opened.store.recover();

@@ -19,7 +19,8 @@ import {
   SYSTEM_VOLUME,
   type FormatJson,
 } from '../../../shared/format/index.js';
-import { ownSetup, type ServerSetup } from '../format/server-setup.js';
+import type { ServerSetup } from '../../../server/main/index.js';
+import { ownSetup } from '../format/server-setup.js';
 import { withLocations, type InspectedLocation, type SourceAccess } from '../format/sources.js';
 import { localAnswer } from '../format/verify-layout.js';
 import { checkContents } from './contents.js';
@@ -27,7 +28,7 @@ import { folderOf, isMissedHere, nameInLayout } from './layout-names.js';
 import { findOwnDrives } from './own-drives.js';
 import { peerTables } from './peers.js';
 import { planRebuild } from './plan.js';
-import { refuseRunningServer } from './running-server.js';
+import { refuseRunningServer } from '../running-server.js';
 import { refuseSameDirectory } from './same-directory.js';
 import { openSlotError, parseSlot } from './slots.js';
 import type { DriveSlot, LostDrive, RebuildPlan, RebuildRequest, RebuiltDrive, SlotCandidate } from './types.js';
@@ -131,7 +132,7 @@ async function refuseUnusable(paths: readonly string[]): Promise<void> {
       'specify each drive once. --from takes one value: repeat the flag, or use a range with three dots, as in {1...4}',
     );
   await refuseSameDirectory(paths);
-  for (const path of real) await refuseRunningServer(path);
+  await refuseRunningServer(real);
 }
 
 /** The drives of each pool. A search for drives prefers the peers' layout, because a new machine may have a default one. */

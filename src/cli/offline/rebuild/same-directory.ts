@@ -1,14 +1,6 @@
-/** Recognizes one directory under two paths, which a link or a second mount of a disk gives it. */
-import { stat } from 'node:fs/promises';
+/** Refuses one directory under two paths, which a link or a second mount of a disk gives it. */
 import { UsageError } from '../../../shared/base/index.js';
-
-/** The device and inode of a directory; undefined if it cannot be reached. */
-export function identityOf(path: string): Promise<string | undefined> {
-  return stat(path, { bigint: true }).then(
-    ({ dev, ino }) => `${dev}:${ino}`,
-    () => undefined,
-  );
-}
+import { identityOf } from '../../../shared/platform/index.js';
 
 /** A directory holds one format.json, so the identity of the second drive would replace that of the first. */
 export async function refuseSameDirectory(paths: readonly string[]): Promise<void> {

@@ -1,7 +1,7 @@
 /** Restores a missing or wrong format.json. This is the only part of rescue that writes to a drive. */
 import type { Confirmed } from '../../../shared/base/index.js';
 import { realpath } from 'node:fs/promises';
-import { refuseRunningServer } from '../rebuild/running-server.js';
+import { refuseRunningServer } from '../running-server.js';
 import { writeIdentities, type WrittenIdentity } from '../rebuild/write-identity.js';
 import { planFormats, type FormatPlan } from './format-plan.js';
 import { openRescue } from './open.js';
@@ -10,7 +10,9 @@ import { openRescue } from './open.js';
 export async function prepareFormats(locations: readonly string[], knownId: string | undefined): Promise<FormatPlan> {
   const rescue = await openRescue(locations);
   try {
-    for (const { endpoint } of rescue.drives) await refuseRunningServer(await realpath(endpoint).catch(() => endpoint));
+    await refuseRunningServer(
+      await Promise.all(rescue.drives.map(({ endpoint }) => realpath(endpoint).catch(() => endpoint))),
+    );
     const plan = planFormats({ sets: rescue.sets, deploymentId: rescue.deploymentId, knownId });
     const left = rescue.strays.map(({ path, remark }) => `${path} is left unchanged: ${remark}.`);
     return { ...plan, notes: [...plan.notes, ...left] };

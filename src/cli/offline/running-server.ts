@@ -1,0 +1,25 @@
+/** Keeps offline commands away from the drives of a running server. */
+import { UsageError } from '../../shared/base/index.js';
+import { fsFormatOf } from '../../engine/store/index.js';
+import { expandLocations } from './format/observation.js';
+import { loadServer } from './format/server-setup.js';
+
+/** A running server formats and heals the drives in its arguments itself, so they must not be changed under it. */
+export async function refuseRunningServer(paths: readonly string[]): Promise<void> {
+  const [use] = await (await loadServer()).findServers(paths);
+  if (use !== undefined)
+    throw new UsageError(
+      `${use.path} is in use by a running server (process ${use.pid})`,
+      'the server formats and heals an empty drive automatically (see `mts cluster status`); to rebuild it ' +
+        'manually, stop the server first',
+    );
+}
+
+/** Names a server that can write to the source of a conversion; undefined if none is found. */
+export async function sourceWriter(sources: readonly string[]): Promise<string | undefined> {
+  for (const { path, pid, isMinio, isReadOnly } of await (await loadServer()).findServers(expandLocations(sources)))
+    // mts serves an FS drive read-only.
+    if (isMinio || (!isReadOnly && (await fsFormatOf(path)) === undefined))
+      return `${path} is in use by a running server (process ${pid})`;
+  return undefined;
+}

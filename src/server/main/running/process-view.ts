@@ -1,0 +1,64 @@
+/** Compares the paths of another process with those of this one. In a container, the same path can be another directory. */
+import { realpath } from 'node:fs/promises';
+import { posix } from 'node:path';
+
+import { identityOf } from '../../../shared/platform/index.js';
+import { readOfProcess } from './processes.js';
+
+interface Mount {
+  readonly id: string;
+  readonly parent: string;
+  readonly device: string;
+  /** The directory of the file system that is mounted. */
+  readonly root: string;
+  readonly point: string;
+}
+
+/** Returns a function that finds which of `own` is the directory that the process reaches by a path. */
+export async function directoryFinder(
+  pid: string,
+  own: readonly string[],
+): Promise<(path: string) => Promise<string | undefined>> {
+  const identities: (string | undefined)[] = [];
+  for (const path of own) identities.push(await identityOf(path));
+  const byIdentity = async (path: string): Promise<string | undefined> =>
+    own[identities.indexOf((await identityOf(path)) ?? '')];
+  if ((await identityOf(`/proc/${pid}/root/`)) !== undefined)
+    return (path) => byIdentity(`/proc/${pid}/${posix.isAbsolute(path) ? 'root' : 'cwd'}/${path}`);
+
+  // Another user's process shows only its mount table.
+  const [ownMounts, itsMounts] = await Promise.all([mountsOf('self'), mountsOf(pid)]);
+  const real = await Promise.all(own.map((path) => realpath(path).catch(() => '')));
+  const locations = real.map((path) => locationOf(path, ownMounts));
+  return async (path) => {
+    const location = locationOf(path, itsMounts);
+    if (location === undefined) return undefined;
+    return location === locationOf(path, ownMounts) ? byIdentity(path) : own[locations.indexOf(location)];
+  };
+}
+
+async function mountsOf(pid: string): Promise<Mount[]> {
+  const unescaped = (text: string): string =>
+    text.replace(/\\([0-7]{3})/g, (_, digits: string) => String.fromCharCode(parseInt(digits, 8)));
+  return (await readOfProcess(pid, 'mountinfo')).split('\n').flatMap((line) => {
+    const [id = '', parent = '', device = '', root = '', point] = line.split(' ').map(unescaped);
+    return point === undefined ? [] : { id, parent, device, root, point };
+  });
+}
+
+/** The file system of an absolute path and the path within it, without following links. */
+function locationOf(path: string, mounts: readonly Mount[]): string | undefined {
+  if (!posix.isAbsolute(path)) return undefined;
+  const whole = posix.join(path, '/');
+  const above = mounts.filter(({ point }) => whole.startsWith(posix.join(point, '/')));
+  // Of two mounts with one parent, that with the shorter path hides the other.
+  above.sort((one, other) => one.point.length - other.point.length);
+  let found = above.find(({ id, parent }) => id === parent || !above.some((other) => other.id === parent));
+  for (
+    let next = found;
+    next !== undefined;
+    next = above.find(({ id, parent }) => parent === found?.id && id !== parent)
+  )
+    found = next;
+  return found && `${found.device} ${posix.join(found.root, whole.slice(found.point.length), '/')}`;
+}
