@@ -21,14 +21,14 @@ export interface PoolList {
 
 /**
  * Throws a UsageError if a pool is missing. Pools may be added, reordered or moved to other paths. A decommissioned
- * pool may be omitted, as may those that `without` names exactly as in the list.
+ * pool may be omitted, as may those that `without` names exactly as in the list. Returns the pools that `without` gives up.
  */
 export function checkPools(
   given: readonly GivenPool[],
   lists: readonly PoolList[],
   without: readonly string[] = [],
   remedy = "mount the pool's drives or specify their current path",
-): void {
+): PoolState[] {
   const known = given.filter((pool) => pool.format !== undefined);
   refuseTwice(known);
   const newest = lists.reduce<PoolList | undefined>(
@@ -43,7 +43,8 @@ export function checkPools(
   // Without an ID, a pool that is not recognized may only have moved.
   const identified = expected.filter((pool) => pool.id !== undefined && !isGiven(pool));
   const missingCount = Math.max(identified.length, expected.length - known.length);
-  if (missingCount <= 0) return;
+  if (missingCount <= 0)
+    return (newest?.pools ?? []).filter((pool) => !expected.includes(pool) && pool.decommission?.isComplete !== true);
   const absent = expected.filter((pool) => !isGiven(pool)).map(({ commandLine }) => commandLine);
   const empty = given.filter((pool) => pool.format === undefined).map(({ commandLine }) => commandLine);
   const unmounted = absent.filter((name) => empty.includes(name));

@@ -6,6 +6,7 @@ import type { Drive } from '../../drive/index.js';
 import type { PoolState } from '../../../shared/format/index.js';
 import { refuseOccupied } from '../identity/occupied.js';
 import { checkPools, type PoolList } from '../identity/known-pools.js';
+import { refusePresentPool } from '../identity/present-pool.js';
 import { markDrives, readMark, resizeHint, resizeRefusal, unmarkDrives } from '../identity/resize-mark.js';
 import { isHiddenName, isOwn, type PoolLayout } from '../layout/endpoints.js';
 import { poolClasses, type StorageClassOptions } from '../parity.js';
@@ -169,7 +170,7 @@ async function obstaclesOf(pools: readonly PoolDrives[], options: OpenDeployment
 /** Returns the conditions to wait for. Throws a UsageError if a pool is missing. */
 async function checkKnownPools(
   pools: readonly PoolDrives[],
-  { readPoolList, withoutPools, waiting }: OpenDeploymentOptions,
+  { readPoolList, withoutPools, waiting, isReadOnly }: OpenDeploymentOptions,
 ): Promise<string[]> {
   commonDeploymentId(pools);
   const existing = pools.map((pool) => pool.existing());
@@ -188,7 +189,8 @@ async function checkKnownPools(
   if (refusal !== undefined && waiting !== undefined && pools.some((pool) => pool.members().isPartial))
     return [refusal.message];
   if (refusal !== undefined) throw refusal;
-  checkPools(given, lists, withoutPools, resizeHint(given));
+  const lost = checkPools(given, lists, withoutPools, resizeHint(given));
+  if (isReadOnly !== true) for (const pool of lost) await refusePresentPool(pool, given);
   return [];
 }
 
