@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 
 import { silentLog } from '../../src/shared/base/index.js';
 import { tagsOfHead, type S3 } from '../../src/shared/client/index.js';
+import { CAUSES } from '../../src/shared/client/verify/causes.js';
 import { compareBuckets, s3Repairs, s3Side, type Difference } from '../../src/shared/client/verify/index.js';
 import { updateVersion } from '../../src/shared/client/versions/update-version.js';
 import { openServer, type OpenServer } from '../../src/server/main/server.js';
@@ -81,6 +82,13 @@ async function proxied(isMts: boolean): Promise<{ readonly client: S3; readonly 
 }
 
 const refused = (remedy: RegExp): object => ({ queued: false, remedy: expect.stringMatching(remedy) as string });
+
+it('does not repair a version whose ID is that of another S3 service', async () => {
+  const side = { s3, bucket: 'deleted' };
+  const plan = s3Repairs({ from: side, to: side, isJoined: false, signal });
+  const own = { versionId: '3HL4kqtJlcpXroDTDmJ.rmSpXd3dIbrHY', isDeleteMarker: false };
+  await expect(plan(CAUSES.missing as never, { key: 'report', own } as never)).rejects.toThrow('mts mirror --versions');
+});
 
 it('writes nothing to another S3 service', async () => {
   const { client, writes } = await proxied(false);

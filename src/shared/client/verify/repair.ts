@@ -1,6 +1,7 @@
 /** Sends a version again from one S3 server to another, through this process. Nothing is deleted, and no lock weakened. */
 import { errorMessage } from '../../base/index.js';
 import { isBelowAny, weakensLock } from '../../bucket/index.js';
+import { isUuid } from '../../format/index.js';
 import { acceptsReplicas } from '../abilities.js';
 import { isS3Error } from '../errors.js';
 import type { ObjectHead } from '../s3-types.js';
@@ -59,6 +60,8 @@ export function s3Repairs(route: Route): RepairPlanner {
     if (own === undefined || (!isOutdated && reason !== CAUSES.missing.reason)) return undefined;
     if (!isJoined && !(await acceptsReplicas(to.s3, route.signal)))
       throw new RepairRefusal('copy it with "mts mirror", because the target does not identify itself as MinIO or mts');
+    if (own.versionId !== 'null' && !isUuid(own.versionId))
+      throw new RepairRefusal('copy it with "mts mirror --versions", because the target cannot keep its version ID');
     if (isOutdated && !fields.includes('time')) return planProperties(route, key, own.versionId, fields);
     if (isOutdated && (!isJoined || own.isDeleteMarker)) return undefined;
     if (!(await canHold(to, key, own)))
