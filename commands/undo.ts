@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/shared/base/index.js';
-import { loadUndo } from '../src/cli/operations/index.js';
+import { loadUndo, type Listed } from '../src/cli/operations/index.js';
 import {
   argument,
   asBucket,
@@ -16,8 +16,9 @@ import {
 export default class Undo extends ObjectCommand<typeof Undo> {
   static override summary = 'Permanently remove the latest version or delete marker of objects.';
   static override description =
-    'The bucket must have versioning enabled. Each run removes one more version, even the only one. With --action DELETE, ' +
-    `it removes only delete markers. To return to an earlier time and keep all versions, use "mts mirror --rewind". ${EXIT_HELP}`;
+    'The bucket must have versioning enabled. With --action DELETE, the command removes only delete markers. ' +
+    'Otherwise each run removes one more version, even the only one; on a terminal, it asks first unless --action, --last ' +
+    `or --force is given. To return to an earlier time and keep all versions, use "mts mirror --rewind". ${EXIT_HELP}`;
   static override args = { target: argument('ALIAS/BUCKET/KEY, or a prefix with -r') };
   static override flags = {
     last: Flags.integer({ min: 1, default: 1, description: 'number of changes to undo per object' }),
@@ -25,7 +26,7 @@ export default class Undo extends ObjectCommand<typeof Undo> {
       char: 'r',
       description: 'undo changes to all objects under a prefix; requires --force',
     }),
-    force: Flags.boolean({ description: 'confirm a recursive undo' }),
+    force: Flags.boolean({ description: 'confirm a recursive undo, or the removal of a version' }),
     'dry-run': Flags.boolean({ description: 'report what would be undone without changing anything' }),
     action: Flags.string({ description: 'undo only if the last change was this action: PUT or DELETE' }),
     ...walkFlags,
@@ -56,11 +57,14 @@ export default class Undo extends ObjectCommand<typeof Undo> {
     const { undo } = await loadUndo();
     const folderLength = location.key.lastIndexOf('/') + 1;
     let isEmpty = true;
+    // A script's repeated undo cannot be told from one that is meant to revert an upload.
+    const isAsked = this.canPrompt && !force && action === undefined && !this.hasFlag('last');
     const options = {
       count,
       isRecursive: recursive,
       action,
       isDryRun,
+      confirmUpload: isAsked ? this.#confirmUpload.bind(this) : undefined,
       filter: await this.recursiveFilter(),
       signal: this.signal,
     };
@@ -92,6 +96,14 @@ export default class Undo extends ObjectCommand<typeof Undo> {
     if (isEmpty && action === 'DELETE')
       throw new Failure(`Unable to find any object version to undo: \`${target}\` has no deleted object to restore.`);
     if (isEmpty) throw new Failure('Unable to find any object version to undo.');
+  }
+
+  #confirmUpload({ key, versionId = '' }: Listed, isOnly: boolean): Promise<void> {
+    return this.warnOrAsk(
+      `\`${printable(key)}\` is not deleted, so undo would remove ${isOnly ? 'the only' : 'the latest'} version (vid=${versionId}).`,
+      'Permanently delete this version?',
+      'Nothing was deleted.',
+    );
   }
 
   #action(): 'PUT' | 'DELETE' | undefined {

@@ -11,7 +11,9 @@ export const GUIDE = readFileSync(join(import.meta.dirname, '../../docs/live-mig
 /** The commands under each heading. */
 export const STEPS = new Map(
   GUIDE.split(/^## /m).flatMap((section) => {
-    const commands = (section.match(/^mts .*$/gm) ?? []).map((line) => line.split(' ').slice(1));
+    const commands = (section.match(/^mts .*$/gm) ?? [])
+      .flatMap((line) => line.split(' && '))
+      .map((line) => line.split(' ').slice(1));
     return commands.length === 0 ? [] : [[section.slice(0, section.indexOf('\n')), commands] as const];
   }),
 );

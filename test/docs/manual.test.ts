@@ -56,7 +56,13 @@ it('shell examples use existing commands and flags', () => {
   };
   const examples = ['README.md', ...writtenPages]
     .flatMap((page) => read(page).match(/```sh\n[^]*?```/g) ?? [])
-    .flatMap((block) => block.replaceAll('\\\n', '').match(/(?<=^ *(?:npx )?mts )[a-z][^#|>\n]*/gm) ?? []);
+    .flatMap(
+      (block) =>
+        block
+          .replaceAll('\\\n', '')
+          .replaceAll(' && ', '\n')
+          .match(/(?<=^ *(?:npx )?mts )[a-z][^#|>\n]*/gm) ?? [],
+    );
   expect(examples.length).toBeGreaterThan(100);
   expect(examples.filter((example) => !isValid(example))).toEqual([]);
 });

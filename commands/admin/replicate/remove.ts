@@ -1,12 +1,23 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../../src/shared/base/index.js';
-import { argument, EXIT_HELP, failWith, ReplicationCommand, confirmByFlag } from '../../../src/cli/framework/index.js';
+import { plural, sanitize, UsageError } from '../../../src/shared/base/index.js';
+import {
+  argument,
+  EXIT_HELP,
+  failWith,
+  loadReplicationView,
+  ReplicationCommand,
+  confirmByFlag,
+} from '../../../src/cli/framework/index.js';
+
+/** A lost site can delay the status, and must still be removable. */
+const STATUS_LIMIT_MS = 10_000;
+const SHOWN_COUNT = 5;
 
 export default class AdminReplicateRemove extends ReplicationCommand<typeof AdminReplicateRemove> {
   static override summary = 'Remove sites from a site replication.';
   static override description =
     'A removed site keeps its buckets, objects and users. It does not have to be online. Changes that it has ' +
-    `not received are no longer sent. ${EXIT_HELP}`;
+    `not received are no longer sent. If the site is online and has such changes, the command warns, and asks on a terminal. ${EXIT_HELP}`;
   static override hiddenAliases = ['admin:replicate:rm'];
   static override args = { alias: argument('ALIAS'), sites: argument('names of the sites to remove', 'optional list') };
   static override flags = {
@@ -24,6 +35,17 @@ export default class AdminReplicateRemove extends ReplicationCommand<typeof Admi
     if (all === names.length > 0) throw new UsageError('Specify the names of the sites to remove, or --all.');
     confirmByFlag(force, 'Removing sites requires --force.');
     const admin = await this.site(alias);
+    const status = await admin.sitesBacklog(AbortSignal.timeout(STATUS_LIMIT_MS)).catch(() => undefined);
+    this.signal.throwIfAborted();
+    const unfinished = status === undefined ? [] : (await loadReplicationView()).unfinishedChanges(status, names);
+    if (unfinished.length > SHOWN_COUNT)
+      unfinished.push(plural(unfinished.splice(SHOWN_COUNT).length, 'further problem'));
+    if (unfinished.length > 0)
+      await this.warnOrAsk(
+        sanitize(`Replication is unfinished: ${unfinished.join('; ')}. These changes are not sent after the removal.`),
+        'Remove the sites anyway?',
+        'Nothing was removed.',
+      );
     const result = await admin.removeSites(names, all).catch(failWith('Unable to remove sites from replication.'));
     this.sayResult(result, result.status.endsWith('successfully.'));
   }

@@ -1,3 +1,4 @@
+import { plural, shell } from '../../../src/shared/base/index.js';
 import {
   ACCESS_KEY_PROMPT,
   AdminCommand,
@@ -41,6 +42,14 @@ export default class AdminUserAdd extends AdminCommand<typeof AdminUserAdd> {
       { status: 'success', accessKey, secretKey, userStatus: status ?? 'enabled' },
       `Added user \`${accessKey}\` successfully.${status === 'disabled' ? ' The user is still disabled.' : ''}`,
     );
+    const keys = await users.visibleSshKeys(accessKey);
+    if (keys.length > 0)
+      this.warnOf(
+        [
+          `\`${accessKey}\` still has ${plural(keys.length, 'SSH key')} for SFTP. To revoke that access too, run:`,
+          ...keys.map(({ fingerprint }) => shell`  mts admin user sshkey remove ${target} ${accessKey} ${fingerprint}`),
+        ].join('\n'),
+      );
   }
 
   async #keys(given: readonly string[]): Promise<readonly string[]> {

@@ -2,3 +2,4 @@
 export { backlogLine, nodesText, resyncText, ruleText, statusText } from './bucket.js';
 export * from './sites.js';
 export * from './join-plan.js';
+export { unfinishedChanges } from './unfinished.js';

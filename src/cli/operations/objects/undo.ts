@@ -11,6 +11,8 @@ export interface UndoOptions {
   /** Only objects whose last change was this. */
   readonly action: 'PUT' | 'DELETE' | undefined;
   readonly isDryRun: boolean;
+  /** Called before the latest version of an object is deleted, unless it is a delete marker. Rejects to keep it. */
+  readonly confirmUpload?: ((version: Listed, isOnly: boolean) => Promise<void>) | undefined;
   readonly filter?: Selection | undefined;
   readonly signal: AbortSignal;
 }
@@ -39,6 +41,11 @@ export async function* undo(location: RemoteLocation, options: UndoOptions): Asy
     }
     const last = latest.isDeleteMarker === true ? 'DELETE' : 'PUT';
     if (action !== undefined && action !== last) continue;
+    if (last === 'PUT' && !isDryRun)
+      await options.confirmUpload?.(
+        latest,
+        versions.filter(({ isDeleteMarker }) => isDeleteMarker !== true).length === 1,
+      );
     const made = versions.slice(0, count);
     const items = made.map(({ key, versionId }) => ({ key, versionId }));
     const outcomes = isDryRun ? [] : await location.s3.deleteMany(location.bucket, items, { signal });

@@ -105,6 +105,15 @@ export class Users {
     return (await this.calls.json<{ keys: SshKey[] }>('GET', 'mts/ssh-keys', { query: { accessKey } })).keys;
   }
 
+  /** Empty if the server does not have them, or the caller may not list them. */
+  async visibleSshKeys(accessKey: string): Promise<readonly SshKey[]> {
+    try {
+      return (await this.calls.s3.runs(['mts'])) ? await this.sshKeys(accessKey) : [];
+    } catch {
+      return [];
+    }
+  }
+
   addSshKey(accessKey: string, publicKey: string): Promise<SshKey> {
     const body = Buffer.from(JSON.stringify({ publicKey }));
     return this.calls.json('PUT', 'mts/ssh-keys', { query: { accessKey }, body });

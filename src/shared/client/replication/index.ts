@@ -89,6 +89,12 @@ export class ReplicationAdmin {
     return this.#site('GET', 'status', query);
   }
 
+  /** The status of buckets and queues, with one attempt. */
+  sitesBacklog(signal: AbortSignal): Promise<SitesStatus> {
+    const query = { buckets: 'true', metrics: 'true', 'api-version': '1' };
+    return this.#calls.json('GET', 'site-replication/status', { query, attempts: 1, signal });
+  }
+
   async addSites(
     sites: readonly { name: string; endpoints: string; accessKey: string; secretKey: string }[],
     options: {

@@ -1,0 +1,31 @@
+/** The replication that a removal of sites would cut short. */
+import { plural } from '../../../shared/base/index.js';
+import type { SitesStatus } from '../../../shared/client/index.js';
+import { uncomparedSites } from './sites.js';
+
+/**
+ * Describes the changes that are still on their way. Those of an offline site are left out, because waiting for a lost site
+ * would not deliver them.
+ *
+ * @param names the removed sites; empty for all
+ */
+export function unfinishedChanges(status: SitesStatus, names: readonly string[]): string[] {
+  const { mts, Metrics } = status;
+  const offline = uncomparedSites(status);
+  const peers = mts?.peers ?? [];
+  const isRemoved = (name: string): boolean => names.length === 0 || names.includes(name);
+  const isLeaving = mts !== undefined && names.some((name) => !peers.some((peer) => peer.name === name));
+  const cutOff = peers.filter(({ name }) => (isLeaving || isRemoved(name)) && !offline.includes(name));
+  const settings = cutOff
+    .filter(({ pendingChanges }) => pendingChanges > 0)
+    .map(({ name, pendingChanges }) => `${name} lacks ${plural(pendingChanges, 'change')} of identities or buckets`);
+  const buckets = (mts?.incomplete ?? [])
+    .filter(({ site, awaited }) =>
+      awaited.some((name) => (isRemoved(site) || isRemoved(name)) && !offline.includes(name)),
+    )
+    .map(({ bucket, site }) => `bucket ${bucket} on ${site} has not received all existing versions`);
+  // The queue is reported for all peers together.
+  const isWholeQueue = offline.length === 0 && cutOff.length === peers.length;
+  const queued = isWholeQueue ? (Metrics?.queued?.curr?.count ?? 0) : 0;
+  return [...settings, ...buckets, ...(queued > 0 ? [`the queue has ${plural(queued, 'change')} of objects`] : [])];
+}
