@@ -17,6 +17,7 @@ import { putObject } from '../../../src/engine/store/write/put.js';
 import { scribbleOnFreeMemory, scribbleWhileReading } from '../../support/doubles/scribbler.js';
 import { watchSlabs } from '../../support/doubles/slab-watch.js';
 import { connectionTo, listeningNode, stateOf } from '../../support/servers/peers.js';
+import { batchesOf } from '../../support/batches.js';
 import { scaled } from '../../support/soak.js';
 import { poolOf } from '../../support/drives/deployment.js';
 import { memoryUsage, NO_USAGE, pinAll, withBudget } from '../../support/drives/slabs.js';
@@ -117,36 +118,41 @@ async function acrossNodes({ faulty, paths, context }: TestSet): Promise<StoreCo
   return contextOver({ id, pools: [poolOf([drives], id)] });
 }
 
-it('every transfer ends with the right bytes, leaves intact shards, and frees its memory', async () => {
-  await using testSet = await TestSet.begin(4);
-  testSet.faulty.forEach(scribbleWhileReading);
-  const context = await acrossNodes(testSet);
-  using slabs = watchSlabs();
-  let count = 0;
-  await fc.assert(
-    fc.asyncProperty(cases, async ({ clients, budget, isPinned, drive, faults }) => {
-      using _scribbler = scribbleOnFreeMemory();
-      using _budget = withBudget(budget);
-      using _pins = isPinned ? pinAll() : undefined;
-      for (const { call, nth, fault } of faults) testSet.faulty[drive]!.misbehave(call, fault, nth);
-      const plans = clients.map((plan) => ({ ...plan, key: `key-${++count}`, bytes: content(plan.size, count) }));
-      await Promise.all(plans.map((plan) => transfer(context, plan.key, plan.bytes, plan)));
-      testSet.faulty[drive]!.behave();
-      const { drives } = context.deployment.pools[0]!.sets[0]!;
-      await context.driveQueues.idle(drives);
-      // A drive that is still late would be a second unreliable one in the next case.
-      await expect.poll(() => drives.some((one) => context.driveQueues.isOverdue(one!))).toBe(false);
-      for (const { key, size, breaksOff } of plans) {
-        const lastBytes: unknown[] = [];
-        const holders = testSet.paths.filter((path) => checkShard(path, key, size, lastBytes));
-        if (size % 2 === 1 && holders.length === 4)
-          expect(lastBytes, 'the padding of the last data shard').toContain(0);
-        expect(holders.length).toBeOneOf(breaksOff ? [0] : [3, 4]);
-        for (const path of holders) rmSync(join(path, BUCKET, key), { recursive: true });
-      }
-    }),
-    { numRuns: scaled(4, 100), endOnFailure: true, unbiased: true },
-  );
-  await expect.poll(memoryUsage).toEqual(NO_USAGE);
-  await expect.poll(() => slabs.held).toBe(0);
-});
+const BATCHES = batchesOf(scaled(4, 100), 10);
+
+it.each(BATCHES)(
+  'every transfer ends with the right bytes, intact shards and freed memory (seed $seed)',
+  async (batch) => {
+    await using testSet = await TestSet.begin(4);
+    testSet.faulty.forEach(scribbleWhileReading);
+    const context = await acrossNodes(testSet);
+    using slabs = watchSlabs();
+    let count = 0;
+    await fc.assert(
+      fc.asyncProperty(cases, async ({ clients, budget, isPinned, drive, faults }) => {
+        using _scribbler = scribbleOnFreeMemory();
+        using _budget = withBudget(budget);
+        using _pins = isPinned ? pinAll() : undefined;
+        for (const { call, nth, fault } of faults) testSet.faulty[drive]!.misbehave(call, fault, nth);
+        const plans = clients.map((plan) => ({ ...plan, key: `key-${++count}`, bytes: content(plan.size, count) }));
+        await Promise.all(plans.map((plan) => transfer(context, plan.key, plan.bytes, plan)));
+        testSet.faulty[drive]!.behave();
+        const { drives } = context.deployment.pools[0]!.sets[0]!;
+        await context.driveQueues.idle(drives);
+        // A drive that is still late would be a second unreliable one in the next case.
+        await expect.poll(() => drives.some((one) => context.driveQueues.isOverdue(one!))).toBe(false);
+        for (const { key, size, breaksOff } of plans) {
+          const lastBytes: unknown[] = [];
+          const holders = testSet.paths.filter((path) => checkShard(path, key, size, lastBytes));
+          if (size % 2 === 1 && holders.length === 4)
+            expect(lastBytes, 'the padding of the last data shard').toContain(0);
+          expect(holders.length).toBeOneOf(breaksOff ? [0] : [3, 4]);
+          for (const path of holders) rmSync(join(path, BUCKET, key), { recursive: true });
+        }
+      }),
+      { ...batch, endOnFailure: true, unbiased: true },
+    );
+    await expect.poll(memoryUsage).toEqual(NO_USAGE);
+    await expect.poll(() => slabs.held).toBe(0);
+  },
+);
