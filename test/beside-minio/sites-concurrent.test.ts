@@ -7,8 +7,10 @@ import { keyOf, setPolicy, WAIT } from '../support/sites/site.js';
 import { RELEASES } from './releases.js';
 import { MINIO } from './servers.js';
 
-it('keeps the revocations of mts and of MinIO when the other changes the same identities later', () =>
-  revocationsSurvive(MINIO));
+it.each([2, 3] as const)(
+  'keeps the revocations of mts and of MinIO when the other changes the same identities later, with %i sites',
+  (siteCount) => revocationsSurvive(MINIO, siteCount),
+);
 
 it.each(RELEASES)(
   'delivers a whole group that changes during a join, and narrowed keys, to MinIO $date',

@@ -9,7 +9,7 @@ import type { SiteContext } from './context.js';
 import { confirmRevocation } from './identities/confirm.js';
 import { isCredential } from './identities/precedence.js';
 import { sendIdentity } from './identities/send.js';
-import { UntimedPeer, type IdentityEntry } from './identities/untimed-peer.js';
+import { isInTransit, UntimedPeer, type IdentityEntry } from './identities/untimed-peer.js';
 import { FORWARDED, CATEGORIES, type Entry, type Category } from './outbox.js';
 import type { Peer } from './peer.js';
 import type { Site, SiteState } from './state.js';
@@ -21,12 +21,19 @@ const BACKOFF = { firstMs: RETRY_MS / 2, maxMs: 60_000 };
 const WAIT_MS = 5000;
 /** The same for a peer that has not responded at all. */
 const SILENCE_MS = 1500;
+/** MinIO dates a state by its arrival, so one that is passed on at once could displace the author's next change. */
+const AUTHOR_WAIT_MS = 10_000;
 
 interface Refusal {
   readonly tag: string;
   readonly attempts: number;
   readonly retryMs: number;
   readonly reason: string;
+}
+
+interface PendingIdentity {
+  readonly entry: IdentityEntry;
+  readonly document: Document | undefined;
 }
 
 /** One category of changes to one peer. */
@@ -39,6 +46,8 @@ class Channel {
   responses = 0;
   /** By the path of the entry. One refused entry delays no other. */
   readonly refusals = new Map<string, Refusal>();
+  /** By the path of the entry: since when it has waited for the site that made the change. */
+  readonly waits = new Map<string, { readonly tag: string; readonly sinceMs: number }>();
   #running: Promise<void> | undefined;
   #next: Promise<void> | undefined;
 
@@ -102,7 +111,9 @@ export class Delivery {
 
   /** Whether a pass of this node left entries behind. */
   get hasFailures(): boolean {
-    return [...this.#channels.values()].some(({ outage, refusals }) => outage !== undefined || refusals.size > 0);
+    return [...this.#channels.values()].some(
+      ({ outage, refusals, waits }) => outage !== undefined || refusals.size + waits.size > 0,
+    );
   }
 
   /** Forgets the failures of sites that are no longer peers. */
@@ -111,6 +122,7 @@ export class Delivery {
       if (peers.some(({ deploymentID }) => key.startsWith(`${deploymentID}/`))) continue;
       channel.outage = undefined;
       channel.refusals.clear();
+      channel.waits.clear();
     }
   }
 
@@ -159,7 +171,7 @@ export class Delivery {
     }: { readonly category: Category; readonly channel: Channel; readonly isRetry: boolean },
   ): Promise<boolean> {
     const { outbox, clients, clock, log } = this.context;
-    const gone = new Set(channel.refusals.keys());
+    const gone = new Set([...channel.refusals.keys(), ...channel.waits.keys()]);
     let peer: Peer | undefined;
     let untimed: UntimedPeer | undefined;
     let hasSent = false;
@@ -179,9 +191,13 @@ export class Delivery {
       try {
         entry = await outbox.read(path);
         if (entry === undefined) continue;
-        await this.#send(state, peer, entry, untimed);
+        const wait = channel.waits.get(path);
+        const sinceMs = wait?.tag === tag ? wait.sinceMs : clock.monotonicMs();
+        const isDone = await this.#send(state, peer, entry, untimed, clock.monotonicMs() - sinceMs < AUTHOR_WAIT_MS);
         channel.refusals.delete(path);
-        hasSent = true;
+        if (isDone) channel.waits.delete(path);
+        else channel.waits.set(path, { tag, sinceMs });
+        hasSent ||= isDone;
       } catch (error) {
         // Throws if the peer has gone offline, as opposed to refusing this entry.
         if (!isS3Error(error)) await clients.connect(site);
@@ -192,15 +208,34 @@ export class Delivery {
         channel.refusals.set(path, { tag, attempts, retryMs, reason });
       }
     }
-    for (const path of gone) channel.refusals.delete(path);
+    for (const path of gone) for (const records of [channel.refusals, channel.waits]) records.delete(path);
     return hasSent;
   }
 
-  async #send(state: SiteState, peer: Peer, listed: Entry, untimed: UntimedPeer | undefined): Promise<void> {
+  /** False if the entry waits for the site that made the change. */
+  async #send(
+    state: SiteState,
+    peer: Peer,
+    listed: Entry,
+    untimed: UntimedPeer | undefined,
+    mayWait: boolean,
+  ): Promise<boolean> {
+    if (!Object.hasOwn(pathOf, listed.kind)) return this.#sendOther(state, peer, listed).then(() => true);
+    const pending = await this.#pendingIdentity(peer, listed as IdentityEntry);
+    if (pending === undefined) return true;
+    if (untimed !== undefined && isInTransit(pending.entry, pending.document)) {
+      const isLacking = await untimed.holdsEarlierState(pending.entry);
+      if (!isLacking) return this.context.outbox.settle(peer.site, pending.entry, false).then(() => true);
+      if (mayWait) return false;
+    }
+    await this.#sendIdentity(state, peer, pending, untimed);
+    return true;
+  }
+
+  async #sendOther(state: SiteState, peer: Peer, listed: Entry): Promise<void> {
     const { context } = this;
     const { outbox } = context;
     const { kind, name } = listed;
-    if (Object.hasOwn(pathOf, kind)) return this.#sendIdentity(state, peer, listed as IdentityEntry, untimed);
     // An entry is written before its change; the lock is free once both are done.
     const entry = await outbox.locked(listed, () => outbox.pending(peer.site, listed));
     if (entry === undefined) return;
@@ -213,13 +248,10 @@ export class Delivery {
       await outbox.queue([peer.site], { kind: 'bucket', name, atMs: context.clock.now(), detail: 'resync' });
   }
 
-  async #sendIdentity(state: SiteState, peer: Peer, listed: IdentityEntry, untimed?: UntimedPeer): Promise<void> {
-    const { context } = this;
-    let pending = await this.#pendingIdentity(peer, listed);
-    if (pending !== undefined && untimed !== undefined) {
-      await untimed.mergeBeforeDelivery(pending.entry, pending.document);
-      pending = await this.#pendingIdentity(peer, listed);
-    }
+  async #sendIdentity(state: SiteState, peer: Peer, first: PendingIdentity, untimed?: UntimedPeer): Promise<void> {
+    const [{ context }, listed] = [this, first.entry];
+    await untimed?.mergeBeforeDelivery(listed, first.document);
+    const pending = untimed === undefined ? first : await this.#pendingIdentity(peer, listed);
     if (pending === undefined) return;
     const { entry, document } = pending;
     const mayBeOutdated = entry.detail === FORWARDED || entry.writtenMs < context.replication.startedMs;
@@ -233,15 +265,13 @@ export class Delivery {
     // The peer may have a later state than what another site has passed on.
     if (entry.detail !== FORWARDED) await confirmRevocation(peer, entry, document);
     if (!peer.isMts) context.known.note(peer.site, entry, document !== undefined);
+    await untimed?.noteAgreements(entry, document);
     const isRevoked = document === undefined || accountOf(document, entry.name)?.isEnabled === false;
     await context.outbox.settle(peer.site, entry, isRevoked);
   }
 
   /** Reads the entry and its identity under the lock that covers both writes of a change. */
-  async #pendingIdentity(
-    { site }: Peer,
-    listed: IdentityEntry,
-  ): Promise<{ readonly entry: IdentityEntry; readonly document: Document | undefined } | undefined> {
+  async #pendingIdentity({ site }: Peer, listed: IdentityEntry): Promise<PendingIdentity | undefined> {
     const { outbox, identityDocuments } = this.context;
     const [entry, bytes] = await outbox.locked(listed, () =>
       Promise.all([outbox.pending(site, listed), identityDocuments.read(pathOf[listed.kind](listed.name))]),

@@ -9,7 +9,7 @@ import type { Held, Guard } from '../../engine/cluster/index.js';
 import type { IdentityKind } from '../iam/index.js';
 import { storedDocument } from '../../shared/encoding/index.js';
 import { SETTINGS, type SettingType } from './buckets/settings.js';
-import { combinedTimes, type GrantTimes } from './identities/grant-times.js';
+import { combinedTimes, inTransit, joinTimes, type GrantTimes } from './identities/grant-times.js';
 import { DELETIONS_KEPT_MS, OWN_PREFIX, siteLock, type Site } from './state.js';
 import type { Documents } from '../../engine/store/index.js';
 
@@ -121,6 +121,14 @@ function combined(before: Change | undefined, change: Change): Change {
   };
 }
 
+/** Dates an entry, and the changes in it that were not sent, after a delivery. */
+function redated(entry: Entry, sent: Entry, atMs: number): Entry {
+  const { grantTimes: times } = entry;
+  const unsent = Object.entries(times ?? {}).filter(([key, ms]) => ms !== sent.grantTimes?.[key]);
+  const grantTimes = joinTimes(times, inTransit(Object.fromEntries(unsent), atMs)) ?? times;
+  return { ...entry, atMs: Math.max(entry.atMs, atMs), grantTimes };
+}
+
 function fileOf({ kind, name }: Subject): string {
   const hash = createHash('sha256').update(`${kind}/${name}`).digest('hex').slice(0, 32);
   if (IDENTITY_ORDER.includes(kind)) return `identities/${IDENTITY_ORDER.indexOf(kind)}-${hash}`;
@@ -180,7 +188,7 @@ export class Outbox {
       if (entry !== undefined && entry.id !== sent.id) {
         // The peer may have stamped what it received with its own time, and would then drop the newer change as older.
         if (entry.kind !== 'bucket-removal' && entry.detail !== FORWARDED)
-          await this.#write(peer, { ...entry, atMs: Math.max(entry.atMs, this.clock.now() + 1) }, lock);
+          await this.#write(peer, redated(entry, sent, this.clock.now() + 1), lock);
         return;
       }
       if (wasRevocation) await this.noteTombstone({ kind: sent.kind, name: sent.name, atMs: sent.atMs }, lock);

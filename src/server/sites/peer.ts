@@ -289,6 +289,11 @@ export class PeerClients {
     return peers.filter(({ deploymentID }) => this.#connected.get(deploymentID)?.isMts === false);
   }
 
+  /** The peers that are known to take grant times. */
+  timed(peers: readonly Site[]): readonly Site[] {
+    return peers.filter(({ deploymentID }) => this.#connected.get(deploymentID)?.takesGrantTimes === true);
+  }
+
   /** The sender of a message that names none, if only one peer can be it. */
   soleMinio(peers: readonly Site[]): Site | undefined {
     const candidates = this.possibleMinios(peers);

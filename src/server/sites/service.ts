@@ -22,6 +22,7 @@ import { healIdentities, ownIdentities } from './identities/heal.js';
 import { awaitGroupsOf } from './identities/joined-groups.js';
 import { KnownIdentities } from './identities/known.js';
 import { receiveIdentity } from './identities/receive.js';
+import { healAccounts } from './identities/undelivered-accounts.js';
 import { idpSettings } from './idp-settings.js';
 import {
   addSites,
@@ -444,6 +445,7 @@ export class SiteService {
       // Until both sites agree on it, one of them refuses expiration rules.
       const agreed = peer.state.peers.some((one) => one['replicate-ilm-expiry']) && replicatesExpiry(state);
       await healBuckets(context, { ...state, sites: state.sites.map((one) => withExpiry(one, agreed)) }, peer);
+      if (!peer.isMts) await healAccounts(context, state, peer);
     } catch (error) {
       if (context.signal.aborted) throw error;
       context.log.warn(`comparing this site with site ${site.name} failed; retrying`, { reason: errorMessage(error) });

@@ -1,4 +1,4 @@
-/** Two disconnected sites change the same identities. One of them does not say which grants its changes named. */
+/** Disconnected sites change the same identities. One of them does not say which grants its changes named. */
 import { expect } from 'vitest';
 
 import { entriesIn, ENTRIES, policyOf } from '../models/sites/collections.js';
@@ -7,8 +7,8 @@ import { keyOf, setPolicy, WAIT, type Key } from './site.js';
 
 const [X, Y, Z] = ENTRIES as [string, string, string];
 const [SOON, LATE] = [30, 60].map((days) => new Date((Math.floor(Date.now() / 1000) + days * 86_400) * 1000));
-const keyPolicy = (...entries: string[]): object => ({ newPolicy: JSON.parse(policyOf(entries)) as unknown });
-const rotated = (name: string): Key => ({ accessKey: name, secretKey: 'a-new-secret' });
+export const keyPolicy = (...entries: string[]): object => ({ newPolicy: JSON.parse(policyOf(entries)) as unknown });
+export const rotated = (name: string): Key => ({ accessKey: name, secretKey: 'a-new-secret' });
 
 /** The identities whose names end with the name of the site that revokes parts of them. */
 class Identities {
@@ -64,15 +64,25 @@ class Identities {
   }
 }
 
+export const IDENTITY_CALLS = /peer\/iam-item|metainfo|export-iam/;
+export const FROM_MINIO = /^(?=[^]*(peer\/iam-item|metainfo))(?![^]*x-mts-sender)/;
+
+export async function delivered(site: Member): Promise<void> {
+  const status = async (): Promise<string> => JSON.stringify((await site.sites.sitesStatus({})).mts);
+  await expect.poll(status, WAIT).not.toMatch(/"pendingChanges":[1-9]/);
+}
+
 /** @param program the path of MinIO */
-export async function revocationsSurvive(program: string): Promise<void> {
+export async function revocationsSurvive(program: string, siteCount: 2 | 3): Promise<void> {
   shortenTimers();
   await using old = await Member.start('old', { program });
   await using next = await Member.start('new');
-  await next.join([old]);
+  await using third = siteCount === 3 ? await Member.start('third') : undefined;
+  const sites = third === undefined ? [next, old] : [next, old, third];
+  await next.join(sites.slice(1));
   const [ofOld, ofNext] = [new Identities('old'), new Identities('new')];
   const shows = async (identities: Identities, state: object): Promise<void> => {
-    for (const site of [next, old])
+    for (const site of sites)
       await expect
         .poll(() => identities.on(site), { ...WAIT, interval: 1000, message: site.name })
         .toMatchObject(state);
@@ -86,12 +96,14 @@ export async function revocationsSurvive(program: string): Promise<void> {
     await shows(identities, { keyPolicy: ENTRIES, expiresMs: LATE!.getTime(), members: [X, Y], oldSecret: true });
   }
 
-  old.gateway.refuses = next.gateway.refuses = /peer\/iam-item|metainfo/;
+  // The mts sites still reach each other.
+  old.gateway.refuses = IDENTITY_CALLS;
+  for (const site of sites) if (site.isMts) site.gateway.refuses = FROM_MINIO;
   await ofNext.revoke(next);
   await ofOld.revoke(old);
   await ofNext.edit(old);
   await ofOld.edit(next);
-  old.gateway.refuses = next.gateway.refuses = undefined;
+  for (const site of sites) site.gateway.refuses = undefined;
 
   const merged = {
     attached: [Y, Z],
@@ -100,15 +112,14 @@ export async function revocationsSurvive(program: string): Promise<void> {
     keyPolicy: [Y],
     expiresMs: SOON!.getTime(),
     revokedUsers: [false, false],
+    oldSecret: false,
   };
-  await shows(ofNext, { ...merged, oldSecret: false });
+  await shows(ofNext, merged);
   await shows(ofOld, merged);
-  // MinIO does not repeat the delivery of its new secret key, but keeps it.
-  expect(await ofOld.on(old)).toMatchObject({ oldSecret: false });
+  for (const site of sites) expect(await site.accepts(rotated('rotated-old')), site.name).toBe(true);
 
   // Once the sites agree, either one can grant the same things again.
-  const pending = async (): Promise<unknown> => JSON.stringify((await next.sites.sitesStatus({})).mts);
-  await expect.poll(pending, WAIT).not.toMatch(/"pendingChanges":[1-9]/);
+  for (const site of sites) if (site.isMts) await delivered(site);
   for (const [site, suffix, identities] of [
     [old, 'new', ofNext],
     [next, 'old', ofOld],

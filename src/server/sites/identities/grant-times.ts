@@ -25,6 +25,15 @@ export const [STATUS, EXPIRATION, POLICY, SECRET] = [',status', ',expiration', '
 /** Marks an entry that also stands for changes without times, as after a join. The peer may then lack any grant. */
 const UNNAMED = '+,unnamed';
 
+/** The times of a change that a comparison or a join has found. */
+export const UNKNOWN_TIMES: GrantTimes = { [UNNAMED]: 1 };
+
+/**
+ * Starts a key that says how late a peer without grant times can have got that grant or revocation. An older state of
+ * the peer that lacks it is therefore no evidence of an opposite change.
+ */
+const IN_TRANSIT = '~';
+
 /** A quarter of the largest message. It holds about 30,000 times. */
 const LENGTH_MAX = 1024 * 1024;
 
@@ -125,5 +134,23 @@ export function combinedTimes(first: GrantTimes | undefined, second: GrantTimes 
 /** True if the times name every grant that the undelivered changes gave. */
 export const namesAllGrants = (times: GrantTimes | undefined): times is GrantTimes =>
   times !== undefined && !(UNNAMED in times);
+
+const isInTransit = (key: string): boolean => key.startsWith(IN_TRANSIT);
+
+/** @param atMs replaces the times */
+export function inTransit(times: GrantTimes, atMs?: number): GrantTimes {
+  const named = Object.entries(times).filter(([key]) => key !== UNNAMED);
+  return Object.fromEntries(named.map(([key, ms]) => [isInTransit(key) ? key : IN_TRANSIT + key, atMs ?? ms]));
+}
+
+/** True if the opposite of this grant or revocation cannot have reached a peer whose state has that time. */
+export const isOppositeInTransit = (times: GrantTimes, key: string, peerMs: number): boolean =>
+  (times[IN_TRANSIT + (isRevocation(key) ? '+' : '-') + key.slice(1)] ?? 0) >= peerMs;
+
+/** True if the times only say what another site is sending. */
+export const isOnlyInTransit = (times: GrantTimes | undefined): boolean =>
+  times !== undefined && Object.keys(times).every(isInTransit);
+
+export const withoutUnknown = ({ [UNNAMED]: _, ...times }: GrantTimes): GrantTimes => times;
 
 export const isRevocation = (key: string): boolean => key.startsWith('-');

@@ -1,7 +1,7 @@
 /**
  * The identities that each MinIO peer is known to have had. MinIO keeps no record of a removal that it could not deliver,
  * so an identity that is on this list and missing on the peer was removed there. The list of an mts peer has the
- * identities that came from it.
+ * identities that came from it. That of a MinIO peer also has its agreements (`agreements.ts`).
  */
 import { errorMessage, pause, type Log } from '../../../shared/base/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
@@ -41,9 +41,12 @@ export class KnownIdentities {
 
   note(peer: Site, subject: Subject, isPresent: boolean): void {
     // MinIO forgets temporary credentials when it restarts.
-    if (subject.kind === 'temporary') return;
+    if (subject.kind !== 'temporary') this.noteKey(peer, keyOf(subject), isPresent);
+  }
+
+  noteKey(peer: Site, key: string, isPresent: boolean): void {
     const changes = this.#unsaved.get(peer.deploymentID) ?? new Map<string, boolean>();
-    this.#unsaved.set(peer.deploymentID, changes.set(keyOf(subject), isPresent));
+    this.#unsaved.set(peer.deploymentID, changes.set(key, isPresent));
     this.#saving ??= this.#save();
   }
 

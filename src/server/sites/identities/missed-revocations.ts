@@ -9,19 +9,25 @@ import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
 import type { IdentityItem } from '../messages.js';
 import { FORWARDED, type Outbox } from '../outbox.js';
+import { policyFor, type Peer } from '../peer.js';
 import type { Site } from '../state.js';
 import {
   EXPIRATION,
+  inTransit,
   isAttachment,
   isDisabled,
   isNarrower,
+  isOppositeInTransit,
   isRevocation,
   itemsOf,
   joinTimes,
+  namesAllGrants,
   POLICY,
   policyIn,
   SECRET,
   STATUS,
+  timesOfEdit,
+  withoutUnknown,
   type GrantTimes,
 } from './grant-times.js';
 import { disabled, merged, type IdentityState, type Restricts } from './merge.js';
@@ -37,6 +43,8 @@ interface Target {
 
 export interface Arrival extends Target {
   readonly minios: readonly Site[];
+  /** The peers that are known to take grant times. */
+  readonly timed: readonly Site[];
   /** Undefined unless an mts peer has sent the change. */
   readonly source: Site | undefined;
   /** The source, or else each peer from which the change may come. */
@@ -97,26 +105,47 @@ export async function storeKeepingRevocations(
   if (document !== undefined && (await missesDisabling(arrival, own.document, document)))
     document = disabled(subject.kind, document);
   if (document === undefined) return draft.remove(path);
-  if (document !== sent || arrival.keepsSecret) return writeForAll(draft, arrival, document, result.times);
-  if (arrival.atMs > documentTimeMs(own.document)) await forwardTimes(arrival, own.document);
+  if (document !== sent || arrival.keepsSecret) {
+    const transit = await timesInTransit(arrival, own.document, document);
+    return writeForAll(draft, arrival, document, { ...withoutUnknown(result.times), ...transit });
+  }
+  if (arrival.atMs > documentTimeMs(own.document)) await forwardTimes(arrival, own.document, document);
   await draft.write(path, document);
+}
+
+/** What this change gives and revokes, for the peers without grant times. MinIO dates neither users nor access keys. */
+async function timesInTransit(
+  { subject: { kind }, times, atMs }: Arrival,
+  before: Document | undefined,
+  after: Document,
+): Promise<GrantTimes | undefined> {
+  if (isCredential(kind)) return undefined;
+  const isNamed = namesAllGrants(times) && before !== undefined;
+  return inTransit(isNamed ? times : { ...(await timesOfEdit({ kind, before, after }, atMs)), ...times });
 }
 
 /**
  * This site may reach a third one before the sender does. Without the times, the third site's own change would undo a
  * revocation, and its own revocation would undo a later grant.
  */
-async function forwardTimes(arrival: Arrival, before: Document | undefined): Promise<void> {
-  const { outbox, peers, minios, source, subject, atMs, times = {} } = arrival;
-  const others = peers.filter((peer) => peer !== source && !minios.includes(peer));
-  if (others.length === 0 || Object.keys(times).length === 0) return;
+async function forwardTimes(arrival: Arrival, before: Document | undefined, after: Document): Promise<void> {
+  const { outbox, peers, minios, timed, senders, subject, atMs, times = {} } = arrival;
+  const others = peers.filter((peer) => senders.length > 1 || !senders.includes(peer));
+  if (others.length === 0) return;
+  const keys = Object.keys(withoutUnknown(times));
   // No site has revoked a part of a new identity. A new attachment can have a Deny.
   const isNew = before === undefined && (await outbox.tombstone(subject)) === undefined;
-  if (isNew && !isAttachment(subject.kind) && !Object.keys(times).some(isRevocation)) return;
+  const isNeeded = isNew && !isAttachment(subject.kind) ? keys.some(isRevocation) : keys.length > 0;
+  const transit = await timesInTransit(arrival, before, after);
+  const due = others.flatMap((peer) => {
+    const parts = [isNeeded && !minios.includes(peer) ? times : undefined, timed.includes(peer) ? undefined : transit];
+    return parts.some((part) => part !== undefined) ? [{ peer, grantTimes: joinTimes(...parts) ?? {} }] : [];
+  });
+  if (due.length === 0) return;
   await outbox.locked(subject, async (lock) => {
-    for (const peer of others) {
+    for (const { peer, grantTimes } of due) {
       const { detail } = (await outbox.pending(peer, subject)) ?? { detail: FORWARDED };
-      await outbox.add([peer], { ...subject, atMs, detail, grantTimes: times }, lock);
+      await outbox.add([peer], { ...subject, atMs, detail, grantTimes }, lock);
     }
   });
 }
@@ -133,49 +162,58 @@ export async function adoptRevocations(
   const undelivered = await outbox.pending(source, subject);
   if (undelivered === undefined || undelivered.detail === FORWARDED) return;
   const sent = await resultOf(draft, arrival, apply);
-  if (sent !== undefined) await mergeEarlier(draft, arrival, await ownState(draft, arrival), { ...sent, times });
+  if (sent === undefined) return;
+  const own = await ownState(draft, arrival);
+  const result = await merged(subject.kind, own, { ...sent, times }, restrictions(draft, arrival));
+  if (result.document !== undefined && result.document !== own.document)
+    await writeForAll(draft, arrival, result.document, result.times);
+}
+
+/** The state of an identity on a peer without grant times. */
+interface UntimedState {
+  readonly peer: Peer;
+  /** Makes this site's identity equal to the peer's. */
+  readonly apply: (draft: Draft) => Promise<unknown>;
+  /** Undefined if the peer does not show it. */
+  readonly atMs?: number | undefined;
 }
 
 /**
  * Applies the revocations in the earlier state of a peer without grant times. That peer has revoked each grant that it
- * lacks, unless an undelivered change of this site names it.
- * @param asSent gives a policy in the form in which the peer stores it
+ * lacks, unless its outbox entry shows that it has not had it.
+ * @param target has the time that the identity had before the peer's state was read
  */
-export async function adoptUnnamedRevocations(
-  draft: Draft,
-  target: Target,
-  apply: (draft: Draft) => Promise<unknown>,
-  asSent: (policy: unknown) => Promise<unknown>,
-): Promise<void> {
-  const { kind } = target.subject;
-  const [own, listed] = [await ownState(draft, target), await resultOf(draft, target, apply)];
-  // A change that has arrived since the peer's state was read may have granted more.
-  if (listed === undefined || own.document === undefined || documentTimeMs(own.document) > target.atMs) return;
+export async function adoptUnnamedRevocations(draft: Draft, target: Target, remote: UntimedState): Promise<void> {
+  const [{ kind }, { peer, atMs: peerMs }] = [target.subject, remote];
+  const [own, listed] = [await ownState(draft, target, [peer.site]), await resultOf(draft, target, remote.apply)];
+  if (listed === undefined || own.document === undefined) return;
   const { document } = listed;
-  const keys = [`-${STATUS}`, ...[...itemsOf(kind, document).keys()].map((grant) => `+${grant}`)];
   const [restricts, held] = [restrictions(draft, target), itemsOf(kind, document)];
+  const keys = [...held.keys()].map((grant) => `+${grant}`);
+  if (isDisabled(kind, document)) keys.push(`-${STATUS}`);
   for (const [grant, item] of itemsOf(kind, own.document))
     if (!held.has(grant) && !(await restricts(item, isDisabled(kind, own.document)))) keys.push(`-${grant}`);
   if (kind === 'accessKey') keys.push(`-${EXPIRATION}`);
   if (kind === 'accessKey' || kind === 'policy') {
-    const sent = await asSent(policyIn(kind, own.document)).catch((error: unknown) => {
+    const sent = await policyFor(peer, policyIn(kind, own.document)).catch((error: unknown) => {
       if (error instanceof PolicyError) return {};
       throw error;
     });
     if (!(await isNarrower(sent as Document | undefined, policyIn(kind, document)))) keys.push(`-${POLICY}`);
   }
-  // The earliest possible time yields to every change that this site has named.
-  await mergeEarlier(draft, target, own, { document, times: Object.fromEntries(keys.map((key) => [key, 1])) });
-}
-
-async function mergeEarlier(draft: Draft, target: Target, own: IdentityState, earlier: IdentityState): Promise<void> {
-  const result = await merged(target.subject.kind, own, earlier, restrictions(draft, target));
-  if (result.document !== undefined && result.document !== own.document)
-    await writeForAll(draft, target, result.document, result.times);
+  // The earliest time yields to every change that this site has named. A third site may have delivered such a change.
+  const atMs = target.peers.length > 1 ? (peerMs ?? 1) : 1;
+  const made = keys.filter((key) => peerMs === undefined || !isOppositeInTransit(own.times, key, peerMs));
+  const earlier = { document, times: Object.fromEntries(made.map((key) => [key, atMs])) };
+  const result = await merged(kind, own, earlier, restricts);
+  if (result.document === undefined || result.document === own.document) return;
+  // A change that has arrived since may have granted the same again.
+  if (documentTimeMs(own.document) > target.atMs) throw new Error('it changed while it was compared with that site');
+  await writeForAll(draft, target, result.document, result.times);
 }
 
 /** The identity as a change would leave it. Nothing is written. */
-async function resultOf(
+export async function resultOf(
   draft: Draft,
   { subject }: Target,
   apply: (draft: Draft) => Promise<unknown>,
@@ -206,7 +244,7 @@ async function ownState(draft: Draft, target: Target, peers = target.peers): Pro
 }
 
 /** Dates the document after both states, and queues it for every peer. */
-async function writeForAll(draft: Draft, target: Target, document: Document, times: GrantTimes): Promise<void> {
+export async function writeForAll(draft: Draft, target: Target, document: Document, times: GrantTimes): Promise<void> {
   const { outbox, peers, subject } = target;
   await outbox.locked(subject, async (lock) => {
     const entries = await Promise.all([outbox.tombstone(subject), ...peers.map((one) => outbox.pending(one, subject))]);

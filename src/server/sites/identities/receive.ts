@@ -28,6 +28,7 @@ import type { IdentityItem } from '../messages.js';
 import { FORWARDED } from '../outbox.js';
 import { skippingRefusal, type RefusableItem } from '../refusals.js';
 import { SKEW_MS, timeMs, type Site, type SiteState } from '../state.js';
+import { noteAgreement } from './agreements.js';
 import { readGrantTimes, type GrantTimes } from './grant-times.js';
 import { adoptRevocations, storeKeepingRevocations, withCurrentSecret } from './missed-revocations.js';
 import { creationTimeMs, documentTimeMs, isCredential, revokes, withCreationTime, type Lineage } from './precedence.js';
@@ -80,6 +81,18 @@ export async function receiveIdentity(
       );
     }),
   );
+  await noteSentAccount(context, context.clients.soleMinio(state.peers), item);
+}
+
+async function noteSentAccount(context: SiteContext, minio: Site | undefined, item: IdentityItem): Promise<void> {
+  const { iamUser: user, serviceAccountChange: key } = item;
+  const keyChange = key?.crSvcAccCreate ?? key?.crSvcAccUpdate;
+  const name = (user ?? keyChange)?.accessKey;
+  const account = name === undefined ? undefined : (await context.changes.directory()).account(name);
+  if (minio === undefined || account === undefined) return;
+  if (account.secretKey === (user?.userReq ?? keyChange)?.secretKey)
+    await noteAgreement(context, minio, account, 'secret');
+  if (keyChange) await noteAgreement(context, minio, account, 'limits');
 }
 
 /** Also for an item that is invalid. */
@@ -155,8 +168,8 @@ export async function applyIdentity(
     const atMs = sentMs || draft.nowMs;
     const senders = possibleSenders(context, state, origin);
     const [times, keepsSecret] = [source && sender?.times, senders.length > 0 && origin.missesSecret === true];
-    const minios = clients.knownMinios(peers);
-    const arrival = { outbox, peers, minios, source, senders, subject, atMs, times, keepsSecret };
+    const [minios, timed] = [clients.knownMinios(peers), clients.timed(peers)];
+    const arrival = { outbox, peers, minios, timed, source, senders, subject, atMs, times, keepsSecret };
     const isEarlier = async (): Promise<boolean> =>
       (sentMs > 0 && documentTimeMs(before) > sentMs) || outbox.overrides(peers, subject, sentMs);
     if (!isUnseenRemoval && (await isEarlier())) return adoptRevocations(draft, arrival, apply);

@@ -21,7 +21,7 @@ import { readMessage, userInfoSchema } from '../messages.js';
 import { FORWARDED, type Entry } from '../outbox.js';
 import { policyFor, type Peer } from '../peer.js';
 import { timeMs, wireTime } from '../state.js';
-import { EXPIRATION, namesAllGrants, POLICY, SECRET, STATUS } from './grant-times.js';
+import { EXPIRATION, namesAllGrants, POLICY, SECRET, UNKNOWN_TIMES } from './grant-times.js';
 import { creationTimeMs, isCredential } from './precedence.js';
 
 /** Marks the unusable credentials that replace revoked ones: the protocol cannot remove temporary credentials. */
@@ -73,7 +73,7 @@ export async function sendIdentity(
           removedMs,
           retired,
           createdMs: state && creationTimeMs(state),
-          grantTimes: peer.isMts ? (entry.grantTimes ?? {}) : undefined,
+          grantTimes: peer.isMts ? (entry.grantTimes ?? UNKNOWN_TIMES) : undefined,
         },
       });
     const sent = SENDERS[kind as IdentityKind]({ context, peer, entry, document: state, isOverride, send });
@@ -135,9 +135,10 @@ async function sendUser(sending: Sending): Promise<void> {
       iamUser: { accessKey: entry.name, isDeleteReq: user === undefined, userReq: request },
       mts: { sshKeys: user?.sshKeys ?? [] },
     });
-  const namesStatus = ['+', '-'].some((sign) => sign + STATUS in (entry.grantTimes ?? {}));
+  // A change that names nothing has set the same secret key again.
+  const keepsSecret = !changesSecret(sending) && Object.keys(entry.grantTimes ?? {}).length > 0;
   try {
-    if (userReq === undefined || peer.isMts || !namesStatus || changesSecret(sending)) return await change(userReq);
+    if (userReq === undefined || peer.isMts || !keepsSecret) return await change(userReq);
     await change({ ...userReq, secretKey: '' }).catch((error: unknown) => {
       ignoreMissing(error);
       return change(userReq);

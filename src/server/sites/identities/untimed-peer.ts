@@ -8,14 +8,16 @@ import { accountOf, type Document } from '../../iam/index.js';
 import type { SiteContext } from '../context.js';
 import type { SiteInfo } from '../messages.js';
 import { FORWARDED, type Entry } from '../outbox.js';
-import { policyFor, type Peer } from '../peer.js';
+import type { Peer } from '../peer.js';
 import type { SiteState } from '../state.js';
-import { EXPIRATION, namesAllGrants, POLICY, SECRET, STATUS } from './grant-times.js';
+import { noteAgreement } from './agreements.js';
+import { EXPIRATION, isOnlyInTransit, namesAllGrants, POLICY, SECRET, STATUS } from './grant-times.js';
 import { hasLoadedIdentities, IDENTITY_QUERY, peerIdentity } from './heal.js';
 import { keyOf } from './known.js';
 import { adoptUnnamedRevocations } from './missed-revocations.js';
 import { documentTimeMs, isCredential } from './precedence.js';
 import { accessKeyChange, applyIdentity, removal, type IdentityChange, type IdentitySubject } from './receive.js';
+import { isNarrowedOn, type Limits } from './undelivered-accounts.js';
 
 export type IdentityEntry = Entry & IdentitySubject;
 
@@ -24,12 +26,18 @@ interface PeerState {
   readonly atMs?: number | undefined;
   /** Makes this site's identity equal to the peer's. Undefined if there is nothing to merge. */
   readonly change: IdentityChange | undefined;
+  /** Of an access key. */
+  readonly limits?: Limits;
 }
 
 const ENTITIES = { policy: 'policy', group: 'group', attachedToGroup: 'group' } as Partial<Record<string, string>>;
 
 const names = ({ grantTimes = {} }: Entry, ...keys: readonly string[]): boolean =>
   keys.some((key) => key in grantTimes);
+
+/** True if the entry only records a change that another site is sending to the peer. */
+export const isInTransit = (entry: Entry, document: Document | undefined): boolean =>
+  entry.detail === FORWARDED && document !== undefined && isOnlyInTransit(entry.grantTimes);
 
 /** One peer during one pass over its outbox. */
 export class UntimedPeer {
@@ -44,9 +52,29 @@ export class UntimedPeer {
 
   /** Before a delivery, takes over the peer's later change, or the revocations of its earlier one. */
   mergeBeforeDelivery(entry: IdentityEntry, document: Document | undefined): Promise<void> {
-    // A grant that the peer lacks may also be on its way from a third site, or be missing since a join or a restore.
-    const wasSentAll = this.state.peers.length === 1 && this.peer.isSettled && namesAllGrants(entry.grantTimes);
-    return this.#merge(entry, document, wasSentAll);
+    // A grant that the peer lacks may also be missing since a join or a restore.
+    return this.#merge(entry, document, this.peer.isSettled && namesAllGrants(entry.grantTimes));
+  }
+
+  /** False if the peer's state is at least as recent, or if it has none, which healing decides on. */
+  async holdsEarlierState(entry: IdentityEntry): Promise<boolean> {
+    const remote = await this.#read(entry);
+    return typeof remote === 'object' && this.peer.clock.earliest(remote.atMs ?? 0) < entry.atMs;
+  }
+
+  /** After a delivery to MinIO, records which values of a user or access key it now has. */
+  async noteAgreements(entry: IdentityEntry, document: Document | undefined): Promise<void> {
+    const { context, peer } = this;
+    const account = document && isCredential(entry.kind) ? accountOf(document, entry.name) : undefined;
+    if (peer.isMts || account === undefined || entry.detail === FORWARDED) return;
+    if (names(entry, `+${SECRET}`, `-${SECRET}`)) await noteAgreement(context, peer.site, account, 'secret');
+    if (entry.kind !== 'accessKey') return;
+    // MinIO can refuse a later expiration and ignore the removal of a policy, which leaves its key narrower.
+    if (!names(entry, `+${SECRET}`) && names(entry, `+${POLICY}`, `+${EXPIRATION}`)) {
+      const limits = (await this.#readAccessKey(entry.name))?.limits;
+      if (limits === undefined || (await isNarrowedOn(peer, account, limits))) return;
+    } else if (!names(entry, `+${SECRET}`, `-${POLICY}`, `-${EXPIRATION}`)) return;
+    await noteAgreement(context, peer.site, account, 'limits');
   }
 
   /**
@@ -64,11 +92,11 @@ export class UntimedPeer {
   async #merge(entry: IdentityEntry, document: Document | undefined, wasSentAll: boolean): Promise<void> {
     if (!this.#mayConflict(entry, document)) return;
     const { context, state, peer } = this;
-    const ownMs = Math.max(entry.atMs, documentTimeMs(document));
+    const [ownMs, isForwarded] = [Math.max(entry.atMs, documentTimeMs(document)), entry.detail === FORWARDED];
     const remote = await this.#read(entry);
     if (remote === 'missing') {
       // A delivery that fails halfway leaves a group without some of its members.
-      if (entry.kind === 'group' && document !== undefined && namesAllGrants(entry.grantTimes))
+      if (entry.kind === 'group' && document !== undefined && !isForwarded && namesAllGrants(entry.grantTimes))
         await context.outbox.queue([peer.site], { kind: entry.kind, name: entry.name, atMs: entry.atMs });
       return;
     }
@@ -80,16 +108,19 @@ export class UntimedPeer {
     const { change, atMs = 0 }: PeerState = remote === 'removed' ? { change: removal(entry) } : remote;
     if (change === undefined) return;
     const peerMs = peer.clock.earliest(atMs);
-    if (peerMs > ownMs) return applyIdentity(context, state, change, peerMs, { listedBy: peer.site });
+    // The peer drops a forwarded state that is older than its own, which the author may not have sent completely yet.
+    if (peerMs > ownMs)
+      return isForwarded ? undefined : applyIdentity(context, state, change, peerMs, { listedBy: peer.site });
     // A state from before the last change of the membership may lack the grants of a site that has joined or left.
     if (remote !== 'removed' && (!wasSentAll || (atMs > 0 && peerMs <= state.updatedMs))) return;
-    const target = { outbox: context.outbox, peers: state.peers, subject: change, atMs: entry.atMs };
-    const asSent = (policy: unknown): Promise<unknown> => policyFor(peer, policy);
-    await context.changes.make((draft) => adoptUnnamedRevocations(draft, target, change.apply, asSent));
+    const target = { outbox: context.outbox, peers: state.peers, subject: change, atMs: ownMs };
+    const listed = { peer, apply: change.apply, atMs: atMs > 0 ? peerMs : undefined };
+    await context.changes.make((draft) => adoptUnnamedRevocations(draft, target, listed));
   }
 
   #mayConflict(entry: IdentityEntry, document: Document | undefined): boolean {
-    if (entry.kind === 'temporary' || entry.detail === FORWARDED) return false;
+    if (entry.kind === 'temporary') return false;
+    if (entry.detail === FORWARDED && (document === undefined || entry.grantTimes === undefined)) return false;
     // An entry without times comes from a comparison or a join, which has decided already.
     if (!isCredential(entry.kind)) return entry.grantTimes !== undefined;
     const account = document && accountOf(document, entry.name);
@@ -124,7 +155,7 @@ export class UntimedPeer {
         sessionPolicy: key.impliedPolicy ? undefined : (JSON.parse(key.policy) as unknown),
         expiration: key.expiration,
       };
-      return { change: accessKeyChange({ crSvcAccUpdate: fields }) };
+      return { change: accessKeyChange({ crSvcAccUpdate: fields }), limits: fields };
     } catch (error) {
       if (!isS3Error(error) || !isRejectionStatus(error.status)) throw error;
       return error.status === 404 ? undefined : { change: undefined };

@@ -15,6 +15,7 @@ import { IdentityProviders } from './providers.js';
 import { Users } from './users.js';
 
 export { newCredentials } from './access-keys.js';
+export { archiveReader } from './archive.js';
 export { ldapLogin } from './ldap-login.js';
 export type * from './access-keys.js';
 export type { ExportedEntry } from './archive.js';

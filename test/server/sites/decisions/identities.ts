@@ -2,6 +2,7 @@
 import { expect } from 'vitest';
 
 import { parseDocument, pathOf, signToken, type IdentityKind } from '../../../../src/server/iam/index.js';
+import { isAgreement } from '../../../../src/server/sites/identities/agreements.js';
 import { ownIdentities } from '../../../../src/server/sites/identities/heal.js';
 import { receiveIdentity } from '../../../../src/server/sites/identities/receive.js';
 import { identityItemSchema, readMessage } from '../../../../src/server/sites/messages.js';
@@ -58,7 +59,7 @@ export function receive(
   return failureOf(receiveIdentity(context, state, readMessage(identityItemSchema, message), isSiteKey));
 }
 
-/** Everything dates from 1000 ms, and no peer is known to have it. */
+/** Everything dates from 1000 ms, no peer is known to have it, and nothing is queued. */
 export async function populated(kind?: Kind, peers?: string[]): Promise<Scripted> {
   const site = new Scripted(kind, peers);
   const attachments = [mapping('ada', 'reads'), mapping('team', 'reads', { isGroup: true })];
@@ -72,6 +73,7 @@ export async function populated(kind?: Kind, peers?: string[]): Promise<Scripted
   ])
     expect(await receive(site, item, 1000)).toBe('');
   await site.context.known.clear(site.peer.site, heldLock());
+  site.entries.clear();
   return site;
 }
 
@@ -101,9 +103,8 @@ export const documentOf = (
   const bytes = site.identityFiles.get(pathOf[kind](name));
   return bytes && parseDocument(bytes);
 };
-export const knownTo = async ({ context, peer }: Scripted): Promise<string[]> => [
-  ...(await context.known.of(peer.site)),
-];
+export const knownTo = async ({ context, peer }: Scripted): Promise<string[]> =>
+  [...(await context.known.of(peer.site))].filter((key) => !isAgreement(key));
 
 export const NO_TEAM = '-group team true,ada; -attachedToGroup team reads';
 export const team = (now: string): string => `-group team true,ada; +group team ${now}`;

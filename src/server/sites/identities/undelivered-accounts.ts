@@ -1,0 +1,171 @@
+/**
+ * Finds the secret keys that a MinIO peer has replaced, and the access keys that it has narrowed, without delivering that.
+ * MinIO does not repeat those changes, and shows them only in its export.
+ */
+import { randomInt } from 'node:crypto';
+import { errorMessage, isRecord } from '../../../shared/base/index.js';
+import { loadIdentities } from '../../../shared/client/index.js';
+import { accountOf, pathOf, putUser, sessionPolicyOf, SITE_ACCESS_KEY, wasRetired } from '../../iam/index.js';
+import type { Account, Document, Draft } from '../../iam/index.js';
+import { canonicalPolicy } from '../canonical.js';
+import type { SiteContext } from '../context.js';
+import { policyFor, type Peer } from '../peer.js';
+import { timeMs, type SiteState } from '../state.js';
+import { agreementOf, isAgreement, type Aspect } from './agreements.js';
+import { isNarrower, SECRET, STATUS } from './grant-times.js';
+import { disabled } from './merge.js';
+import { adoptUnnamedRevocations, resultOf, writeForAll } from './missed-revocations.js';
+import { creationTimeMs, withCreationTime } from './precedence.js';
+import { accessKeyChange } from './receive.js';
+
+/** Until April 2024, the export had no expirations. Reading one costs a key derivation, so each comparison reads a sample. */
+const EXPIRATIONS_READ = 3;
+
+export interface Limits {
+  readonly sessionPolicy?: unknown;
+  readonly expiration?: string | null | undefined;
+}
+
+interface PeerAccount extends Limits {
+  readonly secretKey?: string;
+  readonly parent?: string;
+}
+
+interface Comparison {
+  readonly context: SiteContext;
+  readonly state: SiteState;
+  readonly peer: Peer;
+  readonly kind: 'user' | 'accessKey';
+  readonly own: Account;
+  readonly remote: PeerAccount;
+}
+
+/** MinIO writes a missing policy as null or as an empty document. */
+const policyOf = ({ sessionPolicy }: Limits): Document | undefined =>
+  isRecord(sessionPolicy) && sessionPolicy['Version'] ? sessionPolicy : undefined;
+
+/** True if the access key allows less on the peer, or expires earlier there. */
+export async function isNarrowedOn(peer: Peer, own: Account, remote: Limits): Promise<boolean> {
+  const seconds = (ms = 0): number => (ms > 0 ? Math.floor(ms / 1000) : Infinity);
+  if (seconds(timeMs(remote.expiration ?? undefined)) < seconds(own.expiresMs)) return true;
+  const [policy, limit] = [sessionPolicyOf(own.sessionToken), policyOf(remote)];
+  if (limit === undefined || canonicalPolicy(policy) === canonicalPolicy(limit)) return false;
+  return !(await isNarrower((await policyFor(peer, policy)) as Document | undefined, limit));
+}
+
+export async function healAccounts(context: SiteContext, state: SiteState, peer: Peer): Promise<void> {
+  const { changes, outbox, known, recorder, clock, log, signal } = context;
+  // Each is read before the export, so the peer had every agreed value before that.
+  const agreed = new Set([...(await known.of(peer.site))].filter(isAgreement));
+  const { users, accessKeys } = await changes.directory();
+  const isShared = ({ accessKey, parent, expiresMs = Infinity }: Account): boolean =>
+    accessKey !== SITE_ACCESS_KEY && parent !== changes.root && expiresMs > clock.now();
+  const accounts = { user: [...users.values()], accessKey: [...accessKeys.values()].filter(isShared) };
+  const pending = await outbox.pendingTest(peer.site, 'identities');
+  const exported = await exportedAccounts(peer, accounts.accessKey, users.size);
+  const [siteSecret, outdated] = [await recorder.secretKey(), new Set(agreed)];
+  for (const kind of ['user', 'accessKey'] as const)
+    for (const own of accounts[kind]) {
+      signal.throwIfAborted();
+      const remote = pending({ kind, name: own.accessKey }) ? undefined : exported[kind].get(own.accessKey);
+      for (const aspect of kind === 'user' ? (['secret'] as const) : (['limits', 'secret'] as const)) {
+        const key = agreementOf(own, aspect, siteSecret);
+        outdated.delete(key);
+        if (!remote?.secretKey) continue;
+        const comparison = { context, state, peer, kind, own, remote };
+        try {
+          const differs = await ASPECTS[aspect].differs(comparison);
+          if (!differs && !agreed.has(key)) known.noteKey(peer.site, key, true);
+          if (differs && agreed.has(key)) await ASPECTS[aspect].adopt(comparison);
+        } catch (error) {
+          if (signal.aborted) throw error;
+          const reason = errorMessage(error);
+          log.warn(`comparing ${own.accessKey} with site ${peer.site.name} failed; retrying`, { kind, reason });
+        }
+      }
+    }
+  for (const key of outdated) known.noteKey(peer.site, key, false);
+}
+
+async function exportedAccounts(
+  { client }: Peer,
+  ownKeys: readonly Account[],
+  userCount: number,
+): Promise<Record<Comparison['kind'], ReadonlyMap<string, PeerAccount>>> {
+  if (ownKeys.length + userCount === 0) return { user: new Map(), accessKey: new Map() };
+  const { archiveReader, Identities } = await loadIdentities();
+  const read = await archiveReader(await client.call('GET', 'export-iam'));
+  const keys = new Map<string, PeerAccount>(read('svcaccts'));
+  const isComplete = [...keys.values()].some((key) => 'expiration' in key);
+  const unread = isComplete ? [] : ownKeys.map(({ accessKey }) => accessKey).filter((name) => keys.has(name));
+  for (let count = 0; count < EXPIRATIONS_READ && unread.length > 0; count++) {
+    const [name = ''] = unread.splice(randomInt(unread.length), 1);
+    const { expiration } = await new Identities(client.s3).accessKeys.serviceAccount(name);
+    keys.set(name, { ...keys.get(name), expiration });
+  }
+  return { user: new Map(read('users')), accessKey: keys };
+}
+
+const hasOtherParent = ({ kind, own, remote }: Comparison): boolean =>
+  kind === 'accessKey' && remote.parent !== own.parent;
+
+interface AspectRule {
+  readonly differs: (comparison: Comparison) => boolean | Promise<boolean>;
+  readonly adopt: (comparison: Comparison) => Promise<void>;
+}
+
+const ASPECTS: Readonly<Record<Aspect, AspectRule>> = {
+  secret: { differs: (one) => one.remote.secretKey !== one.own.secretKey || hasOtherParent(one), adopt: adoptSecret },
+  limits: { differs: ({ peer, own, remote }) => isNarrowedOn(peer, own, remote), adopt: adoptLimits },
+};
+
+const UNCHANGED = { secretKey: '', name: '', description: '', status: undefined };
+
+function adoptLimits({ context, state, peer, own, remote }: Comparison): Promise<void> {
+  const limits = { sessionPolicy: policyOf(remote), expiration: remote.expiration };
+  const change = accessKeyChange({ crSvcAccUpdate: { ...UNCHANGED, ...limits, accessKey: own.accessKey } });
+  const target = { outbox: context.outbox, peers: state.peers, subject: change, atMs: timeMs(own.updatedAt) };
+  return context.changes.make((draft) => adoptUnnamedRevocations(draft, target, { peer, apply: change.apply }));
+}
+
+/**
+ * A secret key that has been replaced before may have been restored on purpose or by an outdated site. Neither of the two
+ * is then safe, and an access key that belongs to another user there is not this one, so the account is disabled.
+ */
+async function adoptSecret(comparison: Comparison): Promise<void> {
+  const { context, state, peer, kind, own, remote } = comparison;
+  const [name, secretKey] = [own.accessKey, remote.secretKey ?? ''];
+  const { accounts, unknown } = await context.retiredSecrets.of([name]);
+  const isReassigned = hasOtherParent(comparison);
+  const isRestored =
+    !isReassigned && (unknown.length > 0 || (accounts[0] !== undefined && (await wasRetired(accounts[0], secretKey))));
+  if ((isReassigned || isRestored) && !own.isEnabled) return;
+  await context.changes.make(async (draft) => {
+    const before = await draft.read(pathOf[kind](name));
+    const current = before && accountOf(before, name);
+    if (before === undefined || current?.secretKey !== own.secretKey) return;
+    // The peer is left out if its state is the valid one, because it may have changed again.
+    const peers = state.peers.filter(({ deploymentID }) => isRestored || deploymentID !== peer.site.deploymentID);
+    const atMs = timeMs(current.updatedAt);
+    const target = { outbox: context.outbox, peers, subject: { kind, name }, atMs };
+    const replaced = { [`-${SECRET}`]: atMs + 1 };
+    if (isReassigned || isRestored) {
+      const finding = isRestored ? 'has a former secret key' : 'belongs to another user';
+      context.log.error(
+        `${name} ${finding} on site ${peer.site.name}, so it is disabled; check it before you enable it`,
+      );
+      return writeForAll(draft, target, disabled(kind, before), { [`-${STATUS}`]: atMs + 1, ...replaced });
+    }
+    const fields = { ...UNCHANGED, accessKey: name, secretKey, sessionPolicy: undefined, expiration: undefined };
+    // The user may have been removed and created again, so the SSH keys end as they do when MinIO delivers the change.
+    const apply = (some: Draft): Promise<unknown> =>
+      kind === 'user'
+        ? putUser(some, name, { secretKey, isEnabled: current.isEnabled, sshKeys: [] })
+        : accessKeyChange({ crSvcAccUpdate: fields }).apply(some);
+    const { document } = (await resultOf(draft, target, apply)) ?? {};
+    if (document === undefined) return;
+    context.log.info(`the secret key of ${name} was replaced on site ${peer.site.name}; it is replaced here too`);
+    const dated = withCreationTime({ ...document, updatedAt: current.updatedAt }, creationTimeMs(before));
+    await writeForAll(draft, target, dated, replaced);
+  });
+}
