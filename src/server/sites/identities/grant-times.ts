@@ -139,7 +139,7 @@ const isInTransit = (key: string): boolean => key.startsWith(IN_TRANSIT);
 
 /** @param atMs replaces the times */
 export function inTransit(times: GrantTimes, atMs?: number): GrantTimes {
-  const named = Object.entries(times).filter(([key]) => key !== UNNAMED);
+  const named = Object.entries(withoutUnknown(times));
   return Object.fromEntries(named.map(([key, ms]) => [isInTransit(key) ? key : IN_TRANSIT + key, atMs ?? ms]));
 }
 
@@ -151,6 +151,7 @@ export const isOppositeInTransit = (times: GrantTimes, key: string, peerMs: numb
 export const isOnlyInTransit = (times: GrantTimes | undefined): boolean =>
   times !== undefined && Object.keys(times).every(isInTransit);
 
-export const withoutUnknown = ({ [UNNAMED]: _, ...times }: GrantTimes): GrantTimes => times;
+export const withoutUnknown = (times: GrantTimes): GrantTimes =>
+  Object.fromEntries(Object.entries(times).filter(([key]) => key !== UNNAMED));
 
 export const isRevocation = (key: string): boolean => key.startsWith('-');
