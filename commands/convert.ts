@@ -4,8 +4,8 @@ import type { RemoteLocation } from '../src/cli/operations/index.js';
 import {
   contentKeysFrom,
   convertDrives,
+  refuseChangingSource,
   rootCredential,
-  sourceWriter,
   type ConvertListener,
 } from '../src/cli/offline/index.js';
 import {
@@ -22,8 +22,8 @@ export default class Convert extends ProgressCommand<typeof Convert> {
   static override description =
     'SOURCE is a drive or a range of drives written by any MinIO release since 2016: either a single drive ' +
     'without erasure coding (FS mode) or erasure sets. TARGET is a range of any number of empty or mts drives, ' +
-    'or a server alias. The source is opened read-only and is never modified. If a server on this machine can write to it, ' +
-    'the command warns, and asks on a terminal.\n\n' +
+    'or a server alias. The source is opened read-only and is never modified. It is refused while a server on this ' +
+    'machine can write to it.\n\n' +
     'Each object version keeps its name, data, ETag, timestamps, metadata, tags and version ID. Each bucket ' +
     'keeps its policy and other configuration. Every version is read back from the target and verified before it ' +
     'is counted as migrated. To resume an interrupted or killed run, repeat the same command; versions already ' +
@@ -91,13 +91,7 @@ export default class Convert extends ProgressCommand<typeof Convert> {
         'specify the target with --to, or specify the source and the target as one range each',
       );
     const target = this.#target(paths.targets);
-    const writer = this.flags['dry-run'] ? undefined : await sourceWriter(paths.sources);
-    if (writer !== undefined)
-      await this.warnOrAsk(
-        `${writer}, whose further changes will be missing on the target. Stop it, then repeat this command.`,
-        'Convert while that server is running?',
-        'Nothing was converted.',
-      );
+    if (!this.flags['dry-run']) await refuseChangingSource(paths.sources);
     const warn = (text: string): void => void process.stderr.write(`mts: <WARN> ${sanitize(text)}\n`);
     const log = { info: () => undefined, warn, error: warn };
     const listener: ConvertListener = {

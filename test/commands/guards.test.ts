@@ -1,6 +1,6 @@
 // @module-tag system
 /** Commands that ask on a terminal, or warn, when they can see that data or access is at risk. */
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
@@ -74,17 +74,30 @@ it('admin user add names the SSH keys that a new secret key does not revoke', as
   expect(await inScript(removal.replaceAll("'", ''))).toMatchObject({ code: 0, stdout: containing('Removed SSH key') });
 });
 
-it('convert asks or warns while a server writes to the source', async () => {
+it('convert refuses a source that a server can write to', async () => {
   const line = `convert ${at('old')} ${at('new')}`;
   await using old = await ServerProcess.start([at('old')]);
   await old.mts('mb', 'srv/data');
-  const warning = containing(`in use by a running server (process ${old.pid})`);
-  expect(await typed(line)).toEqual({ code: 1, screen: warning });
-  expect(await typed(`${line} --dry-run`)).toMatchObject({ code: 0 });
-  expect(await inScript(line)).toMatchObject({ code: 0, stderr: warning });
+  const stderr = containing(`in use by a running server (process ${old.pid})`);
+  expect(await inScript(`${line} --dry-run`)).toMatchObject({ code: 0 });
+  expect(await inScript(line)).toMatchObject({ code: 1, stderr });
+  expect(existsSync(at('new'))).toBe(false);
   await old.end();
   await using _reader = await ServerProcess.start([at('old')], {}, { flags: ['--read-only'], probe: 'cluster/read' });
   expect(await inScript(line)).toMatchObject({ code: 0, stderr: '' });
+});
+
+it('convert fails if the target still has a user that the source has disabled since', async () => {
+  const line = `convert ${at('used')} ${at('outdated')}`;
+  const change = async (...commands: string[]): Promise<void> => {
+    await using old = await ServerProcess.start([at('used')]);
+    for (const command of commands) await old.mts(...command.split(' '));
+    await old.end();
+  };
+  await change('admin user add srv ada first-secret');
+  expect(await inScript(line)).toMatchObject({ code: 0 });
+  await change('admin user disable srv ada', 'mb srv/data');
+  expect(await inScript(line)).toMatchObject({ code: 1, stderr: containing('users/ada/identity.json') });
 });
 
 describe('admin replicate remove', () => {

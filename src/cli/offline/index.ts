@@ -22,5 +22,5 @@ export { completeArguments, verifyLayout, type VerifyReport } from './format/ver
 export const loadRescue = () => import('./rescue/index.js');
 export type * from './rescue/index.js';
 export { layoutArguments } from './format/server-setup.js';
-export { sourceWriter } from './running-server.js';
+export { refuseChangingSource } from './running-server.js';
 export const loadSpace = () => import('./space/local-space.js');

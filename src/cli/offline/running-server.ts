@@ -15,11 +15,13 @@ export async function refuseRunningServer(paths: readonly string[]): Promise<voi
     );
 }
 
-/** Names a server that can write to the source of a conversion; undefined if none is found. */
-export async function sourceWriter(sources: readonly string[]): Promise<string | undefined> {
+/** A repeated conversion only adds to its target, so what a server revokes or deletes meanwhile would stay there. */
+export async function refuseChangingSource(sources: readonly string[]): Promise<void> {
   for (const { path, pid, isMinio, isReadOnly } of await (await loadServer()).findServers(expandLocations(sources)))
     // mts serves an FS drive read-only.
     if (isMinio || (!isReadOnly && (await fsFormatOf(path)) === undefined))
-      return `${path} is in use by a running server (process ${pid})`;
-  return undefined;
+      throw new UsageError(
+        `${path} is in use by a running server (process ${pid}), whose further changes would be missing on the target`,
+        'stop that server first; `mts server --read-only` can serve the drives during the conversion',
+      );
 }

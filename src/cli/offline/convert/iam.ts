@@ -10,6 +10,7 @@ import { StorageError } from '../../../shared/base/index.js';
 import { openDocument, sealOf } from '../../../engine/content/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { Documents, type Store } from '../../../engine/store/index.js';
+import type { ConvertFailure } from './run.js';
 import type { SettingNote } from './target.js';
 
 const FOLDER = 'config/iam/';
@@ -23,10 +24,18 @@ export function rootCredential(environment: Readonly<Record<string, string | und
   return user === undefined || password === undefined ? undefined : `${user}:${password}`;
 }
 
-/** Returns the files that could not be copied. Never overwrites a file on the target. Throws drive errors. */
-export async function copyIam(files: Documents, target: Store, credential: string | undefined): Promise<SettingNote[]> {
+interface IamOutcome {
+  /** The files that could not be copied. */
+  readonly notes: readonly SettingNote[];
+  /** Those of them that differ on the target, which may therefore grant what the source has revoked. */
+  readonly failures: readonly ConvertFailure[];
+}
+
+/** Never overwrites a file on the target. Throws drive errors. */
+export async function copyIam(files: Documents, target: Store, credential: string | undefined): Promise<IamOutcome> {
   const copies = new Documents(target);
   const notes: SettingNote[] = [];
+  const failures: ConvertFailure[] = [];
   const skip = (document: string, reason: string): void => void notes.push({ bucket: SYSTEM_VOLUME, document, reason });
   for await (const { path } of files.list(FOLDER)) {
     if (path === LAYOUT_FILE) continue;
@@ -57,15 +66,15 @@ export async function copyIam(files: Documents, target: Store, credential: strin
       );
     }
     const back = there ?? (await copies.read(path));
-    if (back === undefined || !Buffer.from(bytes).equals(back))
-      skip(
-        path,
-        there === undefined
-          ? 'the data read back from the target does not match the data written'
-          : 'a different entry already exists on the target and was not overwritten',
-      );
+    if (back !== undefined && Buffer.from(bytes).equals(back)) continue;
+    const reason =
+      there === undefined
+        ? 'the data read back from the target does not match the data written'
+        : 'a different entry already exists on the target and was not overwritten: remove it there, or use an empty target';
+    skip(path, reason);
+    failures.push({ bucket: SYSTEM_VOLUME, key: path, versionId: 'null', reason });
   }
-  return notes;
+  return { notes, failures };
 }
 
 /** Returns plaintext, or KMS-encrypted bytes unchanged; undefined without the root credentials that encrypted it. */

@@ -67,9 +67,11 @@ export async function convertDrives(options: ConvertOptions): Promise<ConvertRep
       const completed = await completionOf(opened.drives, fingerprint);
       if (completed !== undefined) return { ...common, completed: completed.toISOString() };
       const objects = await brought(drivesTarget(source.store, opened.store));
-      const iamNotes = await copyIam(source.system, opened.store, rootCredential);
-      const outcome = { ...objects, notes: [...objects.notes, ...iamNotes] };
-      if (outcome.failures.length === 0 && iamNotes.length === 0)
+      const iam = await copyIam(source.system, opened.store, rootCredential);
+      for (const failure of iam.failures) listener.onFailure(failure);
+      const failures = [...objects.failures, ...iam.failures];
+      const outcome = { ...objects, failures, notes: [...objects.notes, ...iam.notes] };
+      if (failures.length === 0 && iam.notes.length === 0)
         await noteCompletion(opened.drives, fingerprint, new Date(new SystemClock().now()));
       return { ...common, ...outcome };
     } finally {
