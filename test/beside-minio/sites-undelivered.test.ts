@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 
 import { entriesIn, ENTRIES, policyOf } from '../support/models/sites/collections.js';
 import { Member, shortenTimers } from '../support/models/sites/member.js';
+import { Site } from '../support/servers/replication-site.js';
 import { delivered, FROM_MINIO, IDENTITY_CALLS, keyPolicy, rotated } from '../support/sites/concurrent-revocations.js';
 import { keyOf, setPolicy, WAIT } from '../support/sites/site.js';
 import { RELEASES } from './releases.js';
@@ -111,4 +112,134 @@ it("keeps a third site's grants that MinIO has not received, and the revocations
     expect(entriesIn((await site.iam.accessKeys.serviceAccount('widened')).policy), site.name).toEqual([X, Y]);
     expect([await site.accepts(keyOf('key')), await site.accepts(rotated('key'))], site.name).toEqual([false, true]);
   }
+});
+
+it('disables no account for a former secret key that is still on its way', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using next = await Member.start('new');
+  await using third = await Member.start('third');
+  await next.join([old, third]);
+  const sites = [next, third, old];
+  for (const name of ['ada', 'bob']) {
+    await next.putUser(keyOf(name));
+    await setPolicy(next.s3, name, 'readwrite');
+    await next.putUser(rotated(name));
+  }
+  for (const site of [next, third]) await delivered(site);
+  /** Waits until the sites have read MinIO's export that often. Later reads fail. */
+  const compare = async (count: number): Promise<void> => {
+    let left = count;
+    old.gateway.refuses = { test: (request) => request.includes('export-iam') && --left < 0 };
+    await expect.poll(() => left, WAIT).toBeLessThan(0);
+  };
+  await compare(4);
+
+  // Only MinIO gets the change of the third site.
+  next.gateway.refuses = /peer\/iam-item/;
+  await third.putUser(keyOf('ada'));
+  await expect.poll(() => old.accepts(keyOf('ada')), WAIT).toBe(true);
+  await compare(8);
+  await third.stop();
+  await compare(4);
+  expect(await old.accepts(keyOf('ada'))).toBe(true);
+  next.gateway.refuses = undefined;
+  await third.start();
+  for (const site of sites) await expect.poll(() => site.accepts(keyOf('ada')), POLL).toBe(true);
+
+  // One comparison falls between MinIO's change and its delivery.
+  await next.sites.removeSites(['third'], false);
+  await third.stop();
+  next.gateway.refuses = FROM_MINIO;
+  await old.putUser(keyOf('bob')).catch(() => undefined);
+  await compare(1);
+  expect(await next.accepts(rotated('bob'))).toBe(true);
+});
+
+it('keeps a secret key that MinIO has not delivered when an enabled user is enabled again', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using next = await Member.start('new');
+  await next.join([old]);
+  await next.putUser(keyOf('ada'));
+  await setPolicy(next.s3, 'ada', 'readwrite');
+  await delivered(next);
+
+  [old.gateway.refuses, next.gateway.refuses] = [IDENTITY_CALLS, FROM_MINIO];
+  await old.putUser(rotated('ada'));
+  await next.iam.users.setStatus('ada', 'enabled');
+  old.gateway.refuses = undefined;
+  await delivered(next);
+  expect(await old.accepts(keyOf('ada'))).toBe(false);
+  await expect.poll(() => next.accepts(rotated('ada')), POLL).toBe(true);
+});
+
+it('sends the revocations that it finds on one MinIO site to another', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using other = await Member.start('other', { program: MINIO });
+  await using next = await Member.start('new');
+  await next.join([old, other]);
+  const accounts = ['disabled', 'removed', 'disabled-key', 'removed-key', 'ada'];
+  for (const name of ['ada', 'disabled', 'removed']) {
+    await next.putUser(keyOf(name));
+    await setPolicy(next.s3, name, 'readwrite');
+  }
+  for (const name of ['disabled-key', 'removed-key']) await next.addKey('ada', keyOf(name));
+  await next.iam.policies.create(X, policyOf([X]));
+  await delivered(next);
+
+  // The MinIO sites do not reach each other until the end, so only mts can pass the changes on.
+  for (const site of [next, other]) site.gateway.refuses = FROM_MINIO;
+  old.gateway.refuses = IDENTITY_CALLS;
+  await old.iam.users.setStatus('disabled', 'disabled');
+  await old.admin('DELETE', 'remove-user', { accessKey: 'removed' });
+  await old.editKey('disabled-key', { newStatus: 'off' });
+  await old.admin('DELETE', 'delete-service-account', { accessKey: 'removed-key' });
+  await old.admin('DELETE', 'remove-canned-policy', { name: X });
+  old.gateway.refuses = FROM_MINIO;
+
+  const stateOf = async (site: Member): Promise<object> => ({
+    accepted: await Promise.all(accounts.map((name) => site.accepts(keyOf(name)))),
+    hasPolicy: X in (JSON.parse(await site.admin('GET', 'list-canned-policies', {})) as object),
+  });
+  const revoked = { accepted: accounts.map((name) => name === 'ada'), hasPolicy: false };
+  for (const site of [next, other, old]) await expect.poll(() => stateOf(site), POLL).toEqual(revoked);
+});
+
+it('overrules the repair of a MinIO site that has missed a revocation', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using other = await Member.start('other', { program: MINIO });
+  await using next = await Member.start('new');
+  await next.join([old, other]);
+  for (const name of ['ada', 'bob']) {
+    await next.putUser(keyOf(name));
+    await setPolicy(next.s3, name, 'readwrite');
+  }
+  await delivered(next);
+
+  other.gateway.refuses = FROM_MINIO;
+  await old.iam.users.setStatus('ada', 'disabled');
+  await old.putUser(rotated('bob'));
+  await expect.poll(() => next.accepts(rotated('bob')), POLL).toBe(true);
+  // MinIO chooses the site and the moment of a repair, so the test sends what the outdated site would.
+  for (const site of [old, next]) {
+    const asPeer = new Site({ url: site.address.url, ...next.siteKey });
+    for (const { accessKey, secretKey } of [keyOf('ada'), keyOf('bob')]) {
+      const iamUser = { accessKey, userReq: { secretKey, status: 'enabled' } };
+      await asPeer.admin(
+        'PUT',
+        'site-replication/peer/iam-item',
+        {},
+        Buffer.from(JSON.stringify({ type: 'iam-user', iamUser })),
+      );
+    }
+    asPeer.close();
+  }
+
+  const accepted = (site: Member): Promise<boolean[]> =>
+    Promise.all([keyOf('ada'), keyOf('bob'), rotated('bob')].map((key) => site.accepts(key)));
+  expect(await accepted(next)).toEqual([false, false, true]);
+  for (const site of [old, other]) await expect.poll(() => accepted(site), POLL).toEqual([false, false, true]);
 });

@@ -22,7 +22,7 @@ import { healIdentities, ownIdentities } from './identities/heal.js';
 import { awaitGroupsOf } from './identities/joined-groups.js';
 import { KnownIdentities } from './identities/known.js';
 import { receiveIdentity } from './identities/receive.js';
-import { healAccounts } from './identities/undelivered-accounts.js';
+import { healAccounts, type Findings } from './identities/undelivered-accounts.js';
 import { idpSettings } from './idp-settings.js';
 import {
   addSites,
@@ -77,6 +77,8 @@ export class SiteService {
   readonly #retrying: PeriodicTask;
   readonly #catchUp: CatchUp;
   readonly #catchingUp: PeriodicTask;
+  /** Of the last comparison with each MinIO peer. */
+  readonly #findings = new Map<string, Findings>();
   #missedPeer = false;
   #isCatchingUp = false;
   #prunedMs = -Infinity;
@@ -445,7 +447,8 @@ export class SiteService {
       // Until both sites agree on it, one of them refuses expiration rules.
       const agreed = peer.state.peers.some((one) => one['replicate-ilm-expiry']) && replicatesExpiry(state);
       await healBuckets(context, { ...state, sites: state.sites.map((one) => withExpiry(one, agreed)) }, peer);
-      if (!peer.isMts) await healAccounts(context, state, peer);
+      if (!peer.isMts)
+        this.#findings.set(deploymentID, await healAccounts(context, state, peer, this.#findings.get(deploymentID)));
     } catch (error) {
       if (context.signal.aborted) throw error;
       context.log.warn(`comparing this site with site ${site.name} failed; retrying`, { reason: errorMessage(error) });

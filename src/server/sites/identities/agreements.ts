@@ -31,3 +31,12 @@ export async function noteAgreement(
 ): Promise<void> {
   known.noteKey(minio, agreementOf(account, aspect, await recorder.secretKey()), true);
 }
+
+export async function hasAgreement(
+  { known, recorder }: SiteContext,
+  minio: Site,
+  account: Account,
+  aspect: Aspect,
+): Promise<boolean> {
+  return (await known.of(minio)).has(agreementOf(account, aspect, await recorder.secretKey()));
+}

@@ -36,7 +36,7 @@ interface PeerIdentity {
 const groupContent = (isEnabled: boolean, members: readonly string[]): string => canonicalJson({ isEnabled, members });
 
 /** Keyed, because the permission to compare sites must not allow guessing secret keys. */
-function accountContent(
+export function accountContent(
   { accessKey, secretKey, isEnabled, parent, expiresMs, sessionToken, sshKeys = [] }: Account,
   siteSecret?: string,
 ): string {
@@ -162,7 +162,7 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
       } else if (remote === undefined && wasKnown && !isMts) {
         if (kind === 'accessKey' && (await hasAccessKey(peer, name))) continue;
         log.info(`${name} was removed on site ${site.name}; it is removed here too`, { kind });
-        await applyIdentity(context, state, removal(identity), ownMs + 1);
+        await applyIdentity(context, state, removal(identity), ownMs + 1, { removedOn: site });
       } else if (remote === undefined || (peerMs ?? Infinity) < ownMs) {
         await outbox.queue([site], { kind, name, atMs: ownMs });
       } else if (!isMts) {

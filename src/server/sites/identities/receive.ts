@@ -29,7 +29,8 @@ import { FORWARDED } from '../outbox.js';
 import { skippingRefusal, type RefusableItem } from '../refusals.js';
 import { SKEW_MS, timeMs, type Site, type SiteState } from '../state.js';
 import { noteAgreement } from './agreements.js';
-import { readGrantTimes, type GrantTimes } from './grant-times.js';
+import { readGrantTimes, STATUS, type GrantTimes } from './grant-times.js';
+import { overrulesRepair } from './minio-repairs.js';
 import { adoptRevocations, storeKeepingRevocations, withCurrentSecret } from './missed-revocations.js';
 import { creationTimeMs, documentTimeMs, isCredential, revokes, withCreationTime, type Lineage } from './precedence.js';
 import { REVOKED_CLAIM } from './send.js';
@@ -64,6 +65,7 @@ export async function receiveIdentity(
   // A user's temporary credentials are removed too, and other processes do not announce those that they issue.
   if (item.iamUser?.isDeleteReq === true) await context.changes.prepareRemoval(item.iamUser.accessKey);
   const sender = from === '' ? undefined : { from, removedMs, createdMs, times };
+  if (sender === undefined && isSiteKey && (await overrulesRepair(context, state, item))) return;
   const amended = await withCurrentSecret(context, item, possibleSenders(context, state, { sender }));
   const origin = { sender, missesSecret: amended !== undefined };
   const apply = async (): Promise<void> =>
@@ -121,6 +123,8 @@ interface Origin {
   readonly sender?: Sender | undefined;
   /** The peer on which this site has found the change. */
   readonly listedBy?: Site;
+  /** The MinIO peer on which the identity is missing, although it has had it. */
+  readonly removedOn?: Site;
   /** The change had a secret key that this site has replaced. */
   readonly missesSecret?: boolean;
 }
@@ -183,6 +187,13 @@ export async function applyIdentity(
     const isPresent = (await draft.read(path)) !== undefined;
     const holder = source ?? clients.soleMinio(peers);
     for (const peer of peers) if (!isPresent || peer === holder) known.note(peer, subject, isPresent);
+    // MinIO has not sent a change that this site had to find, and another MinIO site would drop it as a forwarded one.
+    const author = origin.removedOn ?? (isCredential(kind) ? origin.listedBy : undefined);
+    const unsent = author
+      ? clients.possibleMinios(peers).filter((peer) => peer.deploymentID !== author.deploymentID)
+      : [];
+    if (isPresent && unsent.length > 0)
+      await outbox.queue(unsent, { ...subject, atMs, grantTimes: { [`-${STATUS}`]: atMs } });
     if (isPresent || (before === undefined && source === undefined)) return;
     const removed = { ...subject, atMs, removedMs: atMs, detail: FORWARDED, grantTimes: times };
     await outbox.locked(subject, async (lock) => {
@@ -196,6 +207,7 @@ export async function applyIdentity(
           removed,
           lock,
         );
+      await outbox.add(unsent, { ...subject, atMs: Math.max(atMs, draft.nowMs) }, lock);
     });
   });
 }

@@ -21,6 +21,7 @@ import { readMessage, userInfoSchema } from '../messages.js';
 import { FORWARDED, type Entry } from '../outbox.js';
 import { policyFor, type Peer } from '../peer.js';
 import { timeMs, wireTime } from '../state.js';
+import { hasAgreement } from './agreements.js';
 import { EXPIRATION, namesAllGrants, POLICY, SECRET, UNKNOWN_TIMES } from './grant-times.js';
 import { creationTimeMs, isCredential } from './precedence.js';
 
@@ -124,6 +125,13 @@ function changesSecret({ entry: { grantTimes, removedMs } }: Sending): boolean {
   return `+${SECRET}` in grantTimes || `-${SECRET}` in grantTimes;
 }
 
+/** A change that names nothing may have set the same secret key again, for a MinIO peer that has never had it. */
+async function keepsSecret(sending: Sending, user: Account): Promise<boolean> {
+  const { context, peer, entry } = sending;
+  if (changesSecret(sending)) return false;
+  return Object.keys(entry.grantTimes ?? {}).length > 0 || hasAgreement(context, peer.site, user, 'secret');
+}
+
 async function sendUser(sending: Sending): Promise<void> {
   const { peer, entry, document, send } = sending;
   const user = document && accountOf(document, entry.name);
@@ -135,10 +143,8 @@ async function sendUser(sending: Sending): Promise<void> {
       iamUser: { accessKey: entry.name, isDeleteReq: user === undefined, userReq: request },
       mts: { sshKeys: user?.sshKeys ?? [] },
     });
-  // A change that names nothing has set the same secret key again.
-  const keepsSecret = !changesSecret(sending) && Object.keys(entry.grantTimes ?? {}).length > 0;
   try {
-    if (userReq === undefined || peer.isMts || !keepsSecret) return await change(userReq);
+    if (user === undefined || peer.isMts || !(await keepsSecret(sending, user))) return await change(userReq);
     await change({ ...userReq, secretKey: '' }).catch((error: unknown) => {
       ignoreMissing(error);
       return change(userReq);

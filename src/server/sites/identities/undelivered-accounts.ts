@@ -13,6 +13,7 @@ import { policyFor, type Peer } from '../peer.js';
 import { timeMs, type SiteState } from '../state.js';
 import { agreementOf, isAgreement, type Aspect } from './agreements.js';
 import { isNarrower, SECRET, STATUS } from './grant-times.js';
+import { accountContent, IDENTITY_QUERY, peerIdentity } from './heal.js';
 import { disabled } from './merge.js';
 import { adoptUnnamedRevocations, resultOf, writeForAll } from './missed-revocations.js';
 import { creationTimeMs, withCreationTime } from './precedence.js';
@@ -38,7 +39,12 @@ interface Comparison {
   readonly kind: 'user' | 'accessKey';
   readonly own: Account;
   readonly remote: PeerAccount;
+  /** Records a finding. True if the previous comparison made it too, and the account has not changed here since. */
+  readonly isRepeated: () => boolean;
 }
+
+/** The accounts whose secret key or user differed in a comparison, with their times. */
+export type Findings = ReadonlySet<string>;
 
 /** MinIO writes a missing policy as null or as an empty document. */
 const policyOf = ({ sessionPolicy }: Limits): Document | undefined =>
@@ -53,7 +59,12 @@ export async function isNarrowedOn(peer: Peer, own: Account, remote: Limits): Pr
   return !(await isNarrower((await policyFor(peer, policy)) as Document | undefined, limit));
 }
 
-export async function healAccounts(context: SiteContext, state: SiteState, peer: Peer): Promise<void> {
+export async function healAccounts(
+  context: SiteContext,
+  state: SiteState,
+  peer: Peer,
+  previous: Findings | undefined,
+): Promise<Findings> {
   const { changes, outbox, known, recorder, clock, log, signal } = context;
   // Each is read before the export, so the peer had every agreed value before that.
   const agreed = new Set([...(await known.of(peer.site))].filter(isAgreement));
@@ -63,7 +74,7 @@ export async function healAccounts(context: SiteContext, state: SiteState, peer:
   const accounts = { user: [...users.values()], accessKey: [...accessKeys.values()].filter(isShared) };
   const pending = await outbox.pendingTest(peer.site, 'identities');
   const exported = await exportedAccounts(peer, accounts.accessKey, users.size);
-  const [siteSecret, outdated] = [await recorder.secretKey(), new Set(agreed)];
+  const [siteSecret, outdated, findings] = [await recorder.secretKey(), new Set(agreed), new Set<string>()];
   for (const kind of ['user', 'accessKey'] as const)
     for (const own of accounts[kind]) {
       signal.throwIfAborted();
@@ -72,7 +83,11 @@ export async function healAccounts(context: SiteContext, state: SiteState, peer:
         const key = agreementOf(own, aspect, siteSecret);
         outdated.delete(key);
         if (!remote?.secretKey) continue;
-        const comparison = { context, state, peer, kind, own, remote };
+        const isRepeated = (): boolean => {
+          findings.add(key + own.updatedAt);
+          return previous?.has(key + own.updatedAt) === true;
+        };
+        const comparison = { context, state, peer, kind, own, remote, isRepeated };
         try {
           const differs = await ASPECTS[aspect].differs(comparison);
           if (!differs && !agreed.has(key)) known.noteKey(peer.site, key, true);
@@ -85,6 +100,7 @@ export async function healAccounts(context: SiteContext, state: SiteState, peer:
       }
     }
   for (const key of outdated) known.noteKey(peer.site, key, false);
+  return findings;
 }
 
 async function exportedAccounts(
@@ -129,6 +145,23 @@ function adoptLimits({ context, state, peer, own, remote }: Comparison): Promise
 }
 
 /**
+ * False once the difference has outlasted a delivery from the peer, and every other mts site has this site's account.
+ * Throws if one of them is offline, because it may have made the change.
+ */
+async function mayBeOnItsWay({ context, state, kind, own, isRepeated }: Comparison): Promise<boolean> {
+  if (!isRepeated()) return true;
+  const { clients, recorder } = context;
+  const [minios, content] = [clients.knownMinios(state.peers), accountContent(own, await recorder.secretKey())];
+  for (const site of state.peers.filter((one) => !minios.includes(one))) {
+    const { client, isMts } = await clients.connect(site);
+    if (!isMts) continue;
+    const listing = await client.info(site, IDENTITY_QUERY);
+    if (peerIdentity(listing, { kind, name: own.accessKey })?.content !== content) return true;
+  }
+  return false;
+}
+
+/**
  * A secret key that has been replaced before may have been restored on purpose or by an outdated site. Neither of the two
  * is then safe, and an access key that belongs to another user there is not this one, so the account is disabled.
  */
@@ -139,11 +172,11 @@ async function adoptSecret(comparison: Comparison): Promise<void> {
   const isReassigned = hasOtherParent(comparison);
   const isRestored =
     !isReassigned && (unknown.length > 0 || (accounts[0] !== undefined && (await wasRetired(accounts[0], secretKey))));
-  if ((isReassigned || isRestored) && !own.isEnabled) return;
+  if ((isReassigned || isRestored) && (!own.isEnabled || (await mayBeOnItsWay(comparison)))) return;
   await context.changes.make(async (draft) => {
     const before = await draft.read(pathOf[kind](name));
     const current = before && accountOf(before, name);
-    if (before === undefined || current?.secretKey !== own.secretKey) return;
+    if (before === undefined || current?.secretKey !== own.secretKey || current.updatedAt !== own.updatedAt) return;
     // The peer is left out if its state is the valid one, because it may have changed again.
     const peers = state.peers.filter(({ deploymentID }) => isRestored || deploymentID !== peer.site.deploymentID);
     const atMs = timeMs(current.updatedAt);

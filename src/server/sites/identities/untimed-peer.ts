@@ -103,7 +103,7 @@ export class UntimedPeer {
     if (remote === 'removed' && isCredential(entry.kind)) {
       // Enabling or extending it grants access again. MinIO also removes a key that has expired.
       if (names(entry, `+${STATUS}`, `+${EXPIRATION}`)) return;
-      return applyIdentity(context, state, removal(entry), ownMs + 1);
+      return applyIdentity(context, state, removal(entry), ownMs + 1, { removedOn: peer.site });
     }
     const { change, atMs = 0 }: PeerState = remote === 'removed' ? { change: removal(entry) } : remote;
     if (change === undefined) return;

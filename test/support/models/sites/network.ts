@@ -4,7 +4,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 
 export class Gateway {
   /** Requests whose first bytes, or those of their body, match this lose their connection. */
-  refuses: RegExp | undefined;
+  refuses: Pick<RegExp, 'test'> | undefined;
   #isCut = false;
   readonly #sockets = new Set<Socket>();
   readonly #server = createServer({ noDelay: true }, (incoming) => {
