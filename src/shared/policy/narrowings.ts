@@ -72,6 +72,7 @@ const SERVER_ACTIONS = ACTION_NAMES.filter((action) => /^(?:admin|kms):/.test(ac
 const bucketOf = ({ pattern }: Resource): string => pattern.split('/', 1)[0] ?? '';
 const VARIABLES_AND_WILDCARDS = /\$\{[^${}]*\}|[*?]/g;
 const isLiteral = (name: string): boolean => !/[*?$]/.test(name);
+const sampleOf = (value: unknown): string => String(value).replace(/\$\{[^${}]*\}/g, 'x');
 const anyValue = (): readonly string[] => ['x'];
 const requestFor = (action: string, bucket = ''): AccessRequest => ({
   action,
@@ -96,6 +97,7 @@ class Analysis {
     return [
       ...(statement.principals !== undefined && statement.isDeny ? this.#signedRequests(statement, correction) : []),
       ...(statement.principals === undefined && !statement.isDeny ? this.#scope(statement, correction) : []),
+      ...(statement.principals === undefined && statement.isDeny ? this.#serverDenial(statement, correction) : []),
       ...this.#actions(statement, correction),
       ...(statement.principals === undefined ? this.#buckets(statement, correction) : []),
       ...statement.conditions.flatMap((condition) => this.#condition(statement, condition, correction)),
@@ -138,6 +140,19 @@ class Analysis {
       ...(losesBuckets ? ['it applies only to the buckets that it names'] : []),
       ...(lost.length > 0 ? [`it does not grant ${listed(lost)} for the whole server`] : []),
     ];
+  }
+
+  /** On MinIO, a NotResource for all buckets also exempts the actions that concern no bucket. */
+  #serverDenial(statement: Statement, correction: Correction): readonly string[] {
+    const denied = (statement.notResources.length === 0 ? [] : SERVER_ACTIONS).filter(
+      (action) =>
+        minio.namesAction(statement, action, this.budget) &&
+        !this.#isOnResource('minio', statement, requestFor(action)) &&
+        this.#isOnResource('aws', statement, requestFor(action)),
+    );
+    if (denied.length === 0) return [];
+    correction.giveUp();
+    return [`the Deny takes effect for ${listed(denied)}`];
   }
 
   /** Actions that MinIO checks under another name. */
@@ -209,7 +224,7 @@ class Analysis {
         const request = requestFor(some[0], name);
         const before = this.#isOnResource('minio', { ...statement, family: 's3' }, request);
         if (before === isDeny || this.#isOnResource('aws', statement, request) !== isDeny) return [];
-        return isDeny ? some : this.#notGranted(some, request);
+        return isDeny ? some : this.#notGranted(some, request, isLiteral(bucket));
       });
       for (const action of differing) changed.add(action);
       return differing.length > 0;
@@ -222,10 +237,17 @@ class Analysis {
     return [`${isDeny ? 'the Deny takes effect for' : 'it does not grant'} ${subject}`];
   }
 
-  /** The actions that no statement of the policy grants on the request's bucket. */
-  #notGranted(actions: readonly string[], request: AccessRequest): readonly string[] {
+  /**
+   * The actions that no statement of the policy grants on the request's bucket.
+   * @param isOneBucket false if that bucket stands for a pattern, of which a NotResource can exclude other buckets
+   */
+  #notGranted(actions: readonly string[], request: AccessRequest, isOneBucket: boolean): readonly string[] {
     const grants = this.statements.filter(
-      (one) => !one.isDeny && one.conditions.length === 0 && this.#isOnResource('aws', one, request),
+      (one) =>
+        !one.isDeny &&
+        one.conditions.length === 0 &&
+        (isOneBucket || one.notResources.length === 0) &&
+        this.#isOnResource('aws', one, request),
     );
     return actions.filter((action) => !grants.some((one) => aws.namesAction(one, aws.needOf(action), this.budget)));
   }
@@ -235,8 +257,10 @@ class Analysis {
     const [operator, key, values] = condition.source;
     const plain = operator.slice(operator.indexOf(':') + 1);
     const [unqualified] = parseConditions({ [plain]: { [key]: values } });
-    if (unqualified !== undefined && !this.#isStricter(statement, unqualified))
-      correction.replaceCondition(condition.source, unqualified.source);
+    if (unqualified !== undefined && !this.#isStricter(statement, unqualified)) {
+      if (this.#grantsMoreWith(statement, condition, unqualified)) correction.giveUp();
+      else correction.replaceCondition(condition.source, unqualified.source);
+    }
     // What remains are conditions that always held in an Allow, or failed for an absent key in a Deny.
     else if (!statement.isDeny) correction.replaceCondition(condition.source, undefined);
     else if (plain === 'Null') correction.remove();
@@ -244,12 +268,24 @@ class Analysis {
     return [`${operator} on ${key} follows AWS's rules for an absent key and for several values`];
   }
 
+  /** True if the statement allows a request with the replacement that MinIO refused with the condition. */
+  #grantsMoreWith({ isDeny }: Statement, condition: Condition, replacement: Condition): boolean {
+    const [, key, [first]] = condition.source;
+    const samples = [[], ...(MULTIVALUED.test(condition.key) ? [[sampleOf(first), '\0']] : [])];
+    return samples.some((values) => {
+      const conditionValues = (name: string): readonly string[] => (name === keyName(key) ? values : anyValue());
+      const allows = ({ holds }: Condition, rules: Rules): boolean =>
+        holds({ rules, conditionValues, budget: this.budget }) !== isDeny;
+      return !allows(condition, 'minio') && allows(replacement, 'minio') && allows(replacement, 'aws');
+    });
+  }
+
   /** Tries the condition with the key absent, and with values that it does and does not list. */
   #isStricter(
     { isDeny, principals, conditions }: Statement,
     { source: [, key, [first]], key: plain, holds }: Condition,
   ): boolean {
-    const value = String(first).replace(/\$\{[^${}]*\}/g, 'x');
+    const value = sampleOf(first);
     const isPresent = ALWAYS_PRESENT.test(plain) || (principals === undefined && /:user(?:name|id)$/.test(plain));
     const samples = [
       ...(isPresent ? [] : [EMPTY_IF_ABSENT.includes(plain) ? [''] : []]),

@@ -65,7 +65,12 @@ function server({ identity, bucket: ofBucket }: Policies, policyRules: Rules): (
   };
 }
 
-const SEEDS = Array.from({ length: scaled(75, 10_000) }, (_, index) => index + 1);
+/** These seeds have rare combinations of NotResource, or of ForAllValues with a negated operator. */
+const RARE_SEEDS = [2220, 3067, 4145, 4244, 5638];
+const seedsUpTo = (length: number): number[] => [
+  ...new Set([...Array.from({ length }, (_, index) => index + 1), ...RARE_SEEDS]),
+];
+const SEEDS = seedsUpTo(scaled(75, 10_000));
 const DEPTH = { timeout: scaled(360_000, 900_000) };
 
 const describeCase = (seed: number, policies: Policies, { awsActions, bucket, key, context }: Probe): string =>
@@ -150,7 +155,7 @@ const NEIGHBORS: readonly Probe[] = PROBES.flatMap((probe): Probe[] => {
 it('suggests no correction that grants more than the policy did on MinIO', DEPTH, () => {
   let count = 0;
   const wrong: string[] = [];
-  for (const seed of Array.from({ length: scaled(600, 10_000) }, (_, index) => index + 1)) {
+  for (const seed of seedsUpTo(scaled(600, 10_000))) {
     const { identity } = generatePolicies(seed, isAccepted);
     for (const { statement, corrected } of narrowingsOf(documentOf(identity))) {
       if (corrected === undefined) continue;
