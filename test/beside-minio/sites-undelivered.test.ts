@@ -213,10 +213,11 @@ it('overrules the repair of a MinIO site that has missed a revocation', async ()
   await using other = await Member.start('other', { program: MINIO });
   await using next = await Member.start('new');
   await next.join([old, other]);
-  for (const name of ['ada', 'bob']) {
+  for (const name of ['ada', 'bob', 'cleo']) {
     await next.putUser(keyOf(name));
     await setPolicy(next.s3, name, 'readwrite');
   }
+  await next.admin('DELETE', 'remove-user', { accessKey: 'cleo' });
   await delivered(next);
 
   other.gateway.refuses = FROM_MINIO;
@@ -226,7 +227,7 @@ it('overrules the repair of a MinIO site that has missed a revocation', async ()
   // MinIO chooses the site and the moment of a repair, so the test sends what the outdated site would.
   for (const site of [old, next]) {
     const asPeer = new Site({ url: site.address.url, ...next.siteKey });
-    for (const { accessKey, secretKey } of [keyOf('ada'), keyOf('bob')]) {
+    for (const { accessKey, secretKey } of ['ada', 'bob', 'cleo'].map(keyOf)) {
       const iamUser = { accessKey, userReq: { secretKey, status: 'enabled' } };
       await asPeer.admin(
         'PUT',
@@ -242,4 +243,79 @@ it('overrules the repair of a MinIO site that has missed a revocation', async ()
     Promise.all([keyOf('ada'), keyOf('bob'), rotated('bob')].map((key) => site.accepts(key)));
   expect(await accepted(next)).toEqual([false, false, true]);
   for (const site of [old, other]) await expect.poll(() => accepted(site), POLL).toEqual([false, false, true]);
+  await expect
+    .poll(() => old.admin('GET', 'user-info', { accessKey: 'cleo' }).then(Boolean, () => false), POLL)
+    .toBe(false);
+});
+
+it('sends a MinIO site the secret keys and limits that it has missed from another', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using other = await Member.start('other', { program: MINIO });
+  await using next = await Member.start('new');
+  await next.join([old, other]);
+  await next.putUser(keyOf('ada'));
+  await setPolicy(next.s3, 'ada', 'readwrite');
+  for (const name of ['rotated', 'narrowed']) await next.addKey('ada', keyOf(name));
+  await next.editKey('narrowed', keyPolicy(X, Y));
+  await delivered(next);
+
+  other.gateway.refuses = FROM_MINIO;
+  await old.putUser(rotated('ada'));
+  await old.editKey('rotated', { newSecretKey: rotated('rotated').secretKey });
+  await old.editKey('narrowed', keyPolicy(Y));
+
+  const stateOf = async (site: Member): Promise<object> => ({
+    accepted: await Promise.all(
+      ['ada', 'rotated'].flatMap((name) => [site.accepts(keyOf(name)), site.accepts(rotated(name))]),
+    ),
+    policy: entriesIn((await site.iam.accessKeys.serviceAccount('narrowed')).policy),
+  });
+  for (const site of [other, next, old])
+    await expect.poll(() => stateOf(site), POLL).toEqual({ accepted: [false, true, false, true], policy: [Y] });
+});
+
+it('keeps MinIO sites from repairing an account, and sends a disabled status itself', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using other = await Member.start('other', { program: MINIO });
+  await using next = await Member.start('new');
+  await next.join([old, other]);
+  const names = Array.from({ length: 12 }, (_, index) => `user-${index}`);
+  for (const name of [...names, 'ada']) {
+    await next.putUser(keyOf(name));
+    await setPolicy(next.s3, name, 'readwrite');
+  }
+  await delivered(next);
+  const deliveredMs = Date.now();
+
+  const { UserPolicies } = JSON.parse(
+    await next.admin('GET', 'site-replication/metainfo', { users: 'true', 'minio-view': 'true' }),
+  ) as {
+    UserPolicies: Record<string, { updatedAt: string }>;
+  };
+  // MinIO repairs an attachment from the site with the latest time, and dates its own by their arrival.
+  expect(Date.parse(UserPolicies['ada']!.updatedAt)).toBeGreaterThanOrEqual(deliveredMs);
+
+  // Only mts gets the first change, and no site the others. Then the MinIO sites compare before mts can.
+  other.gateway.refuses = IDENTITY_CALLS;
+  old.gateway.refuses = IDENTITY_CALLS;
+  await old.iam.users.setStatus('ada', 'disabled');
+  await expect.poll(() => next.accepts(keyOf('ada')), POLL).toBe(false);
+  next.gateway.refuses = /peer\/iam-item/;
+  for (const name of names) await old.iam.users.setStatus(name, 'disabled');
+  let comparisons = 0;
+  old.gateway.refuses = {
+    test: (request) => {
+      if (FROM_MINIO.test(request) && request.includes('users=true')) comparisons++;
+      return request.includes('x-mts-sender');
+    },
+  };
+  await expect.poll(() => comparisons, POLL).toBeGreaterThan(1);
+  const accepted = async (site: Member): Promise<boolean[]> =>
+    Promise.all([...names, 'ada'].map((name) => site.accepts(keyOf(name))));
+  expect(await accepted(old)).not.toContain(true);
+
+  for (const site of [next, old, other]) site.gateway.refuses = undefined;
+  for (const site of [next, other, old]) await expect.poll(() => accepted(site), POLL).not.toContain(true);
 });

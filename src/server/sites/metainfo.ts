@@ -4,11 +4,12 @@
  */
 import { bucketLifecycle, bucketSiteState, storedLifecycle, type BucketSettings } from '../../shared/bucket/index.js';
 import { isExternalGroup } from '../../shared/policy/index.js';
-import { SITE_ACCESS_KEY, type Attachment, type Directory } from '../iam/index.js';
+import { SITE_ACCESS_KEY, type Attachment, type Directory, type IdentityKind } from '../iam/index.js';
 import { findBucket } from './buckets/identity.js';
 import { encodeMember, expiryRules, sharedDocument, sharedSettings } from './buckets/settings.js';
 import type { SiteContext } from './context.js';
 import { ownIdentities } from './identities/heal.js';
+import { guardedIdentities } from './identities/minio-repairs.js';
 import { isCredential } from './identities/precedence.js';
 import { replicatesExpiry, wireSites, wireTime, type SiteState } from './state.js';
 import { quarantineNotice } from './waits.js';
@@ -29,7 +30,7 @@ export async function metainfo(context: SiteContext, state: SiteState | undefine
     Name: self.name,
     DeploymentID: self.deploymentID,
     ...(await bucketInfo(context, state, query)),
-    ...(await identityInfo(context, query)),
+    ...(await identityInfo(context, state, query)),
     ...(query['peer-state'] === 'true' && {
       State: { name: self.name, peers: wireSites(sites), updatedAt: wireTime(updatedMs) },
       mtsEpochs: await epochInfo(context, state),
@@ -115,7 +116,8 @@ function wireBucket(
   };
 }
 
-async function identityInfo({ changes, clock }: SiteContext, query: InfoQuery): Promise<object> {
+async function identityInfo(context: SiteContext, state: SiteState, query: InfoQuery): Promise<object> {
+  const { changes, clock } = context;
   const [policies, users, groups] = [
     selection(query, 'policies', 'policy'),
     selection(query, 'users', 'user'),
@@ -123,20 +125,22 @@ async function identityInfo({ changes, clock }: SiteContext, query: InfoQuery): 
   ];
   if (!policies && !users && !groups) return {};
   const directory = await changes.directory();
+  const isGuarded = query['minio-view'] === 'true' ? await guardedIdentities(context, state) : undefined;
+  const timeOf: ListedTime = (kind, name, otherwise) => (isGuarded?.(kind, name) ? wireTime(clock.now()) : otherwise);
   const chosen = (wants: (name: string) => boolean, all: readonly (readonly [string, object])[]): object =>
     Object.fromEntries(all.filter(([name]) => wants(name)));
   return {
     ...(policies && { Policies: chosen(policies, wirePolicies(directory)) }),
     ...(users && {
-      UserInfoMap: chosen(users, wireUsers(directory, changes.root, clock.now())),
+      UserInfoMap: chosen(users, wireUsers(directory, changes.root, clock.now(), timeOf)),
       UserPolicies: chosen(users, [
-        ...wireMappings(directory.externalAttachments, 1, false),
-        ...wireMappings(directory.userAttachments, 0, false),
+        ...wireMappings(directory.externalAttachments, 'attachedToOutsider', timeOf),
+        ...wireMappings(directory.userAttachments, 'attachedToUser', timeOf),
       ]),
     }),
     ...(groups && {
       GroupDescMap: chosen(groups, wireGroups(directory)),
-      GroupPolicies: chosen(groups, wireMappings(directory.groupAttachments, 0, true)),
+      GroupPolicies: chosen(groups, wireMappings(directory.groupAttachments, 'attachedToGroup', timeOf)),
     }),
   };
 }
@@ -149,18 +153,38 @@ const wirePolicies = (directory: Directory): Entries =>
     return [name, { policy: document, updatedAt }];
   });
 
-/** Without times, as in MinIO: with one, MinIO would never heal a user towards this site. */
-const wireUsers = ({ users, accessKeys, temporary }: Directory, root: string, nowMs: number): Entries =>
+/** MinIO repairs an identity only from the site that lists the latest time, so the present time prevents that. */
+type ListedTime = (kind: IdentityKind, name: string, otherwise: string) => string;
+
+/** Without times, as in MinIO, which then repairs a user towards this site. */
+const wireUsers = (
+  { users, accessKeys, temporary }: Directory,
+  root: string,
+  nowMs: number,
+  timeOf: ListedTime,
+): Entries =>
   [...users, ...accessKeys, ...temporary]
     .filter(
       ([name, { parent, expiresMs = Infinity }]) => name !== SITE_ACCESS_KEY && parent !== root && expiresMs > nowMs,
     )
-    .map(([name, { isEnabled }]) => [name, { status: isEnabled ? 'on' : 'off', updatedAt: wireTime(0) }]);
+    .map(([name, { isEnabled }]) => [
+      name,
+      {
+        status: isEnabled ? 'on' : 'off',
+        updatedAt: timeOf(users.has(name) ? 'user' : 'accessKey', name, wireTime(0)),
+      },
+    ]);
 
-const wireMappings = (all: ReadonlyMap<string, Attachment>, userType: number, isGroup: boolean): Entries =>
+const wireMappings = (all: ReadonlyMap<string, Attachment>, kind: IdentityKind, timeOf: ListedTime): Entries =>
   [...all].map(([name, { policies, updatedAt }]) => [
     name,
-    { userOrGroup: name, userType, isGroup, policy: policies.join(','), updatedAt },
+    {
+      userOrGroup: name,
+      userType: kind === 'attachedToOutsider' ? 1 : 0,
+      isGroup: kind === 'attachedToGroup',
+      policy: policies.join(','),
+      updatedAt: timeOf(kind, name, updatedAt),
+    },
   ]);
 
 /** MinIO also lists each LDAP group that has policies, without a status or members. */

@@ -120,7 +120,7 @@ export function peerIdentity(info: SiteInfo, { kind, name }: IdentitySubject): P
 
 /** False if the peer is not ready to be compared. */
 export async function healIdentities(context: SiteContext, state: SiteState, peer: Peer): Promise<boolean> {
-  const { changes, outbox, known, clock, log, signal } = context;
+  const { changes, clients, outbox, known, clock, log, signal } = context;
   const { site, client, isMts } = peer;
   // Both are read before the peer's listing, which therefore covers everything in them.
   const knownBefore = await known.of(site);
@@ -169,6 +169,9 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
         const adoption = remote.adoption();
         if (adoption !== undefined)
           await applyIdentity(context, state, adoption, peerMs ?? Math.max(startedMs, ownMs + 1), { listedBy: site });
+        // MinIO does not repair a guarded account. It drops this disabled status if it has enabled the account since.
+        else if (isCredential(kind) && clients.possibleMinios(state.peers).length > 1)
+          await outbox.queue([site], { kind, name, atMs: ownMs, detail: FORWARDED });
       }
     } catch (error) {
       if (signal.aborted) throw error;

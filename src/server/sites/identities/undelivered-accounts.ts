@@ -9,6 +9,7 @@ import { accountOf, pathOf, putUser, sessionPolicyOf, SITE_ACCESS_KEY, wasRetire
 import type { Account, Document, Draft } from '../../iam/index.js';
 import { canonicalPolicy } from '../canonical.js';
 import type { SiteContext } from '../context.js';
+import { FORWARDED } from '../outbox.js';
 import { policyFor, type Peer } from '../peer.js';
 import { timeMs, type SiteState } from '../state.js';
 import { agreementOf, isAgreement, type Aspect } from './agreements.js';
@@ -50,9 +51,16 @@ export type Findings = ReadonlySet<string>;
 const policyOf = ({ sessionPolicy }: Limits): Document | undefined =>
   isRecord(sessionPolicy) && sessionPolicy['Version'] ? sessionPolicy : undefined;
 
+const seconds = (ms = 0): number => (ms > 0 ? Math.floor(ms / 1000) : Infinity);
+
+async function isWiderOnPeer({ peer, own, remote }: Comparison): Promise<boolean> {
+  if (seconds(timeMs(remote.expiration ?? undefined)) > seconds(own.expiresMs)) return true;
+  const limit = await policyFor(peer, sessionPolicyOf(own.sessionToken));
+  return !(await isNarrower(policyOf(remote), limit as Document | undefined));
+}
+
 /** True if the access key allows less on the peer, or expires earlier there. */
 export async function isNarrowedOn(peer: Peer, own: Account, remote: Limits): Promise<boolean> {
-  const seconds = (ms = 0): number => (ms > 0 ? Math.floor(ms / 1000) : Infinity);
   if (seconds(timeMs(remote.expiration ?? undefined)) < seconds(own.expiresMs)) return true;
   const [policy, limit] = [sessionPolicyOf(own.sessionToken), policyOf(remote)];
   if (limit === undefined || canonicalPolicy(policy) === canonicalPolicy(limit)) return false;
@@ -72,6 +80,7 @@ export async function healAccounts(
   const isShared = ({ accessKey, parent, expiresMs = Infinity }: Account): boolean =>
     accessKey !== SITE_ACCESS_KEY && parent !== changes.root && expiresMs > clock.now();
   const accounts = { user: [...users.values()], accessKey: [...accessKeys.values()].filter(isShared) };
+  const hasSeveralMinios = context.clients.possibleMinios(state.peers).length > 1;
   const pending = await outbox.pendingTest(peer.site, 'identities');
   const exported = await exportedAccounts(peer, accounts.accessKey, users.size);
   const [siteSecret, outdated, findings] = [await recorder.secretKey(), new Set(agreed), new Set<string>()];
@@ -90,6 +99,14 @@ export async function healAccounts(
         const comparison = { context, state, peer, kind, own, remote, isRepeated };
         try {
           const differs = await ASPECTS[aspect].differs(comparison);
+          // The peer may have missed the change of another MinIO site. It drops this one if it has a later state.
+          if (hasSeveralMinios && !agreed.has(key) && (await ASPECTS[aspect].mayLack(comparison)))
+            await outbox.queue([peer.site], {
+              kind,
+              name: own.accessKey,
+              atMs: timeMs(own.updatedAt),
+              detail: FORWARDED,
+            });
           if (!differs && !agreed.has(key)) known.noteKey(peer.site, key, true);
           if (differs && agreed.has(key)) await ASPECTS[aspect].adopt(comparison);
         } catch (error) {
@@ -127,12 +144,22 @@ const hasOtherParent = ({ kind, own, remote }: Comparison): boolean =>
 
 interface AspectRule {
   readonly differs: (comparison: Comparison) => boolean | Promise<boolean>;
+  /** True if the peer grants what this site has revoked. */
+  readonly mayLack: (comparison: Comparison) => boolean | Promise<boolean>;
   readonly adopt: (comparison: Comparison) => Promise<void>;
 }
 
 const ASPECTS: Readonly<Record<Aspect, AspectRule>> = {
-  secret: { differs: (one) => one.remote.secretKey !== one.own.secretKey || hasOtherParent(one), adopt: adoptSecret },
-  limits: { differs: ({ peer, own, remote }) => isNarrowedOn(peer, own, remote), adopt: adoptLimits },
+  secret: {
+    differs: (one) => one.remote.secretKey !== one.own.secretKey || hasOtherParent(one),
+    mayLack: (one) => one.remote.secretKey !== one.own.secretKey && !hasOtherParent(one),
+    adopt: adoptSecret,
+  },
+  limits: {
+    differs: ({ peer, own, remote }) => isNarrowedOn(peer, own, remote),
+    mayLack: isWiderOnPeer,
+    adopt: adoptLimits,
+  },
 };
 
 const UNCHANGED = { secretKey: '', name: '', description: '', status: undefined };
