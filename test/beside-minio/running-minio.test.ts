@@ -90,14 +90,14 @@ describe.concurrent('beside a MinIO with four drives', () => {
 
   it('serves other drives', () => expect(serve([at('drive5')])).resolves.toBeUndefined());
 
-  it.sequential('does not convert onto them, and warns of a conversion from them', async () => {
+  it.sequential('converts neither onto them nor from them', async () => {
     await serve([at('source')]);
     const [onto, from] = await Promise.all([
       runMts(['convert', at('source'), ...drives], {}),
       runMts(['convert', ...drives, at('converted')], {}),
     ]);
     expect(onto).toMatchObject({ code: 1, stderr: expect.stringContaining(inUse(minio)) as string });
-    expect(from).toMatchObject({ code: 0, stderr: expect.stringContaining(`(process ${minio.pid})`) as string });
+    expect(from).toMatchObject({ code: 1, stderr: expect.stringContaining(`(process ${minio.pid})`) as string });
   });
 });
 
