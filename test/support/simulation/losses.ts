@@ -11,7 +11,7 @@ import type { Disk } from './disk.js';
 import { runDrill } from './drill.js';
 import { History } from './history.js';
 import { required } from './scenarios.js';
-import type { World } from './world.js';
+import { DRIFT_MAX_MS, EPOCH_MS, type World } from './world.js';
 
 const LAYOUTS: readonly ClusterShape[] = [
   { nodes: 1, drivesPerNode: 8 },
@@ -221,6 +221,9 @@ class LossDrill {
     for (const lost of listed) {
       const version = backup.get(nameOf(lost));
       if (version === undefined || chance.is(0.5)) continue;
+      // A write counts as a restoration only if it is dated after the finding, and a node's clock can be behind.
+      const earlyMs = lost.foundMs + DRIFT_MAX_MS + 1 - (EPOCH_MS + this.cluster.world.nowMs);
+      if (earlyMs > 0) await this.#clients.sleep(earlyMs);
       await this.#put(version);
       if ((await this.#losses()).some(({ id }) => id === lost.id)) this.#fail(`${nameOf(lost)} is restored but listed`);
     }

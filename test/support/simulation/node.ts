@@ -28,7 +28,7 @@ import type { Cluster } from './cluster.js';
 import { openIdentities, type NodeIdentities } from './identities.js';
 import { SimulatedPeer, SimulatedService } from './network.js';
 import { startThread } from './thread.js';
-import { EPOCH_MS, type SimulatedProcess, type World } from './world.js';
+import { DRIFT_MAX_MS, EPOCH_MS, type SimulatedProcess, type World } from './world.js';
 
 export const PORT = 9000;
 export const LIFECYCLE_DAY_MS = 1000;
@@ -92,7 +92,7 @@ export class NodeProcess {
       bytes: (count) => chance.bytes(count),
       fraction: () => chance.fraction(),
     };
-    const driftMs = chance.between(-300, 300);
+    const driftMs = chance.between(-DRIFT_MAX_MS, DRIFT_MAX_MS);
     const clock = new SimulatedClock(world, () => driftMs + (this.cluster.clockJumpsMs.get(this.name) ?? 0));
     const log = this.#log();
     const hosts = {

@@ -31,6 +31,8 @@ const EVENTS_PER_TURN = 256;
 
 /** 2026-01-01T00:00:00Z. */
 export const EPOCH_MS = 1_767_225_600_000;
+/** How far a node's clock is ahead or behind without a fault. */
+export const DRIFT_MAX_MS = 300;
 
 export class World {
   nowMs = 0;
