@@ -91,9 +91,7 @@ describe('the tables', () => {
   it('have a row for each command that confirms', () => {
     expect(sourcesMatching('commands', /this\.confirm\(/)).toEqual(filesOf(prompting));
     // guards.test.ts covers those that ask only on a terminal.
-    expect(sourcesMatching('commands', /this\.warnOrAsk\(/)).toEqual(
-      filesOf(['admin replicate remove', 'convert', 'undo']),
-    );
+    expect(sourcesMatching('commands', /this\.warnOrAsk\(/)).toEqual(filesOf(['admin replicate remove', 'undo']));
     expect(sourcesMatching('commands', /confirmByFlag\(/)).toEqual(filesOf(byFlag));
   });
 
