@@ -18,7 +18,7 @@ beforeAll(() => {
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 /** Seeds that once failed. */
-const FIXED = [93, 654, 9151024, 33, 83, 124, 554, 149, 170, 7708833, 9022992];
+const FIXED = [93, 654, 9151024, 33, 83, 124, 554, 149, 170, 7708833, 9022992, 61];
 const FIXED_DRILLS = [3961902];
 const FIXED_LOSS_DRILLS = [52076, 52084, 52102];
 /** CI runs every second layout, which includes the one with two pools. */

@@ -33,8 +33,8 @@ export interface TransactionRequest extends Named {
   readonly isInPlace?: boolean;
   /** Slots that take the change but lack some of its data. They are journaled as having missed it. */
   readonly incomplete?: readonly number[];
-  /** Throws, and so drops the change, if the slots that staged it do not have enough of its data. */
-  readonly checkStaged?: (slots: readonly number[]) => void;
+  /** True if these slots together have a write quorum of all data. It matters where `incomplete` slots take part. */
+  readonly hasDataQuorum?: (slots: readonly number[]) => boolean;
   /** Leaves no free version for a tiered version that it removes: a copy in another pool uses the remote data. */
   readonly keepsTierData?: boolean;
   /** What failed, as a sentence's subject, for error messages. */
@@ -51,6 +51,9 @@ export interface TransactionResult {
   /** False if no drive found anything to change, or the change was not needed. */
   readonly changed: boolean;
 }
+
+/** Enough drives took a change, but too few of them have all of its data. */
+export class DataQuorumError extends StorageError {}
 
 /**
  * `leavesTrace`: some drive misses the change, which must survive a crash until it is in the heal journal.
@@ -121,8 +124,11 @@ export async function runTransaction(
       finished,
     });
   });
-  const vote = <T>(votes: readonly Promise<Outcome<T>>[]): Promise<(Outcome<T> | undefined)[]> =>
-    driveQueues.outcomes(request.drives, votes, request.quorum);
+  const vote = <T>(votes: readonly Promise<Outcome<T>>[]): Promise<(Outcome<T> | undefined)[]> => {
+    const inTime = driveQueues.outcomes(request.drives, votes, request.quorum);
+    if (request.hasDataQuorum === undefined) return inTime;
+    return inTime.then((outcomes) => (needsLateDrives(request, outcomes) ? Promise.all(votes) : outcomes));
+  };
 
   try {
     let staged = await vote(stagedOnce);
@@ -133,8 +139,7 @@ export async function runTransaction(
       restage.resolve(changes);
     } else restage.resolve(undefined);
     staged = await vote(progress.map((driveProgress) => driveProgress.staged));
-    requireWriteQuorum(toOutcomes(staged, request), request.quorum, request.what, request);
-    request.checkStaged?.(staged.flatMap((outcome, slot) => (outcome?.ok === true ? [slot] : [])));
+    requireQuorums(request, toOutcomes(staged, request));
     const before = staged.flatMap((outcome) => (outcome?.ok === true ? [outcome.value] : []));
     if (request.isNeeded?.(before) === false) return { committed: [], missed: [], unreachable: [], changed: false };
     const changed = staged.some((outcome) => outcome?.ok === true && outcome.value.changed);
@@ -145,7 +150,7 @@ export async function runTransaction(
     const committed = await vote(progress.map((driveProgress) => driveProgress.committed));
     const outcomes = toOutcomes(committed, request);
     const missed = outcomes.flatMap((outcome, slot) => (outcome.ok ? [] : [slot]));
-    requireWriteQuorum(outcomes, request.quorum, request.what, request);
+    requireQuorums(request, outcomes);
     for (const slot of missed) watchMissed(request, slot, progress[slot], log);
     finished.resolve({
       kind: 'settle',
@@ -165,6 +170,26 @@ export async function runTransaction(
     decided.resolve({ kind: 'drop' });
     finished.resolve({ kind: 'leave' });
   }
+}
+
+function requireQuorums(request: TransactionRequest, outcomes: readonly Outcome<unknown>[]): void {
+  const { quorum, what, hasDataQuorum, bucket, key } = request;
+  requireWriteQuorum(outcomes, quorum, what, request);
+  if (hasDataQuorum?.(outcomes.flatMap((outcome, slot) => (outcome.ok ? [slot] : []))) === false)
+    throw new DataQuorumError(
+      'write-quorum',
+      `${what} failed: a part is on fewer than ${quorum} of the drives that take writes; retry when more drives are online`,
+      { bucket, key },
+    );
+}
+
+function needsLateDrives(
+  { hasDataQuorum }: TransactionRequest,
+  outcomes: readonly (Outcome<unknown> | undefined)[],
+): boolean {
+  const isEnough = (countsLate: boolean): boolean =>
+    hasDataQuorum?.(outcomes.flatMap((outcome, slot) => ((outcome?.ok ?? countsLate) ? [slot] : []))) !== false;
+  return !isEnough(false) && isEnough(true);
 }
 
 interface TransactionSignals {

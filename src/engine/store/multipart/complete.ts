@@ -21,7 +21,7 @@ import { writeOnlyCopy } from '../write/only-copy.js';
 import type { ChangeRecorder } from '../write/change-recorder.js';
 import { isHealable, restoreRedundancy } from '../write/redundancy.js';
 import { reportingRemoval, type RemovalObserver } from '../write/removed-bytes.js';
-import { runTransaction, type DriveChange, type TransactionResult } from '../commit/transaction.js';
+import { DataQuorumError, runTransaction, type DriveChange, type TransactionResult } from '../commit/transaction.js';
 import type { BodyMetadata, CompletePart, ObjectInfo, ObjectStore } from '../types.js';
 import { removeWithSuccessor } from './abort.js';
 import {
@@ -68,8 +68,9 @@ export async function completeUpload(
         complete(context, await findUpload(context, bucket, key, uploadId), parts, options, lock),
       );
     return attempt().catch(async (error: unknown) => {
-      if (!isStorageError(error, 'write-quorum') || !hasRebuildingDrive(known.set)) throw error;
-      // A drive that is being rebuilt can stand in for a failing one once it has the parts.
+      const lacksRecord = isStorageError(error, 'write-quorum') && hasRebuildingDrive(known.set);
+      if (!lacksRecord && !(error instanceof DataQuorumError)) throw error;
+      // A drive that missed parts, or that is being rebuilt, can stand in for a failing one once it has them.
       const again = await outcomeOf(healUpload(context, known.set, known.directory, { isDryRun: false }).then(attempt));
       if (!again.ok) throw error;
       return again.value;
@@ -270,11 +271,9 @@ async function commit(
     quorum,
     lock,
     incomplete,
-    // Drives without a part count toward the quorum, but cannot replace its shards.
-    checkStaged(staged: readonly number[]): void {
-      if (chosen.some(({ slots }) => slots.filter((slot) => staged.includes(slot)).length < dataShards))
-        throw new StorageError('write-quorum', `Too few of the drives that have the parts of ${key} take writes`, ref);
-    },
+    // A drive without a part counts toward the quorum of the record, but not toward that of the part.
+    hasDataQuorum: (taking: readonly number[]): boolean =>
+      chosen.every(({ slots }) => slots.filter((slot) => taking.includes(slot)).length >= quorum),
   };
   const write = (): Promise<TransactionResult> =>
     runTransaction(

@@ -7,8 +7,9 @@ import { completeUpload } from '../../../../src/engine/store/multipart/complete.
 import { putPart } from '../../../../src/engine/store/multipart/put-part.js';
 import { createUpload } from '../../../../src/engine/store/multipart/create.js';
 import type { PartInfo } from '../../../../src/engine/store/types.js';
-import { BUCKET, TestSet, body, content, finalizeWithMd5 } from '../../../support/drives/test-set.js';
+import { BUCKET, TestSet, body, content, finalizeWithMd5, md5 } from '../../../support/drives/test-set.js';
 import { healingOf, journalEntries, wanting } from '../../../support/drives/healing-setup.js';
+import { scaled } from '../../../support/soak.js';
 import { until } from '../../../support/wait.js';
 
 const FULL = 5 * 1024 * 1024;
@@ -87,4 +88,69 @@ it('completes an upload with full redundancy where a drive was replaced after it
   testSet.faulty[0]!.pretend('offline');
   expect((await testSet.get('key')).equals(bytes)).toBe(true);
   await healing.close();
+});
+
+describe('an upload whose parts one drive missed, and whose completion another misses', () => {
+  const versioning = (): Promise<'unversioned'> => Promise.resolve('unversioned');
+
+  /** Drive 1 misses every part. Returns the content, and the call that completes the upload. */
+  async function upload(testSet: TestSet, count: number, size: number): Promise<[Buffer, () => Promise<unknown>]> {
+    const { context, faulty } = testSet;
+    const { uploadId } = await createUpload(context, BUCKET, 'key', { versioning: 'unversioned', metaUser: new Map() });
+    const contents = Array.from({ length: count }, (_, index) => content(size, index));
+    const parts: PartInfo[] = [];
+    faulty[0]!.pretend('offline');
+    for (const [index, bytes] of contents.entries()) {
+      const finalize = (): { etag: string; clientSize: number } => ({ etag: md5(bytes), clientSize: FULL });
+      parts.push(await putPart(context, BUCKET, 'key', uploadId, index + 1, body(bytes), { finalize, versioning }));
+    }
+    await testSet.idle();
+    faulty[0]!.behave();
+    const options = { finalize: () => ({ etag: 'x' }), versioning };
+    return [Buffer.concat(contents), () => completeUpload(context, BUCKET, 'key', uploadId, parts, options)];
+  }
+
+  it.each([
+    { count: 8, size: FULL },
+    { count: scaled(200, 2000), size: 1000 },
+  ])('survives the loss of one more drive, with $count parts', async ({ count, size }) => {
+    await using testSet = await TestSet.begin(4);
+    const [bytes, complete] = await upload(testSet, count, size);
+    testSet.faulty[1]!.pretend('offline');
+    await complete();
+    testSet.faulty[2]!.pretend('offline');
+    expect((await testSet.get('key')).equals(bytes)).toBe(true);
+  });
+
+  it('is refused while the missing shards cannot be rebuilt, and can be completed later', async () => {
+    await using testSet = await TestSet.begin(4);
+    const [bytes, complete] = await upload(testSet, 2, 1000);
+    testSet.faulty[0]!.misbehave('commitPart', { fail: 'drive-faulty' });
+    testSet.faulty[1]!.pretend('offline');
+    await expect(complete()).rejects.toMatchObject({ code: 'write-quorum' });
+    testSet.faulty[1]!.behave();
+    await complete();
+    expect((await testSet.get('key')).equals(bytes)).toBe(true);
+  });
+
+  it.each([
+    { fault: { fail: 'drive-faulty' }, isAcknowledged: false },
+    { fault: { delayMs: 3000 }, isAcknowledged: true },
+  ] as const)('counts only the shards that are committed: $fault', async ({ fault, isAcknowledged }) => {
+    await using testSet = await TestSet.begin(4);
+    const { context, faulty } = testSet;
+    const { uploadId } = await createUpload(context, BUCKET, 'key', { versioning: 'unversioned', metaUser: new Map() });
+    const parts: PartInfo[] = [];
+    for (const slot of [0, 1]) {
+      faulty[slot]!.pretend('offline');
+      const options = { finalize: finalizeWithMd5, versioning };
+      parts.push(await putPart(context, BUCKET, 'key', uploadId, slot + 1, body(content(FULL, slot)), options));
+      await testSet.idle();
+      faulty[slot]!.behave();
+    }
+    faulty[2]!.misbehave('commit', fault);
+    const options = { finalize: () => ({ etag: 'x' }), versioning };
+    const completion = completeUpload(context, BUCKET, 'key', uploadId, parts, options);
+    expect(await completion.then(Boolean, () => false)).toBe(isAcknowledged);
+  });
 });

@@ -147,17 +147,17 @@ describe('completing an upload with a replaced part', () => {
     await upload.put(1, content(SIZE, 1), [0]);
     testSet.faulty[1]!.pretend('offline');
     await upload.complete();
-    expect(await heal(testSet, 'normal')).toBe('healed');
     testSet.faulty[2]!.pretend('offline');
     expect((await testSet.get(KEY)).equals(upload.bytes)).toBe(true);
   });
 
   it('leaves out a drive that cannot remove the earlier part', async () => {
-    await using testSet = await TestSet.begin(4);
+    await using testSet = await TestSet.begin(6);
     const upload = await Upload.begin(testSet);
     await upload.put(1, content(SIZE, 9));
     await upload.put(1, content(SIZE, 1), [0]);
     await upload.put(2, content(SIZE, 2), [1]);
+    await upload.put(3, content(SIZE, 3), [2]);
     testSet.faulty[0]!.misbehave('remove', { fail: 'drive-faulty' });
     await upload.complete();
     expect(upload.wrongFiles()).toEqual([]);
