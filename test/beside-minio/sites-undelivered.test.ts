@@ -1,5 +1,5 @@
 /** MinIO never repeats a change that it could not deliver, so mts finds it by comparison. */
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 
 import { entriesIn, ENTRIES, policyOf } from '../support/models/sites/collections.js';
 import { Member, shortenTimers } from '../support/models/sites/member.js';
@@ -11,6 +11,7 @@ import { MINIO } from './servers.js';
 
 const [X, Y, Z] = ENTRIES as [string, string, string];
 const POLL = { ...WAIT, interval: 1000 };
+const CHANGES = /peer\/iam-item/;
 
 it.each(RELEASES)('adopts the secret keys and limits that MinIO $date has not delivered', async ({ program }) => {
   shortenTimers();
@@ -24,7 +25,7 @@ it.each(RELEASES)('adopts the secret keys and limits that MinIO $date has not de
   await next.editKey('narrowed', keyPolicy(X, Y));
   await delivered(next);
 
-  await next.stop();
+  [next.gateway.discards, old.gateway.refuses] = [CHANGES, IDENTITY_CALLS];
   const expiration = new Date((Math.floor(Date.now() / 1000) + 30 * 86_400) * 1000);
   await old.putUser(rotated('bob'));
   await old.putUser(keyOf('cleo'));
@@ -32,7 +33,8 @@ it.each(RELEASES)('adopts the secret keys and limits that MinIO $date has not de
   await old.editKey('narrowed', { ...keyPolicy(Y), newExpiration: expiration });
   await old.admin('DELETE', 'delete-service-account', { accessKey: 'reassigned' });
   await old.addKey('bob', rotated('reassigned'));
-  next.gateway.refuses = FROM_MINIO;
+  await next.stop();
+  old.gateway.refuses = undefined;
   await next.start();
 
   const state = async (): Promise<object> => {
@@ -136,7 +138,7 @@ it('disables no account for a former secret key that is still on its way', async
   await compare(4);
 
   // Only MinIO gets the change of the third site.
-  next.gateway.refuses = /peer\/iam-item/;
+  next.gateway.refuses = CHANGES;
   await third.putUser(keyOf('ada'));
   await expect.poll(() => old.accepts(keyOf('ada')), WAIT).toBe(true);
   await compare(8);
@@ -302,7 +304,7 @@ it('keeps MinIO sites from repairing an account, and sends a disabled status its
   old.gateway.refuses = IDENTITY_CALLS;
   await old.iam.users.setStatus('ada', 'disabled');
   await expect.poll(() => next.accepts(keyOf('ada')), POLL).toBe(false);
-  next.gateway.refuses = /peer\/iam-item/;
+  next.gateway.refuses = CHANGES;
   for (const name of names) await old.iam.users.setStatus(name, 'disabled');
   let comparisons = 0;
   old.gateway.refuses = {
@@ -318,4 +320,93 @@ it('keeps MinIO sites from repairing an account, and sends a disabled status its
 
   for (const site of [next, old, other]) site.gateway.refuses = undefined;
   for (const site of [next, other, old]) await expect.poll(() => accepted(site), POLL).not.toContain(true);
+});
+
+describe('access keys that two MinIO sites have and mts lacks', () => {
+  const NAMES = ['kept', 'limited', 'disabled', 'removed', 'rotated'];
+  const accepted = async (site: Member): Promise<string[]> => {
+    const works = await Promise.all(NAMES.map((name) => site.accepts(keyOf(name))));
+    return NAMES.filter((_, index) => works[index]);
+  };
+
+  /** mts misses the keys. It also does at a join, if MinIO's first synchronization stops at a key that a site has. */
+  async function missKeys(old: Member, other: Member, next: Member, expiration?: Date): Promise<void> {
+    await next.join([old, other]);
+    await next.putUser(keyOf('ada'));
+    await setPolicy(next.s3, 'ada', 'readwrite');
+    await delivered(next);
+    for (const site of [old, other]) site.gateway.refuses = /export-iam/;
+    next.gateway.discards = CHANGES;
+    for (const name of NAMES) await old.addKey('ada', keyOf(name));
+    await old.editKey('limited', { ...keyPolicy(Y), newExpiration: expiration });
+    await old.editKey('disabled', { newStatus: 'off' });
+    next.gateway.discards = undefined;
+    expect(await accepted(next)).toEqual([]);
+  }
+
+  it.each(RELEASES)('arrive with their limits, and keep later revocations, on MinIO $date', async ({ program }) => {
+    shortenTimers();
+    await using old = await Member.start('old', { program });
+    await using other = await Member.start('other', { program });
+    await using next = await Member.start('new');
+    const expiration = new Date((Math.floor(Date.now() / 1000) + 30 * 86_400) * 1000);
+    await missKeys(old, other, next, expiration);
+    for (const site of [old, other]) site.gateway.refuses = undefined;
+    const stateOf = async (name: string): Promise<object> => {
+      const { accountStatus, impliedPolicy, policy, expiration: end } = await next.iam.accessKeys.serviceAccount(name);
+      return { accountStatus, policy: impliedPolicy ? undefined : entriesIn(policy), endMs: Date.parse(end ?? '') };
+    };
+    await expect
+      .poll(() => Promise.all(NAMES.map(stateOf)), POLL)
+      .toMatchObject([
+        { accountStatus: 'on', policy: undefined },
+        { accountStatus: 'on', policy: [Y], endMs: expiration.getTime() },
+        { accountStatus: 'off' },
+        {},
+        {},
+      ]);
+
+    other.gateway.discards = { test: (request) => CHANGES.test(request) && FROM_MINIO.test(request) };
+    await old.admin('DELETE', 'delete-service-account', { accessKey: 'removed' });
+    await old.editKey('rotated', { newSecretKey: rotated('rotated').secretKey });
+    for (const site of [next, other, old]) {
+      await expect.poll(() => site.accepts(rotated('rotated')), POLL).toBe(true);
+      await expect.poll(() => accepted(site), POLL).not.toContain('removed');
+    }
+  });
+
+  it('are not restored by a site that has missed their revocation', async () => {
+    shortenTimers();
+    await using old = await Member.start('old', { program: MINIO });
+    await using other = await Member.start('other', { program: MINIO });
+    await using next = await Member.start('new');
+    await missKeys(old, other, next);
+
+    other.gateway.refuses = IDENTITY_CALLS;
+    await old.admin('DELETE', 'delete-service-account', { accessKey: 'removed' });
+    await old.editKey('rotated', { newSecretKey: rotated('rotated').secretKey }).catch(() => undefined);
+    // MinIO chooses the site and the moment of a repair, so the test sends what the outdated site would.
+    for (const site of [old, next]) {
+      const asPeer = new Site({ url: site.address.url, ...next.siteKey });
+      for (const name of ['removed', 'rotated']) {
+        const crSvcAccCreate = { ...keyOf(name), parent: 'ada', status: 'on' };
+        const item = JSON.stringify({ type: 'service-account', serviceAccountChange: { crSvcAccCreate } });
+        await asPeer.admin('PUT', 'site-replication/peer/iam-item', {}, Buffer.from(item)).catch(() => undefined);
+      }
+      asPeer.close();
+    }
+    expect(await accepted(next)).not.toContain('removed');
+    expect(await accepted(next)).not.toContain('rotated');
+
+    const warnings: string[] = [];
+    next.onWarning = (text) => warnings.push(text);
+    for (const site of [old, other]) site.gateway.refuses = undefined;
+    await expect.poll(() => accepted(next), POLL).toContain('kept');
+    for (const site of [old, other, next]) await expect.poll(() => accepted(site), POLL).not.toContain('removed');
+    await expect.poll(() => warnings.join(), POLL).toMatch(/rotated differs between the MinIO sites/);
+    for (const site of [old, next]) expect(await accepted(site)).not.toContain('rotated');
+
+    await old.editKey('rotated', { newSecretKey: rotated('rotated').secretKey }).catch(() => undefined);
+    for (const site of [next, other]) await expect.poll(() => site.accepts(rotated('rotated')), POLL).toBe(true);
+  });
 });

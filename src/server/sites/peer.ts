@@ -285,6 +285,11 @@ export class PeerClients {
     return candidates.length > 0 ? candidates : peers;
   }
 
+  /** MinIO sites repair identities among themselves, so an outdated one can undo a revocation. */
+  hasSeveralMinios(peers: readonly Site[]): boolean {
+    return this.possibleMinios(peers).length > 1;
+  }
+
   knownMinios(peers: readonly Site[]): readonly Site[] {
     return peers.filter(({ deploymentID }) => this.#connected.get(deploymentID)?.isMts === false);
   }

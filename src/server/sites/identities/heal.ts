@@ -170,7 +170,7 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
         if (adoption !== undefined)
           await applyIdentity(context, state, adoption, peerMs ?? Math.max(startedMs, ownMs + 1), { listedBy: site });
         // MinIO does not repair a guarded account. It drops this disabled status if it has enabled the account since.
-        else if (isCredential(kind) && clients.possibleMinios(state.peers).length > 1)
+        else if (isCredential(kind) && clients.hasSeveralMinios(state.peers))
           await outbox.queue([site], { kind, name, atMs: ownMs, detail: FORWARDED });
       }
     } catch (error) {

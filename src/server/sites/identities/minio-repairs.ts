@@ -6,6 +6,7 @@
 import { wasRetired, type IdentityKind } from '../../iam/index.js';
 import type { SiteContext } from '../context.js';
 import type { IdentityItem } from '../messages.js';
+import type { Subject } from '../outbox.js';
 import { timeMs, type SiteState } from '../state.js';
 import { POLICY, SECRET, STATUS } from './grant-times.js';
 import { keyOf } from './known.js';
@@ -14,37 +15,48 @@ type IsGuarded = (kind: IdentityKind, name: string) => boolean;
 
 /** Tests whether each of several MinIO sites has had an identity. This site's comparisons then keep it equal, so MinIO need not. */
 export async function guardedIdentities({ clients, known }: SiteContext, { peers }: SiteState): Promise<IsGuarded> {
-  const minios = clients.possibleMinios(peers);
-  if (minios.length < 2) return () => false;
-  const lists = await Promise.all(minios.map((one) => known.of(one)));
+  if (!clients.hasSeveralMinios(peers)) return () => false;
+  const lists = await Promise.all(clients.possibleMinios(peers).map((one) => known.of(one)));
   return (kind, name) => lists.every((list) => list.has(keyOf({ kind, name })));
 }
 
 /**
- * True if the item is such a repair of an account that this site has or has removed. It is not applied: the MinIO sites
- * get the restrictions that it would undo, and the next comparison finds those that it has.
+ * Removes an account that this site lacks from the MinIO sites again, if it is a removed one. Of an account that this site
+ * has never had, it knows no secret key, so only a removal that is recent or still on its way counts.
  */
-export async function overrulesRepair(
-  context: SiteContext,
+export async function repeatsRemoval(
+  { clients, retiredSecrets, outbox, clock }: SiteContext,
   { peers }: SiteState,
-  item: IdentityItem,
+  subject: Subject,
+  secretKey: string,
 ): Promise<boolean> {
-  const { changes, clients, retiredSecrets, outbox, clock } = context;
+  const { accounts, unknown } = await retiredSecrets.of([subject.name]);
+  const isRemoved =
+    accounts[0] === undefined
+      ? unknown.length === 0 && (await outbox.overrides(peers, subject, 0))
+      : await wasRetired(accounts[0], secretKey);
+  if (isRemoved) await outbox.queue(clients.possibleMinios(peers), { ...subject, atMs: clock.now() });
+  return isRemoved;
+}
+
+/**
+ * True if the item is such a repair, and is not to be applied. The MinIO sites then get the restrictions that it would
+ * undo, and the next comparison finds those that it has. An access key that this site lacks is left to `missing-keys.ts`.
+ */
+export async function overrulesRepair(context: SiteContext, state: SiteState, item: IdentityItem): Promise<boolean> {
+  const [{ changes, clients, retiredSecrets, outbox, clock }, { peers }] = [context, state];
   const [user, key] = [item.iamUser, item.serviceAccountChange?.crSvcAccCreate];
   const [name, sent] = [(user ?? key)?.accessKey, user?.userReq ?? key];
-  const minios = clients.possibleMinios(peers);
-  if (minios.length < 2 || timeMs(item.updatedAt) > 0 || name === undefined || !sent) return false;
+  if (!clients.hasSeveralMinios(peers) || timeMs(item.updatedAt) > 0 || name === undefined || !sent) return false;
+  const subject = { kind: user ? 'user' : 'accessKey', name } as const;
   const own = (await changes.directory())[user ? 'users' : 'accessKeys'].get(name);
+  if (own === undefined) return (await repeatsRemoval(context, state, subject, sent.secretKey)) || !user;
   const [history] = (await retiredSecrets.of([name])).accounts;
   const isFormer =
-    sent.secretKey !== own?.secretKey && history !== undefined && (await wasRetired(history, sent.secretKey));
-  const change = { kind: user ? 'user' : 'accessKey', name, atMs: clock.now() } as const;
-  if (own === undefined) {
-    if (isFormer) await outbox.queue(minios, change);
-    return isFormer;
-  }
+    sent.secretKey !== own.secretKey && history !== undefined && (await wasRetired(history, sent.secretKey));
   const restrictions = [...(own.isEnabled ? [] : [STATUS]), ...(isFormer ? [SECRET] : []), ...(user ? [] : [POLICY])];
-  const grantTimes = Object.fromEntries(restrictions.map((grant) => [`-${grant}`, change.atMs]));
-  if (restrictions.length > 0) await outbox.queue(minios, { ...change, grantTimes });
+  const atMs = clock.now();
+  const grantTimes = Object.fromEntries(restrictions.map((grant) => [`-${grant}`, atMs]));
+  if (restrictions.length > 0) await outbox.queue(clients.possibleMinios(peers), { ...subject, atMs, grantTimes });
   return true;
 }

@@ -194,11 +194,15 @@ export async function applyIdentity(
       : [];
     if (isPresent && unsent.length > 0)
       await outbox.queue(unsent, { ...subject, atMs, grantTimes: { [`-${STATUS}`]: atMs } });
-    if (isPresent || (before === undefined && source === undefined)) return;
+    // Another MinIO site may have missed the removal of an account that has never arrived here, and would restore it.
+    const isPassedOn =
+      before !== undefined ||
+      (source === undefined && isRemoval && isCredential(kind) && clients.hasSeveralMinios(peers));
+    if (isPresent || (!isPassedOn && source === undefined)) return;
     const removed = { ...subject, atMs, removedMs: atMs, detail: FORWARDED, grantTimes: times };
     await outbox.locked(subject, async (lock) => {
       await outbox.noteTombstone(removed, lock, { replaces: isUnseenRemoval });
-      if (kind === 'temporary' || (before === undefined && !isUnseenRemoval)) return;
+      if (kind === 'temporary' || (!isPassedOn && !isUnseenRemoval)) return;
       if (isUnseenRemoval) await outbox.discard(peers, subject, lock);
       // The sender may be offline, or as MinIO forget the removal, before a third site has it.
       if (peers.length > 1)

@@ -3,8 +3,7 @@
  * MinIO does not repeat those changes, and shows them only in its export.
  */
 import { randomInt } from 'node:crypto';
-import { errorMessage, isRecord } from '../../../shared/base/index.js';
-import { loadIdentities } from '../../../shared/client/index.js';
+import { errorMessage } from '../../../shared/base/index.js';
 import { accountOf, pathOf, putUser, sessionPolicyOf, SITE_ACCESS_KEY, wasRetired } from '../../iam/index.js';
 import type { Account, Document, Draft } from '../../iam/index.js';
 import { canonicalPolicy } from '../canonical.js';
@@ -16,22 +15,14 @@ import { agreementOf, isAgreement, type Aspect } from './agreements.js';
 import { isNarrower, SECRET, STATUS } from './grant-times.js';
 import { accountContent, IDENTITY_QUERY, peerIdentity } from './heal.js';
 import { disabled } from './merge.js';
+import { MinioExport, policyOf, seconds, type Limits, type PeerAccount } from './minio-export.js';
+import { copyMissingKeys } from './missing-keys.js';
 import { adoptUnnamedRevocations, resultOf, writeForAll } from './missed-revocations.js';
 import { creationTimeMs, withCreationTime } from './precedence.js';
 import { accessKeyChange } from './receive.js';
 
-/** Until April 2024, the export had no expirations. Reading one costs a key derivation, so each comparison reads a sample. */
+/** From an older MinIO, each comparison reads this many expirations, because each costs a key derivation. */
 const EXPIRATIONS_READ = 3;
-
-export interface Limits {
-  readonly sessionPolicy?: unknown;
-  readonly expiration?: string | null | undefined;
-}
-
-interface PeerAccount extends Limits {
-  readonly secretKey?: string;
-  readonly parent?: string;
-}
 
 interface Comparison {
   readonly context: SiteContext;
@@ -40,18 +31,12 @@ interface Comparison {
   readonly kind: 'user' | 'accessKey';
   readonly own: Account;
   readonly remote: PeerAccount;
-  /** Records a finding. True if the previous comparison made it too, and the account has not changed here since. */
-  readonly isRepeated: () => boolean;
+  /** The previous comparison found a difference too, and the account has not changed here since. */
+  readonly isRepeated: boolean;
 }
 
-/** The accounts whose secret key or user differed in a comparison, with their times. */
+/** The accounts that differed in a comparison, with their times, and the keys that could not be copied. */
 export type Findings = ReadonlySet<string>;
-
-/** MinIO writes a missing policy as null or as an empty document. */
-const policyOf = ({ sessionPolicy }: Limits): Document | undefined =>
-  isRecord(sessionPolicy) && sessionPolicy['Version'] ? sessionPolicy : undefined;
-
-const seconds = (ms = 0): number => (ms > 0 ? Math.floor(ms / 1000) : Infinity);
 
 async function isWiderOnPeer({ peer, own, remote }: Comparison): Promise<boolean> {
   if (seconds(timeMs(remote.expiration ?? undefined)) > seconds(own.expiresMs)) return true;
@@ -80,9 +65,11 @@ export async function healAccounts(
   const isShared = ({ accessKey, parent, expiresMs = Infinity }: Account): boolean =>
     accessKey !== SITE_ACCESS_KEY && parent !== changes.root && expiresMs > clock.now();
   const accounts = { user: [...users.values()], accessKey: [...accessKeys.values()].filter(isShared) };
-  const hasSeveralMinios = context.clients.possibleMinios(state.peers).length > 1;
+  const hasSeveralMinios = context.clients.hasSeveralMinios(state.peers);
+  if (users.size + accounts.accessKey.length + agreed.size === 0 && !hasSeveralMinios) return new Set();
   const pending = await outbox.pendingTest(peer.site, 'identities');
-  const exported = await exportedAccounts(peer, accounts.accessKey, users.size);
+  const exported = await MinioExport.read(peer);
+  await readSomeExpirations(exported, accounts.accessKey);
   const [siteSecret, outdated, findings] = [await recorder.secretKey(), new Set(agreed), new Set<string>()];
   for (const kind of ['user', 'accessKey'] as const)
     for (const own of accounts[kind]) {
@@ -92,10 +79,8 @@ export async function healAccounts(
         const key = agreementOf(own, aspect, siteSecret);
         outdated.delete(key);
         if (!remote?.secretKey) continue;
-        const isRepeated = (): boolean => {
-          findings.add(key + own.updatedAt);
-          return previous?.has(key + own.updatedAt) === true;
-        };
+        const finding = key + own.updatedAt;
+        const isRepeated = previous?.has(finding) === true;
         const comparison = { context, state, peer, kind, own, remote, isRepeated };
         try {
           const differs = await ASPECTS[aspect].differs(comparison);
@@ -108,7 +93,9 @@ export async function healAccounts(
               detail: FORWARDED,
             });
           if (!differs && !agreed.has(key)) known.noteKey(peer.site, key, true);
-          if (differs && agreed.has(key)) await ASPECTS[aspect].adopt(comparison);
+          if (!differs || !agreed.has(key)) continue;
+          findings.add(finding);
+          await ASPECTS[aspect].adopt(comparison);
         } catch (error) {
           if (signal.aborted) throw error;
           const reason = errorMessage(error);
@@ -117,26 +104,20 @@ export async function healAccounts(
       }
     }
   for (const key of outdated) known.noteKey(peer.site, key, false);
+  for (const name of hasSeveralMinios ? await copyMissingKeys(context, state, exported) : []) {
+    if (previous?.has(name) !== true)
+      log.warn(
+        `the access key ${name} differs between the MinIO sites, so it is not copied; make it equal there, or remove it`,
+      );
+    findings.add(name);
+  }
   return findings;
 }
 
-async function exportedAccounts(
-  { client }: Peer,
-  ownKeys: readonly Account[],
-  userCount: number,
-): Promise<Record<Comparison['kind'], ReadonlyMap<string, PeerAccount>>> {
-  if (ownKeys.length + userCount === 0) return { user: new Map(), accessKey: new Map() };
-  const { archiveReader, Identities } = await loadIdentities();
-  const read = await archiveReader(await client.call('GET', 'export-iam'));
-  const keys = new Map<string, PeerAccount>(read('svcaccts'));
-  const isComplete = [...keys.values()].some((key) => 'expiration' in key);
-  const unread = isComplete ? [] : ownKeys.map(({ accessKey }) => accessKey).filter((name) => keys.has(name));
-  for (let count = 0; count < EXPIRATIONS_READ && unread.length > 0; count++) {
-    const [name = ''] = unread.splice(randomInt(unread.length), 1);
-    const { expiration } = await new Identities(client.s3).accessKeys.serviceAccount(name);
-    keys.set(name, { ...keys.get(name), expiration });
-  }
-  return { user: new Map(read('users')), accessKey: keys };
+async function readSomeExpirations(exported: MinioExport, ownKeys: readonly Account[]): Promise<void> {
+  const unread = ownKeys.map(({ accessKey }) => accessKey).filter((name) => exported.accessKey.has(name));
+  for (let count = 0; count < EXPIRATIONS_READ && unread.length > 0; count++)
+    await exported.complete(unread.splice(randomInt(unread.length), 1)[0] ?? '');
 }
 
 const hasOtherParent = ({ kind, own, remote }: Comparison): boolean =>
@@ -176,7 +157,7 @@ function adoptLimits({ context, state, peer, own, remote }: Comparison): Promise
  * Throws if one of them is offline, because it may have made the change.
  */
 async function mayBeOnItsWay({ context, state, kind, own, isRepeated }: Comparison): Promise<boolean> {
-  if (!isRepeated()) return true;
+  if (!isRepeated) return true;
   const { clients, recorder } = context;
   const [minios, content] = [clients.knownMinios(state.peers), accountContent(own, await recorder.secretKey())];
   for (const site of state.peers.filter((one) => !minios.includes(one))) {

@@ -14,10 +14,11 @@ import { noteAgreement } from './agreements.js';
 import { EXPIRATION, isOnlyInTransit, namesAllGrants, POLICY, SECRET, STATUS } from './grant-times.js';
 import { hasLoadedIdentities, IDENTITY_QUERY, peerIdentity } from './heal.js';
 import { keyOf } from './known.js';
+import type { Limits } from './minio-export.js';
 import { adoptUnnamedRevocations } from './missed-revocations.js';
 import { documentTimeMs, isCredential } from './precedence.js';
 import { accessKeyChange, applyIdentity, removal, type IdentityChange, type IdentitySubject } from './receive.js';
-import { isNarrowedOn, type Limits } from './undelivered-accounts.js';
+import { isNarrowedOn } from './undelivered-accounts.js';
 
 export type IdentityEntry = Entry & IdentitySubject;
 

@@ -5,6 +5,8 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 export class Gateway {
   /** Requests whose first bytes, or those of their body, match this lose their connection. */
   refuses: Pick<RegExp, 'test'> | undefined;
+  /** Requests that match this get a 200 and never arrive. MinIO of 2023 would retry a lost connection for half a minute. */
+  discards: Pick<RegExp, 'test'> | undefined;
   #isCut = false;
   readonly #sockets = new Set<Socket>();
   readonly #server = createServer({ noDelay: true }, (incoming) => {
@@ -16,9 +18,14 @@ export class Gateway {
       outgoing.destroy();
     });
     for (const socket of [incoming, outgoing]) socket.on('error', () => incoming.destroy());
-    incoming.on('data', (chunk: Buffer) =>
-      this.refuses?.test(chunk.toString('latin1', 0, 2000)) === true ? incoming.destroy() : outgoing.write(chunk),
-    );
+    incoming.on('data', (chunk: Buffer) => {
+      const start = chunk.toString('latin1', 0, 2000);
+      if (incoming.writableEnded) return;
+      if (this.discards?.test(start) === true)
+        incoming.end('HTTP/1.1 200 OK\r\ncontent-length: 0\r\nconnection: close\r\n\r\n');
+      else if (this.refuses?.test(start) === true) incoming.destroy();
+      else outgoing.write(chunk);
+    });
     outgoing.pipe(incoming);
   });
 

@@ -1,0 +1,80 @@
+/**
+ * Copies the access keys that several MinIO sites have and this site lacks. MinIO shows no time for a key, so a site that
+ * has missed a revocation looks like any other. A key is therefore copied only when all of those sites agree on it.
+ */
+import { errorMessage } from '../../../shared/base/index.js';
+import { SITE_ACCESS_KEY } from '../../iam/index.js';
+import { canonicalPolicy } from '../canonical.js';
+import type { SiteContext } from '../context.js';
+import { identityItemSchema, readMessage } from '../messages.js';
+import { timeMs, type SiteState } from '../state.js';
+import { noteAgreement } from './agreements.js';
+import { MinioExport, policyOf, seconds, type PeerAccount } from './minio-export.js';
+import { repeatsRemoval } from './minio-repairs.js';
+import { applyIdentity, changeIn, isOrphan } from './receive.js';
+
+const ownerAndSecret = (key: PeerAccount | undefined): string => JSON.stringify([key?.parent, key?.secretKey]);
+
+const restrictions = (key: PeerAccount = {}): string =>
+  JSON.stringify([key.status === 'off', canonicalPolicy(policyOf(key)), seconds(timeMs(key.expiration ?? undefined))]);
+
+/** Returns the keys that differ between the sites. Nothing is copied while a site that may be MinIO is offline. */
+export async function copyMissingKeys(context: SiteContext, state: SiteState, first: MinioExport): Promise<string[]> {
+  const { changes, log, signal } = context;
+  const warn = (error: unknown, accessKey?: string): undefined => {
+    if (signal.aborted) throw error;
+    log.warn('copying access keys from the MinIO sites failed; retrying', { accessKey, reason: errorMessage(error) });
+  };
+  const directory = await changes.directory();
+  const missing = [...first.accessKey].flatMap(([name, { parent = '', claims }]) => {
+    const isShared = name !== SITE_ACCESS_KEY && parent !== changes.root && !isOrphan(directory, parent, claims ?? {});
+    return isShared && directory.account(name) === undefined ? [name] : [];
+  });
+  const exports = missing.length === 0 ? undefined : await allExports(context, state, first).catch(warn);
+  if (exports === undefined) return [];
+  const differing: string[] = [];
+  for (const name of missing) {
+    signal.throwIfAborted();
+    const outcome = await copyKey(context, state, name, exports).catch((error: unknown) => warn(error, name));
+    if (outcome === 'differs') differing.push(name);
+  }
+  return differing;
+}
+
+async function allExports({ clients }: SiteContext, { peers }: SiteState, first: MinioExport): Promise<MinioExport[]> {
+  const exports = [first];
+  for (const site of clients.possibleMinios(peers)) {
+    const peer = site.deploymentID === first.peer.site.deploymentID ? undefined : await clients.connect(site);
+    if (peer?.isMts === false) exports.push(await MinioExport.read(peer));
+  }
+  return exports;
+}
+
+async function copyKey(
+  context: SiteContext,
+  state: SiteState,
+  name: string,
+  exports: readonly MinioExport[],
+): Promise<'differs' | undefined> {
+  const { changes, outbox, known, clock } = context;
+  const subject = { kind: 'accessKey', name } as const;
+  const copies = (): (PeerAccount | undefined)[] => exports.map(({ accessKey }) => accessKey.get(name));
+  // The copy gets the earliest possible time, so that every change that is on its way prevails.
+  const atMs = Math.max(state.updatedMs, (await outbox.tombstone(subject))?.atMs ?? 0) + 1;
+  if (await repeatsRemoval(context, state, subject, copies()[0]?.secretKey ?? '')) return undefined;
+  if (new Set(copies().map(ownerAndSecret)).size > 1) return 'differs';
+  for (const one of exports) await one.complete(name);
+  if (new Set(copies().map(restrictions)).size > 1) return 'differs';
+  const [key = {}] = copies();
+  if (seconds(timeMs(key.expiration ?? undefined)) <= clock.now() / 1000) return undefined;
+  const crSvcAccCreate = { ...key, accessKey: name, sessionPolicy: policyOf(key) };
+  const item = JSON.stringify({ type: 'service-account', serviceAccountChange: { crSvcAccCreate } });
+  await applyIdentity(context, state, await changeIn(context, readMessage(identityItemSchema, item)), atMs);
+  const account = (await changes.directory()).account(name);
+  if (account === undefined || timeMs(account.updatedAt) !== atMs) return undefined;
+  for (const { peer } of exports) {
+    known.note(peer.site, subject, true);
+    for (const aspect of ['secret', 'limits'] as const) await noteAgreement(context, peer.site, account, aspect);
+  }
+  return undefined;
+}
