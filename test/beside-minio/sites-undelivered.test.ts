@@ -384,7 +384,8 @@ describe('access keys that two MinIO sites have and mts lacks', () => {
 
     other.gateway.refuses = IDENTITY_CALLS;
     await old.admin('DELETE', 'delete-service-account', { accessKey: 'removed' });
-    await old.editKey('rotated', { newSecretKey: rotated('rotated').secretKey }).catch(() => undefined);
+    const rotate = (): Promise<void> => old.editKey('rotated', { newSecretKey: rotated('rotated').secretKey });
+    await rotate();
     // MinIO chooses the site and the moment of a repair, so the test sends what the outdated site would.
     for (const site of [old, next]) {
       const asPeer = new Site({ url: site.address.url, ...next.siteKey });
@@ -406,7 +407,8 @@ describe('access keys that two MinIO sites have and mts lacks', () => {
     await expect.poll(() => warnings.join(), POLL).toMatch(/rotated differs between the MinIO sites/);
     for (const site of [old, next]) expect(await accepted(site)).not.toContain('rotated');
 
-    await old.editKey('rotated', { newSecretKey: rotated('rotated').secretKey }).catch(() => undefined);
-    for (const site of [next, other]) await expect.poll(() => site.accepts(rotated('rotated')), POLL).toBe(true);
+    // MinIO sends nothing to a peer until it has found it online again.
+    await expect.poll(() => rotate().then(() => other.accepts(rotated('rotated'))), POLL).toBe(true);
+    await expect.poll(() => next.accepts(rotated('rotated')), POLL).toBe(true);
   });
 });
