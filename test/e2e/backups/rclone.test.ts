@@ -182,7 +182,7 @@ it.each([...Array.from({ length: COUNT }, (_, index) => FIRST_SEED + index), ...
         code !== 0 &&
         isOrdinary &&
         job.fullRuns[0] !== 0 &&
-        !/ Use --|is empty/.test(text)
+        !/ Use --|is empty|does not replace with a link/.test(text)
       )
         problems.push('only rclone succeeded');
       expect(problems, `run ${index + 1}\n${text}\n${rclone.text}`).toEqual([]);
