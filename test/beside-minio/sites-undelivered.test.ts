@@ -401,7 +401,7 @@ describe('access keys that two MinIO sites have and mts lacks', () => {
 
     const warnings: string[] = [];
     next.onWarning = (text) => warnings.push(text);
-    for (const site of [old, other]) site.gateway.refuses = undefined;
+    for (const site of [other, old]) site.gateway.refuses = undefined;
     await expect.poll(() => accepted(next), POLL).toContain('kept');
     for (const site of [old, other, next]) await expect.poll(() => accepted(site), POLL).not.toContain('removed');
     await expect.poll(() => warnings.join(), POLL).toMatch(/rotated differs between the MinIO sites/);
@@ -410,5 +410,42 @@ describe('access keys that two MinIO sites have and mts lacks', () => {
     // MinIO sends nothing to a peer until it has found it online again.
     await expect.poll(() => rotate().then(() => other.accepts(rotated('rotated'))), POLL).toBe(true);
     await expect.poll(() => next.accepts(rotated('rotated')), POLL).toBe(true);
+  });
+
+  it('are copied while one site is offline, which gets their revocations when it returns', async () => {
+    shortenTimers();
+    await using old = await Member.start('old', { program: MINIO });
+    await using other = await Member.start('other', { program: MINIO });
+    await using next = await Member.start('new');
+    await missKeys(old, other, next);
+    await next.putUser(keyOf('bob'));
+    await setPolicy(next.s3, 'bob', 'readwrite');
+    await delivered(next);
+
+    // Only the site that goes offline knows the current secret key of one key.
+    for (const site of [old, next]) site.gateway.discards = CHANGES;
+    await old.addKey('ada', keyOf('suspended'));
+    await old.addKey('bob', keyOf('orphaned'));
+    await other.editKey('kept', { newSecretKey: rotated('kept').secretKey });
+    for (const site of [old, next]) site.gateway.discards = undefined;
+    await other.stop();
+    old.gateway.refuses = undefined;
+    await expect.poll(() => accepted(next), POLL).toEqual(['kept', 'removed', 'rotated']);
+    for (const name of ['suspended', 'orphaned']) await expect.poll(() => next.accepts(keyOf(name)), POLL).toBe(true);
+
+    await old.editKey('suspended', { newStatus: 'off' });
+    await old.admin('DELETE', 'delete-service-account', { accessKey: 'removed' });
+    await old.editKey('rotated', { newSecretKey: rotated('rotated').secretKey });
+    await old.admin('DELETE', 'remove-user', { accessKey: 'bob' });
+    await old.putUser(rotated('bob'));
+    await setPolicy(old.s3, 'bob', 'readwrite');
+    other.gateway.refuses = undefined;
+    await other.start();
+
+    const keys = [...NAMES, 'suspended', 'orphaned'].map(keyOf);
+    const stateOf = (site: Member): Promise<boolean[]> =>
+      Promise.all([...keys, rotated('rotated')].map((key) => site.accepts(key)));
+    for (const site of [other, next, old])
+      await expect.poll(() => stateOf(site), POLL).toEqual([...keys.map(() => false), true]);
   });
 });

@@ -1,6 +1,7 @@
 /**
  * Copies the access keys that several MinIO sites have and this site lacks. MinIO shows no time for a key, so a site that
- * has missed a revocation looks like any other. A key is therefore copied only when all of those sites agree on it.
+ * has missed a revocation looks like any other. A key is therefore copied only if the sites that are online agree on
+ * it. Waiting for the others would leave mts unable to pass on the key's revocations.
  */
 import { errorMessage } from '../../../shared/base/index.js';
 import { SITE_ACCESS_KEY } from '../../iam/index.js';
@@ -18,7 +19,7 @@ const ownerAndSecret = (key: PeerAccount | undefined): string => JSON.stringify(
 const restrictions = (key: PeerAccount = {}): string =>
   JSON.stringify([key.status === 'off', canonicalPolicy(policyOf(key)), seconds(timeMs(key.expiration ?? undefined))]);
 
-/** Returns the keys that differ between the sites. Nothing is copied while a site that may be MinIO is offline. */
+/** Returns the keys that differ between the sites. */
 export async function copyMissingKeys(context: SiteContext, state: SiteState, first: MinioExport): Promise<string[]> {
   const { changes, log, signal } = context;
   const warn = (error: unknown, accessKey?: string): undefined => {
@@ -30,7 +31,7 @@ export async function copyMissingKeys(context: SiteContext, state: SiteState, fi
     const isShared = name !== SITE_ACCESS_KEY && parent !== changes.root && !isOrphan(directory, parent, claims ?? {});
     return isShared && directory.account(name) === undefined ? [name] : [];
   });
-  const exports = missing.length === 0 ? undefined : await allExports(context, state, first).catch(warn);
+  const exports = missing.length === 0 ? undefined : await onlineExports(context, state, first).catch(warn);
   if (exports === undefined) return [];
   const differing: string[] = [];
   for (const name of missing) {
@@ -41,13 +42,13 @@ export async function copyMissingKeys(context: SiteContext, state: SiteState, fi
   return differing;
 }
 
-async function allExports({ clients }: SiteContext, { peers }: SiteState, first: MinioExport): Promise<MinioExport[]> {
-  const exports = [first];
-  for (const site of clients.possibleMinios(peers)) {
-    const peer = site.deploymentID === first.peer.site.deploymentID ? undefined : await clients.connect(site);
-    if (peer?.isMts === false) exports.push(await MinioExport.read(peer));
-  }
-  return exports;
+async function onlineExports(
+  { clients }: SiteContext,
+  { peers }: SiteState,
+  first: MinioExport,
+): Promise<MinioExport[]> {
+  const others = await clients.others(clients.possibleMinios(peers), first.peer.site);
+  return [first, ...(await Promise.all(others.filter(({ isMts }) => !isMts).map((peer) => MinioExport.read(peer))))];
 }
 
 async function copyKey(

@@ -4,7 +4,15 @@
  */
 import { randomInt } from 'node:crypto';
 import { errorMessage } from '../../../shared/base/index.js';
-import { accountOf, pathOf, putUser, sessionPolicyOf, SITE_ACCESS_KEY, wasRetired } from '../../iam/index.js';
+import {
+  accountOf,
+  parseDocument,
+  pathOf,
+  putUser,
+  sessionPolicyOf,
+  SITE_ACCESS_KEY,
+  wasRetired,
+} from '../../iam/index.js';
 import type { Account, Document, Draft } from '../../iam/index.js';
 import { canonicalPolicy } from '../canonical.js';
 import type { SiteContext } from '../context.js';
@@ -31,6 +39,8 @@ interface Comparison {
   readonly kind: 'user' | 'accessKey';
   readonly own: Account;
   readonly remote: PeerAccount;
+  /** The peer has had this site's value, so the difference is its change. */
+  readonly isAgreed: boolean;
   /** The previous comparison found a difference too, and the account has not changed here since. */
   readonly isRepeated: boolean;
 }
@@ -81,7 +91,7 @@ export async function healAccounts(
         if (!remote?.secretKey) continue;
         const finding = key + own.updatedAt;
         const isRepeated = previous?.has(finding) === true;
-        const comparison = { context, state, peer, kind, own, remote, isRepeated };
+        const comparison = { context, state, peer, kind, own, remote, isAgreed: agreed.has(key), isRepeated };
         try {
           const differs = await ASPECTS[aspect].differs(comparison);
           // The peer may have missed the change of another MinIO site. It drops this one if it has a later state.
@@ -93,9 +103,9 @@ export async function healAccounts(
               detail: FORWARDED,
             });
           if (!differs && !agreed.has(key)) known.noteKey(peer.site, key, true);
-          if (!differs || !agreed.has(key)) continue;
-          findings.add(finding);
-          await ASPECTS[aspect].adopt(comparison);
+          if (differs) findings.add(finding);
+          if (differs && (agreed.has(key) || (await isUnordered(comparison, aspect))))
+            await ASPECTS[aspect].adopt(comparison);
         } catch (error) {
           if (signal.aborted) throw error;
           const reason = errorMessage(error);
@@ -118,6 +128,18 @@ async function readSomeExpirations(exported: MinioExport, ownKeys: readonly Acco
   const unread = ownKeys.map(({ accessKey }) => accessKey).filter((name) => exported.accessKey.has(name));
   for (let count = 0; count < EXPIRATIONS_READ && unread.length > 0; count++)
     await exported.complete(unread.splice(randomInt(unread.length), 1)[0] ?? '');
+}
+
+/**
+ * True if the peer keeps its own state of an access key although it was sent this site's, as after a copy in its absence.
+ * Limits that have changed here do not count, because the peer may only have missed their widening.
+ */
+async function isUnordered({ context, state, kind, own, isRepeated }: Comparison, aspect: Aspect): Promise<boolean> {
+  if (!isRepeated || kind !== 'accessKey' || !context.clients.hasSeveralMinios(state.peers)) return false;
+  if (aspect === 'secret') return true;
+  const bytes = await context.identityDocuments.read(pathOf.accessKey(own.accessKey));
+  const document = bytes && parseDocument(bytes);
+  return document !== undefined && creationTimeMs(document) === timeMs(own.updatedAt);
 }
 
 const hasOtherParent = ({ kind, own, remote }: Comparison): boolean =>
@@ -169,31 +191,36 @@ async function mayBeOnItsWay({ context, state, kind, own, isRepeated }: Comparis
   return false;
 }
 
-/**
- * A secret key that has been replaced before may have been restored on purpose or by an outdated site. Neither of the two
- * is then safe, and an access key that belongs to another user there is not this one, so the account is disabled.
- */
+/** Why neither this site's secret key nor the peer's is safe. Undefined if the peer has replaced it with a new one. */
+async function conflictOf(comparison: Comparison): Promise<string | undefined> {
+  const { context, own, remote, isAgreed } = comparison;
+  if (hasOtherParent(comparison)) return 'belongs to another user';
+  const { accounts, unknown } = await context.retiredSecrets.of([own.accessKey]);
+  // A former secret key may have been restored on purpose or by an outdated site.
+  if (unknown.length > 0 || (accounts[0] !== undefined && (await wasRetired(accounts[0], remote.secretKey ?? ''))))
+    return 'has a former secret key';
+  return isAgreed ? undefined : 'has another secret key';
+}
+
+/** Takes over the peer's secret key, or disables the account in a conflict. */
 async function adoptSecret(comparison: Comparison): Promise<void> {
   const { context, state, peer, kind, own, remote } = comparison;
   const [name, secretKey] = [own.accessKey, remote.secretKey ?? ''];
-  const { accounts, unknown } = await context.retiredSecrets.of([name]);
-  const isReassigned = hasOtherParent(comparison);
-  const isRestored =
-    !isReassigned && (unknown.length > 0 || (accounts[0] !== undefined && (await wasRetired(accounts[0], secretKey))));
-  if ((isReassigned || isRestored) && (!own.isEnabled || (await mayBeOnItsWay(comparison)))) return;
+  const conflict = await conflictOf(comparison);
+  if (conflict !== undefined && (!own.isEnabled || (await mayBeOnItsWay(comparison)))) return;
   await context.changes.make(async (draft) => {
     const before = await draft.read(pathOf[kind](name));
     const current = before && accountOf(before, name);
     if (before === undefined || current?.secretKey !== own.secretKey || current.updatedAt !== own.updatedAt) return;
     // The peer is left out if its state is the valid one, because it may have changed again.
-    const peers = state.peers.filter(({ deploymentID }) => isRestored || deploymentID !== peer.site.deploymentID);
+    const isValidThere = conflict === undefined || hasOtherParent(comparison);
+    const peers = state.peers.filter(({ deploymentID }) => !isValidThere || deploymentID !== peer.site.deploymentID);
     const atMs = timeMs(current.updatedAt);
     const target = { outbox: context.outbox, peers, subject: { kind, name }, atMs };
     const replaced = { [`-${SECRET}`]: atMs + 1 };
-    if (isReassigned || isRestored) {
-      const finding = isRestored ? 'has a former secret key' : 'belongs to another user';
+    if (conflict !== undefined) {
       context.log.error(
-        `${name} ${finding} on site ${peer.site.name}, so it is disabled; check it before you enable it`,
+        `${name} ${conflict} on site ${peer.site.name}, so it is disabled; check it before you enable it`,
       );
       return writeForAll(draft, target, disabled(kind, before), { [`-${STATUS}`]: atMs + 1, ...replaced });
     }
