@@ -99,6 +99,8 @@ export class SetListing {
   readonly #bucket: string;
   readonly #options: SetListingOptions;
   readonly #spare: Drive[];
+  /** Drives that were replaced because they stalled. They are waited for once no spare drive is left. */
+  readonly #stalled: Drive[] = [];
   #cursors: WalkCursor[] = [];
   readonly #failures: unknown[] = [];
   #last: string | undefined;
@@ -153,7 +155,7 @@ export class SetListing {
   #open(): void {
     const wanted = halfOf(this.#set.size);
     while (this.#cursors.length < wanted || this.#lacksCompleteDrive()) {
-      const drive = this.#spare.shift();
+      const drive = this.#spare.shift() ?? this.#stalled.shift();
       if (drive === undefined) {
         const message =
           this.#cursors.length < wanted
@@ -209,8 +211,10 @@ export class SetListing {
       for (const [cursor, fill] of fills) {
         const outcome = outcomes.get(cursor);
         if (outcome?.ok === true) continue;
-        if (outcome === undefined) markLate(cursor.drive, fill);
-        else this.#failures.push(outcome.error);
+        if (outcome === undefined) {
+          markLate(cursor.drive, fill);
+          this.#stalled.push(cursor.drive);
+        } else this.#failures.push(outcome.error);
         // The close completes when the drive responds.
         void outcomeOf(cursor.close());
       }

@@ -29,3 +29,13 @@ it('a listing does not rely only on drives that are being rebuilt', async () => 
   for (const drive of complete) drive.pretend('offline');
   await expect(keys()).rejects.toMatchObject({ code: 'read-quorum' });
 });
+
+it('a listing waits for slow drives that no other drive can replace', async () => {
+  await using testSet = await TestSet.begin(4);
+  await testSet.put('key', content(5000));
+  await testSet.idle();
+  testSet.faulty[0]!.pretend('offline');
+  for (const drive of testSet.faulty) drive.misbehave('walk', { delayMs: 2500 }, 1);
+  const page = { prefix: '', delimiter: '', after: '', limit: 1000, mayHoldDeleteMarkers: false };
+  expect((await listObjects(testSet.context.deployment, BUCKET, page)).objects).toMatchObject([{ key: 'key' }]);
+});
