@@ -132,7 +132,7 @@ function agreeOnParts({ ref, version }: Upload, held: readonly (HeldParts | unde
 
 async function partsOn(drive: Drive, { directory, version }: Upload, range: PartRange): Promise<HeldParts> {
   const dataDirectory = `${directory}/${version.dataDir}`;
-  const names = await outcomeOf(drive.listDir(SYSTEM_VOLUME, dataDirectory));
+  const names = await outcomeOf(partFilesOn(drive, { directory, version }, range));
   if (!names.ok && !isStorageError(names.error, 'file-not-found')) throw names.error;
   const numbers = names.ok ? partNumbersOf(names.value).filter((number) => isIn(range, number)) : [];
   const recorded = await recordedOn(drive, { directory, version });
@@ -146,6 +146,18 @@ async function partsOn(drive: Drive, { directory, version }: Upload, range: Part
     held.set(number, meta);
   });
   return held;
+}
+
+/** A heal asks for each part by itself, so listing the directory for one part would make its cost quadratic. */
+async function partFilesOn(
+  drive: Drive,
+  { directory, version }: Pick<Upload, 'directory' | 'version'>,
+  { first, last }: PartRange,
+): Promise<string[]> {
+  if (first !== last || version.parts.length > 0)
+    return drive.listDir(SYSTEM_VOLUME, `${directory}/${version.dataDir}`);
+  const [size = -1] = await drive.statParts(SYSTEM_VOLUME, directory, version.dataDir, [first]);
+  return size < 0 ? [] : [`part.${first}`, `part.${first}.meta`];
 }
 
 function isIn({ first, last }: PartRange, number: number): boolean {

@@ -118,6 +118,8 @@ describe('an upload whose parts one drive missed, and whose completion another m
     const [bytes, complete] = await upload(testSet, count, size);
     testSet.faulty[1]!.pretend('offline');
     await complete();
+    // A listing for each part would make the cost quadratic.
+    expect(testSet.faulty[3]!.counts.get('listDir')).toBeLessThan(count / 2 + 20);
     testSet.faulty[2]!.pretend('offline');
     expect((await testSet.get('key')).equals(bytes)).toBe(true);
   });
