@@ -146,8 +146,18 @@ async function failuresWith(states: readonly State[], hasFullPool: boolean): Pro
   // No background heal helps the requests.
   await store.healing.close();
   const failures: string[] = [];
+  // A write waits only 2 seconds for a bucket's directory on rebuilding drives, and then asks for a retry.
+  const retrying = (run: () => Promise<unknown>): Promise<unknown> => {
+    const startMs = performance.now();
+    return run().catch((error: unknown) => {
+      if (performance.now() - startMs < 2000 || !String(error).includes('had the directory of bucket')) throw error;
+      return run();
+    });
+  };
   await Promise.all(
-    prepared.map(([name, run]) => run(store).catch((error: unknown) => failures.push(`${name}: ${String(error)}`))),
+    prepared.map(([name, run]) =>
+      retrying(() => run(store)).catch((error: unknown) => failures.push(`${name}: ${String(error)}`)),
+    ),
   );
   await store.idle();
   return failures;
