@@ -10,7 +10,7 @@ import { startServer } from '../../src/server/main/index.js';
 import { unpackFixture, type Fixture } from '../support/fixtures/fixture.js';
 import { clientOf, countVersions, expectEverything, writeTimes } from '../support/fixtures/served.js';
 import { snapshotOf } from '../support/fixtures/snapshot.js';
-import { IS_SOAK, scaled } from '../support/soak.js';
+import { sampled, scaled } from '../support/soak.js';
 import { temporaryFolder } from '../support/folders.js';
 import { MTS } from '../support/servers/server-process.js';
 
@@ -22,11 +22,11 @@ interface Report {
   readonly completed?: string;
 }
 
-/** Of each fixture. */
-const KILLS = scaled(2, 20);
+/** Of each run. */
+const KILLS = scaled(2, 5);
 const KILLS_PER_TARGET = 3;
 
-/** Ends it by SIGKILL once the first drive has so many objects more than before; gives its report where it was done before. */
+/** Kills the command once the first drive has that many more objects. Returns its report if it has finished before that. */
 async function convert(fixture: Fixture, target: string, killAfterCount?: number): Promise<Report | undefined> {
   const first = target.replace('{1...8}', '1');
   const wanted = objectsOn(first) + (killAfterCount ?? 0);
@@ -38,7 +38,7 @@ async function convert(fixture: Fixture, target: string, killAfterCount?: number
   const gone = once(child, 'close');
   if (killAfterCount !== undefined) {
     while (child.exitCode === null && objectsOn(first) < wanted) await sleep(1);
-    // Anywhere in the next ones' steps.
+    // The kill falls on any step of the following objects.
     await Promise.race([gone, sleep(Math.random() * 20)]);
     child.kill('SIGKILL');
   }
@@ -52,7 +52,7 @@ function objectsOn(drive: string): number {
       (path) => path.endsWith('/xl.meta') && !path.startsWith('.minio.sys'),
     ).length;
   } catch {
-    // Not there yet, or a folder went while it was being looked at.
+    // The drive does not exist yet, or a directory was removed during the listing.
     return 0;
   }
 }
@@ -65,9 +65,11 @@ async function expectAll(fixture: Fixture, target: string, times: ReadonlyMap<st
   s3.destroy();
 }
 
-// Versions and settings of buckets, and no erasure coding.
-it.each(IS_SOAK ? ['2021-xl4', '2017-fs'] : ['2017-fs'])(
-  'a conversion of %s that is killed repeatedly is completed by the next run, and then recognized as complete',
+/** One has no erasure coding, and the other has versions and bucket settings. */
+const FIXTURES = sampled(['2017-fs'], ['2021-xl4']);
+
+it.each(FIXTURES.flatMap((name) => Array.from({ length: scaled(1, 4) }, (_, run) => [name, run + 1] as const)))(
+  'a conversion of %s that is killed repeatedly is completed by the next run, and then recognized as complete (run %i)',
   { timeout: 360_000 + KILLS * 20_000, tags: ['long'] },
   async (name) => {
     using folder = temporaryFolder('convert-killed');
