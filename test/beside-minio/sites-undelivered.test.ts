@@ -448,4 +448,38 @@ describe('access keys that two MinIO sites have and mts lacks', () => {
     for (const site of [other, next, old])
       await expect.poll(() => stateOf(site), POLL).toEqual([...keys.map(() => false), true]);
   });
+
+  it('lose on all sites what was revoked before mts could copy them', async () => {
+    shortenTimers();
+    await using old = await Member.start('old', { program: MINIO });
+    await using other = await Member.start('other', { program: MINIO });
+    await using next = await Member.start('new');
+    await missKeys(old, other, next);
+    await next.putUser(keyOf('bob'));
+    await setPolicy(next.s3, 'bob', 'readwrite');
+    await delivered(next);
+    next.gateway.discards = CHANGES;
+    await old.addKey('bob', keyOf('orphaned'));
+    next.gateway.discards = undefined;
+
+    await other.stop();
+    await old.editKey('kept', keyPolicy(X));
+    await old.admin('DELETE', 'remove-user', { accessKey: 'bob' });
+    await old.putUser(rotated('bob'));
+    await setPolicy(old.s3, 'bob', 'readwrite');
+    next.gateway.discards = CHANGES;
+    await old.addKey('bob', keyOf('successor'));
+    next.gateway.discards = undefined;
+    for (const site of [old, other]) site.gateway.refuses = undefined;
+    await expect.poll(() => next.accepts(keyOf('successor')), POLL).toBe(true);
+    await other.start();
+
+    const stateOf = async (site: Member): Promise<object> => ({
+      policy: entriesIn((await site.iam.accessKeys.serviceAccount('kept')).policy),
+      accepted: await Promise.all([keyOf('orphaned'), rotated('bob')].map((key) => site.accepts(key))),
+    });
+    for (const site of [other, next, old])
+      await expect.poll(() => stateOf(site), POLL).toEqual({ policy: [X], accepted: [false, true] });
+    for (const site of [next, old]) expect(await site.accepts(keyOf('successor'))).toBe(true);
+  });
 });

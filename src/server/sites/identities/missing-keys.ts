@@ -63,6 +63,10 @@ async function copyKey(
   // The copy gets the earliest possible time, so that every change that is on its way prevails.
   const atMs = Math.max(state.updatedMs, (await outbox.tombstone(subject))?.atMs ?? 0) + 1;
   if (await repeatsRemoval(context, state, subject, copies()[0]?.secretKey ?? '')) return undefined;
+  // Until a site has the removal of a user, its keys may be those of the former user of that name.
+  for (const { peer } of exports)
+    if ((await outbox.pending(peer.site, { kind: 'user', name: copies()[0]?.parent ?? '' }))?.removedMs)
+      return undefined;
   if (new Set(copies().map(ownerAndSecret)).size > 1) return 'differs';
   for (const one of exports) await one.complete(name);
   if (new Set(copies().map(restrictions)).size > 1) return 'differs';

@@ -23,6 +23,7 @@ import { policyFor, type Peer } from '../peer.js';
 import { timeMs, wireTime } from '../state.js';
 import { hasAgreement } from './agreements.js';
 import { EXPIRATION, namesAllGrants, POLICY, SECRET, UNKNOWN_TIMES } from './grant-times.js';
+import { MinioExport } from './minio-export.js';
 import { creationTimeMs, isCredential } from './precedence.js';
 
 /** Marks the unusable credentials that replace revoked ones: the protocol cannot remove temporary credentials. */
@@ -87,6 +88,8 @@ export async function sendIdentity(
   // MinIO would also remove the new user, which the site that made the change may have sent there already.
   const mayRemove = peer.epoch === undefined ? kind === 'user' && detail !== FORWARDED : isCredential(kind);
   if (document !== undefined && wasRemoved && mayRemove) await deliver(undefined, removedMs);
+  else if (document !== undefined && wasRemoved && kind === 'user' && !peer.isMts)
+    await removeFormerKeys(context, peer, name, removedMs);
   const isRevocation = isCredential(kind) && (document === undefined || accountOf(document, name)?.isEnabled === false);
   // A narrowed policy has just been merged with that of the peer.
   const isNarrowed = kind === 'policy' && `-${POLICY}` in (entry.grantTimes ?? {});
@@ -96,6 +99,29 @@ export async function sendIdentity(
     document,
     isUndated ? 0 : isCredential(kind) && document === undefined && wasRemoved ? removedMs : entry.atMs,
   );
+}
+
+/**
+ * Removes the access keys of a former user that this site has never had. MinIO keeps a key that is newer than the removal.
+ * Another MinIO site may have got a removed key from this one's repair, so the removal is queued for all.
+ */
+async function removeFormerKeys(context: SiteContext, peer: Peer, user: string, removedMs: number): Promise<void> {
+  const { changes, clients, outbox, recorder, clock } = context;
+  const peers = (await recorder.state())?.peers ?? [];
+  if (!clients.hasSeveralMinios(peers)) return;
+  const unknownKeys = async (): Promise<string[]> => {
+    const [{ accessKey: keys }, own] = [await MinioExport.read(peer), await changes.directory()];
+    return [...keys].flatMap(([name, { parent }]) => (parent === user && !own.accessKeys.has(name) ? [name] : []));
+  };
+  const before = await unknownKeys();
+  for (const name of before) {
+    const removal = { kind: 'accessKey', name, atMs: removedMs, detail: FORWARDED, id: '', writtenMs: 0 } as const;
+    await sendIdentity(context, peer, removal, undefined);
+  }
+  const kept = new Set(before.length > 0 ? await unknownKeys() : []);
+  for (const name of before)
+    if (!kept.has(name))
+      await outbox.queue(clients.possibleMinios(peers), { kind: 'accessKey', name, atMs: clock.now() });
 }
 
 function ignoreMissing(error: unknown): void {

@@ -20,7 +20,7 @@ import { FORWARDED } from '../outbox.js';
 import { policyFor, type Peer } from '../peer.js';
 import { timeMs, type SiteState } from '../state.js';
 import { agreementOf, isAgreement, type Aspect } from './agreements.js';
-import { isNarrower, SECRET, STATUS } from './grant-times.js';
+import { EXPIRATION, isNarrower, POLICY, SECRET, STATUS } from './grant-times.js';
 import { accountContent, IDENTITY_QUERY, peerIdentity } from './heal.js';
 import { disabled } from './merge.js';
 import { MinioExport, policyOf, seconds, type Limits, type PeerAccount } from './minio-export.js';
@@ -93,19 +93,9 @@ export async function healAccounts(
         const isRepeated = previous?.has(finding) === true;
         const comparison = { context, state, peer, kind, own, remote, isAgreed: agreed.has(key), isRepeated };
         try {
-          const differs = await ASPECTS[aspect].differs(comparison);
-          // The peer may have missed the change of another MinIO site. It drops this one if it has a later state.
-          if (hasSeveralMinios && !agreed.has(key) && (await ASPECTS[aspect].mayLack(comparison)))
-            await outbox.queue([peer.site], {
-              kind,
-              name: own.accessKey,
-              atMs: timeMs(own.updatedAt),
-              detail: FORWARDED,
-            });
-          if (!differs && !agreed.has(key)) known.noteKey(peer.site, key, true);
-          if (differs) findings.add(finding);
-          if (differs && (agreed.has(key) || (await isUnordered(comparison, aspect))))
-            await ASPECTS[aspect].adopt(comparison);
+          const isEqual = await reconcile(comparison, ASPECTS[aspect]);
+          if (!isEqual) findings.add(finding);
+          else if (!agreed.has(key)) known.noteKey(peer.site, key, true);
         } catch (error) {
           if (signal.aborted) throw error;
           const reason = errorMessage(error);
@@ -130,16 +120,41 @@ async function readSomeExpirations(exported: MinioExport, ownKeys: readonly Acco
     await exported.complete(unread.splice(randomInt(unread.length), 1)[0] ?? '');
 }
 
-/**
- * True if the peer keeps its own state of an access key although it was sent this site's, as after a copy in its absence.
- * Limits that have changed here do not count, because the peer may only have missed their widening.
- */
-async function isUnordered({ context, state, kind, own, isRepeated }: Comparison, aspect: Aspect): Promise<boolean> {
-  if (!isRepeated || kind !== 'accessKey' || !context.clients.hasSeveralMinios(state.peers)) return false;
-  if (aspect === 'secret') return true;
+/** Returns true if there was nothing to do. */
+async function reconcile(comparison: Comparison, rule: AspectRule): Promise<boolean> {
+  const { context, state, peer, kind, own, isAgreed, isRepeated } = comparison;
+  const differs = await rule.differs(comparison);
+  if (isAgreed || !context.clients.hasSeveralMinios(state.peers)) {
+    if (isAgreed && differs) await rule.adopt(comparison);
+    return !differs;
+  }
+  const mayLack = await rule.mayLack(comparison);
+  const change = { kind, name: own.accessKey, atMs: timeMs(own.updatedAt) };
+  // The peer may have missed the change of another MinIO site. It drops the first attempt if it has a later time, which
+  // any change of the account gives it. The order is then unknown, so the restrictions of both sites apply.
+  const revoked = mayLack && isRepeated ? await rule.revokedGrants(comparison) : [];
+  if (revoked.length > 0) {
+    const atMs = context.clock.now();
+    const grantTimes = Object.fromEntries(revoked.map((grant) => [`-${grant}`, atMs]));
+    await context.outbox.queue([peer.site], { ...change, atMs, grantTimes });
+    return false;
+  }
+  if (mayLack) await context.outbox.queue([peer.site], { ...change, detail: FORWARDED });
+  if (differs && isRepeated && (await rule.mayBeLater(comparison))) await rule.adopt(comparison);
+  return !differs && !mayLack;
+}
+
+async function isUnchangedHere({ context, own }: Comparison): Promise<boolean> {
   const bytes = await context.identityDocuments.read(pathOf.accessKey(own.accessKey));
   const document = bytes && parseDocument(bytes);
   return document !== undefined && creationTimeMs(document) === timeMs(own.updatedAt);
+}
+
+/** Undefined if the record of former secret keys cannot be read. */
+async function hasFormerSecret({ context, own, remote }: Comparison): Promise<boolean | undefined> {
+  const { accounts, unknown } = await context.retiredSecrets.of([own.accessKey]);
+  if (unknown.length > 0) return undefined;
+  return accounts[0] !== undefined && wasRetired(accounts[0], remote.secretKey ?? '');
 }
 
 const hasOtherParent = ({ kind, own, remote }: Comparison): boolean =>
@@ -149,6 +164,10 @@ interface AspectRule {
   readonly differs: (comparison: Comparison) => boolean | Promise<boolean>;
   /** True if the peer grants what this site has revoked. */
   readonly mayLack: (comparison: Comparison) => boolean | Promise<boolean>;
+  /** The grants that the peer must give up if it keeps its state. */
+  readonly revokedGrants: (comparison: Comparison) => readonly string[] | Promise<readonly string[]>;
+  /** False if a difference may only mean that the peer has missed a grant. */
+  readonly mayBeLater: (comparison: Comparison) => boolean | Promise<boolean>;
   readonly adopt: (comparison: Comparison) => Promise<void>;
 }
 
@@ -156,11 +175,15 @@ const ASPECTS: Readonly<Record<Aspect, AspectRule>> = {
   secret: {
     differs: (one) => one.remote.secretKey !== one.own.secretKey || hasOtherParent(one),
     mayLack: (one) => one.remote.secretKey !== one.own.secretKey && !hasOtherParent(one),
+    revokedGrants: async (one) => ((await hasFormerSecret(one)) === true ? [SECRET] : []),
+    mayBeLater: () => true,
     adopt: adoptSecret,
   },
   limits: {
     differs: ({ peer, own, remote }) => isNarrowedOn(peer, own, remote),
     mayLack: isWiderOnPeer,
+    revokedGrants: () => [POLICY, EXPIRATION],
+    mayBeLater: isUnchangedHere,
     adopt: adoptLimits,
   },
 };
@@ -193,13 +216,10 @@ async function mayBeOnItsWay({ context, state, kind, own, isRepeated }: Comparis
 
 /** Why neither this site's secret key nor the peer's is safe. Undefined if the peer has replaced it with a new one. */
 async function conflictOf(comparison: Comparison): Promise<string | undefined> {
-  const { context, own, remote, isAgreed } = comparison;
   if (hasOtherParent(comparison)) return 'belongs to another user';
-  const { accounts, unknown } = await context.retiredSecrets.of([own.accessKey]);
   // A former secret key may have been restored on purpose or by an outdated site.
-  if (unknown.length > 0 || (accounts[0] !== undefined && (await wasRetired(accounts[0], remote.secretKey ?? ''))))
-    return 'has a former secret key';
-  return isAgreed ? undefined : 'has another secret key';
+  if ((await hasFormerSecret(comparison)) !== false) return 'has a former secret key';
+  return comparison.isAgreed ? undefined : 'has another secret key';
 }
 
 /** Takes over the peer's secret key, or disables the account in a conflict. */
