@@ -87,9 +87,8 @@ export async function sendIdentity(
   const wasRemoved = entry.removedMs !== undefined && removedMs >= entry.removedMs;
   // MinIO would also remove the new user, which the site that made the change may have sent there already.
   const mayRemove = peer.epoch === undefined ? kind === 'user' && detail !== FORWARDED : isCredential(kind);
-  if (document !== undefined && wasRemoved && mayRemove) await deliver(undefined, removedMs);
-  else if (document !== undefined && wasRemoved && kind === 'user' && !peer.isMts)
-    await removeFormerKeys(context, peer, name, removedMs);
+  const isRecreated = document !== undefined && wasRemoved;
+  if (isRecreated && mayRemove) await deliver(undefined, removedMs);
   const isRevocation = isCredential(kind) && (document === undefined || accountOf(document, name)?.isEnabled === false);
   // A narrowed policy has just been merged with that of the peer.
   const isNarrowed = kind === 'policy' && `-${POLICY}` in (entry.grantTimes ?? {});
@@ -99,6 +98,8 @@ export async function sendIdentity(
     document,
     isUndated ? 0 : isCredential(kind) && document === undefined && wasRemoved ? removedMs : entry.atMs,
   );
+  if (isRecreated && !mayRemove && kind === 'user' && !peer.isMts)
+    await removeFormerKeys(context, peer, name, removedMs);
 }
 
 /**
