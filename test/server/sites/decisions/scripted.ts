@@ -210,6 +210,7 @@ export class Scripted {
         timed: () => (this.peer.takesGrantTimes ? [this.peer.site] : []),
         soleMinio: () => minios[0],
         possibleMinios: () => minios,
+        hasSeveralMinios: () => minios.length > 1,
       },
       rootSecret: 'secret-of-root',
     } as unknown as SiteContext;
