@@ -344,6 +344,13 @@ describe('access keys that two MinIO sites have and mts lacks', () => {
     expect(await accepted(next)).toEqual([]);
   }
 
+  /** MinIO chooses the site and the moment of a repair, so the tests send what an outdated site would. */
+  async function sendRepair(site: Member, { siteKey }: Member, item: object): Promise<void> {
+    const asPeer = new Site({ url: site.address.url, ...siteKey });
+    const body = Buffer.from(JSON.stringify(item));
+    await asPeer.admin('PUT', 'site-replication/peer/iam-item', {}, body).finally(() => asPeer.close());
+  }
+
   it.each(RELEASES)('arrive with their limits, and keep later revocations, on MinIO $date', async ({ program }) => {
     shortenTimers();
     await using old = await Member.start('old', { program });
@@ -386,16 +393,12 @@ describe('access keys that two MinIO sites have and mts lacks', () => {
     await old.admin('DELETE', 'delete-service-account', { accessKey: 'removed' });
     const rotate = (): Promise<void> => old.editKey('rotated', { newSecretKey: rotated('rotated').secretKey });
     await rotate();
-    // MinIO chooses the site and the moment of a repair, so the test sends what the outdated site would.
-    for (const site of [old, next]) {
-      const asPeer = new Site({ url: site.address.url, ...next.siteKey });
+    for (const site of [old, next])
       for (const name of ['removed', 'rotated']) {
         const crSvcAccCreate = { ...keyOf(name), parent: 'ada', status: 'on' };
-        const item = JSON.stringify({ type: 'service-account', serviceAccountChange: { crSvcAccCreate } });
-        await asPeer.admin('PUT', 'site-replication/peer/iam-item', {}, Buffer.from(item)).catch(() => undefined);
+        const item = { type: 'service-account', serviceAccountChange: { crSvcAccCreate } };
+        await sendRepair(site, next, item).catch(() => undefined);
       }
-      asPeer.close();
-    }
     expect(await accepted(next)).not.toContain('removed');
     expect(await accepted(next)).not.toContain('rotated');
 
@@ -447,6 +450,43 @@ describe('access keys that two MinIO sites have and mts lacks', () => {
       Promise.all([...keys, rotated('rotated')].map((key) => site.accepts(key)));
     for (const site of [other, next, old])
       await expect.poll(() => stateOf(site), POLL).toEqual([...keys.map(() => false), true]);
+  });
+
+  it('are disabled, like such users, if a site that was offline during the copy returns without them', async () => {
+    shortenTimers();
+    await using old = await Member.start('old', { program: MINIO });
+    await using other = await Member.start('other', { program: MINIO });
+    await using next = await Member.start('new');
+    await missKeys(old, other, next);
+    next.gateway.discards = CHANGES;
+    await old.addKey('ada', keyOf('edited'));
+    for (const name of ['bob', 'cleo']) await old.putUser(keyOf(name));
+    for (const name of ['bob', 'cleo']) await setPolicy(old.s3, name, 'readwrite');
+    await other.stop();
+    for (const accessKey of ['removed', 'edited']) await old.admin('DELETE', 'delete-service-account', { accessKey });
+    await old.admin('DELETE', 'remove-user', { accessKey: 'bob' });
+    await old.stop();
+    for (const site of [old, other]) site.gateway.refuses = undefined;
+    next.gateway.discards = undefined;
+    await other.start();
+
+    for (const accessKey of ['bob', 'cleo']) {
+      const iamUser = { accessKey, userReq: { secretKey: keyOf(accessKey).secretKey, status: 'enabled' } };
+      await sendRepair(next, next, { type: 'iam-user', iamUser });
+      await setPolicy(next.s3, accessKey, 'readwrite');
+    }
+    const keys = ['removed', 'edited', 'bob', 'kept', 'cleo'].map(keyOf);
+    const stateOf = (site: Member): Promise<boolean[]> => Promise.all(keys.map((key) => site.accepts(key)));
+    await expect.poll(() => stateOf(next), POLL).not.toContain(false);
+    await next.editKey('edited', { newDescription: 'not a grant' });
+    await next.stop();
+    await next.start();
+    await old.start();
+    for (const site of [next, other, old])
+      await expect.poll(() => stateOf(site), POLL).toEqual([false, false, false, true, true]);
+
+    await next.editKey('removed', { newStatus: 'on' });
+    for (const site of [old, other, next]) await expect.poll(() => site.accepts(keyOf('removed')), POLL).toBe(true);
   });
 
   it('lose on all sites what was revoked before mts could copy them', async () => {

@@ -264,9 +264,9 @@ export class PeerClients {
     return peer;
   }
 
-  /** The peers except one, as far as they respond. */
-  async others(peers: readonly Site[], except: Site): Promise<Peer[]> {
-    const sites = peers.filter(({ deploymentID }) => deploymentID !== except.deploymentID);
+  /** The peers that respond, optionally except one. */
+  async others(peers: readonly Site[], except?: Site): Promise<Peer[]> {
+    const sites = peers.filter(({ deploymentID }) => deploymentID !== except?.deploymentID);
     const results = await Promise.allSettled(sites.map((site) => this.connect(site)));
     return results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
   }

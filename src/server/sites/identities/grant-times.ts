@@ -155,3 +155,9 @@ export const withoutUnknown = (times: GrantTimes): GrantTimes =>
   Object.fromEntries(Object.entries(times).filter(([key]) => key !== UNNAMED));
 
 export const isRevocation = (key: string): boolean => key.startsWith('-');
+
+/** The times of an outbox entry that revokes these grants. */
+export const revoking = (grants: readonly string[], atMs: number): { atMs: number; grantTimes: GrantTimes } => ({
+  atMs,
+  grantTimes: Object.fromEntries(grants.map((grant) => [`-${grant}`, atMs])),
+});

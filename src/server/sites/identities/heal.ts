@@ -14,7 +14,7 @@ import type { Peer } from '../peer.js';
 import { isIdentity } from '../refusals.js';
 import { timeMs, type SiteState } from '../state.js';
 import { hasAccessKey } from './confirm.js';
-import { keyOf } from './known.js';
+import { isUnconfirmed, keyOf } from './known.js';
 import { documentTimeMs, isCredential, prevails } from './precedence.js';
 import { applyIdentity, groupChange, isOrphan, mappingChange, policyChange, removal } from './receive.js';
 import type { IdentityChange, IdentitySubject } from './receive.js';
@@ -147,7 +147,8 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
     if (!isMts && remote !== undefined && !wasKnown) known.note(site, identity, true);
     if (remote?.content === content || pending(identity)) continue;
     // The site that it came from sends it to MinIO, and knows whether MinIO has had it and removed it.
-    if (remote === undefined && !wasKnown && received.some((keys) => keys.has(keyOf(identity)))) continue;
+    const isLeftToSender = !wasKnown && !isUnconfirmed(knownBefore, identity);
+    if (remote === undefined && isLeftToSender && received.some((keys) => keys.has(keyOf(identity)))) continue;
     try {
       // A change on a clock that was behind is dated by its tombstone.
       const tombstone = await outbox.tombstone(identity);

@@ -1,7 +1,8 @@
 /**
  * The identities that each MinIO peer is known to have had. MinIO keeps no record of a removal that it could not deliver,
  * so an identity that is on this list and missing on the peer was removed there. The list of an mts peer has the
- * identities that came from it. That of a MinIO peer also has its agreements (`agreements.ts`).
+ * identities that came from it. That of a MinIO peer also has its agreements (`agreements.ts`) and the accounts that
+ * it has not confirmed (`unconfirmed.ts`).
  */
 import { errorMessage, pause, type Log } from '../../../shared/base/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
@@ -14,6 +15,12 @@ import type { Documents } from '../../../engine/store/index.js';
 const WRITE_GAP_MS = 200;
 
 export const keyOf = ({ kind, name }: Subject): string => `${kind}/${name}`;
+const unconfirmedKey = (subject: Subject): string => `unconfirmed/${keyOf(subject)}`;
+
+/** True if the peer was offline when this site took the account from another one, and has not shown it since. */
+export const isUnconfirmed = (keys: ReadonlySet<string>, subject: Subject): boolean =>
+  keys.has(unconfirmedKey(subject));
+
 const pathOf = (id: string): string => `${OWN_PREFIX}known/${id}.json`;
 
 const stored = storedDocument<string[]>({
@@ -41,7 +48,13 @@ export class KnownIdentities {
 
   note(peer: Site, subject: Subject, isPresent: boolean): void {
     // MinIO forgets temporary credentials when it restarts.
-    if (subject.kind !== 'temporary') this.noteKey(peer, keyOf(subject), isPresent);
+    if (subject.kind === 'temporary') return;
+    this.noteKey(peer, keyOf(subject), isPresent);
+    this.noteKey(peer, unconfirmedKey(subject), false);
+  }
+
+  noteUnconfirmed(peer: Site, subject: Subject): void {
+    this.noteKey(peer, unconfirmedKey(subject), true);
   }
 
   noteKey(peer: Site, key: string, isPresent: boolean): void {

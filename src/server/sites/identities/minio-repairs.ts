@@ -8,16 +8,21 @@ import type { SiteContext } from '../context.js';
 import type { IdentityItem } from '../messages.js';
 import type { Subject } from '../outbox.js';
 import { timeMs, type SiteState } from '../state.js';
-import { POLICY, SECRET, STATUS } from './grant-times.js';
-import { keyOf } from './known.js';
+import { POLICY, revoking, SECRET, STATUS } from './grant-times.js';
+import { isUnconfirmed, keyOf } from './known.js';
+import { offlineMinios } from './unconfirmed.js';
 
 type IsGuarded = (kind: IdentityKind, name: string) => boolean;
 
-/** Tests whether each of several MinIO sites has had an identity. This site's comparisons then keep it equal, so MinIO need not. */
+/**
+ * Tests whether each of several MinIO sites has had an identity, or one of them may have removed it. This site's
+ * comparisons then keep it equal, so MinIO need not.
+ */
 export async function guardedIdentities({ clients, known }: SiteContext, { peers }: SiteState): Promise<IsGuarded> {
   if (!clients.hasSeveralMinios(peers)) return () => false;
   const lists = await Promise.all(clients.possibleMinios(peers).map((one) => known.of(one)));
-  return (kind, name) => lists.every((list) => list.has(keyOf({ kind, name })));
+  return (kind, name) =>
+    lists.every((list) => list.has(keyOf({ kind, name }))) || lists.some((list) => isUnconfirmed(list, { kind, name }));
 }
 
 /**
@@ -49,14 +54,20 @@ export async function overrulesRepair(context: SiteContext, state: SiteState, it
   const [name, sent] = [(user ?? key)?.accessKey, user?.userReq ?? key];
   if (!clients.hasSeveralMinios(peers) || timeMs(item.updatedAt) > 0 || name === undefined || !sent) return false;
   const subject = { kind: user ? 'user' : 'accessKey', name } as const;
+  // The probes can take seconds, so the account is read after them.
+  const isNewUser = subject.kind === 'user' && !(await changes.directory()).users.has(name);
+  const offline = isNewUser ? offlineMinios(context, state, await clients.others(clients.possibleMinios(peers))) : [];
   const own = (await changes.directory())[user ? 'users' : 'accessKeys'].get(name);
-  if (own === undefined) return (await repeatsRemoval(context, state, subject, sent.secretKey)) || !user;
+  if (own === undefined) {
+    if ((await repeatsRemoval(context, state, subject, sent.secretKey)) || !user) return true;
+    for (const site of offline) context.known.noteUnconfirmed(site, subject);
+    return false;
+  }
   const [history] = (await retiredSecrets.of([name])).accounts;
   const isFormer =
     sent.secretKey !== own.secretKey && history !== undefined && (await wasRetired(history, sent.secretKey));
   const restrictions = [...(own.isEnabled ? [] : [STATUS]), ...(isFormer ? [SECRET] : []), ...(user ? [] : [POLICY])];
-  const atMs = clock.now();
-  const grantTimes = Object.fromEntries(restrictions.map((grant) => [`-${grant}`, atMs]));
-  if (restrictions.length > 0) await outbox.queue(clients.possibleMinios(peers), { ...subject, atMs, grantTimes });
+  if (restrictions.length > 0)
+    await outbox.queue(clients.possibleMinios(peers), { ...subject, ...revoking(restrictions, clock.now()) });
   return true;
 }

@@ -13,6 +13,7 @@ import { noteAgreement } from './agreements.js';
 import { MinioExport, policyOf, seconds, type PeerAccount } from './minio-export.js';
 import { repeatsRemoval } from './minio-repairs.js';
 import { applyIdentity, changeIn, isOrphan } from './receive.js';
+import { offlineMinios } from './unconfirmed.js';
 
 const ownerAndSecret = (key: PeerAccount | undefined): string => JSON.stringify([key?.parent, key?.secretKey]);
 
@@ -77,7 +78,9 @@ async function copyKey(
   await applyIdentity(context, state, await changeIn(context, readMessage(identityItemSchema, item)), atMs);
   const account = (await changes.directory()).account(name);
   if (account === undefined || timeMs(account.updatedAt) !== atMs) return undefined;
-  for (const { peer } of exports) {
+  const online = exports.map(({ peer }) => peer);
+  for (const site of offlineMinios(context, state, online)) known.noteUnconfirmed(site, subject);
+  for (const peer of online) {
     known.note(peer.site, subject, true);
     for (const aspect of ['secret', 'limits'] as const) await noteAgreement(context, peer.site, account, aspect);
   }

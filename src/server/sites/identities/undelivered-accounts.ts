@@ -20,7 +20,7 @@ import { FORWARDED } from '../outbox.js';
 import { policyFor, type Peer } from '../peer.js';
 import { timeMs, type SiteState } from '../state.js';
 import { agreementOf, isAgreement, type Aspect } from './agreements.js';
-import { EXPIRATION, isNarrower, POLICY, SECRET, STATUS } from './grant-times.js';
+import { EXPIRATION, isNarrower, POLICY, revoking, SECRET, STATUS } from './grant-times.js';
 import { accountContent, IDENTITY_QUERY, peerIdentity } from './heal.js';
 import { disabled } from './merge.js';
 import { MinioExport, policyOf, seconds, type Limits, type PeerAccount } from './minio-export.js';
@@ -134,9 +134,7 @@ async function reconcile(comparison: Comparison, rule: AspectRule): Promise<bool
   // any change of the account gives it. The order is then unknown, so the restrictions of both sites apply.
   const revoked = mayLack && isRepeated ? await rule.revokedGrants(comparison) : [];
   if (revoked.length > 0) {
-    const atMs = context.clock.now();
-    const grantTimes = Object.fromEntries(revoked.map((grant) => [`-${grant}`, atMs]));
-    await context.outbox.queue([peer.site], { ...change, atMs, grantTimes });
+    await context.outbox.queue([peer.site], { ...change, ...revoking(revoked, context.clock.now()) });
     return false;
   }
   if (mayLack) await context.outbox.queue([peer.site], { ...change, detail: FORWARDED });

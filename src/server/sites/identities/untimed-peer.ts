@@ -13,11 +13,12 @@ import type { SiteState } from '../state.js';
 import { noteAgreement } from './agreements.js';
 import { EXPIRATION, isOnlyInTransit, namesAllGrants, POLICY, SECRET, STATUS } from './grant-times.js';
 import { hasLoadedIdentities, IDENTITY_QUERY, peerIdentity } from './heal.js';
-import { keyOf } from './known.js';
+import { isUnconfirmed, keyOf } from './known.js';
 import type { Limits } from './minio-export.js';
 import { adoptUnnamedRevocations } from './missed-revocations.js';
 import { documentTimeMs, isCredential } from './precedence.js';
 import { accessKeyChange, applyIdentity, removal, type IdentityChange, type IdentitySubject } from './receive.js';
+import { disableUnconfirmed } from './unconfirmed.js';
 import { isNarrowedOn } from './undelivered-accounts.js';
 
 export type IdentityEntry = Entry & IdentitySubject;
@@ -101,6 +102,8 @@ export class UntimedPeer {
         await context.outbox.queue([peer.site], { kind: entry.kind, name: entry.name, atMs: entry.atMs });
       return;
     }
+    if (remote === 'unconfirmed')
+      return names(entry, `+${STATUS}`) ? undefined : disableUnconfirmed(context, state, peer.site, entry);
     if (remote === 'removed' && isCredential(entry.kind)) {
       // Enabling or extending it grants access again. MinIO also removes a key that has expired.
       if (names(entry, `+${STATUS}`, `+${EXPIRATION}`)) return;
@@ -129,7 +132,7 @@ export class UntimedPeer {
     return isValid && entry.removedMs === undefined;
   }
 
-  async #read(subject: IdentitySubject): Promise<PeerState | 'missing' | 'removed'> {
+  async #read(subject: IdentitySubject): Promise<PeerState | 'missing' | 'removed' | 'unconfirmed'> {
     const { client, site, isMts } = this.peer;
     const found =
       subject.kind === 'accessKey'
@@ -140,10 +143,13 @@ export class UntimedPeer {
           );
     if (found !== undefined) return found;
     // Release 0.5 sends its removals itself.
-    if (isMts || !(await (this.#known ??= this.context.known.of(site))).has(keyOf(subject))) return 'missing';
+    if (isMts) return 'missing';
+    const known = await (this.#known ??= this.context.known.of(site));
+    const wasKnown = known.has(keyOf(subject));
+    if (!wasKnown && !isUnconfirmed(known, subject)) return 'missing';
     const listing = await (this.#listing ??= client.info(site, IDENTITY_QUERY));
     if (!hasLoadedIdentities(listing)) throw new Error('the site has not loaded its identities yet');
-    return stateIn(listing, subject) ?? 'removed';
+    return stateIn(listing, subject) ?? (wasKnown ? 'removed' : 'unconfirmed');
   }
 
   async #readAccessKey(accessKey: string): Promise<PeerState | undefined> {

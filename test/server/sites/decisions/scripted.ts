@@ -206,6 +206,7 @@ export class Scripted {
         connect: this.connect,
         using: (_: Site, work: (client: unknown) => Promise<void>) => work(this.client),
         minioTime: (_: unknown, ms: number) => done(ms),
+        others: () => done([]),
         knownMinios: () => minios,
         timed: () => (this.peer.takesGrantTimes ? [this.peer.site] : []),
         soleMinio: () => minios[0],
