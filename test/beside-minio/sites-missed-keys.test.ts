@@ -143,7 +143,7 @@ describe('access keys that two MinIO sites have and mts lacks', () => {
       await expect.poll(() => stateOf(site), POLL).toEqual([...keys.map(() => false), true]);
   });
 
-  it('are disabled, like such users, if a site that was offline during the copy returns without them', async () => {
+  it('are disabled, like such users, if a site that was offline during the copy has revoked them', async () => {
     shortenTimers();
     await using old = await Member.start('old', { program: MINIO });
     await using other = await Member.start('other', { program: MINIO });
@@ -151,21 +151,25 @@ describe('access keys that two MinIO sites have and mts lacks', () => {
     await missKeys(old, other, next);
     next.gateway.discards = CHANGES;
     await old.addKey('ada', keyOf('edited'));
-    for (const name of ['bob', 'cleo']) await old.putUser(keyOf(name));
-    for (const name of ['bob', 'cleo']) await setPolicy(old.s3, name, 'readwrite');
+    const users = ['bob', 'cleo', 'dora'];
+    for (const name of users) await old.putUser(keyOf(name));
+    // MinIO dates a user by its attachment, so it accepts every dated change of a user who has none.
+    const attached = ['bob', 'cleo'];
+    for (const name of attached) await setPolicy(old.s3, name, 'readwrite');
     await other.stop();
     for (const accessKey of ['removed', 'edited']) await old.admin('DELETE', 'delete-service-account', { accessKey });
     await old.admin('DELETE', 'remove-user', { accessKey: 'bob' });
+    await old.putUser(rotated('dora'));
     await old.stop();
     for (const site of [old, other]) site.gateway.refuses = undefined;
     next.gateway.discards = undefined;
     await other.start();
 
-    for (const accessKey of ['bob', 'cleo']) {
+    for (const accessKey of users) {
       const iamUser = { accessKey, userReq: { secretKey: keyOf(accessKey).secretKey, status: 'enabled' } };
       await sendRepair(next, next, { type: 'iam-user', iamUser });
-      await setPolicy(next.s3, accessKey, 'readwrite');
     }
+    for (const name of attached) await setPolicy(next.s3, name, 'readwrite');
     const keys = ['removed', 'edited', 'bob', 'kept', 'cleo'].map(keyOf);
     const stateOf = (site: Member): Promise<boolean[]> => Promise.all(keys.map((key) => site.accepts(key)));
     await expect.poll(() => stateOf(next), POLL).not.toContain(false);
@@ -173,8 +177,10 @@ describe('access keys that two MinIO sites have and mts lacks', () => {
     await next.stop();
     await next.start();
     await old.start();
-    for (const site of [next, other, old])
+    for (const site of [next, other, old]) {
       await expect.poll(() => stateOf(site), POLL).toEqual([false, false, false, true, true]);
+      await expect.poll(() => site.iam.users.info('dora'), POLL).toMatchObject({ status: 'disabled' });
+    }
 
     await next.editKey('removed', { newStatus: 'on' });
     for (const site of [old, other, next]) await expect.poll(() => site.accepts(keyOf('removed')), POLL).toBe(true);

@@ -44,24 +44,34 @@ export async function repeatsRemoval(
   return isRemoved;
 }
 
+/** The time of an account that is taken from a site's state. It is the earliest possible, so that every change prevails. */
+export const timeOfCopy = async ({ outbox }: SiteContext, state: SiteState, subject: Subject): Promise<number> =>
+  Math.max(state.updatedMs, (await outbox.tombstone(subject))?.atMs ?? 0) + 1;
+
 /**
- * True if the item is such a repair, and is not to be applied. The MinIO sites then get the restrictions that it would
- * undo, and the next comparison finds those that it has. An access key that this site lacks is left to `missing-keys.ts`.
+ * Undefined unless the item is such a repair. That of a new user applies with the returned time. Otherwise the MinIO sites
+ * get the restrictions that it would undo, and the next comparison finds those that it has. An access key that this site
+ * lacks is left to `missing-keys.ts`.
  */
-export async function overrulesRepair(context: SiteContext, state: SiteState, item: IdentityItem): Promise<boolean> {
+export async function checkRepair(
+  context: SiteContext,
+  state: SiteState,
+  item: IdentityItem,
+): Promise<{ readonly atMs: number } | 'overruled' | undefined> {
   const [{ changes, clients, retiredSecrets, outbox, clock }, { peers }] = [context, state];
   const [user, key] = [item.iamUser, item.serviceAccountChange?.crSvcAccCreate];
   const [name, sent] = [(user ?? key)?.accessKey, user?.userReq ?? key];
-  if (!clients.hasSeveralMinios(peers) || timeMs(item.updatedAt) > 0 || name === undefined || !sent) return false;
+  if (!clients.hasSeveralMinios(peers) || timeMs(item.updatedAt) > 0 || name === undefined || !sent) return undefined;
   const subject = { kind: user ? 'user' : 'accessKey', name } as const;
   // The probes can take seconds, so the account is read after them.
   const isNewUser = subject.kind === 'user' && !(await changes.directory()).users.has(name);
   const offline = isNewUser ? offlineMinios(context, state, await clients.others(clients.possibleMinios(peers))) : [];
   const own = (await changes.directory())[user ? 'users' : 'accessKeys'].get(name);
   if (own === undefined) {
-    if ((await repeatsRemoval(context, state, subject, sent.secretKey)) || !user) return true;
+    if ((await repeatsRemoval(context, state, subject, sent.secretKey)) || !user) return 'overruled';
+    if (await outbox.overrides(peers, subject, 0)) return 'overruled';
     for (const site of offline) context.known.noteUnconfirmed(site, subject);
-    return false;
+    return { atMs: await timeOfCopy(context, state, subject) };
   }
   const [history] = (await retiredSecrets.of([name])).accounts;
   const isFormer =
@@ -69,5 +79,5 @@ export async function overrulesRepair(context: SiteContext, state: SiteState, it
   const restrictions = [...(own.isEnabled ? [] : [STATUS]), ...(isFormer ? [SECRET] : []), ...(user ? [] : [POLICY])];
   if (restrictions.length > 0)
     await outbox.queue(clients.possibleMinios(peers), { ...subject, ...revoking(restrictions, clock.now()) });
-  return true;
+  return 'overruled';
 }

@@ -11,7 +11,7 @@ import { identityItemSchema, readMessage } from '../messages.js';
 import { timeMs, type SiteState } from '../state.js';
 import { noteAgreement } from './agreements.js';
 import { MinioExport, policyOf, seconds, type PeerAccount } from './minio-export.js';
-import { repeatsRemoval } from './minio-repairs.js';
+import { repeatsRemoval, timeOfCopy } from './minio-repairs.js';
 import { applyIdentity, changeIn, isOrphan } from './receive.js';
 import { offlineMinios } from './unconfirmed.js';
 
@@ -61,8 +61,7 @@ async function copyKey(
   const { changes, outbox, known, clock } = context;
   const subject = { kind: 'accessKey', name } as const;
   const copies = (): (PeerAccount | undefined)[] => exports.map(({ accessKey }) => accessKey.get(name));
-  // The copy gets the earliest possible time, so that every change that is on its way prevails.
-  const atMs = Math.max(state.updatedMs, (await outbox.tombstone(subject))?.atMs ?? 0) + 1;
+  const atMs = await timeOfCopy(context, state, subject);
   if (await repeatsRemoval(context, state, subject, copies()[0]?.secretKey ?? '')) return undefined;
   // Until a site has the removal of a user, its keys may be those of the former user of that name.
   for (const { peer } of exports)

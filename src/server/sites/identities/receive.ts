@@ -30,7 +30,7 @@ import { skippingRefusal, type RefusableItem } from '../refusals.js';
 import { SKEW_MS, timeMs, type Site, type SiteState } from '../state.js';
 import { noteAgreement } from './agreements.js';
 import { readGrantTimes, STATUS, type GrantTimes } from './grant-times.js';
-import { overrulesRepair } from './minio-repairs.js';
+import { checkRepair } from './minio-repairs.js';
 import { adoptRevocations, storeKeepingRevocations, withCurrentSecret } from './missed-revocations.js';
 import { creationTimeMs, documentTimeMs, isCredential, revokes, withCreationTime, type Lineage } from './precedence.js';
 import { REVOKED_CLAIM } from './send.js';
@@ -65,11 +65,12 @@ export async function receiveIdentity(
   // A user's temporary credentials are removed too, and other processes do not announce those that they issue.
   if (item.iamUser?.isDeleteReq === true) await context.changes.prepareRemoval(item.iamUser.accessKey);
   const sender = from === '' ? undefined : { from, removedMs, createdMs, times };
-  if (sender === undefined && isSiteKey && (await overrulesRepair(context, state, item))) return;
+  const repair = sender === undefined && isSiteKey ? await checkRepair(context, state, item) : undefined;
+  if (repair === 'overruled') return;
   const amended = await withCurrentSecret(context, item, possibleSenders(context, state, { sender }));
   const origin = { sender, missesSecret: amended !== undefined };
   const apply = async (): Promise<void> =>
-    applyIdentity(context, state, await changeIn(context, amended ?? item), sentMs, origin);
+    applyIdentity(context, state, await changeIn(context, amended ?? item), repair?.atMs ?? sentMs, origin);
   if (sender !== undefined || !isSiteKey) return apply();
   await skippingRefusal(context, context.clients.possibleMinios(state.peers), refusableItem(item), () =>
     apply().catch((error: unknown) => {

@@ -172,7 +172,10 @@ interface AspectRule {
 const ASPECTS: Readonly<Record<Aspect, AspectRule>> = {
   secret: {
     differs: (one) => one.remote.secretKey !== one.own.secretKey || hasOtherParent(one),
-    mayLack: (one) => one.remote.secretKey !== one.own.secretKey && !hasOtherParent(one),
+    // MinIO dates a user by its attachment, so this site's secret key could replace a later one.
+    mayLack: async (one) =>
+      one.remote.secretKey !== one.own.secretKey &&
+      (one.kind === 'user' ? (await hasFormerSecret(one)) === true : !hasOtherParent(one)),
     revokedGrants: async (one) => ((await hasFormerSecret(one)) === true ? [SECRET] : []),
     mayBeLater: () => true,
     adopt: adoptSecret,
