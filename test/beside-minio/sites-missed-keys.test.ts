@@ -151,7 +151,7 @@ describe('access keys that two MinIO sites have and mts lacks', () => {
     await missKeys(old, other, next);
     next.gateway.discards = CHANGES;
     await old.addKey('ada', keyOf('edited'));
-    const users = ['bob', 'cleo', 'dora'];
+    const users = ['bob', 'cleo', 'dora', 'erin'];
     for (const name of users) await old.putUser(keyOf(name));
     // MinIO dates a user by its attachment, so it accepts every dated change of a user who has none.
     const attached = ['bob', 'cleo'];
@@ -159,7 +159,7 @@ describe('access keys that two MinIO sites have and mts lacks', () => {
     await other.stop();
     for (const accessKey of ['removed', 'edited']) await old.admin('DELETE', 'delete-service-account', { accessKey });
     await old.admin('DELETE', 'remove-user', { accessKey: 'bob' });
-    await old.putUser(rotated('dora'));
+    for (const name of ['dora', 'erin']) await old.putUser(rotated(name));
     await old.stop();
     for (const site of [old, other]) site.gateway.refuses = undefined;
     next.gateway.discards = undefined;
@@ -174,16 +174,29 @@ describe('access keys that two MinIO sites have and mts lacks', () => {
     const stateOf = (site: Member): Promise<boolean[]> => Promise.all(keys.map((key) => site.accepts(key)));
     await expect.poll(() => stateOf(next), POLL).not.toContain(false);
     await next.editKey('edited', { newDescription: 'not a grant' });
+    await next.iam.users.setStatus('dora', 'enabled');
+    await next.iam.users.setStatus('erin', 'disabled');
     await next.stop();
     await next.start();
+    const warnings: string[] = [];
+    next.onWarning = (text) => warnings.push(text);
     await old.start();
     for (const site of [next, other, old]) {
       await expect.poll(() => stateOf(site), POLL).toEqual([false, false, false, true, true]);
       await expect.poll(() => site.iam.users.info('dora'), POLL).toMatchObject({ status: 'disabled' });
     }
 
+    await expect.poll(() => warnings.join(), POLL).toMatch(/erin has another secret key/);
+    for (const name of ['dora', 'erin']) await next.iam.users.setStatus(name, 'enabled');
+    for (const name of ['dora', 'erin']) await setPolicy(next.s3, name, 'readwrite');
+    await next.putUser(rotated('dora'));
     await next.editKey('removed', { newStatus: 'on' });
-    for (const site of [old, other, next]) await expect.poll(() => site.accepts(keyOf('removed')), POLL).toBe(true);
+    await delivered(next);
+    const later = [keyOf('removed'), rotated('dora'), keyOf('dora'), keyOf('erin')];
+    for (const site of [old, other, next])
+      await expect
+        .poll(() => Promise.all(later.map((key) => site.accepts(key))), POLL)
+        .toEqual([true, true, false, false]);
   });
 
   it('lose on all sites what was revoked before mts could copy them', async () => {

@@ -152,11 +152,16 @@ function changesSecret({ entry: { grantTimes, removedMs } }: Sending): boolean {
   return `+${SECRET}` in grantTimes || `-${SECRET}` in grantTimes;
 }
 
-/** A change that names nothing may have set the same secret key again, for a MinIO peer that has never had it. */
+/**
+ * A change that names nothing may have set the same secret key again, for a MinIO peer that has never had it. With several
+ * MinIO sites, that secret key can come from an outdated one, so the comparison decides.
+ */
 async function keepsSecret(sending: Sending, user: Account): Promise<boolean> {
   const { context, peer, entry } = sending;
   if (changesSecret(sending)) return false;
-  return Object.keys(entry.grantTimes ?? {}).length > 0 || hasAgreement(context, peer.site, user, 'secret');
+  if (Object.keys(entry.grantTimes ?? {}).length > 0) return true;
+  const peers = (await context.recorder.state())?.peers ?? [];
+  return context.clients.hasSeveralMinios(peers) || hasAgreement(context, peer.site, user, 'secret');
 }
 
 async function sendUser(sending: Sending): Promise<void> {

@@ -6,6 +6,7 @@ import { randomInt } from 'node:crypto';
 import { errorMessage } from '../../../shared/base/index.js';
 import {
   accountOf,
+  newSecretKey,
   parseDocument,
   pathOf,
   putUser,
@@ -215,20 +216,30 @@ async function mayBeOnItsWay({ context, state, kind, own, isRepeated }: Comparis
   return false;
 }
 
+const UNKNOWN_ORDER = 'has another secret key';
+
 /** Why neither this site's secret key nor the peer's is safe. Undefined if the peer has replaced it with a new one. */
 async function conflictOf(comparison: Comparison): Promise<string | undefined> {
   if (hasOtherParent(comparison)) return 'belongs to another user';
   // A former secret key may have been restored on purpose or by an outdated site.
   if ((await hasFormerSecret(comparison)) !== false) return 'has a former secret key';
-  return comparison.isAgreed ? undefined : 'has another secret key';
+  return comparison.isAgreed ? undefined : UNKNOWN_ORDER;
+}
+
+/** The user may have been removed and created again, so the SSH keys end as they do when MinIO delivers the change. */
+function replaceSecret(draft: Draft, { kind, own }: Comparison, secretKey: string): Promise<unknown> {
+  if (kind === 'user') return putUser(draft, own.accessKey, { secretKey, isEnabled: own.isEnabled, sshKeys: [] });
+  const fields = { ...UNCHANGED, accessKey: own.accessKey, secretKey, sessionPolicy: undefined, expiration: undefined };
+  return accessKeyChange({ crSvcAccUpdate: fields }).apply(draft);
 }
 
 /** Takes over the peer's secret key, or disables the account in a conflict. */
 async function adoptSecret(comparison: Comparison): Promise<void> {
   const { context, state, peer, kind, own, remote } = comparison;
-  const [name, secretKey] = [own.accessKey, remote.secretKey ?? ''];
-  const conflict = await conflictOf(comparison);
-  if (conflict !== undefined && (!own.isEnabled || (await mayBeOnItsWay(comparison)))) return;
+  const [name, conflict] = [own.accessKey, await conflictOf(comparison)];
+  // Either secret key may be the revoked one, so enabling the account must restore neither.
+  const revokesBoth = conflict === UNKNOWN_ORDER;
+  if (conflict !== undefined && (!(own.isEnabled || revokesBoth) || (await mayBeOnItsWay(comparison)))) return;
   await context.changes.make(async (draft) => {
     const before = await draft.read(pathOf[kind](name));
     const current = before && accountOf(before, name);
@@ -238,23 +249,20 @@ async function adoptSecret(comparison: Comparison): Promise<void> {
     const peers = state.peers.filter(({ deploymentID }) => !isValidThere || deploymentID !== peer.site.deploymentID);
     const atMs = timeMs(current.updatedAt);
     const target = { outbox: context.outbox, peers, subject: { kind, name }, atMs };
+    const withSecret = async (secretKey: string): Promise<Document | undefined> => {
+      const { document } = (await resultOf(draft, target, (some) => replaceSecret(some, comparison, secretKey))) ?? {};
+      return document && withCreationTime({ ...document, updatedAt: current.updatedAt }, creationTimeMs(before));
+    };
     const replaced = { [`-${SECRET}`]: atMs + 1 };
     if (conflict !== undefined) {
-      context.log.error(
-        `${name} ${conflict} on site ${peer.site.name}, so it is disabled; check it before you enable it`,
-      );
-      return writeForAll(draft, target, disabled(kind, before), { [`-${STATUS}`]: atMs + 1, ...replaced });
+      const document = (revokesBoth ? await withSecret(newSecretKey()) : undefined) ?? before;
+      const advice = revokesBoth ? 'set its secret key again and enable it' : 'check it before you enable it';
+      context.log.error(`${name} ${conflict} on site ${peer.site.name}, so it is disabled; ${advice}`);
+      return writeForAll(draft, target, disabled(kind, document), { [`-${STATUS}`]: atMs + 1, ...replaced });
     }
-    const fields = { ...UNCHANGED, accessKey: name, secretKey, sessionPolicy: undefined, expiration: undefined };
-    // The user may have been removed and created again, so the SSH keys end as they do when MinIO delivers the change.
-    const apply = (some: Draft): Promise<unknown> =>
-      kind === 'user'
-        ? putUser(some, name, { secretKey, isEnabled: current.isEnabled, sshKeys: [] })
-        : accessKeyChange({ crSvcAccUpdate: fields }).apply(some);
-    const { document } = (await resultOf(draft, target, apply)) ?? {};
+    const document = await withSecret(remote.secretKey ?? '');
     if (document === undefined) return;
     context.log.info(`the secret key of ${name} was replaced on site ${peer.site.name}; it is replaced here too`);
-    const dated = withCreationTime({ ...document, updatedAt: current.updatedAt }, creationTimeMs(before));
-    await writeForAll(draft, target, dated, replaced);
+    await writeForAll(draft, target, document, replaced);
   });
 }
