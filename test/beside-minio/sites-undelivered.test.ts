@@ -321,3 +321,34 @@ it('keeps MinIO sites from repairing an account, and sends a disabled status its
   for (const site of [next, old, other]) site.gateway.refuses = undefined;
   for (const site of [next, other, old]) await expect.poll(() => accepted(site), POLL).not.toContain(true);
 });
+
+it('keeps the secret keys of a MinIO site to which it passes on a disabled status', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using other = await Member.start('other', { program: MINIO });
+  await using next = await Member.start('new');
+  await next.join([old, other]);
+  for (const name of ['ada', 'bob']) await next.putUser(keyOf(name));
+  for (const name of ['ada', 'bob']) await setPolicy(next.s3, name, 'readwrite');
+  await next.addKey('bob', keyOf('app'));
+  await delivered(next);
+  const stateOf = (site: Member): Promise<boolean[]> =>
+    Promise.all([keyOf('ada'), keyOf('app'), rotated('ada'), rotated('app')].map((key) => site.accepts(key)));
+
+  old.gateway.refuses = /x-mts-sender/;
+  for (const site of [old, other, next])
+    site.gateway.discards = { test: (request) => CHANGES.test(request) && FROM_MINIO.test(request) };
+  await old.putUser(rotated('ada'));
+  await old.editKey('app', { newSecretKey: rotated('app').secretKey });
+  next.gateway.discards = undefined;
+  await other.iam.users.setStatus('ada', 'disabled');
+  await other.editKey('app', { newStatus: 'off' });
+  await expect.poll(() => stateOf(next), POLL).not.toContain(true);
+  old.gateway.refuses = undefined;
+  await expect.poll(() => stateOf(old), POLL).not.toContain(true);
+
+  await next.iam.users.setStatus('ada', 'enabled');
+  await next.editKey('app', { newStatus: 'on' });
+  for (const site of [old, next, other])
+    await expect.poll(() => stateOf(site), POLL).toEqual([false, false, true, true]);
+});

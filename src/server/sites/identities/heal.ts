@@ -14,6 +14,7 @@ import type { Peer } from '../peer.js';
 import { isIdentity } from '../refusals.js';
 import { timeMs, type SiteState } from '../state.js';
 import { hasAccessKey } from './confirm.js';
+import { revoking, STATUS } from './grant-times.js';
 import { isUnconfirmed, keyOf } from './known.js';
 import { documentTimeMs, isCredential, prevails } from './precedence.js';
 import { applyIdentity, groupChange, isOrphan, mappingChange, policyChange, removal } from './receive.js';
@@ -172,7 +173,7 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
           await applyIdentity(context, state, adoption, peerMs ?? Math.max(startedMs, ownMs + 1), { listedBy: site });
         // MinIO does not repair a guarded account. It drops this disabled status if it has enabled the account since.
         else if (isCredential(kind) && clients.hasSeveralMinios(state.peers))
-          await outbox.queue([site], { kind, name, atMs: ownMs, detail: FORWARDED });
+          await outbox.queue([site], { kind, name, ...revoking([STATUS], ownMs), detail: FORWARDED });
       }
     } catch (error) {
       if (signal.aborted) throw error;

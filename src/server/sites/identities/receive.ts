@@ -29,7 +29,7 @@ import { FORWARDED } from '../outbox.js';
 import { skippingRefusal, type RefusableItem } from '../refusals.js';
 import { SKEW_MS, timeMs, type Site, type SiteState } from '../state.js';
 import { noteAgreement } from './agreements.js';
-import { readGrantTimes, STATUS, type GrantTimes } from './grant-times.js';
+import { readGrantTimes, revoking, STATUS, type GrantTimes } from './grant-times.js';
 import { checkRepair } from './minio-repairs.js';
 import { adoptRevocations, storeKeepingRevocations, withCurrentSecret } from './missed-revocations.js';
 import { creationTimeMs, documentTimeMs, isCredential, revokes, withCreationTime, type Lineage } from './precedence.js';
@@ -193,8 +193,7 @@ export async function applyIdentity(
     const unsent = author
       ? clients.possibleMinios(peers).filter((peer) => peer.deploymentID !== author.deploymentID)
       : [];
-    if (isPresent && unsent.length > 0)
-      await outbox.queue(unsent, { ...subject, atMs, grantTimes: { [`-${STATUS}`]: atMs } });
+    if (isPresent && unsent.length > 0) await outbox.queue(unsent, { ...subject, ...revoking([STATUS], atMs) });
     // Another MinIO site may have missed the removal of an account that has never arrived here, and would restore it.
     const isPassedOn =
       before !== undefined ||

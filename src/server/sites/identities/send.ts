@@ -302,8 +302,8 @@ async function sendKeyWith(sending: Sending, policy: unknown): Promise<void> {
     await remove();
     await change(create);
   }
-  // MinIO creates every key as enabled.
-  if (!peer.isMts && !account.isEnabled) await change({ crSvcAccUpdate: fields }, true);
+  // MinIO creates every key as enabled. If it has dropped the creation, its secret key is the later one.
+  if (!peer.isMts && !account.isEnabled) await change({ crSvcAccUpdate: { ...fields, secretKey: '' } }, true);
 }
 
 function keyFields(
