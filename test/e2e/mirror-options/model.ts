@@ -35,6 +35,8 @@ export interface State {
   readonly target: Tree;
   /** The directories or folder objects of the target. */
   readonly folders: readonly string[];
+  /** The files of the backup directory. */
+  readonly backups: Tree;
   /** The server denies every transfer of this name. */
   readonly denied?: string | undefined;
 }
@@ -83,13 +85,14 @@ export function isNamed({ options }: Case, setting: Setting, name: string): bool
   );
 }
 
-export function expectation(spec: Case, setting: Setting, { source, target, folders, denied }: State): Expectation {
+export function expectation(spec: Case, setting: Setting, state: State): Expectation {
+  const { source, target, folders, backups, denied } = state;
   const has = (option: string): boolean => spec.options.has(option);
   const [isRollback, isLocal] = [spec.route === 'rollback', ['download', 'local'].includes(spec.route)];
   const removes = has('remove') || isCompleteRollback(spec);
   const overwrites = has('overwrite') || isCompleteRollback(spec) || (spec.command === 'cp' && !has('no-overwrite'));
-  const isSelected = (name: string, { size }: Entry): boolean =>
-    isNamed(spec, setting, name) && !(has('min-size') && size < SIZE_MIN) && !(has('max-size') && size > SIZE_MAX);
+  const isSelected = (name: string, { size }: Entry, by = spec): boolean =>
+    isNamed(by, setting, name) && !(has('min-size') && size < SIZE_MIN) && !(has('max-size') && size > SIZE_MAX);
   const hasAge = (timeMs: number): boolean =>
     !(has('newer-than') && timeMs < setting.afterMs) && !(has('older-than') && timeMs >= setting.beforeMs);
 
@@ -144,18 +147,23 @@ export function expectation(spec: Case, setting: Setting, { source, target, fold
   const isOverLimit = has('max-delete') && free.length > setting.deleteMax && !has('watch');
   const mayBeOverLimit = has('max-delete') && extras.length + (isLocal ? 0 : folders.length) > setting.deleteMax;
   if (mayBeOverLimit) excuses.push('--max-delete');
-  const isEmpty = ![...source].some(([name, from]) => isSelected(name, from));
+  // A list may name only files that were deleted, so it does not make the source empty.
+  const unlisted = { ...spec, options: new Set([...spec.options].filter((option) => !LISTS.includes(option))) };
+  const isEmpty = ![...source].some(([name, from]) => isSelected(name, from, unlisted));
   const mayStop = mayBeOverLimit || activeCount === 0;
 
   /** In a directory, a file and a directory cannot have the same name. */
-  const blockers = (name: string): string[] =>
-    isLocal ? [...target.keys()].filter((other) => isBelow(other, name) || isBelow(name, other)) : [];
+  const blockers = (name: string, tree = target): string[] =>
+    isLocal ? [...tree.keys()].filter((other) => isBelow(other, name) || isBelow(name, other)) : [];
+  /** An entry stays if its backup fails. */
+  const isStuck = (name: string): boolean => target.has(name) && blockers(name, backups).length > 0;
+  if (extras.some(isStuck)) excuses.push('a backup fails');
   const inTheWay = new Set<string>();
   for (const name of copies) {
     const own = blockers(name);
     for (const each of own) inTheWay.add(each);
     const isBlocked = own.length > 0 || (isLocal && folders.includes(`${pathOf(name)}/`));
-    const isCleared = removes && !isFiltered && !mayStop && own.every((each) => free.includes(each));
+    const isCleared = removes && !isFiltered && !mayStop && own.every((each) => free.includes(each) && !isStuck(each));
     if ((isBlocked && !isCleared) || name === denied) failing.add(name);
     const { id } = source.get(name)!;
     // --no-overwrite may take a directory for an existing target.
@@ -172,7 +180,7 @@ export function expectation(spec: Case, setting: Setting, { source, target, fold
     else {
       const isNearFailure = [...failing].some((each) => isBelow(name, each) || isBelow(each, name));
       const isUndisturbed = has('ignore-errors') ? !isNearFailure : failing.size === 0 && denied === undefined;
-      rule(name, 'extra', ABSENT, ABSENT, isUndisturbed && !mayStop && name !== denied);
+      rule(name, 'extra', ABSENT, ABSENT, isUndisturbed && !mayStop && name !== denied && !isStuck(name));
     }
   }
   return { rules, excuses };

@@ -160,7 +160,8 @@ class Run {
     const changed = [...state.source].filter(([each, { id }]) => idAt(source, each) !== id);
     // The content of a file that has vanished is unknown, so any extra of its size may be its only copy.
     const mayBeKept = (extra: string): boolean =>
-      !source.has(extra) && changed.some(([, { size }]) => state.target.get(extra)?.size === size);
+      !(source.has(extra) && state.source.has(extra)) &&
+      changed.some(([, { size }]) => state.target.get(extra)?.size === size);
     const own = new Map([...rules].map(([each, rule]) => [each, { ...rule, isCertain: false }]));
     const allow = (each: string, id: string): void => {
       const rule = own.get(each)!;
@@ -276,9 +277,14 @@ class Run {
     return { source, target, backup: scene.has('backup-dir') ? await scene.backup.snapshot() : none };
   }
 
-  async #state({ source, target }: World): Promise<State> {
+  async #state({ source, target, backup }: World): Promise<State> {
     this.scene.start = target;
-    return { source: await this.scene.view(source), target: target.files, folders: target.folders };
+    return {
+      source: await this.scene.view(source),
+      target: target.files,
+      folders: target.folders,
+      backups: backup.files,
+    };
   }
 
   #environment(port: number): Record<string, string> {
