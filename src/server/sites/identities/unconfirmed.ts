@@ -2,14 +2,13 @@
  * An account whose creation this site has missed comes from the state of the MinIO sites that are online. A site that
  * returns without it may have missed its creation too, or may have removed it. MinIO keeps no record of either.
  */
-import { accountOf, pathOf } from '../../iam/index.js';
+import { accountOf, pathOf, type IdentityKind } from '../../iam/index.js';
 import type { SiteContext } from '../context.js';
 import type { Peer } from '../peer.js';
 import { timeMs, type Site, type SiteState } from '../state.js';
 import { STATUS } from './grant-times.js';
 import { disabled } from './merge.js';
 import { writeForAll } from './missed-revocations.js';
-import type { IdentitySubject } from './receive.js';
 
 /** The MinIO sites that are not among those that are online. */
 export const offlineMinios = ({ clients }: SiteContext, { peers }: SiteState, online: readonly Peer[]): Site[] =>
@@ -22,7 +21,7 @@ export function disableUnconfirmed(
   { changes, outbox, log }: SiteContext,
   { peers }: SiteState,
   site: Site,
-  { kind, name }: IdentitySubject,
+  { kind, name }: { readonly kind: IdentityKind; readonly name: string },
 ): Promise<void> {
   return changes.make(async (draft) => {
     const before = await draft.read(pathOf[kind](name));
