@@ -230,6 +230,11 @@ describe('access keys that two MinIO sites have and mts lacks', () => {
     });
     for (const site of [other, next, old])
       await expect.poll(() => stateOf(site), POLL).toEqual({ policy: [X], accepted: [false, true] });
-    for (const site of [next, old]) expect(await site.accepts(keyOf('successor'))).toBe(true);
+    // The returning site lacks the new user's key, so that is disabled, but not removed with the former user's keys.
+    await expect
+      .poll(() => next.iam.accessKeys.serviceAccount('successor'), POLL)
+      .toMatchObject({ accountStatus: 'off' });
+    await next.editKey('successor', { newStatus: 'on' });
+    for (const site of [next, old, other]) await expect.poll(() => site.accepts(keyOf('successor')), POLL).toBe(true);
   });
 });

@@ -37,7 +37,8 @@ it(
     await old.join([next]);
     await expect.poll(() => repaired(false), WAIT).toEqual([]);
 
-    // Of MinIO's changes, only updates of access keys arrive.
+    // Of MinIO's changes, only updates of access keys arrive, and mts cannot find the new secret keys in its export.
+    old.gateway.refuses = /export-iam/;
     next.gateway.refuses = /"crSvcAcc(Create|Delete)":\{|"type":"(policy|iam-user|group-info|policy-mapping)"/;
     const waits = async () => (await next.sites.sitesStatus({})).mts?.waits?.join();
     const refuseUpdate = (accessKey: string) =>
