@@ -21,17 +21,23 @@ describe('access keys that two MinIO sites have and mts lacks', () => {
   };
 
   /** mts misses the keys. It also does at a join, if MinIO's first synchronization stops at a key that a site has. */
-  async function missKeys(old: Member, other: Member, next: Member, expiration?: Date): Promise<void> {
-    await next.join([old, other]);
+  async function missKeys(
+    old: Member,
+    other: Member,
+    next: Member,
+    expiration?: Date,
+    more: readonly Member[] = [],
+  ): Promise<void> {
+    await next.join([old, other, ...more]);
     await next.putUser(keyOf('ada'));
     await setPolicy(next.s3, 'ada', 'readwrite');
     await delivered(next);
     for (const site of [old, other]) site.gateway.refuses = /export-iam/;
-    next.gateway.discards = CHANGES;
+    for (const site of [next, ...more]) site.gateway.discards = CHANGES;
     for (const name of NAMES) await old.addKey('ada', keyOf(name));
     await old.editKey('limited', { ...keyPolicy(Y), newExpiration: expiration });
     await old.editKey('disabled', { newStatus: 'off' });
-    next.gateway.discards = undefined;
+    for (const site of [next, ...more]) site.gateway.discards = undefined;
     expect(await accepted(next)).toEqual([]);
   }
 
@@ -197,6 +203,30 @@ describe('access keys that two MinIO sites have and mts lacks', () => {
       await expect
         .poll(() => Promise.all(later.map((key) => site.accepts(key))), POLL)
         .toEqual([true, true, false, false]);
+  });
+
+  it('are also disabled by a site that has got their copy from another mts site', async () => {
+    shortenTimers();
+    await using old = await Member.start('old', { program: MINIO });
+    await using other = await Member.start('other', { program: MINIO });
+    await using next = await Member.start('new');
+    await using third = await Member.start('third');
+    await missKeys(old, other, next, undefined, [third]);
+    await Promise.all([third.stop(), other.stop()]);
+    next.gateway.discards = CHANGES;
+    await old.admin('DELETE', 'delete-service-account', { accessKey: 'removed' });
+    await old.stop();
+    next.gateway.discards = undefined;
+    other.gateway.refuses = undefined;
+    await other.start();
+    await expect.poll(() => accepted(next), POLL).toContain('removed');
+    other.gateway.refuses = /export-iam/;
+    await third.start();
+    await expect.poll(() => accepted(third), POLL).toEqual(['kept', 'removed', 'rotated']);
+    await next.stop();
+    await third.editKey('removed', { newDescription: 'not a grant' });
+    await old.start();
+    for (const site of [third, other, old]) await expect.poll(() => accepted(site), POLL).toEqual(['kept', 'rotated']);
   });
 
   it('lose on all sites what was revoked before mts could copy them', async () => {

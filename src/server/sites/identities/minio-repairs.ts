@@ -81,3 +81,15 @@ export async function checkRepair(
     await outbox.queue(clients.possibleMinios(peers), { ...subject, ...revoking(restrictions, clock.now()) });
   return 'overruled';
 }
+
+/** An account with the time of a copy is unconfirmed here too, although another mts site has made the copy. */
+export async function notePassedCopy(context: SiteContext, state: SiteState, item: IdentityItem): Promise<void> {
+  const [{ changes, clients, known }, { peers }] = [context, state];
+  const name = (item.iamUser ?? item.serviceAccountChange?.crSvcAccCreate)?.accessKey;
+  if (name === undefined || !clients.hasSeveralMinios(peers)) return;
+  const subject = { kind: item.iamUser ? 'user' : 'accessKey', name } as const;
+  if ((await changes.directory()).account(name) !== undefined) return;
+  if (item.mts.createdMs !== (await timeOfCopy(context, state, subject))) return;
+  const online = await clients.others(clients.possibleMinios(peers));
+  for (const site of offlineMinios(context, state, online)) known.noteUnconfirmed(site, subject);
+}

@@ -30,7 +30,7 @@ import { skippingRefusal, type RefusableItem } from '../refusals.js';
 import { SKEW_MS, timeMs, type Site, type SiteState } from '../state.js';
 import { noteAgreement } from './agreements.js';
 import { readGrantTimes, revoking, STATUS, type GrantTimes } from './grant-times.js';
-import { checkRepair } from './minio-repairs.js';
+import { checkRepair, notePassedCopy } from './minio-repairs.js';
 import { adoptRevocations, storeKeepingRevocations, withCurrentSecret } from './missed-revocations.js';
 import { creationTimeMs, documentTimeMs, isCredential, revokes, withCreationTime, type Lineage } from './precedence.js';
 import { REVOKED_CLAIM } from './send.js';
@@ -67,6 +67,7 @@ export async function receiveIdentity(
   const sender = from === '' ? undefined : { from, removedMs, createdMs, times };
   const repair = sender === undefined && isSiteKey ? await checkRepair(context, state, item) : undefined;
   if (repair === 'overruled') return;
+  if (sender !== undefined) await notePassedCopy(context, state, item);
   const amended = await withCurrentSecret(context, item, possibleSenders(context, state, { sender }));
   const origin = { sender, missesSecret: amended !== undefined };
   const apply = async (): Promise<void> =>
