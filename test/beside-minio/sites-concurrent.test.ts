@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 
 import { Member, shortenTimers } from '../support/models/sites/member.js';
-import { revocationsSurvive } from '../support/sites/concurrent-revocations.js';
+import { delivered, revocationsSurvive } from '../support/sites/concurrent-revocations.js';
 import { keyOf, setPolicy, WAIT } from '../support/sites/site.js';
 import { RELEASES } from './releases.js';
 import { MINIO } from './servers.js';
@@ -13,7 +13,7 @@ it.each([2, 3] as const)(
 );
 
 it.each(RELEASES)(
-  'delivers a whole group that changes during a join, and narrowed keys, to MinIO $date',
+  'delivers a whole group that changes during a join, and limited keys, to MinIO $date',
   async ({ program }) => {
     shortenTimers();
     await using old = await Member.start('old', { program });
@@ -36,6 +36,12 @@ it.each(RELEASES)(
         status: 'enabled',
         members: users,
       });
+
+    const expiration = new Date(Date.now() + 10 * 86_400_000);
+    await next.iam.accessKeys.create({ ...keyOf('expiring'), targetUser: 'ada', expiration });
+    await next.editKey('shortened', { newExpiration: expiration });
+    await delivered(next);
+    for (const name of ['expiring', 'shortened']) expect(await old.accepts(keyOf(name)), name).toBe(true);
 
     expect(await old.accepts(keyOf('emptied'))).toBe(true);
     await next.editKey('emptied', { newPolicy: { Version: '2012-10-17', Statement: [] } });

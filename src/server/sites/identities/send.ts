@@ -267,6 +267,16 @@ async function sendAccessKey(sending: Sending): Promise<void> {
   await sendKeyWith(sending, !peer.isMts && allowsNothing ? DENY_ALL : policy);
 }
 
+/**
+ * MinIO can store a policy of null as an empty one, with which it denies every request of a key that expires. Older releases
+ * need null to remove a policy, so it is sent for a known removal, and for a possible one if the key does not expire.
+ */
+function removesPolicy(sending: Sending, { expiresMs }: Account): boolean {
+  const { grantTimes } = sending.entry;
+  if (namesAllGrants(grantTimes) && !(`+${POLICY}` in grantTimes)) return false;
+  return expiresMs === undefined || !changesSecret(sending);
+}
+
 async function sendKeyWith(sending: Sending, policy: unknown): Promise<void> {
   const { context, peer, entry, document, isOverride, send } = sending;
   const accessKey = entry.name;
@@ -278,11 +288,12 @@ async function sendKeyWith(sending: Sending, policy: unknown): Promise<void> {
   // MinIO refuses a key that has expired.
   if (!peer.isMts && (account.expiresMs ?? Infinity) <= context.clock.now()) return remove().catch(ignoreMissing);
   const { sessionPolicy: _, ...claims } = tokenClaims(account.sessionToken);
-  const fields = keyFields(account, policy);
+  const fields = keyFields(account, peer.isMts ? (policy ?? null) : policy);
+  const removal = policy === undefined && removesPolicy(sending, account) && { sessionPolicy: null };
   // MinIO refuses an expiration that is too near. A change of the other fields must still arrive.
   const update = (changed: object): Promise<void> => {
     // An empty field keeps the value of the peer, which may be a later one.
-    const all = { ...fields, ...changed, ...(!changesSecret(sending) && { secretKey: '' }) };
+    const all = { ...fields, ...removal, ...changed, ...(!changesSecret(sending) && { secretKey: '' }) };
     return change({ crSvcAccUpdate: all }).catch(async (error: unknown) => {
       await change({ crSvcAccUpdate: { ...all, expiration: undefined } });
       // The entry stays queued, so that the key is removed on the peer when it expires.
@@ -316,7 +327,7 @@ function keyFields(
     status: isEnabled ? 'on' : 'off',
     name,
     description,
-    sessionPolicy: policy ?? null,
+    sessionPolicy: policy,
     expiration: expiresMs === undefined ? NEVER : wireTime(expiresMs),
   };
 }
