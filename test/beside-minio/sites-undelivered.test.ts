@@ -176,6 +176,38 @@ it('keeps a secret key that MinIO has not delivered when an enabled user is enab
   await expect.poll(() => next.accepts(rotated('ada')), POLL).toBe(true);
 });
 
+it('disables an account that it has enabled or extended while MinIO removed it', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using next = await Member.start('new');
+  await next.join([old]);
+  const inDays = (days: number): object => ({ newExpiration: new Date(Date.now() + days * 86_400_000) });
+  for (const name of ['ada', 'bob']) await next.putUser(keyOf(name));
+  for (const name of ['ada', 'bob']) await setPolicy(next.s3, name, 'readwrite');
+  const keys = ['enabled', 'extended', 'kept'];
+  for (const name of keys) await next.addKey('ada', keyOf(name));
+  await next.iam.users.setStatus('bob', 'disabled');
+  for (const name of ['enabled', 'kept']) await next.editKey(name, { newStatus: 'off' });
+  await next.editKey('extended', inDays(10));
+  await delivered(next);
+
+  [old.gateway.refuses, next.gateway.discards] = [IDENTITY_CALLS, CHANGES];
+  await next.iam.users.setStatus('bob', 'enabled');
+  for (const name of ['enabled', 'kept']) await next.editKey(name, { newStatus: 'on' });
+  await next.editKey('extended', inDays(20));
+  await old.iam.users.remove('bob');
+  for (const name of ['enabled', 'extended']) await old.iam.accessKeys.remove(name);
+  old.gateway.refuses = undefined;
+  await delivered(next);
+  for (const site of [old, next]) {
+    expect(await Promise.all(keys.map((name) => site.accepts(keyOf(name)))), site.name).toEqual([false, false, true]);
+    expect(await site.iam.users.info('bob'), site.name).toMatchObject({ status: 'disabled' });
+  }
+
+  await next.editKey('extended', { newStatus: 'on' });
+  for (const site of [old, next]) await expect.poll(() => site.accepts(keyOf('extended')), POLL).toBe(true);
+});
+
 it('sends the revocations that it finds on one MinIO site to another', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });

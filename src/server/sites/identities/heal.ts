@@ -129,7 +129,8 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
   const received = await Promise.all(others.map((other) => known.of(other)));
   const startedMs = clock.now();
   const siteSecret = peer.epoch && (await context.recorder.secretKey());
-  const own = [...ownIdentities(await changes.directory(), changes.root, startedMs, siteSecret)];
+  const directory = await changes.directory();
+  const own = [...ownIdentities(directory, changes.root, startedMs, siteSecret)];
   const pending = await outbox.pendingTest(site, 'identities');
   const refusals = context.problems.refusals(site.deploymentID).filter(isIdentity);
   const info = await client.info(site, IDENTITY_QUERY);
@@ -140,6 +141,10 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
     const isUnproven = here !== undefined && isCredential(refusal.kind);
     if (here?.content === there?.content && !isUnproven) context.problems.endRefusal(refusal);
   }
+  // MinIO removes a key that has expired, which must not count as a revocation if the key is extended here.
+  for (const [name, { expiresMs = Infinity }] of isMts ? [] : directory.accessKeys)
+    if (expiresMs <= startedMs && knownBefore.has(keyOf({ kind: 'accessKey', name })))
+      known.note(site, { kind: 'accessKey', name }, false);
   for (const identity of own) {
     signal.throwIfAborted();
     const { kind, name, atMs, content } = identity;

@@ -16,7 +16,7 @@ export const offlineMinios = ({ clients }: SiteContext, { peers }: SiteState, on
     .possibleMinios(peers)
     .filter(({ deploymentID }) => !online.some(({ site }) => site.deploymentID === deploymentID));
 
-/** Disables the account on all sites. Unlike a removal, that can be undone if the account was valid. */
+/** Disables an account that a site may have removed. Unlike a removal, that can be undone if the account was valid. */
 export function disableUnconfirmed(
   { changes, outbox, log }: SiteContext,
   { peers }: SiteState,

@@ -102,11 +102,11 @@ export class UntimedPeer {
         await context.outbox.queue([peer.site], { kind: entry.kind, name: entry.name, atMs: entry.atMs });
       return;
     }
-    if (remote === 'unconfirmed')
-      return names(entry, `+${STATUS}`) ? undefined : disableUnconfirmed(context, state, peer.site, entry);
+    if (remote === 'unconfirmed') return disableUnconfirmed(context, state, peer.site, entry);
     if (remote === 'removed' && isCredential(entry.kind)) {
-      // Enabling or extending it grants access again. MinIO also removes a key that has expired.
-      if (names(entry, `+${STATUS}`, `+${EXPIRATION}`)) return;
+      if (names(entry, `+${SECRET}`)) return;
+      // MinIO does not date a removal, so enabling or extending the account may be the later change.
+      if (names(entry, `+${STATUS}`, `+${EXPIRATION}`)) return disableUnconfirmed(context, state, peer.site, entry);
       return applyIdentity(context, state, removal(entry), ownMs + 1, { removedOn: peer.site });
     }
     const { change, atMs = 0 }: PeerState = remote === 'removed' ? { change: removal(entry) } : remote;

@@ -1,7 +1,7 @@
 /** What a site sends of an identity, and what it does about the differences that it finds on a peer. */
 import { describe, expect, it } from 'vitest';
 
-import type { IdentityKind } from '../../../../src/server/iam/index.js';
+import { updateAccessKey, type IdentityKind } from '../../../../src/server/iam/index.js';
 import { confirmRevocation } from '../../../../src/server/sites/identities/confirm.js';
 import { healIdentities, ownIdentities } from '../../../../src/server/sites/identities/heal.js';
 import { prevails } from '../../../../src/server/sites/identities/precedence.js';
@@ -252,6 +252,17 @@ describe('healing', () => {
     expect(await heal(site, missing)).toBe('-user bob true');
     site.client.call.mockRejectedValue(s3Error(404, ''));
     expect(await heal(site, missing)).toBe('-accessKey key true');
+  });
+
+  it('sends MinIO a key that was extended after it had expired there', async () => {
+    const site = await populated('minio');
+    expect(await receive(site, key('Update', { expiration: wireTime(NOW_MS + 86_400_000) }))).toBe('');
+    site.nowMs += 2 * 86_400_000;
+    await heal(site);
+    const expires = { ms: site.nowMs + 86_400_000 };
+    await site.context.changes.make((draft) => updateAccessKey(draft, 'key', { expires }));
+    site.client.call.mockRejectedValue(s3Error(404, ''));
+    expect(await heal(site, { UserInfoMap: { key: undefined } })).toMatch(/^p accessKey\/key@/);
   });
 
   it('neither enables a user on the word of MinIO, nor sends it what another site is to send', async () => {
