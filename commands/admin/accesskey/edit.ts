@@ -29,8 +29,10 @@ export default class AdminAccesskeyEdit extends AdminCommand<typeof AdminAccessk
 
   async run(): Promise<void> {
     const [target = '', key = ''] = await this.given();
-    const { accessKeys } = await this.identities(target);
-    await accessKeys.edit(key, await accessKeyChange(this.flags)).catch(failWith('Unable to edit the access key.'));
-    this.say({ status: 'success', accessKey: key }, `Successfully edited access key \`${key}\`.`);
+    const change = await accessKeyChange(this.flags);
+    await this.revoking(target, async ({ accessKeys }) => {
+      await accessKeys.edit(key, change).catch(failWith('Unable to edit the access key.'));
+      this.say({ status: 'success', accessKey: key }, `Successfully edited access key \`${key}\`.`);
+    });
   }
 }

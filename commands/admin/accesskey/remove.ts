@@ -18,8 +18,9 @@ export default class AdminAccesskeyRemove extends AdminCommand<typeof AdminAcces
 
   async run(): Promise<void> {
     const [target = '', key = ''] = await this.given();
-    const { accessKeys } = await this.identities(target);
-    await accessKeys.remove(key).catch(failWith('Unable to remove the access key.'));
-    this.say({ status: 'success', accessKey: key }, `Successfully removed access key \`${key}\`.`);
+    await this.revoking(target, async ({ accessKeys }) => {
+      await accessKeys.remove(key).catch(failWith('Unable to remove the access key.'));
+      this.say({ status: 'success', accessKey: key }, `Successfully removed access key \`${key}\`.`);
+    });
   }
 }

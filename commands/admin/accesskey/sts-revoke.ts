@@ -29,8 +29,11 @@ export default class AdminAccesskeyStsRevoke extends AdminCommand<typeof AdminAc
   async run(): Promise<void> {
     const [target = '', user] = await this.givenNonEmpty();
     const tokenType = revokedType(user, this.flags);
-    const { accessKeys } = await this.identities(target);
-    await accessKeys.revokeTemporary(user, tokenType).catch(failWith('Unable to revoke temporary credentials.'));
+    const identities = await this.identities(target);
+    await identities.accessKeys
+      .revokeTemporary(user, tokenType)
+      .catch(failWith('Unable to revoke temporary credentials.'));
     this.say(revokedObject(user, tokenType), revokedText(user, tokenType));
+    await this.warnOfPeers(identities);
   }
 }

@@ -13,11 +13,12 @@ export default class AdminGroupDisable extends AdminCommand<typeof AdminGroupDis
 
   async run(): Promise<void> {
     const [target = '', group = ''] = await this.given();
-    const { groups } = await this.identities(target);
-    await groups.setStatus(group, 'disabled').catch(failWith('Unable to disable the group.'));
-    this.say(
-      { status: 'success', groupName: group, groupStatus: 'disabled' },
-      `Disabled group \`${group}\` successfully.`,
-    );
+    await this.revoking(target, async ({ groups }) => {
+      await groups.setStatus(group, 'disabled').catch(failWith('Unable to disable the group.'));
+      this.say(
+        { status: 'success', groupName: group, groupStatus: 'disabled' },
+        `Disabled group \`${group}\` successfully.`,
+      );
+    });
   }
 }

@@ -18,16 +18,17 @@ export default class AdminGroupRemove extends AdminCommand<typeof AdminGroupRemo
 
   async run(): Promise<void> {
     const [target = '', group = '', ...members] = await this.given();
-    const { groups } = await this.identities(target);
-    await groups.remove(group, members).catch(async (error: unknown) => {
-      throw new Failure('Unable to remove from the group.', await this.#explained(error, groups, group));
+    await this.revoking(target, async ({ groups }) => {
+      await groups.remove(group, members).catch(async (error: unknown) => {
+        throw new Failure('Unable to remove from the group.', await this.#explained(error, groups, group));
+      });
+      this.say(
+        { status: 'success', groupName: group, ...(members.length > 0 && { members }) },
+        members.length > 0
+          ? `Removed members {${members.join(',')}} from group ${group} successfully.`
+          : `Removed group ${group} successfully.`,
+      );
     });
-    this.say(
-      { status: 'success', groupName: group, ...(members.length > 0 && { members }) },
-      members.length > 0
-        ? `Removed members {${members.join(',')}} from group ${group} successfully.`
-        : `Removed group ${group} successfully.`,
-    );
   }
 
   async #explained(error: unknown, groups: Groups, group: string): Promise<unknown> {

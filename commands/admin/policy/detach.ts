@@ -27,8 +27,9 @@ export default class AdminPolicyDetach extends AdminCommand<typeof AdminPolicyDe
   async run(): Promise<void> {
     const [target = '', ...names] = await this.given();
     const holder = policyHolder(this.flags);
-    const { policies } = await this.identities(target);
-    const change = await policies.detach(names, holder).catch(failWith('Unable to detach the policy.'));
-    this.say(policyChangeObject(change, holder), policyChangeText(change, holder));
+    await this.revoking(target, async ({ policies }) => {
+      const change = await policies.detach(names, holder).catch(failWith('Unable to detach the policy.'));
+      this.say(policyChangeObject(change, holder), policyChangeText(change, holder));
+    });
   }
 }

@@ -16,14 +16,15 @@ export default class AdminPolicyRemove extends AdminCommand<typeof AdminPolicyRe
 
   async run(): Promise<void> {
     const [target = '', policy = ''] = await this.given();
-    const { policies } = await this.identities(target);
-    await policies.remove(policy).catch(async (error: unknown) => {
-      throw new Failure('Unable to remove the policy.', await this.#explained(error, policies, policy));
+    await this.revoking(target, async ({ policies }) => {
+      await policies.remove(policy).catch(async (error: unknown) => {
+        throw new Failure('Unable to remove the policy.', await this.#explained(error, policies, policy));
+      });
+      this.say(
+        { status: 'success', policy, policyInfo: { PolicyName: '', Policy: null }, isGroup: false },
+        `Removed policy \`${policy}\` successfully.`,
+      );
     });
-    this.say(
-      { status: 'success', policy, policyInfo: { PolicyName: '', Policy: null }, isGroup: false },
-      `Removed policy \`${policy}\` successfully.`,
-    );
   }
 
   async #explained(error: unknown, policies: Policies, policy: string): Promise<unknown> {

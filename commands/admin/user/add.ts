@@ -10,6 +10,7 @@ import {
   SECRET_KEY_PROMPT,
   secretFlags,
 } from '../../../src/cli/framework/index.js';
+import type { Users } from '../../../src/shared/client/index.js';
 
 export default class AdminUserAdd extends AdminCommand<typeof AdminUserAdd> {
   static override summary = "Add a user, or change a user's secret key.";
@@ -37,6 +38,11 @@ export default class AdminUserAdd extends AdminCommand<typeof AdminUserAdd> {
     const [target = '', ...given] = await this.given();
     const { users } = await this.identities(target);
     const [accessKey = '', secretKey = ''] = await this.#keys(given);
+    const add = (): Promise<void> => this.#add(users, target, accessKey, secretKey);
+    await ((await users.mayExist(accessKey)) ? this.revoking(target, add) : add());
+  }
+
+  async #add(users: Users, target: string, accessKey: string, secretKey: string): Promise<void> {
     const status = await users.add(accessKey, secretKey, this.peerWait).catch(failWith('Unable to add the user.'));
     this.say(
       { status: 'success', accessKey, secretKey, userStatus: status ?? 'enabled' },

@@ -13,8 +13,9 @@ export default class AdminUserDisable extends AdminCommand<typeof AdminUserDisab
 
   async run(): Promise<void> {
     const [target = '', user = ''] = await this.given();
-    const { users } = await this.identities(target);
-    await users.setStatus(user, 'disabled').catch(failWith('Unable to disable the user.'));
-    this.say({ status: 'success', accessKey: user }, `Disabled user \`${user}\` successfully.`);
+    await this.revoking(target, async ({ users }) => {
+      await users.setStatus(user, 'disabled').catch(failWith('Unable to disable the user.'));
+      this.say({ status: 'success', accessKey: user }, `Disabled user \`${user}\` successfully.`);
+    });
   }
 }

@@ -20,16 +20,17 @@ export default class AdminUserRemove extends AdminCommand<typeof AdminUserRemove
 
   async run(): Promise<void> {
     const [target = '', user = ''] = await this.given();
-    const { users, accessKeys } = await this.identities(target);
-    const keys = await accessKeys.ofUser(user).catch(() => []);
-    await users.remove(user).catch(failWith(`Unable to remove \`${user}\`.`));
-    const names = keys.map(({ accessKey, name = '' }) => (name === '' ? accessKey : `${accessKey} (${name})`));
-    this.say(
-      { status: 'success', accessKey: user },
-      [
-        `Removed user \`${user}\` successfully.`,
-        ...(names.length === 0 ? [] : [`Also removed the user's access keys: ${names.join(', ')}.`]),
-      ].join('\n'),
-    );
+    await this.revoking(target, async ({ users, accessKeys }) => {
+      const keys = await accessKeys.ofUser(user).catch(() => []);
+      await users.remove(user).catch(failWith(`Unable to remove \`${user}\`.`));
+      const names = keys.map(({ accessKey, name = '' }) => (name === '' ? accessKey : `${accessKey} (${name})`));
+      this.say(
+        { status: 'success', accessKey: user },
+        [
+          `Removed user \`${user}\` successfully.`,
+          ...(names.length === 0 ? [] : [`Also removed the user's access keys: ${names.join(', ')}.`]),
+        ].join('\n'),
+      );
+    });
   }
 }

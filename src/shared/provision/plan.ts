@@ -10,6 +10,7 @@ import { HOLD_POLICY } from './identities/holds.js';
 import { checkWithoutLdap } from './identities/ldap.js';
 import { checkBucketLockout, checkIdentityLockout } from './identities/lockout.js';
 import { peerSteps } from './identities/peer-policies.js';
+import { peerGuard, type PeerGuard } from './identities/peer-revocations.js';
 import { IDENTITY_SECTIONS, readIdentities } from './identities/state.js';
 import { identitySteps, policyUpdates } from './identities/steps.js';
 import { Transition } from './identities/transition.js';
@@ -26,6 +27,7 @@ export interface Plan {
   readonly steps: readonly Step[];
   /** Why the caller may not make the changes. A comparison needs none of these permissions, so it is not thrown. */
   readonly refusal?: UsageError | undefined;
+  readonly guard?: PeerGuard | undefined;
 }
 
 /** Only reads. Throws UsageError if the file cannot be applied to this server. */
@@ -85,6 +87,7 @@ export async function makePlan(
     warnings: [...warnings].sort(),
     steps,
     refusal: await permissionRefusal(target, steps, access),
+    guard: isMinioSite ? peerGuard(target.iam, transition, wait) : undefined,
   };
 }
 
@@ -131,20 +134,22 @@ function newBucketDenials(writes: ReadonlyMap<PolicyUpdate, readonly Write[]>): 
 export async function applyPlan(
   target: Target,
   file: ProvisioningFile,
-  { steps, refusal }: Plan,
+  { steps, refusal, guard = (run) => run() }: Plan,
   beforeStep: () => void | Promise<void>,
 ): Promise<void> {
   if (refusal !== undefined) throw refusal;
   if (steps.length === 0) return;
-  for (const stage of STAGES)
-    await forEachParallel(
-      steps.filter((step) => step.stage === stage),
-      CONCURRENCY,
-      async ({ subject, run }) => {
-        await beforeStep();
-        await about(`Changing ${subject}`, run());
-      },
-    );
+  await guard(async () => {
+    for (const stage of STAGES)
+      await forEachParallel(
+        steps.filter((step) => step.stage === stage),
+        CONCURRENCY,
+        async ({ subject, run }) => {
+          await beforeStep();
+          await about(`Changing ${subject}`, run());
+        },
+      );
+  });
   const [left] = (await makePlan(target, file)).changes;
   if (left !== undefined)
     throw new UsageError(

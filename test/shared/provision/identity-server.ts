@@ -73,6 +73,7 @@ export function serverWith(more: Export, { credentials = { accessKey: 'root' }, 
   const calls = (kind: string): object => new Proxy({}, { get: (_, method) => recorded(`${kind}.${String(method)}`) });
   const iam = {
     ...Object.fromEntries(['policies', 'users', 'groups', 'accessKeys'].map((kind) => [kind, calls(kind)])),
+    sites: { reach: responses['sites.reach'] ?? (() => Promise.resolve({ peers: ['two'] })) },
     importEntry: recorded('import'),
     exportedEntries: () => Promise.resolve((file: string) => Object.entries({ ...BASE[file], ...more[file] })),
   };

@@ -2,7 +2,20 @@
 import { describe, expect, it } from 'vitest';
 import { minioPolicy } from '../../../src/shared/policy/index.js';
 import { policyOf } from './file-of.js';
-import { ann, DISABLED, key, ownKey, planOf, READ, requestsOf } from './identity-server.js';
+import {
+  ann,
+  bob,
+  DISABLED,
+  group,
+  key,
+  named,
+  ownKey,
+  planOf,
+  READ,
+  requestsOf,
+  team,
+  WRITE,
+} from './identity-server.js';
 
 describe('a new expiration that the server refuses', () => {
   it.each([
@@ -12,6 +25,39 @@ describe('a new expiration that the server refuses', () => {
     const expiration = new Date(Date.now() + minutes * 60_000).toISOString();
     expect((await planOf(ownKey(), key({ expiration }))).changes).toMatchObject([{ action: 'remove', confirmation }]);
   });
+});
+
+describe('a MinIO site that cannot reach a peer', () => {
+  const [ONLINE, OFFLINE] = [{ peers: ['two'] }, { peers: ['two'], obstacle: 'MinIO cannot reach site two' }];
+  const server = { ...ownKey(), ...team('write') };
+  const run = (file: object, states: object[], prunes = false): Promise<string[]> =>
+    requestsOf(server, file, {
+      prunes,
+      minio: { info: { services: { ldap: {} } }, isSite: true },
+      responses: { 'sites.reach': () => Promise.resolve(states.shift()) },
+    });
+
+  it.each([
+    ann({ status: 'disabled' }),
+    ann({ secretKey: 'another-secret' }),
+    ann({ policies: [] }),
+    ann({ policies: ['read', 'deny'] }),
+    group({ members: [] }),
+    group({ status: 'disabled' }),
+    key({ policy: policyOf(READ) }),
+    key({ status: 'disabled' }),
+    named('read', WRITE),
+  ])('refuses %j', (file) => expect(run(file, [OFFLINE])).rejects.toThrow(/Nothing was changed.*site two/));
+
+  it('refuses to prune', () => expect(run(ann({}), [OFFLINE], true)).rejects.toThrow('Nothing was changed'));
+
+  it.each([bob(), ann({ policies: ['read', 'write'] }), key({ description: 'new' }), named('read', READ, WRITE)])(
+    'applies %j',
+    async (file) => expect(await run(file, [OFFLINE])).not.toEqual([]),
+  );
+
+  it('fails if the peer is lost during the run', () =>
+    expect(run(ann({ policies: [] }), [ONLINE, OFFLINE])).rejects.toThrow('may not be in force on all sites'));
 });
 
 describe('a disabled user of a MinIO site', () => {

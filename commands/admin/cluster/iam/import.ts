@@ -31,6 +31,7 @@ export default class AdminClusterIamImport extends AdminCommand<typeof AdminClus
     const report = await identities.import(archive, this.peerWait).catch(failWith('Unable to import IAM info.'));
     if (report === undefined) this.say({ status: 'success' }, `mts: IAM info imported to ${target} from ${file}`);
     else this.say(report, importText(report));
+    await this.warnOfPeers(identities);
     if (report !== undefined && hasFailures(report)) this.exit(EXIT.failed);
   }
 }

@@ -25,10 +25,10 @@ export default class AdminUserSvcacctEdit extends AdminCommand<typeof AdminUserS
 
   async run(): Promise<void> {
     const [target = '', key = ''] = await this.given();
-    const { accessKeys } = await this.identities(target);
-    await accessKeys
-      .edit(key, await accessKeyChange(this.flags))
-      .catch(failWith('Unable to edit the service account.'));
-    this.say({ status: 'success', accessKey: key }, `Edited service account \`${key}\` successfully.`);
+    const change = await accessKeyChange(this.flags);
+    await this.revoking(target, async ({ accessKeys }) => {
+      await accessKeys.edit(key, change).catch(failWith('Unable to edit the service account.'));
+      this.say({ status: 'success', accessKey: key }, `Edited service account \`${key}\` successfully.`);
+    });
   }
 }

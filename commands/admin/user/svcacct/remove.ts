@@ -17,8 +17,9 @@ export default class AdminUserSvcacctRemove extends AdminCommand<typeof AdminUse
 
   async run(): Promise<void> {
     const [target = '', key = ''] = await this.given();
-    const { accessKeys } = await this.identities(target);
-    await accessKeys.remove(key).catch(failWith('Unable to remove the service account.'));
-    this.say({ status: 'success', accessKey: key }, `Removed service account \`${key}\` successfully.`);
+    await this.revoking(target, async ({ accessKeys }) => {
+      await accessKeys.remove(key).catch(failWith('Unable to remove the service account.'));
+      this.say({ status: 'success', accessKey: key }, `Removed service account \`${key}\` successfully.`);
+    });
   }
 }

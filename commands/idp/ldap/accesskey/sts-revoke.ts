@@ -29,10 +29,11 @@ export default class IdpLdapAccesskeyStsRevoke extends AdminCommand<typeof IdpLd
   async run(): Promise<void> {
     const [target = '', user] = await this.givenNonEmpty();
     const tokenType = revokedType(user, this.flags);
-    const { accessKeys } = await this.identities(target);
-    await accessKeys
+    const identities = await this.identities(target);
+    await identities.accessKeys
       .revokeTemporary(user, tokenType, 'ldap')
       .catch(failWith('Unable to revoke temporary credentials.'));
     this.say(revokedObject(user, tokenType), revokedText(user, tokenType));
+    await this.warnOfPeers(identities);
   }
 }

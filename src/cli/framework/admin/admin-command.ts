@@ -46,6 +46,32 @@ export abstract class AdminCommand<T extends typeof Command> extends MtsCommand<
     return new IdentitiesClient(s3);
   }
 
+  /**
+   * Runs a change that takes access away, and then fails if a peer of a MinIO site may have missed it. The peers are
+   * checked on both sides of the change, because one can fail or return in between.
+   */
+  protected async revoking(text: string, change: (identities: Identities) => Promise<void>): Promise<void> {
+    const identities = await this.identities(text);
+    const before = await identities.sites.reach(this.peerWait);
+    await change(identities);
+    const isOpen = before.obstacle === undefined && before.peers.length > 0;
+    const { obstacle } = isOpen ? await identities.sites.reach({ signal: this.signal }) : before;
+    if (obstacle !== undefined)
+      throw new Failure(
+        `The change may not be in force on all sites, because ${obstacle}.`,
+        new Error(
+          'MinIO does not send it again, and can undo it. When all sites are online, repeat the command on each site that has missed it',
+        ),
+      );
+  }
+
+  /** For a change that a MinIO site never sends to its peers. */
+  protected async warnOfPeers({ sites }: Identities): Promise<void> {
+    const { peers } = await sites.reach({ signal: this.signal });
+    if (peers.length > 0)
+      this.warnOf(`MinIO does not send this change to its peer sites. Repeat the command on ${peers.join(', ')}.`);
+  }
+
   /** The configuration client for that server. */
   protected async configuration(text: string): Promise<Configuration> {
     const { s3 } = this.server(text);

@@ -10,6 +10,7 @@ import { archiveReader, withKeyDetails, type ArchiveReader } from './archive.js'
 import { IdentityCalls } from './calls.js';
 import { Groups } from './groups.js';
 import type { PeerWait } from './peer-policies.js';
+import { PeerSites } from './peer-sites.js';
 import { Policies } from './policies.js';
 import { IdentityProviders } from './providers.js';
 import { Users } from './users.js';
@@ -44,6 +45,7 @@ export class Identities {
   readonly policies: Policies;
   readonly accessKeys: AccessKeys;
   readonly providers: IdentityProviders;
+  readonly sites: PeerSites;
   readonly #calls: IdentityCalls;
 
   constructor(s3: S3, sealKind?: SealKind) {
@@ -53,6 +55,7 @@ export class Identities {
     this.policies = new Policies(this.#calls);
     this.accessKeys = new AccessKeys(this.#calls);
     this.providers = new IdentityProviders(this.#calls);
+    this.sites = new PeerSites(this.#calls);
   }
 
   /** Exports all identities as a zip archive, with unencrypted secrets. */

@@ -59,8 +59,8 @@ async function obstacleOf(calls: IdentityCalls, users: readonly string[]): Promi
 }
 
 /** An mts server needs no wait, because it sends its changes to each peer in their order. */
-export async function mayBeMinio({ s3 }: IdentityCalls): Promise<boolean> {
-  return ['minio', 'unknown'].includes(await s3.identify());
+export async function mayBeMinio({ s3 }: IdentityCalls, signal?: AbortSignal): Promise<boolean> {
+  return ['minio', 'unknown'].includes(await s3.identify(signal));
 }
 
 /** Throws unless all sites come to show the same policies for these users. */

@@ -67,6 +67,14 @@ export class Users {
     return this.calls.json('GET', 'user-info', { query: { accessKey } });
   }
 
+  /** False only if the server says that it has no such user. */
+  mayExist(accessKey: string): Promise<boolean> {
+    return this.info(accessKey).then(
+      () => true,
+      (error: unknown) => !isS3Error(error, 'XMinioAdminNoSuchUser'),
+    );
+  }
+
   async setStatus(accessKey: string, status: AccountStatus): Promise<void> {
     await this.calls.bytes('PUT', 'set-user-status', { query: { accessKey, status } });
   }

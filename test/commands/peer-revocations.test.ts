@@ -1,0 +1,83 @@
+/** Each command that revokes access on a MinIO site reports whether the peers can have received that. */
+import { expect, it } from 'vitest';
+
+import { sealPayload } from '../../src/shared/encoding/index.js';
+import { runMts } from '../support/clients/mts.js';
+import { withServer, type Reply } from '../support/doubles/fake-server.js';
+
+const SECRET = 'admin-secret';
+const SITES = { enabled: true, name: 'one', sites: ['one', 'two'].map((name) => ({ name, deploymentID: name })) };
+const statusWith = (peer: string): object => ({ PolicyStats: { consoleAdmin: { one: {}, [peer]: {} } } });
+const [ONLINE, OFFLINE] = [statusWith('two'), statusWith('')];
+const KEY = await sealPayload(SECRET, Buffer.from('{"impliedPolicy":true}'), { kind: 'pbkdf2-aes' });
+
+/** The responses by the last part of the path. The last one is repeated, and a text is the code of an error. */
+type Responses = Readonly<Record<string, (object | string)[]>>;
+
+async function outcomeOf(line: string, given: Responses, server = 'MinIO') {
+  const responses: Responses = { info: [SITES], 'user-info': [{}], 'info-service-account': [KEY], ...given };
+  const reply: Reply = ({ url }, response) => {
+    const queue = responses[url.split('?')[0]!.split('/').at(-1)!] ?? [];
+    const value = queue.length > 1 ? queue.shift() : queue[0];
+    if (typeof value === 'string') response.writeHead(403, { server }).end(JSON.stringify({ Code: value }));
+    else response.writeHead(200, { server }).end(Buffer.isBuffer(value) ? value : JSON.stringify(value));
+  };
+  let outcome = {};
+  await withServer([reply], async ({ alias }, asked) => {
+    const { code, stderr } = await runMts(line.split(' '), {
+      MC_HOST_one: alias.url.replace('//', `//admin:${SECRET}@`),
+    });
+    outcome = { code, stderr, writes: asked.filter(({ method }) => method !== 'GET').length };
+  });
+  return outcome;
+}
+
+const saying = (code: number, text: string): object => ({
+  code,
+  stderr: expect.stringContaining(text) as string,
+  writes: 1,
+});
+const SUCCESS = { code: 0, stderr: '', writes: 1 };
+const DISABLE = 'admin user disable one ada';
+
+it.each([
+  DISABLE,
+  'admin user remove one ada',
+  'admin user add one ada another-secret',
+  ...['admin accesskey', 'admin user svcacct'].flatMap((topic) =>
+    ['disable one key', 'remove one key', 'edit one key --secret-key another-secret'].map((rest) => `${topic} ${rest}`),
+  ),
+  'admin group disable one team',
+  'admin group remove one team ada',
+  'admin policy remove one reports',
+  'admin policy detach one reports --user ada',
+  'idp ldap policy detach one reports --user uid=ada',
+])('`mts %s` makes its change and fails if a peer is offline', async (line) => {
+  expect(await outcomeOf(line, { status: [OFFLINE] })).toEqual(saying(1, 'cannot reach site two'));
+});
+
+it.each<[string, Responses, object]>([
+  ['all sites respond', { status: [ONLINE] }, SUCCESS],
+  ['the server has no peers', { info: [{ enabled: false }] }, SUCCESS],
+  ['the caller has revoked its own credentials', { info: [SITES, 'InvalidAccessKeyId'], status: [ONLINE] }, SUCCESS],
+  ['a peer fails meanwhile', { status: [ONLINE, OFFLINE] }, saying(1, 'site two')],
+  ['a peer returns meanwhile', { status: [OFFLINE, ONLINE] }, saying(1, 'site two')],
+  ['the comparison fails', { status: ['Other'] }, saying(1, 'state of site two is unknown')],
+  ['the caller may not list the sites', { info: ['AccessDenied'] }, saying(0, 'admin:SiteReplicationInfo')],
+])('reports the outcome of a revocation if %s', async (_, responses, expected) => {
+  expect(await outcomeOf(DISABLE, responses)).toEqual(expected);
+});
+
+it('needs no peer for a new user, or on an mts site', async () => {
+  const responses = { status: [OFFLINE], 'user-info': ['XMinioAdminNoSuchUser'] };
+  expect(await outcomeOf('admin user add one ada ada-secret', responses)).toEqual(SUCCESS);
+  expect(await outcomeOf(DISABLE, responses, 'mts')).toEqual(SUCCESS);
+});
+
+it.each(['admin', 'idp ldap'])(
+  '`mts %s accesskey sts-revoke` names the sites that keep the credentials',
+  async (topic) => {
+    const outcome = await outcomeOf(`${topic} accesskey sts-revoke one ada --all`, { status: [ONLINE] });
+    expect(outcome).toEqual(saying(0, 'Repeat the command on two'));
+  },
+);
