@@ -301,16 +301,23 @@ async function queryPools<T>(
 }
 
 /** The time of a new version, which comes after `newestNs`. */
-export function nextModTime(context: StoreContext, key: string, newestNs: bigint | undefined): bigint {
+export function nextModTime(context: StoreContext, key: string, versionId: string, newestNs?: bigint): bigint {
   const nowNs = context.clock.nextModTimeNs();
-  return newestNs === undefined || newestNs < nowNs ? nowNs : modTimeAfter(key, newestNs);
+  return newestNs === undefined || newestNs < nowNs ? nowNs : modTimeAfter(key, versionId, newestNs);
 }
+
+/**
+ * Up to 66 microseconds. Several sites can write after the same version, and each orders versions with equal times in its
+ * own way, so their latest versions would differ for good.
+ */
+export const versionSpreadNs = (versionId: string): bigint => BigInt(parseInt(versionId.slice(-4), 16) || 0);
 
 /**
  * The time of a write while the clock is behind the key's newest version. A folder object is replaced also in a replicated
  * bucket, and other sites order its writes by a listing, which has only milliseconds.
  */
-export const modTimeAfter = (key: string, newestNs: bigint): bigint => newestNs + (key.endsWith('/') ? 1_000_000n : 1n);
+export const modTimeAfter = (key: string, versionId: string, newestNs: bigint): bigint =>
+  newestNs + (key.endsWith('/') ? 1_000_000n : 1n) + versionSpreadNs(versionId);
 
 /** As locate; throws object-not-found or version-not-found. */
 export async function requireLocated(

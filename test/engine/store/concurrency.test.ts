@@ -1,5 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import { isStorageError } from '../../../src/shared/base/index.js';
+import { locate, objectRef } from '../../../src/engine/store/context.js';
 import { deleteObject } from '../../../src/engine/store/write/delete.js';
 import { poolOf } from '../../support/drives/deployment.js';
 import { TestSet, BUCKET, content, contextOver, leftovers } from '../../support/drives/test-set.js';
@@ -142,5 +143,27 @@ describe('concurrent requests for one key', () => {
     await expect(testSet.get('clock')).rejects.toMatchObject({ code: 'delete-marker' });
     await testSet.idle();
     expect(leftovers(testSet)).toEqual([]);
+  });
+
+  it('give different times to the versions that sites with late clocks write after the same one', async () => {
+    await using testSet = await TestSet.begin(4);
+    const options = { versioning: 'enabled' } as const;
+    const first = await testSet.put('clock', content(10, 1), options);
+    const late = { ...testSet.context.clock, now: () => 0, monotonicMs: () => 0, nextModTimeNs: () => 1_000_000_000n };
+    const { random } = testSet.context;
+    const times = new Set<bigint>();
+    for (const [index, write] of (['put', 'put', 'delete', 'delete'] as const).entries()) {
+      const uuid = (): string => random.uuid().replace(/.$/, String(index));
+      const context = { ...testSet.context, clock: late, random: { ...random, uuid } };
+      testSet.context = context;
+      if (write === 'put') await testSet.put('clock', content(10, 2), options);
+      else await deleteObject(context, BUCKET, 'clock', options);
+      const { version } = (await locate(context, objectRef(BUCKET, 'clock'), { inline: false }))!;
+      expect(version.modTimeNs).toBeGreaterThan(first.modTimeNs);
+      expect(version.modTimeNs - first.modTimeNs).toBeLessThan(1_000_000n);
+      times.add(version.modTimeNs);
+      await deleteObject(context, BUCKET, 'clock', { ...options, versionId: version.versionId });
+    }
+    expect(times.size).toBe(4);
   });
 });

@@ -239,7 +239,7 @@ async function commit(
   const versionId = await versionIdOf(context, upload, options);
   await rejectIfReplacingLocked(context, ref, versionId);
   const others = await supersedeOtherPools(context, { ref, set, lock, versionId }, options.origin?.modTimeNs);
-  const modTimeNs = options.origin?.modTimeNs ?? nextModTime(context, key, others.newestNs);
+  const modTimeNs = options.origin?.modTimeNs ?? nextModTime(context, key, versionId, others.newestNs);
   let version = markedIfOlder({ ...finalVersion(upload, chosen, bodyMetadata, modTimeNs), versionId }, others);
   if (options.recorder !== undefined) version = await options.recorder.created(version);
   const { dataShards, parityShards, distribution } = version.erasure;
@@ -248,7 +248,7 @@ async function commit(
   const contributions = await contributionsOf(context, upload, chosen, hasAllParts, lock);
   const changes = (newestModTimeNs: bigint | undefined): DriveChange[] => {
     if (newestModTimeNs !== undefined && options.origin?.modTimeNs === undefined)
-      version = { ...version, modTimeNs: modTimeAfter(ref.key, newestModTimeNs) };
+      version = { ...version, modTimeNs: modTimeAfter(ref.key, versionId, newestModTimeNs) };
     const entry = encodeVersion(version, { shardIndex: 1 });
     return set.drives.map((drive, slot): DriveChange => {
       if (contributions[slot] === 'nothing')

@@ -19,6 +19,7 @@ import {
   objectRef,
   setForMarker,
   setsOf,
+  versionSpreadNs,
   withLock,
   type ObjectRef,
   type StoreContext,
@@ -193,7 +194,7 @@ async function putMarker(
     marker = await (isLocal === true ? recorder.markedLocally(marker) : recorder.marked(marker, latest));
   const change = (newestModTimeNs: bigint | undefined): VersionChange => {
     if (newestModTimeNs !== undefined && sourceNs === undefined)
-      marker = { ...marker, modTimeNs: newestModTimeNs + 1n };
+      marker = { ...marker, modTimeNs: newestModTimeNs + 1n + versionSpreadNs(versionId) };
     return { kind: 'put', entry: encodeVersion(marker, { shardIndex: 1 }) };
   };
   let hiding: string | undefined;

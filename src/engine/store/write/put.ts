@@ -167,14 +167,14 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
     const versionId = isNew ? context.random.uuid() : (options.origin?.versionId ?? NULL_VERSION_ID);
     const place = { ref, set, lock, versionId: isNew ? undefined : versionId };
     const others = await supersedeOtherPools(context, place, options.origin?.modTimeNs);
-    const modTimeNs = options.origin?.modTimeNs ?? nextModTime(context, key, others.newestNs);
+    const modTimeNs = options.origin?.modTimeNs ?? nextModTime(context, key, versionId, others.newestNs);
     let version = markedIfOlder(newVersion(put, written, { versionId, modTimeNs }), others);
     if (options.recorder !== undefined) version = await options.recorder.created(version);
     const { dataShards, parityShards, distribution } = version.erasure;
     const changes = (newestModTimeNs: bigint | undefined): DriveChange[] => {
       // A version from another source keeps its time, which determines its position among the versions.
       if (newestModTimeNs !== undefined && options.origin?.modTimeNs === undefined)
-        version = { ...version, modTimeNs: modTimeAfter(key, newestModTimeNs) };
+        version = { ...version, modTimeNs: modTimeAfter(key, versionId, newestModTimeNs) };
       const entry = encodeVersion(version, { shardIndex: 1 });
       return set.drives.map((_, slot) => {
         const shardIndex = distribution[slot] ?? 0;
