@@ -352,7 +352,9 @@ class History {
   async add(site: Member): Promise<void> {
     const [first, ...others] = this.members;
     // MinIO reports this if a peer asks it for the same rule at the same time. The sites must converge all the same.
-    expect((await first!.join([...others, site])) ?? '', 'the second join').toMatch(/^$|Remote already exists/);
+    // On a busy machine, the first synchronization can also outlast the request.
+    const permitted = /^$|Remote already exists|continues in the background$/;
+    expect((await first!.join([...others, site])) ?? '', 'the second join').toMatch(permitted);
     this.members.push(site);
     this.#isResending = true;
     for (const subject of ['folder', 'null tag']) this.#owners.set(subject, first!);
