@@ -21,12 +21,17 @@ it.each(sampled(RELEASES.slice(-1), RELEASES.slice(0, -1)))(
     using folder = temporaryFolder('offline-peer');
     await one.join([two]);
     const mts = (line: string): Promise<Ended> => runMts(line.split(' '), { ...one.alias, ...two.alias });
-    const apply = (users: readonly object[], flags = ''): Promise<Ended> => {
+    const applyFile = (content: object, flags = ''): Promise<Ended> => {
       const file = join(String(folder), 'storage.json');
-      writeFileSync(file, JSON.stringify({ users: users.map((user) => ({ ...user, policies: ['readwrite'] })) }));
+      writeFileSync(file, JSON.stringify(content));
       return mts(`apply one ${file}${flags}`);
     };
+    const apply = (users: readonly object[], flags = ''): Promise<Ended> =>
+      applyFile({ users: users.map((user) => ({ ...user, policies: ['readwrite'] })) }, flags);
+    const job = { ...keyOf('job'), user: 'ada' };
+    const disableKey = (): Promise<Ended> => applyFile({ accessKeys: [{ ...job, status: 'disabled' }] });
     expect(await apply(['ada', 'bob', 'cleo'].map(keyOf))).toMatchObject({ code: 0, stderr: '' });
+    expect(await applyFile({ accessKeys: [job] })).toMatchObject({ code: 0, stderr: '' });
 
     await two.stop();
     const revoke = (): Promise<Ended> => apply([rotated('ada')], ' --prune --yes');
@@ -35,12 +40,20 @@ it.each(sampled(RELEASES.slice(-1), RELEASES.slice(0, -1)))(
     // The next run must still find the differences.
     expect([await one.accepts(keyOf('ada')), await one.accepts(keyOf('bob'))]).toEqual([true, true]);
     expect(await mts('admin user remove one cleo')).toMatchObject(failure);
-    expect(await one.accepts(keyOf('cleo'))).toBe(false);
+    expect(await one.accepts(keyOf('cleo'))).toBe(true);
+    expect(await mts('admin accesskey disable one job')).toMatchObject(failure);
+    expect(await one.accepts(keyOf('job'))).toBe(false);
+    expect(await disableKey()).toMatchObject(failure);
     expect(await apply([keyOf('dora')])).toMatchObject({ code: 0, stderr: '' });
 
     await two.start();
-    await expect.poll(revoke, POLL).toMatchObject({ code: 0 });
-    await mts('admin user remove two cleo');
+    // MinIO's healing may copy either status meanwhile.
+    await expect.poll(async () => (await disableKey()).stderr, POLL).not.toContain('site two');
+    if ((await disableKey()).code !== 0)
+      expect(await mts('admin accesskey disable one job')).toMatchObject({ code: 0 });
+    expect([await one.accepts(job), await two.accepts(job)]).toEqual([false, false]);
+    expect(await disableKey()).toMatchObject({ code: 0, stderr: '' });
+    expect(await revoke()).toMatchObject({ code: 0 });
     const keys = [rotated('ada'), ...['ada', 'bob', 'cleo'].map(keyOf)];
     for (const site of [one, two])
       expect(await Promise.all(keys.map((key) => site.accepts(key))), site.name).toEqual([true, false, false, false]);

@@ -40,21 +40,45 @@ const saying = (code: number, text: string): object => ({
 const SUCCESS = { code: 0, stderr: '', writes: 1 };
 const DISABLE = 'admin user disable one ada';
 
+const KEY_TOPICS = ['admin accesskey', 'admin user svcacct'];
+const policyWith = (Effect: string): Responses => ({
+  'info-canned-policy': [{ Statement: [{ Effect }] }],
+  group: [{ status: 'enabled', policy: 'reports' }],
+});
+const ATTACHING = [
+  'admin policy attach one reports --user ada',
+  'idp ldap policy attach one reports --user uid=ada',
+  'admin group add one team ada',
+];
+
+it.each([DISABLE, ...KEY_TOPICS.map((topic) => `${topic} disable one key`)])(
+  '`mts %s` makes its change and fails if a peer is offline',
+  async (line) => {
+    expect(await outcomeOf(line, { status: [OFFLINE] })).toEqual(saying(1, 'cannot reach site two'));
+  },
+);
+
 it.each([
-  DISABLE,
   'admin user remove one ada',
   'admin user add one ada another-secret',
-  ...['admin accesskey', 'admin user svcacct'].flatMap((topic) =>
-    ['disable one key', 'remove one key', 'edit one key --secret-key another-secret'].map((rest) => `${topic} ${rest}`),
-  ),
+  ...KEY_TOPICS.flatMap((topic) => [`${topic} remove one key`, `${topic} edit one key --secret-key another-secret`]),
   'admin group disable one team',
   'admin group remove one team ada',
   'admin policy remove one reports',
   'admin policy detach one reports --user ada',
   'idp ldap policy detach one reports --user uid=ada',
-])('`mts %s` makes its change and fails if a peer is offline', async (line) => {
-  expect(await outcomeOf(line, { status: [OFFLINE] })).toEqual(saying(1, 'cannot reach site two'));
+  ...ATTACHING,
+])('`mts %s` changes nothing if a peer is offline', async (line) => {
+  const outcome = await outcomeOf(line, { status: [OFFLINE], ...policyWith('Deny') });
+  expect(outcome).toEqual({ ...saying(1, 'cannot reach site two'), writes: 0 });
 });
+
+it.each([...ATTACHING, 'admin accesskey edit one key --name backup'])(
+  '`mts %s` needs no peer if it takes no access away',
+  async (line) => {
+    expect(await outcomeOf(line, { status: [OFFLINE], ...policyWith('Allow') })).toEqual(SUCCESS);
+  },
+);
 
 it.each<[string, Responses, object]>([
   ['all sites respond', { status: [ONLINE] }, SUCCESS],

@@ -17,9 +17,13 @@ export default class AdminAccesskeyDisable extends AdminCommand<typeof AdminAcce
 
   async run(): Promise<void> {
     const [target = '', key = ''] = await this.given();
-    await this.revoking(target, async ({ accessKeys }) => {
-      await accessKeys.edit(key, { newStatus: 'off' }).catch(failWith('Unable to disable the access key.'));
-      this.say({ status: 'success', accessKey: key }, `Successfully disabled access key \`${key}\`.`);
-    });
+    await this.revoking(
+      target,
+      async ({ accessKeys }) => {
+        await accessKeys.edit(key, { newStatus: 'off' }).catch(failWith('Unable to disable the access key.'));
+        this.say({ status: 'success', accessKey: key }, `Successfully disabled access key \`${key}\`.`);
+      },
+      { isDisabling: true },
+    );
   }
 }

@@ -5,6 +5,7 @@ import {
   argument,
   EXIT_HELP,
   failWith,
+  mayRevoke,
 } from '../../../src/cli/framework/index.js';
 
 export default class AdminAccesskeyEdit extends AdminCommand<typeof AdminAccesskeyEdit> {
@@ -30,9 +31,13 @@ export default class AdminAccesskeyEdit extends AdminCommand<typeof AdminAccessk
   async run(): Promise<void> {
     const [target = '', key = ''] = await this.given();
     const change = await accessKeyChange(this.flags);
-    await this.revoking(target, async ({ accessKeys }) => {
-      await accessKeys.edit(key, change).catch(failWith('Unable to edit the access key.'));
-      this.say({ status: 'success', accessKey: key }, `Successfully edited access key \`${key}\`.`);
-    });
+    await this.revoking(
+      target,
+      async ({ accessKeys }) => {
+        await accessKeys.edit(key, change).catch(failWith('Unable to edit the access key.'));
+        this.say({ status: 'success', accessKey: key }, `Successfully edited access key \`${key}\`.`);
+      },
+      { only: () => mayRevoke(change) },
+    );
   }
 }

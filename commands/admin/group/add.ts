@@ -21,11 +21,16 @@ export default class AdminGroupAdd extends AdminCommand<typeof AdminGroupAdd> {
 
   async run(): Promise<void> {
     const [target = '', group = '', ...members] = await this.given();
-    const { groups } = await this.identities(target);
-    await groups.add(group, members).catch(failWith('Unable to add members to the group.'));
-    this.say(
-      { status: 'success', groupName: group, members },
-      `Added members \`${members.join(',')}\` to group \`${group}\` successfully.`,
+    await this.revoking(
+      target,
+      async ({ groups }) => {
+        await groups.add(group, members).catch(failWith('Unable to add members to the group.'));
+        this.say(
+          { status: 'success', groupName: group, members },
+          `Added members \`${members.join(',')}\` to group \`${group}\` successfully.`,
+        );
+      },
+      { only: (identities) => identities.restrictsMembers(group) },
     );
   }
 }

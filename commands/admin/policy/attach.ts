@@ -31,8 +31,13 @@ export default class AdminPolicyAttach extends AdminCommand<typeof AdminPolicyAt
   async run(): Promise<void> {
     const [target = '', ...names] = await this.given();
     const holder = policyHolder(this.flags);
-    const { policies } = await this.identities(target);
-    const change = await policies.attach(names, holder).catch(failWith('Unable to attach the policy.'));
-    this.say(policyChangeObject(change, holder), policyChangeText(change, holder));
+    await this.revoking(
+      target,
+      async ({ policies }) => {
+        const change = await policies.attach(names, holder).catch(failWith('Unable to attach the policy.'));
+        this.say(policyChangeObject(change, holder), policyChangeText(change, holder));
+      },
+      { only: ({ policies }) => policies.haveDenial(names) },
+    );
   }
 }

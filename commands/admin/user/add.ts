@@ -39,7 +39,7 @@ export default class AdminUserAdd extends AdminCommand<typeof AdminUserAdd> {
     const { users } = await this.identities(target);
     const [accessKey = '', secretKey = ''] = await this.#keys(given);
     const add = (): Promise<void> => this.#add(users, target, accessKey, secretKey);
-    await ((await users.mayExist(accessKey)) ? this.revoking(target, add) : add());
+    await this.revoking(target, add, { only: () => users.mayExist(accessKey) });
   }
 
   async #add(users: Users, target: string, accessKey: string, secretKey: string): Promise<void> {

@@ -13,9 +13,13 @@ export default class AdminUserDisable extends AdminCommand<typeof AdminUserDisab
 
   async run(): Promise<void> {
     const [target = '', user = ''] = await this.given();
-    await this.revoking(target, async ({ users }) => {
-      await users.setStatus(user, 'disabled').catch(failWith('Unable to disable the user.'));
-      this.say({ status: 'success', accessKey: user }, `Disabled user \`${user}\` successfully.`);
-    });
+    await this.revoking(
+      target,
+      async ({ users }) => {
+        await users.setStatus(user, 'disabled').catch(failWith('Unable to disable the user.'));
+        this.say({ status: 'success', accessKey: user }, `Disabled user \`${user}\` successfully.`);
+      },
+      { isDisabling: true },
+    );
   }
 }

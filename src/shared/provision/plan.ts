@@ -10,7 +10,7 @@ import { HOLD_POLICY } from './identities/holds.js';
 import { checkWithoutLdap } from './identities/ldap.js';
 import { checkBucketLockout, checkIdentityLockout } from './identities/lockout.js';
 import { peerSteps } from './identities/peer-policies.js';
-import { peerGuard, type PeerGuard } from './identities/peer-revocations.js';
+import { disabledSteps, peerGuard, type PeerGuard } from './identities/peer-revocations.js';
 import { IDENTITY_SECTIONS, readIdentities } from './identities/state.js';
 import { identitySteps, policyUpdates } from './identities/steps.js';
 import { Transition } from './identities/transition.js';
@@ -80,7 +80,7 @@ export async function makePlan(
     ...buckets.map(({ step }) => step),
     ...[...writes].flatMap(([update, list]) => stepsOf(update, list)),
     ...others,
-    ...(isMinioSite ? peerSteps(target.iam, transition, file.declared, wait) : []),
+    ...(isMinioSite ? [disabledSteps, peerSteps].flatMap((of) => of(target.iam, transition, file.declared, wait)) : []),
   ];
   return {
     changes: [...buckets.map(({ change }) => change), ...(transition?.changes() ?? [])],

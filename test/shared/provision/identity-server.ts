@@ -1,6 +1,8 @@
 /** A server that is given by its IAM export, and entries for its files. */
 import { Readable } from 'node:stream';
 import { S3Error } from '../../../src/shared/client/index.js';
+import type { IdentityCalls } from '../../../src/shared/client/identities/calls.js';
+import { PeerSites } from '../../../src/shared/client/identities/peer-sites.js';
 import { applyPlan, HOLD_POLICY, makePlan, type Plan, type Target } from '../../../src/shared/provision/index.js';
 import { fileOf, policyOf, statement } from './file-of.js';
 
@@ -71,9 +73,13 @@ export function serverWith(more: Export, { credentials = { accessKey: 'root' }, 
       return responses[name]?.() ?? Promise.resolve();
     };
   const calls = (kind: string): object => new Proxy({}, { get: (_, method) => recorded(`${kind}.${String(method)}`) });
+  const identify = (): Promise<string> => Promise.resolve(minio ? 'minio' : 'mts');
+  const siteCalls = { s3: { identify }, json: responses['sites.status'] ?? (() => Promise.resolve({})) };
   const iam = {
     ...Object.fromEntries(['policies', 'users', 'groups', 'accessKeys'].map((kind) => [kind, calls(kind)])),
-    sites: { reach: responses['sites.reach'] ?? (() => Promise.resolve({ peers: ['two'] })) },
+    sites: Object.assign(new PeerSites(siteCalls as unknown as IdentityCalls), {
+      reach: responses['sites.reach'] ?? (() => Promise.resolve({ peers: ['two'] })),
+    }),
     importEntry: recorded('import'),
     exportedEntries: () => Promise.resolve((file: string) => Object.entries({ ...BASE[file], ...more[file] })),
   };
@@ -89,7 +95,7 @@ export function serverWith(more: Export, { credentials = { accessKey: 'root' }, 
     credentials,
     alias: { url: 'http://server' },
     listBuckets: () => Promise.resolve([]),
-    identify: () => Promise.resolve(minio ? 'minio' : 'mts'),
+    identify,
     request: () =>
       Promise.resolve({ body: Readable.from([Buffer.from(JSON.stringify({ enabled: minio?.isSite === true }))]) }),
   };

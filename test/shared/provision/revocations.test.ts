@@ -47,6 +47,8 @@ describe('a MinIO site that cannot reach a peer', () => {
     key({ policy: policyOf(READ) }),
     key({ status: 'disabled' }),
     named('read', WRITE),
+    { groups: [{ name: 'blocked', members: ['ann'], policies: ['deny'] }] },
+    { groups: [{ name: 'blocked', members: ['ann'], status: 'disabled' }] },
   ])('refuses %j', (file) => expect(run(file, [OFFLINE])).rejects.toThrow(/Nothing was changed.*site two/));
 
   it('refuses to prune', () => expect(run(ann({}), [OFFLINE], true)).rejects.toThrow('Nothing was changed'));
@@ -58,6 +60,31 @@ describe('a MinIO site that cannot reach a peer', () => {
 
   it('fails if the peer is lost during the run', () =>
     expect(run(ann({ policies: [] }), [ONLINE, OFFLINE])).rejects.toThrow('may not be in force on all sites'));
+});
+
+describe('an access key that is already disabled on a MinIO site', () => {
+  const run = (responses: Record<string, object>): Promise<string[]> =>
+    requestsOf(ownKey({ status: 'off' }), key({ status: 'disabled' }), {
+      minio: { info: { services: { ldap: {} } }, isSite: true },
+      responses: Object.fromEntries(Object.entries(responses).map(([name, one]) => [name, () => Promise.resolve(one)])),
+    });
+  const differing = (name: string, HasUser: boolean): Record<string, object> => ({
+    'sites.status': {
+      UserStats: {
+        [name]: { one: { UserInfoMismatch: true, HasUser: true }, two: { UserInfoMismatch: true, HasUser } },
+      },
+    },
+  });
+
+  it('fails the run if a peer has another status', () =>
+    expect(run(differing('KEY', true))).rejects.toThrow('status of KEY differs'));
+
+  it('fails the run if a peer is offline', () =>
+    expect(run({ 'sites.reach': { peers: ['two'], obstacle: 'offline' } })).rejects.toThrow('may be enabled'));
+
+  it('is accepted if the peer lacks it, or only another account differs', async () => {
+    expect([await run(differing('KEY', false)), await run(differing('OTHER', true))]).toEqual([[], []]);
+  });
 });
 
 describe('a disabled user of a MinIO site', () => {

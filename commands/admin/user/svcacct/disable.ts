@@ -16,9 +16,13 @@ export default class AdminUserSvcacctDisable extends AdminCommand<typeof AdminUs
 
   async run(): Promise<void> {
     const [target = '', key = ''] = await this.given();
-    await this.revoking(target, async ({ accessKeys }) => {
-      await accessKeys.edit(key, { newStatus: 'off' }).catch(failWith('Unable to disable the service account.'));
-      this.say({ status: 'success', accessKey: key }, `Disabled service account \`${key}\` successfully.`);
-    });
+    await this.revoking(
+      target,
+      async ({ accessKeys }) => {
+        await accessKeys.edit(key, { newStatus: 'off' }).catch(failWith('Unable to disable the service account.'));
+        this.say({ status: 'success', accessKey: key }, `Disabled service account \`${key}\` successfully.`);
+      },
+      { isDisabling: true },
+    );
   }
 }

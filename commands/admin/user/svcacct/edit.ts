@@ -5,6 +5,7 @@ import {
   argument,
   EXIT_HELP,
   failWith,
+  mayRevoke,
 } from '../../../../src/cli/framework/index.js';
 
 export default class AdminUserSvcacctEdit extends AdminCommand<typeof AdminUserSvcacctEdit> {
@@ -26,9 +27,13 @@ export default class AdminUserSvcacctEdit extends AdminCommand<typeof AdminUserS
   async run(): Promise<void> {
     const [target = '', key = ''] = await this.given();
     const change = await accessKeyChange(this.flags);
-    await this.revoking(target, async ({ accessKeys }) => {
-      await accessKeys.edit(key, change).catch(failWith('Unable to edit the service account.'));
-      this.say({ status: 'success', accessKey: key }, `Edited service account \`${key}\` successfully.`);
-    });
+    await this.revoking(
+      target,
+      async ({ accessKeys }) => {
+        await accessKeys.edit(key, change).catch(failWith('Unable to edit the service account.'));
+        this.say({ status: 'success', accessKey: key }, `Edited service account \`${key}\` successfully.`);
+      },
+      { only: () => mayRevoke(change) },
+    );
   }
 }

@@ -27,8 +27,13 @@ export default class IdpLdapPolicyAttach extends AdminCommand<typeof IdpLdapPoli
   async run(): Promise<void> {
     const [target = '', ...names] = await this.given();
     const holder = policyHolder(this.flags);
-    const { policies } = await this.identities(target);
-    const change = await policies.attach(names, holder, 'ldap').catch(failWith('Unable to attach the policy.'));
-    this.say(policyChangeObject(change, holder), policyChangeText(change, holder));
+    await this.revoking(
+      target,
+      async ({ policies }) => {
+        const change = await policies.attach(names, holder, 'ldap').catch(failWith('Unable to attach the policy.'));
+        this.say(policyChangeObject(change, holder), policyChangeText(change, holder));
+      },
+      { only: ({ policies }) => policies.haveDenial(names) },
+    );
   }
 }

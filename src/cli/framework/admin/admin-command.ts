@@ -23,6 +23,12 @@ export interface AdminTarget {
   readonly path: string;
 }
 
+interface RevokingOptions {
+  /** For a command that does not always take access away. */
+  readonly only?: (identities: Identities) => boolean | Promise<boolean>;
+  readonly isDisabling?: boolean;
+}
+
 export abstract class AdminCommand<T extends typeof Command> extends MtsCommand<T> {
   protected readonly noteDisabled = (target: string): void =>
     this.note({ status: 'success', disabled: target }, `${target} stays disabled; add enable=on to enable it.`);
@@ -46,23 +52,15 @@ export abstract class AdminCommand<T extends typeof Command> extends MtsCommand<
     return new IdentitiesClient(s3);
   }
 
-  /**
-   * Runs a change that takes access away, and then fails if a peer of a MinIO site may have missed it. The peers are
-   * checked on both sides of the change, because one can fail or return in between.
-   */
-  protected async revoking(text: string, change: (identities: Identities) => Promise<void>): Promise<void> {
+  /** Runs a change that takes access away, and fails if a peer of a MinIO site may miss it. */
+  protected async revoking(
+    text: string,
+    change: (identities: Identities) => Promise<void>,
+    { only, isDisabling = false }: RevokingOptions = {},
+  ): Promise<void> {
     const identities = await this.identities(text);
-    const before = await identities.sites.reach(this.peerWait);
-    await change(identities);
-    const isOpen = before.obstacle === undefined && before.peers.length > 0;
-    const { obstacle } = isOpen ? await identities.sites.reach({ signal: this.signal }) : before;
-    if (obstacle !== undefined)
-      throw new Failure(
-        `The change may not be in force on all sites, because ${obstacle}.`,
-        new Error(
-          'MinIO does not send it again, and can undo it. When all sites are online, repeat the command on each site that has missed it',
-        ),
-      );
+    const isRevoking = async (): Promise<boolean> => (await only?.(identities)) ?? true;
+    await identities.sites.revoking(() => change(identities), { ...this.peerWait, isRevoking, isDisabling });
   }
 
   /** For a change that a MinIO site never sends to its peers. */

@@ -54,6 +54,10 @@ export async function accessKeyChange(flags: FlagValues<typeof accessKeyFlags>):
   return change;
 }
 
+/** False if the change affects only the key's name and description. */
+export const mayRevoke = ({ newSecretKey, newPolicy, newExpiration }: AccessKeyChange): boolean =>
+  [newSecretKey, newPolicy, newExpiration].some((value) => value !== undefined);
+
 async function policyIn(file: string | undefined): Promise<object | undefined> {
   if (file === undefined) return undefined;
   const { readPolicyFile } = await loadPolicyFile();

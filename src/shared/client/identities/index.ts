@@ -58,6 +58,15 @@ export class Identities {
     this.sites = new PeerSites(this.#calls);
   }
 
+  /** True if joining the group can take access away, because it is disabled or has a Deny statement. */
+  async restrictsMembers(group: string): Promise<boolean> {
+    const info = await this.groups.info(group).catch((error: unknown) => {
+      if (!isS3Error(error, 'XMinioAdminNoSuchGroup')) throw error;
+    });
+    if (info === undefined) return false;
+    return info.status === 'disabled' || (info.policy !== '' && this.policies.haveDenial(info.policy.split(',')));
+  }
+
   /** Exports all identities as a zip archive, with unencrypted secrets. */
   async export(): Promise<Buffer> {
     const archive = await responseBytes(await this.#calls.send('GET', 'export-iam'));

@@ -2,7 +2,7 @@
  * A MinIO site sends a change of an identity to its peers once, and reports success even if that fails. A MinIO peer that
  * has missed a revocation keeps the grant, and its healing can restore it on all sites.
  */
-import { errorMessage, isRejectionStatus } from '../../base/index.js';
+import { errorMessage, isRejectionStatus, UsageError } from '../../base/index.js';
 import { isS3Error } from '../errors.js';
 import type { SitesInfo, SitesStatus } from '../replication/types.js';
 import type { IdentityCalls } from './calls.js';
@@ -20,8 +20,69 @@ export interface PeerReach {
   readonly obstacle?: string | undefined;
 }
 
+export interface Revocation extends PeerWait {
+  /** False if the change takes no access away. Only MinIO is asked, and a failure counts as true. */
+  readonly isRevoking?: () => Promise<boolean>;
+  /** Disabling an account is the one change that is made while a peer is offline: it can be compared and repeated. */
+  readonly isDisabling?: boolean;
+}
+
 export class PeerSites {
   constructor(private readonly calls: IdentityCalls) {}
+
+  /**
+   * Makes a change that takes access away, and throws UsageError if a peer may miss it. It is refused beforehand where
+   * possible, because a repetition would find no difference on this site, and report success.
+   */
+  async revoking(change: () => Promise<void>, revocation: Revocation): Promise<void> {
+    const { signal, notify, isRevoking, isDisabling } = revocation;
+    if (!(await mayBeMinio(this.calls, signal)) || (await isRevoking?.().catch(() => true)) === false) return change();
+    const before = await this.reach(revocation);
+    if (before.obstacle !== undefined) {
+      if (!isDisabling)
+        throw new UsageError(
+          `Nothing was changed, because the revocation could be lost: ${before.obstacle}.`,
+          'Start the missing site, remove it with "mts admin replicate remove", or make the change on an mts site. ' +
+            'To block an account on the other sites now, use "mts admin user disable" or "mts admin accesskey disable".',
+        );
+      // MinIO's response can take minutes, so the user may not wait for the error.
+      notify?.(`The account will not be disabled on all sites, because ${before.obstacle}.`);
+    }
+    await change();
+    const isOpen = before.obstacle === undefined && before.peers.length > 0;
+    const { obstacle } = isOpen ? await this.reach(signal ? { signal } : {}) : before;
+    if (obstacle !== undefined)
+      throw new UsageError(
+        `The change may not be in force on all sites, because ${obstacle}.`,
+        'MinIO does not send it again, and can undo it. When all sites are online, repeat the command on each of them.',
+      );
+  }
+
+  /** Throws UsageError unless all sites that have these disabled users and access keys show the same status. */
+  async checkDisabled(names: readonly string[], wait: PeerWait): Promise<void> {
+    const { peers, obstacle } = await this.reach(wait);
+    if (obstacle !== undefined)
+      throw new UsageError(
+        `The account may be enabled on another site, because ${obstacle}.`,
+        'Start the missing site, or remove it with "mts admin replicate remove".',
+      );
+    if (peers.length === 0) return;
+    const { UserStats } = await this.calls.json<SitesStatus>('GET', 'site-replication/status', {
+      query: { users: 'true' },
+    });
+    const stats = new Map(Object.entries(UserStats ?? {}));
+    const differing = names.filter((name) => {
+      const count = (flag: string): number =>
+        Object.values(stats.get(name) ?? {}).filter((site) => site[flag] === true).length;
+      // For a user with attached policies, HasUser tells only whether a site has the attachment.
+      return count('UserInfoMismatch') > 0 && (count('HasUser') > 1 || count('HasPolicyMapping') > 0);
+    });
+    if (differing.length > 0)
+      throw new UsageError(
+        `The status of ${differing.join(', ')} differs between the sites.`,
+        'Send it again with "mts admin user disable" or "mts admin accesskey disable".',
+      );
+  }
 
   /** Throws only if the signal aborts. */
   async reach({ signal: outer, notify }: PeerWait): Promise<PeerReach> {

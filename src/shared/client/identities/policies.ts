@@ -92,6 +92,12 @@ export class Policies {
     return { Version: '2012-10-17', Statement: infos.flatMap(({ Policy: { Statement = [] } }) => Statement) };
   }
 
+  /** Attaching such a policy takes access away. */
+  async haveDenial(names: readonly string[]): Promise<boolean> {
+    const { Statement = [] } = await this.merged(names);
+    return Statement.some((statement) => !('Effect' in statement) || statement.Effect !== 'Allow');
+  }
+
   async remove(name: string): Promise<void> {
     await this.calls.bytes('DELETE', 'remove-canned-policy', { query: { name } });
   }

@@ -1,12 +1,19 @@
 /** A MinIO site does not repeat a revocation that a peer has missed, so a run that revokes needs all sites. */
-import { UsageError } from '../../base/index.js';
 import type { Identities, PeerWait } from '../../client/index.js';
 import { effectOf } from '../policy-steps.js';
-import type { Change, Json } from '../types.js';
+import type { Change, Declared, Json, Step } from '../types.js';
 import { narrows } from './peer-policies.js';
 import { without, type Transition } from './transition.js';
 
-function mayRevoke(transition: Transition, { action, kind, fields }: Change): boolean {
+function addsRestrictedMember(transition: Transition, group: string): boolean {
+  const { current, wanted } = transition;
+  const { status, members, policies = [] } = wanted.groups.get(group) ?? {};
+  const isJoined = without(members, current.groups.get(group)?.members).some((user) => current.users.has(user));
+  return isJoined && (status === 'disabled' || narrows(transition, [], policies));
+}
+
+function mayRevoke(transition: Transition, { action, kind, name, fields }: Change): boolean {
+  if (kind === 'group' && addsRestrictedMember(transition, name)) return true;
   if (action !== 'update') return action === 'remove';
   return fields.some(({ field, before, after }) => {
     const [had = [], has = []] = [before, after] as (readonly string[] | undefined)[];
@@ -21,27 +28,23 @@ function mayRevoke(transition: Transition, { action, kind, fields }: Change): bo
 /** Runs the steps of a plan, and throws UsageError if a peer may miss them. */
 export type PeerGuard = (steps: () => Promise<void>) => Promise<void>;
 
-/**
- * Undefined if nothing is revoked. The run is refused as a whole, because the next one would find no difference on this
- * site, and report success while a peer still grants the access.
- */
+/** Undefined if nothing is revoked. */
 export function peerGuard({ sites }: Identities, transition: Transition, wait: PeerWait): PeerGuard | undefined {
-  const revoked = transition.changes().find((change) => mayRevoke(transition, change));
-  if (revoked === undefined) return undefined;
-  return async (steps) => {
-    const before = await sites.reach(wait);
-    if (before.obstacle !== undefined)
-      throw new UsageError(
-        `Nothing was changed, because the change of ${revoked.kind} ${revoked.name} could be lost: ${before.obstacle}.`,
-        'Start the missing site, remove it with "mts admin replicate remove", or apply the file to an mts site. ' +
-          'To block an account on the other sites now, use "mts admin user disable" or "mts admin accesskey disable".',
-      );
-    await steps();
-    const { obstacle } = before.peers.length > 0 ? await sites.reach(wait) : before;
-    if (obstacle !== undefined)
-      throw new UsageError(
-        `The changes may not be in force on all sites, because ${obstacle}.`,
-        'MinIO does not send them again. When all sites are online, apply the file to each of them.',
-      );
-  };
+  const isRevoking = transition.changes().some((change) => mayRevoke(transition, change));
+  return isRevoking ? (steps) => sites.revoking(steps, wait) : undefined;
+}
+
+/** An account that already matches the file may have been disabled during an outage, and still be enabled on a peer. */
+export function disabledSteps(iam: Identities, transition: Transition, declared: Declared, wait: PeerWait): Step[] {
+  const names = (['users', 'accessKeys'] as const).flatMap((section) =>
+    [...declared[section].keys()].filter((name) =>
+      [transition.current, transition.wanted].every((state) => state[section].get(name)?.status === 'disabled'),
+    ),
+  );
+  return names.slice(0, 1).map((first) => ({
+    stage: 'cleanup',
+    subject: names.length === 1 ? `account ${first}` : `${names.length} disabled accounts`,
+    needs: [],
+    run: () => iam.sites.checkDisabled(names, wait),
+  }));
 }
