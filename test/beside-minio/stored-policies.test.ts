@@ -20,7 +20,9 @@ import { until } from '../support/wait.js';
 import { RELEASES } from './releases.js';
 
 const SEED = process.env['MTS_TEST_SEED'];
-const GENERATED = SEED === undefined ? scaled(12, 300) : 150;
+const GENERATED = SEED === undefined ? scaled(12, 100) : 150;
+/** Each run has a server of its own, because the export that `apply` reads grows with the policies. */
+const RUNS = Array.from({ length: SEED === undefined ? scaled(1, 3) : 1 }, (_, index) => index + 1);
 const ROOT = { accessKey: ACCESS_KEY, secretKey: SECRET_KEY };
 const USER = { accessKey: 'reader', secretKey: 'reader-secret' };
 const KEY = { accessKey: 'limited', secretKey: 'limited-secret' };
@@ -156,10 +158,10 @@ const ORDINARY = {
   ),
 };
 
-it.each(RELEASES)(
-  'MinIO $date decides as a policy is written, or the policy is refused beforehand',
+it.each(RELEASES.flatMap((release) => RUNS.map((run) => ({ ...release, run }))))(
+  'MinIO $date decides as a policy is written, or the policy is refused beforehand (run $run)',
   { timeout: 900_000 },
-  async ({ program }) => {
+  async ({ program, run }) => {
     using folder = temporaryFolder('stored-policies');
     const [drive, path] = [join(folder.toString(), 'drive'), join(folder.toString(), 'input.json')];
     await using minio = await ServerProcess.start([drive], { MINIO_CI_CD: '1', MINIO_BROWSER: 'off' }, { program });
@@ -169,7 +171,7 @@ it.each(RELEASES)(
     expect.soft(await mtsOn(minio, ['apply', 'srv', path])).toMatchObject({ code: 0, stderr: '' });
     await mtsOn(minio, ['admin', 'user', 'add', 'srv', USER.accessKey, USER.secretKey]);
 
-    const [cases, accepted] = [casesOf(new Random(SEED ?? 'stored policies')), [] as Case[]];
+    const [cases, accepted] = [casesOf(new Random(SEED ?? `stored policies${run > 1 ? run : ''}`)), [] as Case[]];
     for (const one of cases) {
       if (!(await store(minio, path, one))) continue;
       accepted.push(one);
