@@ -552,12 +552,12 @@ class History {
   /**
    * MinIO dates a change of an object by its own clock, even if that is before the change that it replaces. And when it
    * has tried to send a version, which takes seconds during an outage, it restores the tags from before the attempt.
-   * Reading a version that a site lacks starts such an attempt.
+   * Reading a version starts such an attempt if MinIO has not recorded its delivery to a site, as after a join.
    */
   async #minioMayLose(name: string, seen: string): Promise<boolean> {
     const sinceMs = Date.now() - (this.#changedMs.get(name) ?? 0);
     if (!name.startsWith('tag ')) return /^(folder|hold)\b/.test(name) && sinceMs <= 0;
-    if (this.#hadOutage || sinceMs < 3000) return true;
+    if (this.#hadOutage || this.#isResending || sinceMs < 3000) return true;
     const shown = await Promise.all(this.members.map((one) => this.#registers.get(name)!.read(one.name)));
     return shown.some((value) => value !== seen);
   }
