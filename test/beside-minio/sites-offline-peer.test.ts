@@ -47,12 +47,8 @@ it.each(sampled(RELEASES.slice(-1), RELEASES.slice(0, -1)))(
     expect(await apply([keyOf('dora')])).toMatchObject({ code: 0, stderr: '' });
 
     await two.start();
-    // MinIO's healing may copy either status meanwhile.
-    await expect.poll(async () => (await disableKey()).stderr, POLL).not.toContain('site two');
-    if ((await disableKey()).code !== 0)
-      expect(await mts('admin accesskey disable one job')).toMatchObject({ code: 0 });
+    await expect.poll(disableKey, POLL).toMatchObject({ code: 0 });
     expect([await one.accepts(job), await two.accepts(job)]).toEqual([false, false]);
-    expect(await disableKey()).toMatchObject({ code: 0, stderr: '' });
     expect(await revoke()).toMatchObject({ code: 0 });
     const keys = [rotated('ada'), ...['ada', 'bob', 'cleo'].map(keyOf)];
     for (const site of [one, two])

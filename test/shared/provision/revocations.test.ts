@@ -68,23 +68,17 @@ describe('an access key that is already disabled on a MinIO site', () => {
       minio: { info: { services: { ldap: {} } }, isSite: true },
       responses: Object.fromEntries(Object.entries(responses).map(([name, one]) => [name, () => Promise.resolve(one)])),
     });
-  const differing = (name: string, HasUser: boolean): Record<string, object> => ({
-    'sites.status': {
-      UserStats: {
-        [name]: { one: { UserInfoMismatch: true, HasUser: true }, two: { UserInfoMismatch: true, HasUser } },
-      },
-    },
+  const differing = (name: string): Record<string, object> => ({
+    'sites.status': { UserStats: { [name]: { one: { UserInfoMismatch: true }, two: { UserInfoMismatch: true } } } },
   });
 
-  it('fails the run if a peer has another status', () =>
-    expect(run(differing('KEY', true))).rejects.toThrow('status of KEY differs'));
+  it('is disabled again if a peer has another status', async () =>
+    expect(await run(differing('KEY'))).toEqual([expect.stringMatching(/^accessKeys.edit KEY .*newStatus=off/)]));
+
+  it('is not changed if only another account differs', async () => expect(await run(differing('OTHER'))).toEqual([]));
 
   it('fails the run if a peer is offline', () =>
-    expect(run({ 'sites.reach': { peers: ['two'], obstacle: 'offline' } })).rejects.toThrow('may be enabled'));
-
-  it('is accepted if the peer lacks it, or only another account differs', async () => {
-    expect([await run(differing('KEY', false)), await run(differing('OTHER', true))]).toEqual([[], []]);
-  });
+    expect(run({ 'sites.reach': { peers: ['two'], obstacle: 'offline' } })).rejects.toThrow('Start the missing site'));
 });
 
 describe('a disabled user of a MinIO site', () => {

@@ -46,7 +46,7 @@ export class PeerSites {
             'To block an account on the other sites now, use "mts admin user disable" or "mts admin accesskey disable".',
         );
       // MinIO's response can take minutes, so the user may not wait for the error.
-      notify?.(`The account will not be disabled on all sites, because ${before.obstacle}.`);
+      notify?.(`The account may stay enabled on another site, because ${before.obstacle}.`);
     }
     await change();
     const isOpen = before.obstacle === undefined && before.peers.length > 0;
@@ -58,30 +58,32 @@ export class PeerSites {
       );
   }
 
-  /** Throws UsageError unless all sites that have these disabled users and access keys show the same status. */
-  async checkDisabled(names: readonly string[], wait: PeerWait): Promise<void> {
-    const { peers, obstacle } = await this.reach(wait);
-    if (obstacle !== undefined)
-      throw new UsageError(
-        `The account may be enabled on another site, because ${obstacle}.`,
-        'Start the missing site, or remove it with "mts admin replicate remove".',
+  /**
+   * Repeats the disabling of those accounts whose status differs between the sites. MinIO shows the same for a site that
+   * lacks an account, so the result cannot be compared. Throws if a peer may have missed it.
+   */
+  async keepDisabled(
+    names: readonly string[],
+    disable: (name: string) => Promise<void>,
+    wait: PeerWait,
+  ): Promise<void> {
+    const hasPeers = async (): Promise<boolean> => {
+      const { peers, obstacle } = await this.reach(wait);
+      if (obstacle === undefined) return peers.length > 0;
+      throw new Error(
+        `Another site may not have the disabled status, because ${obstacle}. ` +
+          'Start the missing site, or remove it with "mts admin replicate remove"',
       );
-    if (peers.length === 0) return;
-    const { UserStats } = await this.calls.json<SitesStatus>('GET', 'site-replication/status', {
-      query: { users: 'true' },
-    });
+    };
+    if (!(await hasPeers())) return;
+    const query = { users: 'true' };
+    const { UserStats } = await this.calls.json<SitesStatus>('GET', 'site-replication/status', { query });
     const stats = new Map(Object.entries(UserStats ?? {}));
-    const differing = names.filter((name) => {
-      const count = (flag: string): number =>
-        Object.values(stats.get(name) ?? {}).filter((site) => site[flag] === true).length;
-      // For a user with attached policies, HasUser tells only whether a site has the attachment.
-      return count('UserInfoMismatch') > 0 && (count('HasUser') > 1 || count('HasPolicyMapping') > 0);
-    });
-    if (differing.length > 0)
-      throw new UsageError(
-        `The status of ${differing.join(', ')} differs between the sites.`,
-        'Send it again with "mts admin user disable" or "mts admin accesskey disable".',
-      );
+    const differing = names.filter((name) =>
+      Object.values(stats.get(name) ?? {}).some((site) => site['UserInfoMismatch']),
+    );
+    for (const name of differing) await disable(name);
+    if (differing.length > 0) await hasPeers();
   }
 
   /** Throws only if the signal aborts. */

@@ -41,10 +41,17 @@ export function disabledSteps(iam: Identities, transition: Transition, declared:
       [transition.current, transition.wanted].every((state) => state[section].get(name)?.status === 'disabled'),
     ),
   );
+  const disable = (name: string): Promise<void> => {
+    const key = transition.wanted.accessKeys.get(name);
+    // MinIO removes the policy of a key if an edit lacks it.
+    return key
+      ? iam.accessKeys.edit(name, { newStatus: 'off', newPolicy: key.policy })
+      : iam.users.setStatus(name, 'disabled');
+  };
   return names.slice(0, 1).map((first) => ({
     stage: 'cleanup',
     subject: names.length === 1 ? `account ${first}` : `${names.length} disabled accounts`,
     needs: [],
-    run: () => iam.sites.checkDisabled(names, wait),
+    run: () => iam.sites.keepDisabled(names, disable, wait),
   }));
 }
