@@ -1,5 +1,5 @@
 /** A metadata-only change that a replication source sends for a version that the target already has. */
-import type { ObjectVersion } from '../format/index.js';
+import { NULL_VERSION_ID, type ObjectVersion } from '../format/index.js';
 import type { LegalHold } from './legal-hold.js';
 import {
   changeTimeNs,
@@ -32,14 +32,17 @@ const USER_METADATA = /^x-(?:amz|minio)-meta-/i;
  * But only a later time weakens a lock. Throws object-locked if that lock is a retention that cannot be bypassed.
  */
 export function updatedReplica(
-  current: Metadata & Pick<ObjectVersion, 'modTimeNs'>,
+  current: Metadata & Pick<ObjectVersion, 'modTimeNs' | 'versionId'>,
   update: ReplicaUpdate,
   asking: ExpiryContext,
   nowNs: bigint,
 ): Metadata {
   let metaSys = markedAsReplica(current.metaSys, nowNs);
   const accept = (property: ReplicatedProperty): boolean => {
-    const sentNs = update.changeTimesNs[property] ?? current.modTimeNs;
+    const shownNs = update.changeTimesNs[property] ?? current.modTimeNs;
+    // A late clock dates a change before its version. Only that of a null version can belong to an earlier write.
+    const isEarly = shownNs < current.modTimeNs && current.versionId !== NULL_VERSION_ID;
+    const sentNs = isEarly ? current.modTimeNs : shownNs;
     const ownNs = changeTimeNs(current, property);
     const isWeaker = property !== 'tags' && weakensLock(lockOf(current.metaUser), update.lock, property);
     if (sentNs < ownNs || (sentNs === ownNs && isWeaker)) return false;

@@ -1,11 +1,12 @@
-/** Two sites change the tags of one version, and each receives the other's change before its own has arrived. */
+/** The order of the changes that several sites make to one version. */
 import { expect, it } from 'vitest';
 
 import { updatedReplica } from '../../../src/shared/bucket/replica-update.js';
 import { afterLocalChange, changeTimeNs, markedAsReplica } from '../../../src/shared/bucket/replication-state.js';
+import { lockOf, withLock } from '../../../src/shared/bucket/version-lock.js';
 
 const MOD_TIME_NS = 1_700_000_000_000_000_000n;
-const VERSION = { modTimeNs: MOD_TIME_NS, metaUser: new Map<string, string>() };
+const VERSION = { versionId: 'one', modTimeNs: MOD_TIME_NS, metaUser: new Map<string, string>() };
 
 it.each([
   ['in the same millisecond', MOD_TIME_NS + 5_000_000_000n],
@@ -30,4 +31,20 @@ it.each([
   };
   expect(received('state=a', 'state=b')).toBe(received('state=b', 'state=a'));
   expect(received('state=a', '')).toBe(received('', 'state=a'));
+});
+
+it.each([
+  ['sets a legal hold', 'one', 'OFF', 'ON', 'ON'],
+  ['releases no legal hold', 'one', 'ON', 'OFF', 'ON'],
+  ['does not apply to a null version, which may be a later write', 'null', 'OFF', 'ON', 'OFF'],
+] as const)('a change that a late clock dates before its version %s', (_, versionId, before, legalHold, after) => {
+  const metaUser = withLock(new Map(), { legalHold: before });
+  const update = { metaUser: new Map(), tags: undefined, lock: { legalHold } };
+  const result = updatedReplica(
+    { ...VERSION, versionId, metaUser, metaSys: new Map() },
+    { ...update, changeTimesNs: { legalHold: MOD_TIME_NS - 5_000_000_000n } },
+    { nowMs: 0, mayBypass: false },
+    MOD_TIME_NS,
+  );
+  expect(lockOf(result.metaUser).legalHold).toBe(after);
 });
