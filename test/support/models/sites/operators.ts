@@ -111,12 +111,14 @@ export async function planReturn(
       'new markers',
     ).toEqual([]);
     await expectNoLoss(site, own);
+    // The plan counts the first member's versions, and that site may have expired a log that another one still has.
+    const isCounted = (one: string): boolean => !one.startsWith('logs/') || theirs.versions.includes(one);
     for (const [name, effect, actual] of [
       ['', 'bucketsAdded', without(theirsNow.buckets, theirs.buckets)],
       ['', 'versionsAdded', without(theirsNow.versions, theirs.versions)],
       [site.name, 'bucketsAdded', without(ownNow.buckets, own.buckets)],
       [site.name, 'bucketsRemoved', without(own.buckets, ownNow.buckets)],
-      [site.name, 'versionsAdded', without(ownNow.versions, own.versions)],
+      [site.name, 'versionsAdded', without(ownNow.versions, own.versions).filter(isCounted)],
       [site.name, 'versionsQuarantined', await site.quarantined()],
     ] as const)
       expect(actual, `${effect} on ${name || 'the members'}: ${JSON.stringify({ actual, changes })}`).toHaveLength(
