@@ -60,6 +60,8 @@ describe('access keys that two MinIO sites have and mts lacks', () => {
       const { accountStatus, impliedPolicy, policy, expiration: end } = await next.iam.accessKeys.serviceAccount(name);
       return { accountStatus, policy: impliedPolicy ? undefined : entriesIn(policy), endMs: Date.parse(end ?? '') };
     };
+    // Each of these calls derives a key, so they start only when there is something to read.
+    await expect.poll(() => accepted(next), POLL).toContain('kept');
     await expect
       .poll(() => Promise.all(NAMES.map(stateOf)), POLL)
       .toMatchObject([

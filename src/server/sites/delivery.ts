@@ -255,8 +255,11 @@ export class Delivery {
     if (pending === undefined) return;
     const { entry, document } = pending;
     const mayBeOutdated = entry.detail === FORWARDED || entry.writtenMs < context.replication.startedMs;
-    if (!peer.isMts && document === undefined && isCredential(entry.kind) && mayBeOutdated)
+    if (!peer.isMts && document === undefined && isCredential(entry.kind) && mayBeOutdated) {
       await this.#requireRemoved(state, peer, entry.name);
+      // That takes seconds if a site is offline, in which the account can be created again. The next sweep sends it.
+      if ((await this.#pendingIdentity(peer, listed))?.document !== undefined) return;
+    }
     await sendIdentity(context, peer, entry, document);
     if (await untimed?.prepareOverride(entry, document)) {
       const current = await this.#pendingIdentity(peer, listed);

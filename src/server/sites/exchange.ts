@@ -92,7 +92,7 @@ export class Exchange {
     await adoptSites(context, await context.clients.connect(site));
     // The peer was reachable after the backup and got its revocations, so they must not undo what was granted since.
     for (const peer of (await context.recorder.state())?.peers ?? [])
-      await context.outbox.dropGrantTimes(peer, context.replication.startedMs);
+      await context.outbox.markOutdated(peer, context.replication.startedMs);
     this.reset();
     await eachBucket(context, (bucket) =>
       changeSiteState(context, bucket, ({ awaited }) => ({

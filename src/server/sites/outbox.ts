@@ -228,16 +228,22 @@ export class Outbox {
       await this.documents.remove(path, lock);
   }
 
-  /** The entries that were written before `beforeMs` then no longer prevail against a later change. */
-  async dropGrantTimes(peer: Site, beforeMs: number): Promise<void> {
+  /**
+   * The entries that were written before `beforeMs` then no longer prevail against a later change. A recreated user counts
+   * as passed on, because repeating the removal on MinIO would delete what that user has got since.
+   */
+  async markOutdated(peer: Site, beforeMs: number): Promise<void> {
+    const isRecreation = ({ kind, atMs, removedMs = Infinity }: Entry): boolean => kind === 'user' && atMs > removedMs;
     const isAffected = (entry: Entry | undefined): entry is Entry =>
-      entry?.grantTimes !== undefined && entry.writtenMs < beforeMs;
+      entry !== undefined && entry.writtenMs < beforeMs && (entry.grantTimes !== undefined || isRecreation(entry));
     for await (const { path } of this.list(peer, 'identities')) {
       const listed = await this.read(path);
       if (isAffected(listed))
         await this.locked(listed, async (lock) => {
           const entry = await this.read(path);
-          if (isAffected(entry)) await this.#write(peer, { ...entry, grantTimes: undefined }, lock);
+          if (!isAffected(entry)) return;
+          const detail = isRecreation(entry) ? FORWARDED : entry.detail;
+          await this.#write(peer, { ...entry, detail, grantTimes: undefined }, lock);
         });
     }
   }

@@ -86,8 +86,9 @@ export async function sendIdentity(
   // The keys, groups and policies that the peer has for the previous user of this name must not pass to the new one.
   const wasRemoved = entry.removedMs !== undefined && removedMs >= entry.removedMs;
   // MinIO would also remove the new user, which the site that made the change may have sent there already.
-  const mayRemove = peer.epoch === undefined ? kind === 'user' && detail !== FORWARDED : isCredential(kind);
   const isRecreated = document !== undefined && wasRemoved;
+  const isPassedOn = detail === FORWARDED || (isRecreated && isCreatedElsewhere(entry, document));
+  const mayRemove = peer.epoch === undefined ? kind === 'user' && !isPassedOn : isCredential(kind);
   if (isRecreated && mayRemove) await deliver(undefined, removedMs);
   const isRevocation = isCredential(kind) && (document === undefined || accountOf(document, name)?.isEnabled === false);
   // A narrowed policy has just been merged with that of the peer.
@@ -99,17 +100,23 @@ export async function sendIdentity(
     isUndated ? 0 : isCredential(kind) && document === undefined && wasRemoved ? removedMs : entry.atMs,
   );
   if (isRecreated && !mayRemove && kind === 'user' && !peer.isMts)
-    await removeFormerKeys(context, peer, name, removedMs);
+    await removeFormerKeys(context, peer, entry, removedMs);
 }
+
+/** The entry ends with the removal, so another site has created the successor. */
+const isCreatedElsewhere = ({ atMs, removedMs = 0 }: Entry, successor: Document): boolean =>
+  atMs <= removedMs && creationTimeMs(successor) > atMs;
 
 /**
  * Removes the access keys of a former user that this site has never had. MinIO keeps a key that is newer than the removal.
  * Another MinIO site may have got a removed key from this one's repair, so the removal is queued for all.
  */
-async function removeFormerKeys(context: SiteContext, peer: Peer, user: string, removedMs: number): Promise<void> {
-  const { changes, clients, outbox, recorder, clock } = context;
+async function removeFormerKeys(context: SiteContext, peer: Peer, entry: Entry, removedMs: number): Promise<void> {
+  const [{ changes, clients, outbox, recorder, clock }, user] = [context, entry.name];
   const peers = (await recorder.state())?.peers ?? [];
-  if (!clients.hasSeveralMinios(peers)) return;
+  // A single MinIO site gets the removal from its author, unless that site was restored from a backup.
+  const mayBeRestored = entry.writtenMs < context.replication.startedMs;
+  if (!clients.hasSeveralMinios(peers) && !mayBeRestored) return;
   const unknownKeys = async (): Promise<string[]> => {
     const [{ accessKey: keys }, own] = [await MinioExport.read(peer), await changes.directory()];
     return [...keys].flatMap(([name, { parent }]) => (parent === user && !own.accessKeys.has(name) ? [name] : []));
