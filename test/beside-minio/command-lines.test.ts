@@ -96,9 +96,10 @@ async function outcomesOf(program: keyof typeof programs, serverProgram?: string
 }
 
 const outcomes: Partial<Record<keyof typeof programs, Outcome[]>> = {};
-beforeAll(async () => {
-  for (const program of ['mc', 'mts'] as const) outcomes[program] = await outcomesOf(program, MINIO);
-}, 600_000);
+for (const program of ['mc', 'mts'] as const)
+  beforeAll(async () => {
+    outcomes[program] = await outcomesOf(program, MINIO);
+  }, 600_000);
 
 const lines = commandLines.map((line, index) => ({ ...line, text: line.words.join(' '), index }));
 
