@@ -1,4 +1,4 @@
-/** A site's backup has an undelivered removal of a user, which MinIO would also apply to that user's successor. */
+/** A site's backup has undelivered revocations, which MinIO would apply to what has been granted since. */
 import { expect, it } from 'vitest';
 
 import { Member, shortenTimers } from '../support/models/sites/member.js';
@@ -9,7 +9,7 @@ import { MINIO } from './servers.js';
 
 const USERS = ['ada', 'bob'];
 
-it('keeps the access keys of users who were created again before or after the backup', async () => {
+it('keeps the access of users who were created again before or after the backup', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using other = await Member.start('other');
@@ -18,6 +18,8 @@ it('keeps the access keys of users who were created again before or after the ba
   const settled = (): Promise<void> => expect.poll(() => pendingWork(sites), { ...WAIT, interval: 1000 }).toEqual([]);
   await restored.join([other, old]);
   for (const name of USERS) await restored.putUser(keyOf(name));
+  await restored.iam.groups.add('team', USERS);
+  await restored.iam.policies.attach(['readwrite'], { group: 'team' });
   await settled();
 
   for (const { gateway } of [old, other]) gateway.isCut = true;
@@ -31,7 +33,6 @@ it('keeps the access keys of users who were created again before or after the ba
     await other.iam.groups.add('team', [name]);
     await other.addKey(name, keyOf(`${name}-key`));
   }
-  await other.iam.policies.attach(['readwrite'], { group: 'team' });
   await settled();
 
   await restored.restore();

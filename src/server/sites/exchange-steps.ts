@@ -2,7 +2,7 @@
 import { errorMessage, forEachParallel, isRejectionStatus, orUndefined, pause } from '../../shared/base/index.js';
 import { isS3Error } from '../../shared/client/index.js';
 import { isHidden, msToNs, NULL_VERSION_ID } from '../../shared/format/index.js';
-import { pathOf, type IdentityKind } from '../iam/index.js';
+import { parseDocument, pathOf, type IdentityKind } from '../iam/index.js';
 import { keyPages, loadTransfer } from '../replication/index.js';
 import { findBucket, isLive } from './buckets/identity.js';
 import { siteArn } from './buckets/rules.js';
@@ -10,6 +10,8 @@ import { sendRemoval } from './buckets/send-removal.js';
 import type { SiteContext } from './context.js';
 import type { DeletedVersion } from './deletion-log.js';
 import type { ExchangeStep } from './epochs.js';
+import { IDENTITY_QUERY, ownIdentities, peerIdentity } from './identities/heal.js';
+import type { IdentitySubject } from './identities/receive.js';
 import { sendIdentity } from './identities/send.js';
 import { FORWARDED } from './outbox.js';
 import type { Peer } from './peer.js';
@@ -35,7 +37,7 @@ const skipRefused =
       ? isRejectionStatus(error.status, error.code)
       : (error as Error).name === 'TransferRefusal';
     if (!isRefused) throw error;
-    log.warn(`site ${site.name} refused a deletion; see "mts replicate verify"`, { name, reason: errorMessage(error) });
+    log.warn(`site ${site.name} refused a change; see "mts replicate verify"`, { name, reason: errorMessage(error) });
   };
 
 async function* sendRevocations(
@@ -54,7 +56,33 @@ async function* sendRevocations(
       await sendIdentity(context, peer, { ...tombstone, atMs: removedMs, detail: FORWARDED }, undefined).catch(
         skipRefused(context, peer, name),
       );
-    yield path;
+    yield (cursor = path);
+  }
+  for await (const subject of laterIdentities(context, peer)) {
+    const [pending, bytes] = await outbox.locked(subject, () =>
+      Promise.all([outbox.pending(peer.site, subject), identityDocuments.read(pathOf[subject.kind](subject.name))]),
+    );
+    const document = bytes && parseDocument(bytes);
+    const entry = pending ?? { ...subject, detail: FORWARDED, id: '', writtenMs: context.clock.now() };
+    if (document) await sendIdentity(context, peer, entry, document).catch(skipRefused(context, peer, subject.name));
+    yield cursor;
+  }
+}
+
+/**
+ * A restored site sends the undelivered changes of its backup to MinIO as soon as this step has ended, and MinIO cannot
+ * recognize them as outdated. So that site first gets each identity that has changed since.
+ */
+async function* laterIdentities(
+  { changes, clock, recorder }: SiteContext,
+  { client, site, epoch }: Peer,
+): AsyncGenerator<IdentitySubject & { readonly atMs: number }, void> {
+  if (epoch === undefined) return;
+  const own = [...ownIdentities(await changes.directory(), changes.root, clock.now(), await recorder.secretKey())];
+  const info = await client.info(site, IDENTITY_QUERY);
+  for (const { content, ...subject } of own) {
+    const remote = peerIdentity(info, subject);
+    if (remote === undefined || (remote.content !== content && (remote.atMs ?? 0) < subject.atMs)) yield subject;
   }
 }
 
