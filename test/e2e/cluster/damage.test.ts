@@ -60,6 +60,12 @@ const partOf = (folder: string): string => {
 };
 const metaOf = (folder: string): string => join(folder, 'xl.meta');
 
+/** A write is acknowledged on a quorum, so a slow drive can get the object later. */
+async function putOnAll(through: TestNode, key: string, body: Buffer): Promise<void> {
+  await put(through, key, body);
+  await until(() => folders(key).map(metaOf).every(existsSync), `all drives have ${key}`);
+}
+
 function flip(path: string, at = 0.5): void {
   const bytes = readFileSync(path);
   bytes[Math.floor(bytes.length * at)]! ^= 0x10;
@@ -152,7 +158,7 @@ const DAMAGES: Readonly<
 describe('an object that is damaged on as many drives as the parity', () => {
   it('B1, B2: is read correctly and listed through every node, and healed after the read', async () => {
     const names = Object.keys(DAMAGES).map((name, index) => ({ name, key: `damaged-${index}`, ...DAMAGES[name]! }));
-    await Promise.all(names.map(({ key, body }, index) => put(node((index % 4) + 1), key, body)));
+    await Promise.all(names.map(({ key, body }, index) => putOnAll(node((index % 4) + 1), key, body)));
     const before = new Map(names.map(({ key }) => [key, folders(key).map(contentOf)]));
     for (const [index, { key, damage }] of names.entries()) {
       for (let i = 0; i < PARITY; i++) damage(folders(key)[(index + 3 * i) % 12]!);
@@ -184,7 +190,7 @@ describe('an object that is damaged on more drives than the parity', () => {
     'B1, B2: %s, is refused as temporarily unreadable, and none of its data is removed',
     async (where) => {
       const key = `beyond-${where.length}`;
-      await put(node(1), key, LARGE);
+      await putOnAll(node(1), key, LARGE);
       const before = folders(key).map(contentOf);
       const damaged = folders(key).slice(0, PARITY + 1);
       for (const folder of damaged) flip(where === 'in its data' ? partOf(folder) : metaOf(folder));
@@ -215,7 +221,7 @@ describe('an object that is damaged on more drives than the parity', () => {
   );
 
   it('D1: is not deleted by reads if its directories were removed from most drives, and is readable once they are restored', async () => {
-    await put(node(1), 'removed', LARGE);
+    await putOnAll(node(1), 'removed', LARGE);
     const taken = folders('removed').slice(0, 9).map(away);
     for (const one of cluster.nodes)
       for (const request of [get, head])
@@ -230,8 +236,8 @@ describe('an object that is damaged on more drives than the parity', () => {
   });
 
   it('D2, D3: is refused, never reported missing, while a deciding node is offline; deletions in that time persist', async () => {
-    await put(node(1), 'with-others', LARGE);
-    await put(node(1), 'deleted', LARGE);
+    await putOnAll(node(1), 'with-others', LARGE);
+    await putOnAll(node(1), 'deleted', LARGE);
     const taken = folders('with-others').slice(0, 2).map(away);
     await node(4).kill();
     await remove(node(2), 'deleted');
