@@ -14,14 +14,13 @@ import { EXPIRE_MARKERS, EXPIRE_NONCURRENT, oddPolicy, publicPolicy, retentionOf
 import { NONE, Register, versionViolations, type Written } from './expected.js';
 import { KMS, Member, ROOT, shortenTimers, skewClocks, skipArgon2, UNPROXIED } from './member.js';
 import { contentsOf, expectNoLoss, misuse, OUTSIDER, planReturn, type Contents } from './operators.js';
-import { pendingWork, reportedLosses } from './progress.js';
+import { pendingWork, reportedLosses, SETTLED, untilPeersAreSeenOnline } from './progress.js';
 import { ModelUser, USER_CHANGES } from './users.js';
 
 const BUCKETS = ['docs', 'share', 'vault'] as const;
 const KEYS = ['one', 'two', 'deep/three'];
 const SKEWS_MS = [0, 0, -20_000, 20_000];
 const STEPS_PER_ROUND = process.env['MTS_TEST_SEED'] || process.env['MTS_TEST_MINUTES'] ? 12 : scaled(6, 12);
-const SETTLED = { timeout: Number(process.env['MTS_TEST_SETTLE_MS'] ?? 200_000), interval: 500 };
 
 /** Each is one round of a history. */
 const EVENTS = ['add', 'restore', 'rejoin', 'rejoinEmpty', 'drill'] as const;
@@ -45,14 +44,6 @@ export async function runHistory({ seed, events = EVENTS, minio }: HistoryOption
   await using c = await Member.start('c', { env });
   const history = new History(seed, [a, b]);
   await history.run(c, events);
-}
-
-/** MinIO treats a peer that has returned as offline until its next health check. */
-async function untilPeersAreSeenOnline(minio: Member): Promise<void> {
-  await vi.waitFor(async () => {
-    const targets = await minio.admin('GET', 'list-remote-targets', { bucket: 'vault', type: '' });
-    expect(targets).not.toMatch(/"isOnline":\s*false/);
-  }, SETTLED);
 }
 
 class History {
