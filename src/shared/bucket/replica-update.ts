@@ -40,10 +40,10 @@ export function updatedReplica(
   let metaSys = markedAsReplica(current.metaSys, nowNs);
   const accept = (property: ReplicatedProperty): boolean => {
     const shownNs = update.changeTimesNs[property] ?? current.modTimeNs;
-    // A late clock dates a change before its version. Only that of a null version can belong to an earlier write.
-    const isEarly = shownNs < current.modTimeNs && current.versionId !== NULL_VERSION_ID;
-    const sentNs = isEarly ? current.modTimeNs : shownNs;
     const ownNs = changeTimeNs(current, property);
+    // A late clock dates a first change before its version. That of a null version can belong to an earlier write.
+    const isFirst = ownNs === current.modTimeNs && current.versionId !== NULL_VERSION_ID;
+    const sentNs = isFirst && shownNs < ownNs ? ownNs : shownNs;
     const isWeaker = property !== 'tags' && weakensLock(lockOf(current.metaUser), update.lock, property);
     if (sentNs < ownNs || (sentNs === ownNs && isWeaker)) return false;
     metaSys = withChangeTime(metaSys, property, sentNs);

@@ -2,7 +2,12 @@
 import { expect, it } from 'vitest';
 
 import { updatedReplica } from '../../../src/shared/bucket/replica-update.js';
-import { afterLocalChange, changeTimeNs, markedAsReplica } from '../../../src/shared/bucket/replication-state.js';
+import {
+  afterLocalChange,
+  changeTimeNs,
+  markedAsReplica,
+  withChangeTime,
+} from '../../../src/shared/bucket/replication-state.js';
 import { lockOf, withLock } from '../../../src/shared/bucket/version-lock.js';
 
 const MOD_TIME_NS = 1_700_000_000_000_000_000n;
@@ -47,4 +52,16 @@ it.each([
     MOD_TIME_NS,
   );
   expect(lockOf(result.metaUser).legalHold).toBe(after);
+});
+
+it('keeps a legal hold against an earlier release, although a copy onto the version has renewed its time', () => {
+  const metaSys = withChangeTime(new Map(), 'legalHold', MOD_TIME_NS - 1_000_000_000n);
+  const update = { metaUser: new Map(), tags: undefined, lock: { legalHold: 'OFF' as const } };
+  const result = updatedReplica(
+    { ...VERSION, metaUser: withLock(new Map(), { legalHold: 'ON' }), metaSys },
+    { ...update, changeTimesNs: { legalHold: MOD_TIME_NS - 5_000_000_000n } },
+    { nowMs: 0, mayBypass: false },
+    MOD_TIME_NS,
+  );
+  expect(lockOf(result.metaUser).legalHold).toBe('ON');
 });
