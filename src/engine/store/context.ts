@@ -308,7 +308,7 @@ export function nextModTime(context: StoreContext, key: string, versionId: strin
 
 /**
  * Up to 66 microseconds. Several sites can write after the same version, and each orders versions with equal times in its
- * own way, so their latest versions would differ for good.
+ * own way, so their latest versions would differ permanently.
  */
 export const versionSpreadNs = (versionId: string): bigint => BigInt(parseInt(versionId.slice(-4), 16) || 0);
 
