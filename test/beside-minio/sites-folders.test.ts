@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 
-import { Member } from '../support/models/sites/member.js';
+import { Member, skewClocks, UNPROXIED } from '../support/models/sites/member.js';
 import { WAIT } from '../support/sites/site.js';
 import { MINIO } from './servers.js';
 
@@ -24,4 +24,26 @@ it('tags a folder object that MinIO has written again, if the tags are later tha
   await sleep(1100);
   await next.putDocument('docs', 'dir/', { tagging: '' }, TAGS);
   await expect.poll(() => old.s3.tagsOf('docs', 'dir/'), WAIT).toEqual({ state: 'done' });
+});
+
+it("keeps the metadata of a folder object when MinIO's resync sends an earlier write of the same second", async () => {
+  skewClocks();
+  await using old = await Member.start('old', { program: MINIO });
+  await using next = await Member.start('new');
+  await old.s3.createBucket('docs');
+  await old.join([next]);
+  const stateOn = async ({ s3 }: Member) =>
+    (await s3.head('docs', 'dir/', { headers: UNPROXIED })).headers['x-amz-meta-state'];
+  await old.put('docs', 'dir/', '', { 'x-amz-meta-state': 'first' });
+  await expect.poll(() => stateOn(next), WAIT).toBe('first');
+  old.gateway.refuses = /^PUT \/docs\/dir\//;
+  // The second write is then dated one millisecond after the first.
+  next.skewMs = -600_000;
+  await next.put('docs', 'dir/', '', { 'x-amz-meta-state': 'second' });
+  const peer = (await old.sites.sites()).sites!.find(({ name }) => name === 'new')!;
+  await old.sites.resyncSite('start', peer);
+  await expect.poll(async () => (await old.sites.siteResync(peer))?.resyncStatus, WAIT).toBe('Completed');
+  expect(await stateOn(next)).toBe('second');
+  old.gateway.refuses = undefined;
+  await expect.poll(() => stateOn(old), WAIT).toBe('second');
 });

@@ -1,5 +1,5 @@
 /** A metadata-only change that a replication source sends for a version that the target already has. */
-import { NULL_VERSION_ID, type ObjectVersion } from '../format/index.js';
+import { nsToMs, NULL_VERSION_ID, type ObjectVersion } from '../format/index.js';
 import type { LegalHold } from './legal-hold.js';
 import {
   changeTimeNs,
@@ -20,6 +20,8 @@ export interface ReplicaUpdate {
   readonly lock: { readonly retention?: Retention | undefined; readonly legalHold?: LegalHold };
   /** When each property changed on the source; without a time, it is as old as the version. */
   readonly changeTimesNs: Readonly<Partial<Record<ReplicatedProperty, bigint>>>;
+  /** The time of the version on the source. */
+  readonly writtenNs?: bigint | undefined;
 }
 
 type Metadata = Pick<ObjectVersion, 'metaUser' | 'metaSys'>;
@@ -37,9 +39,12 @@ export function updatedReplica(
   asking: ExpiryContext,
   nowNs: bigint,
 ): Metadata {
+  const { writtenNs = current.modTimeNs } = update;
+  // MinIO takes two writes with the same ETag in one second for the same version, and sends only their difference.
+  const isReplacedWrite = current.versionId === NULL_VERSION_ID && nsToMs(writtenNs) < nsToMs(current.modTimeNs);
   let metaSys = markedAsReplica(current.metaSys, nowNs);
   const accept = (property: ReplicatedProperty): boolean => {
-    const shownNs = update.changeTimesNs[property] ?? current.modTimeNs;
+    const shownNs = update.changeTimesNs[property] ?? (isReplacedWrite ? writtenNs : current.modTimeNs);
     const ownNs = changeTimeNs(current, property);
     // A late clock dates a first change before its version. That of a null version can belong to an earlier write.
     const isFirst = ownNs === current.modTimeNs && current.versionId !== NULL_VERSION_ID;
@@ -49,7 +54,7 @@ export function updatedReplica(
     metaSys = withChangeTime(metaSys, property, sentNs);
     return true;
   };
-  const sent = new Map(update.metaUser);
+  const sent = new Map(isReplacedWrite ? [] : update.metaUser);
   if (update.tags !== undefined && accept('tags')) sent.set('X-Amz-Tagging', update.tags);
   const { retention, legalHold } = update.lock;
   const change: VersionLock = {

@@ -65,3 +65,21 @@ it('keeps a legal hold against an earlier release, although a copy onto the vers
   );
   expect(lockOf(result.metaUser).legalHold).toBe('ON');
 });
+
+it.each([
+  ['an earlier write leaves a null version as it is', 'null', -1_000_000n, ['new', 'new']],
+  ['the same write applies, although a listing has truncated its time', 'null', -1n, ['sent', 'sent']],
+  ['a later write applies', 'null', 1_000_000n, ['sent', 'sent']],
+  ['a version with an ID applies, whatever its time', 'one', -1_000_000n, ['sent', 'sent']],
+])('the metadata of %s', (_, versionId, offsetNs, expected) => {
+  const modTimeNs = MOD_TIME_NS + 500_000n;
+  const names = ['X-Amz-Meta-State', 'X-Amz-Tagging'];
+  const update = { metaUser: new Map([['X-Amz-Meta-State', 'sent']]), tags: 'sent', lock: {}, changeTimesNs: {} };
+  const { metaUser } = updatedReplica(
+    { versionId, modTimeNs, metaUser: new Map(names.map((name) => [name, 'new'])), metaSys: new Map() },
+    { ...update, writtenNs: modTimeNs + offsetNs },
+    { nowMs: 0, mayBypass: false },
+    MOD_TIME_NS,
+  );
+  expect(names.map((name) => metaUser.get(name))).toEqual(expected);
+});

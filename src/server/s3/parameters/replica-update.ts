@@ -44,6 +44,7 @@ export function replicaUpdateParameters(request: RawRequest): ReplicaUpdateParam
       tags,
       lock: { ...(namesRetention(request) && { retention }), ...(legalHold !== undefined && { legalHold }) },
       changeTimesNs: origin.changeTimesNs,
+      writtenNs: origin.modTimeNs,
     },
   };
 }
