@@ -40,7 +40,7 @@ function* sharedIdentities(
         yield { kind, name, atMs: Math.max(Date.parse(updatedAt) || 0, 0) };
 }
 
-export async function siteHistory({ changes, epochs, outbox }: SiteContext): Promise<SiteHistory> {
+export async function siteHistory({ changes, clock, epochs, outbox }: SiteContext): Promise<SiteHistory> {
   const directory = await changes.directory();
   const peers = new Map<string, SiteHistory['peers'][string]>();
   for await (const [id, { parting }] of epochs.all()) peers.set(id, parting ?? '');
@@ -55,20 +55,20 @@ export async function siteHistory({ changes, epochs, outbox }: SiteContext): Pro
     if (changedMs[id] !== undefined) changedMs[id] = Math.max(changedMs[id], tombstone.atMs);
     if (tombstone.removedMs !== undefined) removedMs[id] = tombstone.removedMs;
   }
-  return { peers: Object.fromEntries(peers), changedMs, removedMs };
+  return { peers: Object.fromEntries(peers), changedMs, removedMs, nowMs: clock.now() };
 }
 
 export async function alignIdentities({
   context,
   joiner,
-  members: [member],
+  members: [member, ...others],
   isDryRun,
   lock,
 }: Alignment): Promise<void> {
   const { inspectSite, JoinPlan, planIdentities } = await loadJoin();
   const { changeIn, identityItemSchema, readMessage } = await loadJoinParts();
   const compare = async (): Promise<IdentityPlan> =>
-    planIdentities(await inspectSite(member.s3), joiner, new JoinPlan());
+    planIdentities([await inspectSite(member.s3), ...others], joiner, new JoinPlan());
   const before = await compare();
   const { accessKey } = joiner.s3.alias;
   const own = [`user ${accessKey}`, `policies of user ${accessKey}`, `access key ${accessKey}`];

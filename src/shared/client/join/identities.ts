@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { Identities } from '../identities/index.js';
 import { identitiesOf, type Identity } from '../verify/site-identities.js';
 import { JoinRefusal, type JoinPlan } from './plan.js';
-import type { InspectedSite, Joiner } from './sides.js';
+import { clockLagMs, type InspectedSite, type Joiner, type Sides } from './sides.js';
 
 export interface IdentityPlan {
   /** The members' identities that the joining site lacks, or has in another form, in the order of their dependencies. */
@@ -33,7 +33,10 @@ async function sharedIdentities({ s3 }: InspectedSite): Promise<ById> {
 }
 
 /** Changes nothing. */
-export async function planIdentities(member: InspectedSite, joiner: Joiner, plan: JoinPlan): Promise<IdentityPlan> {
+export async function planIdentities(members: Sides['members'], joiner: Joiner, plan: JoinPlan): Promise<IdentityPlan> {
+  const [member] = members;
+  const lagMs = clockLagMs(members, joiner);
+  const unordered: string[] = [];
   const [theirs, own] = await Promise.all([sharedIdentities(member), sharedIdentities(joiner)]);
   const [copied, kept, revocations] = [[] as Identity[], new Set<string>(), [] as Revocation[]];
   for (const [id, identity] of theirs) {
@@ -47,16 +50,24 @@ export async function planIdentities(member: InspectedSite, joiner: Joiner, plan
       else kept.add(id);
       continue;
     }
+    const revokedAfter = (sinceMs: number): Revocation[] => {
+      const isLater = (ms: number | undefined): boolean => joiner.isReturning && ms !== undefined && ms > sinceMs;
+      const isRemoved = isLater(removedMs[id]);
+      return isRemoved || isLater(changedMs[id]) ? revocationsOf(identity, own.get(id), isRemoved, theirs) : [];
+    };
     // MinIO shows no times, so its state is never taken for the earlier one.
-    const isLater = (ms = 0): boolean => joiner.isReturning && ms > (member.history?.changedMs[id] ?? Infinity);
-    const isRemoved = isLater(removedMs[id]);
-    const revoked = isRemoved || isLater(changedMs[id]) ? revocationsOf(identity, own.get(id), isRemoved, theirs) : [];
+    const theirsMs = member.history?.changedMs[id] ?? Infinity;
+    const revoked = revokedAfter(theirsMs);
+    const certain = new Set(revoked.map(({ text }) => text));
+    for (const { text } of lagMs > 0 ? revokedAfter(theirsMs - lagMs) : [])
+      if (!certain.has(text)) unordered.push(text);
     // An access key or a membership goes before its user, whose removal would make the request fail.
     revocations.unshift(...revoked);
     copied.push(identity);
     for (const { text } of revoked) plan.noteForMembers('accessRevoked', text);
     if (revoked.length === 0) plan.note(joiner.name, own.has(id) ? 'identitiesReplaced' : 'identitiesAdded', id);
   }
+  if (unordered.length > 0) throw unknownOrder(unordered, lagMs);
   const common = new Set(kept);
   for (const [id, identity] of own) {
     if (theirs.has(id) || BUILT_IN.test(id)) continue;
@@ -83,6 +94,19 @@ export async function planIdentities(member: InspectedSite, joiner: Joiner, plan
           run(iam),
     ),
   };
+}
+
+const UNORDERED_SHOWN_MAX = 20;
+
+/** Applying such a revocation could remove an account that the members have created since, and dropping it grants access. */
+function unknownOrder(revocations: readonly string[], lagMs: number): JoinRefusal {
+  const more = revocations.length - UNORDERED_SHOWN_MAX;
+  return new JoinRefusal(
+    `Its clock is about ${Math.round(lagMs / 1000)} seconds behind that of a member, so it is unknown whether these ` +
+      `revocations on it are later than the members' changes: ${revocations.slice(0, UNORDERED_SHOWN_MAX).join('; ')}` +
+      `${more > 0 ? `; and ${more} more` : ''}. First repeat on a member those that must hold. Then synchronize the ` +
+      'clocks and run the command again, which drops the others',
+  );
 }
 
 function dependenciesOf(identity: Identity): string[] {

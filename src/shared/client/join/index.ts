@@ -86,7 +86,7 @@ export class Join {
     const [member] = this.sides.members;
     const plan = new JoinPlan(this.#doubtful, limits);
     for (const joiner of this.sides.joiners) {
-      if (isComplete || !isBlank(joiner)) await naming(joiner.s3, planIdentities(member, joiner, plan));
+      if (isComplete || !isBlank(joiner)) await naming(joiner.s3, planIdentities(this.sides.members, joiner, plan));
       if (joiner.history === undefined) requireAligned(member, joiner, plan);
       else if (!isBlank(joiner)) for (const change of await this.#align(joiner, true)) plan.add(change);
       if (!isComplete) continue;

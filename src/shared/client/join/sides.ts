@@ -14,6 +14,8 @@ export interface SiteHistory {
   /** Both by `KIND NAME`, with the kinds of `identitiesOf`. Built-in policies have no entry. */
   readonly changedMs: Readonly<Record<string, number>>;
   readonly removedMs: Readonly<Record<string, number>>;
+  /** The site's clock. Release 0.5 does not send it. */
+  readonly nowMs?: number;
 }
 
 export interface InspectedSite {
@@ -25,6 +27,8 @@ export interface InspectedSite {
   readonly buckets: readonly BucketEntry[];
   /** Undefined for MinIO and earlier releases of mts, which cannot be aligned. */
   readonly history: SiteHistory | undefined;
+  /** The bounds of the site's time minus that of this process, if the site has shown its clock. */
+  readonly clockOffset?: { readonly leastMs: number; readonly mostMs: number } | undefined;
 }
 
 export interface Joiner extends InspectedSite {
@@ -42,11 +46,29 @@ export async function inspectSite(s3: S3): Promise<InspectedSite> {
   if (!/^[\w-]{1,64}$/.test(deploymentID)) throw new JoinRefusal('It reports no deployment ID');
   const { enabled, sites } = await new ReplicationAdmin(s3).sites();
   const query = { 'mts-history': 'true', 'api-version': '1' };
-  const info = await new IdentityCalls(s3).json<{ mtsHistory?: SiteHistory }>('GET', 'site-replication/metainfo', {
-    query,
-  });
+  const sentMs = Date.now();
+  const { mtsHistory: history } = await new IdentityCalls(s3).json<{ mtsHistory?: SiteHistory }>(
+    'GET',
+    'site-replication/metainfo',
+    {
+      query,
+    },
+  );
+  const nowMs = history?.nowMs;
+  const clockOffset = nowMs === undefined ? undefined : { leastMs: nowMs - Date.now(), mostMs: nowMs - sentMs };
   const group = enabled ? (sites ?? []) : [];
-  return { name: s3.alias.name, s3, deploymentID, group, buckets: await s3.listBuckets(), history: info.mtsHistory };
+  return { name: s3.alias.name, s3, deploymentID, group, buckets: await s3.listBuckets(), history, clockOffset };
+}
+
+/** Synchronized clocks differ by less. */
+const CLOCK_TOLERANCE_MS = 1000;
+
+/** How far the site's clock can be behind that of the fastest member; 0 unless it is known to be behind. */
+export function clockLagMs(members: readonly InspectedSite[], { clockOffset: own }: InspectedSite): number {
+  const lags = members.map(({ clockOffset: theirs }) =>
+    own && theirs && theirs.leastMs - own.mostMs > CLOCK_TOLERANCE_MS ? theirs.mostMs - own.leastMs : 0,
+  );
+  return Math.max(...lags);
 }
 
 const namesOf = (sites: readonly { name: string }[]): string => sites.map(({ name }) => name).join(', ');

@@ -1,6 +1,5 @@
 /** One seeded history of three sites. Whenever the faults end, all work must end too, in a state of `expected.ts`. */
 import { createHash } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, vi } from 'vitest';
 
 import { Admin } from '../../../../src/shared/client/admin/admin.js';
@@ -222,7 +221,6 @@ class History {
     this.#log.push(`${site.name} is removed${isUnaware ? ' while it is offline' : ''}`);
     if (isUnaware) await site.stop();
     await adder.sites.removeSites([site.name], false);
-    const leftMs = Date.now() + Math.max(...this.members.map(({ skewMs }) => skewMs));
     await site.start();
     this.members.splice(this.members.indexOf(site), 1);
     this.#archived.delete(site);
@@ -239,12 +237,18 @@ class History {
     await this.#steps(STEPS_PER_ROUND / 2);
     await this.settle();
     if (isUnaware) await site.sites.removeSites([], true);
-    // A member dates what it takes over from MinIO by its own clock, and the join applies only later revocations.
-    if (this.members.some(({ isMts }) => !isMts)) await sleep(Math.max(0, leftMs - Date.now() - site.skewMs));
     this.#log.push(`${site.name}: ${await outside.changeOutside(site, this.#draw(USER_CHANGES))}`);
     await this.#attempt(site, 'putDocs');
     const others = this.members.filter((one) => one !== adder);
-    const expectPlanned = await planReturn([adder, ...others], site, this.#sharesExpiry);
+    const plan = (): ReturnType<typeof planReturn> => planReturn([adder, ...others], site, this.#sharesExpiry);
+    const expectPlanned = await plan().catch(async (error: unknown) => {
+      if (!this.#hasSkew || !String(error).includes('seconds behind that of a member')) throw error;
+      this.#log.push(String(error));
+      if (String(error).includes(outside.name)) await outside.removeOn(adder);
+      site.skewMs = Math.max(...this.members.map(({ skewMs }) => skewMs));
+      await this.settle();
+      return plan();
+    });
     this.#log.push(`${site.name} joins again`);
     this.members.push(site);
     await adder.join([...others, site], true, this.#sharesExpiry);

@@ -62,6 +62,13 @@ export class ModelUser {
     return text;
   }
 
+  /** Repeats on a member whatever a removed site has revoked. */
+  async removeOn(member: Member): Promise<void> {
+    await member.iam.users.remove(this.name);
+    if (this.#current !== undefined) this.#revoked.push(this.#current.user, this.#current.key);
+    this.#current = undefined;
+  }
+
   /** New credentials on a site that has missed the removal of the user. They must end with it. */
   async changeRemoved(site: Member): Promise<void> {
     const [user, key] = [this.#newKey(this.name), this.#newKey(`${this.name}-key-${this.#counter}`)];

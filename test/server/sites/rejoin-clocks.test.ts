@@ -1,0 +1,59 @@
+// @module-tag long
+/** A join orders the revocations of a returning site by their times, which come from different clocks. */
+import { expect, it } from 'vitest';
+
+import { Member, skewClocks, skipArgon2 } from '../../support/models/sites/member.js';
+import { pendingWork } from '../../support/models/sites/progress.js';
+import { keyOf, WAIT } from '../../support/sites/site.js';
+
+it('refuses a join while different clocks leave the order of a revocation unknown', async () => {
+  skewClocks();
+  skipArgon2();
+  await using a = await Member.start('a');
+  await using b = await Member.start('b');
+  await using c = await Member.start('c');
+  const [anna, bert] = [keyOf('anna'), keyOf('bert')];
+  for (const user of [anna, bert]) await a.putUser(user);
+  await a.iam.groups.add('team', ['anna']);
+  await a.iam.policies.attach(['readwrite'], { group: 'team' });
+  await a.join([b, c]);
+  await expect.poll(() => pendingWork([a, b, c]), WAIT).toEqual([]);
+  await a.sites.removeSites(['b'], false);
+  // The site with the fast clock is not the one with which the join compares.
+  c.skewMs = 600_000;
+  await c.iam.groups.add('team', ['bert']);
+  await expect.poll(() => a.accepts(bert), WAIT).toBe(true);
+  await b.iam.groups.remove('team', ['anna']);
+
+  await expect(a.join([c, b], true)).rejects.toThrow(/clock is about 600 seconds behind.*user anna leaves group team/);
+  expect([await a.accepts(anna), await b.accepts(anna)]).toEqual([true, false]);
+
+  c.skewMs = 0;
+  await a.iam.groups.remove('team', ['anna']);
+  await a.join([c, b], true);
+  await expect.poll(() => b.accepts(bert), WAIT).toBe(true);
+  for (const site of [a, b, c]) await expect.poll(() => site.accepts(anna), WAIT).toBe(false);
+});
+
+it('joins a site with a slow clock if the order of its revocations is certain', async () => {
+  skewClocks();
+  skipArgon2();
+  await using a = await Member.start('a');
+  await using b = await Member.start('b');
+  const [anna, bert] = [keyOf('anna'), keyOf('bert')];
+  a.skewMs = b.skewMs = -600_000;
+  for (const user of [anna, bert]) await a.putUser(user);
+  await a.iam.groups.add('team', ['anna', 'bert']);
+  await a.iam.policies.attach(['readwrite'], { group: 'team' });
+  await a.iam.users.setStatus('bert', 'disabled');
+  await a.join([b]);
+  await expect.poll(() => pendingWork([a, b]), WAIT).toEqual([]);
+  await a.sites.removeSites(['b'], false);
+  [a.skewMs, b.skewMs] = [0, -60_000];
+  await a.iam.users.setStatus('bert', 'enabled');
+  await b.iam.users.setStatus('anna', 'disabled');
+
+  await a.join([b], true);
+  for (const site of [a, b])
+    await expect.poll(() => Promise.all([site.accepts(anna), site.accepts(bert)]), WAIT).toEqual([false, true]);
+});
