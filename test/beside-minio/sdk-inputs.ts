@@ -49,6 +49,7 @@ export function inputsOf({ Bucket, UploadId }: Fixture): Readonly<Record<string,
   return {
     AbortMultipartUpload: { usual: { UploadId } },
     CompleteMultipartUpload: withUnknownElements({ UploadId, MultipartUpload: { Parts: [{ PartNumber: 1, ETag }] } }),
+    GetPart: { usual: { UploadId, PartNumber: 1 } },
     CopyObject: {
       usual: { Key: 'copy', CopySource },
       'unencoded percent sign': { Key: 'copy', CopySource: `${Bucket}/100%` },

@@ -424,7 +424,8 @@ export function actionsOf(operation: OperationName): readonly string[] {
 export const SUBRESOURCES: Readonly<Record<Level, ReadonlySet<string>>> = {
   service: new Set(['events']),
   bucket: new Set([
-    'abac', 'accelerate', 'acl', 'analytics', 'cors', 'encryption', 'events', 'intelligent-tiering', 'inventory', 'lifecycle', 'location', 'logging',
+    'abac', 'accelerate', 'acl', 'analytics', 'cors', 'default-storage-class', 'encryption', 'events', 'intelligent-tiering',
+    'inventory', 'lifecycle', 'location', 'logging',
     'metadataAnnotationTable', 'metadataConfiguration', 'metadataInventoryTable', 'metadataJournalTable', 'metadataTable',
     'metrics', 'notification', 'object-lock', 'ownershipControls', 'policy', 'policyStatus',
     'publicAccessBlock', 'replication', 'replication-check', 'replication-metrics', 'replication-reset', 'replication-reset-status',

@@ -17,6 +17,8 @@ export function route(method: string, target: RequestTarget, headers: IncomingHt
   const level: Level = target.bucket === '' ? 'service' : target.key === '' ? 'bucket' : 'object';
   const candidates = byLevelAndMethod.get(`${level} ${method}`) ?? [];
   const { query } = target;
+  // GetPart has the parameters of ListParts. With a value, `part` is an application's own parameter in a link.
+  if (level === 'object' && query.get('part') === '') throw notImplemented('part');
   for (const row of candidates) {
     if (row.header !== undefined && headers[row.header] === undefined) continue;
     if (row.query?.some((name) => !query.has(name))) continue;
