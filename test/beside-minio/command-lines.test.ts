@@ -60,7 +60,7 @@ const withSortedParts = (row: string): string =>
 const withoutTiming = ({ code, output }: Outcome, words: readonly string[]): Outcome => ({
   code,
   output: output
-    .map((row) => row.replace(/(?:\r *\d+ B \/ \?(?: *SPEED)?)+ */g, ''))
+    .map((row) => row.replace(/(?:\r *(?:\d+ B \/ \?(?: *SPEED)?)?)+ */g, ''))
     .map((row) => (words.includes('--dry-run') ? row.replace(/^│ \d+ B │/, '│ TOTAL │') : row)),
 });
 

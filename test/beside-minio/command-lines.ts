@@ -264,6 +264,9 @@ const settingsLines: readonly CommandLine[] = [
   line('admin config history --clear --json m'),
 ];
 
+const WHOLE_NAMES =
+  'A name in `rm -r`, `mv -r`, `cp -r --rewind`, `undo -r`, and with `-r` in `tag`, `retention`, `legalhold` and `ilm restore`';
+
 export const commandLines: readonly CommandLine[] = [
   line('ls m'),
   line('mb m/photos'),
@@ -385,11 +388,11 @@ export const commandLines: readonly CommandLine[] = [
   line('rm m/photos/moved.txt'),
   line('rm m/photos/missing.txt'),
   line('rm --json m/photos/piped.txt'),
-  line('rm m/photos/two', { differs: '`rm` of a folder without `-r`' }),
+  line('rm m/photos/two', { differs: '`rm` of a prefix without `-r`' }),
   line('rm --recursive m/photos/two'),
-  line('rm --recursive --force --dry-run m/photos/two', { isUnordered: true }),
+  line('rm --recursive --force --dry-run m/photos/two', { differs: 'The end of a dry run or a failed run' }),
   line('rm --recursive --force m/photos/two', { isUnordered: true }),
-  line('rm --recursive --force --dry-run m/photos/att'),
+  line('rm --recursive --force --dry-run m/photos/att', { differs: WHOLE_NAMES }),
   line('rm --force m/photos/missing.txt'),
   line('rm', { differs: 'Help' }),
   line('rm --recursive --force m', { hasOwnMessage: true }),
@@ -416,11 +419,11 @@ export const commandLines: readonly CommandLine[] = [
   line('rb --force m', { hasOwnMessage: true }),
   line('rb m/jsonbucket'),
   line('cp --nosuchflag a.txt m/docs', { hasOwnMessage: true }),
-  line('cp m/docs/copied.txt newfolder/', { differs: 'A target that is neither alias nor folder' }),
+  line('cp m/docs/copied.txt newfolder/', { differs: 'A target that is neither an alias nor a directory' }),
   line('cp a.txt m/docs/live-1/x'),
   line('cp a.txt m/docs/live-10/x'),
-  line('rm -r --force --dry-run m/docs/live-1', { differs: 'A name in `rm -r`, `mv -r`, `undo -r` and `tag set -r`' }),
-  line('rm -r --force m/docs/liv', { isUnordered: true }),
+  line('rm -r --force --dry-run m/docs/live-1', { differs: WHOLE_NAMES }),
+  line('rm -r --force m/docs/live-1/ m/docs/live-10/', { isUnordered: true }),
   line('nosuchcommand', { hasOwnMessage: true }),
   line('rm -r --force=false m/docs/asjson'),
   line('rm -r -force m/docs/asjson', { isUnordered: true }),
