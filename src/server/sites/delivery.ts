@@ -36,6 +36,10 @@ interface PendingIdentity {
   readonly document: Document | undefined;
 }
 
+/** True if another site's change was queued here, but storing it failed. Its missing document is not a removal. */
+const wasNeverStored = ({ entry, document }: PendingIdentity): boolean =>
+  document === undefined && entry.detail === FORWARDED && entry.removedMs === undefined && entry.kind !== 'temporary';
+
 /** One category of changes to one peer. */
 class Channel {
   /** Why the peer could not be reached at the last attempt. */
@@ -223,6 +227,7 @@ export class Delivery {
     if (!Object.hasOwn(pathOf, listed.kind)) return this.#sendOther(state, peer, listed).then(() => true);
     const pending = await this.#pendingIdentity(peer, listed as IdentityEntry);
     if (pending === undefined) return true;
+    if (wasNeverStored(pending)) return this.context.outbox.settle(peer.site, pending.entry, false).then(() => true);
     if (untimed !== undefined && isInTransit(pending.entry, pending.document)) {
       const isLacking = await untimed.holdsEarlierState(pending.entry);
       if (!isLacking) return this.context.outbox.settle(peer.site, pending.entry, false).then(() => true);

@@ -109,8 +109,18 @@ export async function storeKeepingRevocations(
     const transit = await timesInTransit(arrival, own.document, document);
     return writeForAll(draft, arrival, document, { ...withoutUnknown(result.times), ...transit });
   }
-  if (arrival.atMs > documentTimeMs(own.document)) await forwardTimes(arrival, own.document, document);
-  await draft.write(path, document);
+  const forwarded =
+    arrival.atMs > documentTimeMs(own.document) ? await forwardedTimes(arrival, own.document, document) : [];
+  if (forwarded.length === 0) return draft.write(path, document);
+  const { outbox, atMs } = arrival;
+  // A delivery between the two writes would send the previous state with the time of this one.
+  await outbox.locked(subject, async (lock) => {
+    for (const { peer, grantTimes } of forwarded) {
+      const { detail } = (await outbox.pending(peer, subject)) ?? { detail: FORWARDED };
+      await outbox.add([peer], { ...subject, atMs, detail, grantTimes }, lock);
+    }
+    await draft.write(path, document);
+  });
 }
 
 /** What this change gives and revokes, for the peers without grant times. MinIO dates neither users nor access keys. */
@@ -128,25 +138,22 @@ async function timesInTransit(
  * This site may reach a third one before the sender does. Without the times, the third site's own change would undo a
  * revocation, and its own revocation would undo a later grant.
  */
-async function forwardTimes(arrival: Arrival, before: Document | undefined, after: Document): Promise<void> {
-  const { outbox, peers, minios, timed, senders, subject, atMs, times = {} } = arrival;
+async function forwardedTimes(
+  arrival: Arrival,
+  before: Document | undefined,
+  after: Document,
+): Promise<{ readonly peer: Site; readonly grantTimes: GrantTimes }[]> {
+  const { outbox, peers, minios, timed, senders, subject, times = {} } = arrival;
   const others = peers.filter((peer) => senders.length > 1 || !senders.includes(peer));
-  if (others.length === 0) return;
+  if (others.length === 0) return [];
   const keys = Object.keys(withoutUnknown(times));
   // No site has revoked a part of a new identity. A new attachment can have a Deny.
   const isNew = before === undefined && (await outbox.tombstone(subject)) === undefined;
   const isNeeded = isNew && !isAttachment(subject.kind) ? keys.some(isRevocation) : keys.length > 0;
   const transit = await timesInTransit(arrival, before, after);
-  const due = others.flatMap((peer) => {
+  return others.flatMap((peer) => {
     const parts = [isNeeded && !minios.includes(peer) ? times : undefined, timed.includes(peer) ? undefined : transit];
     return parts.some((part) => part !== undefined) ? [{ peer, grantTimes: joinTimes(...parts) ?? {} }] : [];
-  });
-  if (due.length === 0) return;
-  await outbox.locked(subject, async (lock) => {
-    for (const { peer, grantTimes } of due) {
-      const { detail } = (await outbox.pending(peer, subject)) ?? { detail: FORWARDED };
-      await outbox.add([peer], { ...subject, atMs, detail, grantTimes }, lock);
-    }
   });
 }
 

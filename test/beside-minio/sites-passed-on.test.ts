@@ -1,0 +1,45 @@
+/** An mts site also queues for MinIO what another mts site has sent it. A missing document then means no removal. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, it, onTestFinished, vi } from 'vitest';
+
+import { Outbox } from '../../src/server/sites/outbox.js';
+import { Member, shortenTimers } from '../support/models/sites/member.js';
+import { pendingWork } from '../support/models/sites/progress.js';
+import { keyOf, WAIT } from '../support/sites/site.js';
+import { MINIO } from './servers.js';
+
+it.each(['is slow', 'fails'])('keeps an attachment on MinIO if storing it on a third site %s', async (fault) => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using third = await Member.start('third');
+  await using author = await Member.start('author');
+  const sites = [old, third, author];
+  const settled = (): Promise<void> => expect.poll(() => pendingWork(sites), WAIT).toEqual([]);
+  await author.join([third, old]);
+  await author.putUser(keyOf('ada'));
+  await settled();
+
+  third.gateway.isCut = true;
+  await author.iam.policies.attach(['readwrite'], { user: 'ada' });
+  await expect.poll(() => old.accepts(keyOf('ada')), WAIT).toBe(true);
+  let isQueued = false;
+  const add = Object.getOwnPropertyDescriptor(Outbox.prototype, 'add')!.value as Outbox['add'];
+  const spy = vi.spyOn(Outbox.prototype, 'add').mockImplementationOnce(async function (this: Outbox, ...all) {
+    await add.apply(this, all);
+    third.gateway.isCut = fault === 'fails';
+    isQueued = true;
+    if (fault === 'fails') throw new Error('the drive has failed');
+    await sleep(1000);
+  });
+  onTestFinished(() => spy.mockRestore());
+  third.gateway.isCut = false;
+  await expect.poll(() => isQueued, WAIT).toBe(true);
+  // Any change starts a delivery.
+  await third.putUser(keyOf('bob'));
+  await expect.poll(() => pendingWork([third, old]), WAIT).not.toContainEqual(expect.stringContaining('for old'));
+  expect(await old.accepts(keyOf('ada'))).toBe(true);
+
+  third.gateway.isCut = false;
+  await settled();
+  for (const site of sites) expect(await site.accepts(keyOf('ada')), site.name).toBe(true);
+});
