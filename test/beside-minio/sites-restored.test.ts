@@ -43,3 +43,61 @@ it('keeps the access of users who were created again before or after the backup'
       .poll(() => Promise.all(keys.map((key) => site.accepts(key))), { message: site.name, interval: 1000 })
       .toEqual([false, true, true, false, true, true]);
 });
+
+it('sends MinIO nothing from the backup while the site that can detect the restore is offline', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using other = await Member.start('other');
+  await using restored = await Member.start('restored');
+  const sites = [old, other, restored];
+  const settled = (): Promise<void> => expect.poll(() => pendingWork(sites), { ...WAIT, interval: 1000 }).toEqual([]);
+  await restored.join([other, old]);
+  for (const name of USERS) await restored.putUser(keyOf(name));
+  await settled();
+
+  for (const { gateway } of [old, other]) gateway.isCut = true;
+  await restored.iam.policies.attach(['readwrite'], { user: 'ada' });
+  await restored.iam.users.remove('bob');
+  await restored.backUp();
+  for (const { gateway } of sites) gateway.isCut = false;
+  await settled();
+  await other.iam.policies.detach(['readwrite'], { user: 'ada' });
+  await other.putUser(rotated('bob'));
+  await other.iam.policies.attach(['readwrite'], { user: 'bob' });
+  await settled();
+
+  await other.stop();
+  await restored.restore();
+  // A change that is made after the start does not wait.
+  await restored.putUser(keyOf('cleo'));
+  await restored.iam.policies.attach(['readwrite'], { user: 'cleo' });
+  const keys = [keyOf('ada'), rotated('bob'), keyOf('cleo')];
+  const accepted = (site: Member): Promise<boolean[]> => Promise.all(keys.map((key) => site.accepts(key)));
+  await expect.poll(() => old.accepts(keyOf('cleo')), WAIT).toBe(true);
+  expect(await accepted(old)).toEqual([false, true, true]);
+  expect((await pendingWork([restored, old])).join()).toMatch(/for old: changes from before .* wait for site other/);
+
+  await other.start();
+  await settled();
+  for (const site of sites)
+    await expect.poll(() => accepted(site), { message: site.name }).toEqual([false, true, true]);
+});
+
+it('delivers the changes from before a restart to MinIO once the offline site is removed', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using lost = await Member.start('lost');
+  await using site = await Member.start('site');
+  await site.join([lost, old]);
+  await site.putUser(keyOf('ada'));
+  await site.iam.policies.attach(['readwrite'], { user: 'ada' });
+  await expect.poll(() => pendingWork([old, lost, site]), WAIT).toEqual([]);
+  await lost.stop();
+  old.gateway.isCut = true;
+  await site.iam.users.remove('ada');
+  await site.stop();
+  old.gateway.isCut = false;
+  await site.start();
+  await site.sites.removeSites(['lost'], false);
+  await expect.poll(() => old.accepts(keyOf('ada')), WAIT).toBe(false);
+});

@@ -44,6 +44,8 @@ const wasNeverStored = ({ entry, document }: PendingIdentity): boolean =>
 class Channel {
   /** Why the peer could not be reached at the last attempt. */
   outage: string | undefined;
+  /** The site for which the entries from before this process started are waiting. */
+  awaited: Site | undefined;
   /** True from a wait that ran out until its pass ends, so that a peer that stalls delays only the first requests. */
   #isOverdue = false;
   /** Counts the responses of the peer. */
@@ -107,8 +109,11 @@ export class Delivery {
 
   /** Why this node's last attempts failed. */
   errorsOf(site: Site): string[] {
-    const reasons = CATEGORIES.map((category) => this.#channel(site, category)).flatMap(({ outage, refusals }) =>
-      outage === undefined ? [...refusals.values()].map(({ reason }) => reason) : [outage],
+    const reasons = CATEGORIES.map((category) => this.#channel(site, category)).flatMap(
+      ({ outage, refusals, awaited }) =>
+        outage === undefined
+          ? [...(awaited ? [waitingFor(awaited)] : []), ...[...refusals.values()].map(({ reason }) => reason)]
+          : [outage],
     );
     return [...new Set(reasons)];
   }
@@ -116,7 +121,8 @@ export class Delivery {
   /** Whether a pass of this node left entries behind. */
   get hasFailures(): boolean {
     return [...this.#channels.values()].some(
-      ({ outage, refusals, waits }) => outage !== undefined || refusals.size + waits.size > 0,
+      ({ outage, awaited, refusals, waits }) =>
+        outage !== undefined || awaited !== undefined || refusals.size + waits.size > 0,
     );
   }
 
@@ -124,7 +130,7 @@ export class Delivery {
   reset(peers: readonly Site[] = []): void {
     for (const [key, channel] of this.#channels) {
       if (peers.some(({ deploymentID }) => key.startsWith(`${deploymentID}/`))) continue;
-      channel.outage = undefined;
+      channel.outage = channel.awaited = undefined;
       channel.refusals.clear();
       channel.waits.clear();
     }
@@ -174,10 +180,11 @@ export class Delivery {
       isRetry,
     }: { readonly category: Category; readonly channel: Channel; readonly isRetry: boolean },
   ): Promise<boolean> {
-    const { outbox, clients, clock, log } = this.context;
+    const { outbox, clients, clock, log, replication } = this.context;
     const gone = new Set([...channel.refusals.keys(), ...channel.waits.keys()]);
     let peer: Peer | undefined;
     let untimed: UntimedPeer | undefined;
+    let awaited: Site | undefined;
     let hasSent = false;
     for await (const { path, tag } of outbox.list(site, category)) {
       gone.delete(path);
@@ -195,6 +202,8 @@ export class Delivery {
       try {
         entry = await outbox.read(path);
         if (entry === undefined) continue;
+        if (!peer.isMts && entry.writtenMs < replication.startedMs && (awaited ??= await this.#unheardWitness(state)))
+          continue;
         const wait = channel.waits.get(path);
         const sinceMs = wait?.tag === tag ? wait.sinceMs : clock.monotonicMs();
         const isDone = await this.#send(state, peer, entry, untimed, clock.monotonicMs() - sinceMs < AUTHOR_WAIT_MS);
@@ -213,7 +222,18 @@ export class Delivery {
       }
     }
     for (const path of gone) for (const records of [channel.refusals, channel.waits]) records.delete(path);
+    if (awaited !== undefined && channel.awaited === undefined)
+      log.warn(`for site ${site.name}, ${waitingFor(awaited)}`);
+    channel.awaited = awaited;
     return hasSent;
+  }
+
+  /** An mts peer that has not yet shown this process whether its drives were restored from a backup. */
+  async #unheardWitness({ peers }: SiteState): Promise<Site | undefined> {
+    const { clients, epochs } = this.context;
+    for (const site of peers)
+      if (clients.last(site)?.isAhead !== false && (await epochs.of(site)).held > 0) return site;
+    return undefined;
   }
 
   /** False if the entry waits for the site that made the change. */
@@ -310,6 +330,10 @@ export class Delivery {
       });
   }
 }
+
+const waitingFor = ({ name }: Site): string =>
+  `changes from before the last start wait for site ${name}, which knows whether they come from a backup; start that site, ` +
+  'or remove it with "mts admin replicate remove"';
 
 const NOUNS: Readonly<Partial<Record<Entry['kind'], string>>> = {
   attachedToUser: 'policies of user',
