@@ -13,7 +13,7 @@ it('refuses a join while different clocks leave the order of a revocation unknow
   await using b = await Member.start('b');
   await using c = await Member.start('c');
   const [anna, bert] = [keyOf('anna'), keyOf('bert')];
-  for (const user of [anna, bert]) await a.putUser(user);
+  for (const user of [anna, bert, keyOf('cleo')]) await a.putUser(user);
   await a.iam.groups.add('team', ['anna']);
   await a.iam.policies.attach(['readwrite'], { group: 'team' });
   await a.join([b, c]);
@@ -24,8 +24,11 @@ it('refuses a join while different clocks leave the order of a revocation unknow
   await c.iam.groups.add('team', ['bert']);
   await expect.poll(() => a.accepts(bert), WAIT).toBe(true);
   await b.iam.groups.remove('team', ['anna']);
+  await b.iam.users.setStatus('cleo', 'disabled');
 
-  await expect(a.join([c, b], true)).rejects.toThrow(/clock is about 600 seconds behind.*user anna leaves group team/);
+  // A repeated revocation can renew another identity on the members, so the certain ones are listed too.
+  const listed = /differ by about 60\d seconds(?=.*user anna leaves group team)(?=.*user cleo is disabled)/;
+  await expect(a.join([c, b], true)).rejects.toThrow(listed);
   expect([await a.accepts(anna), await b.accepts(anna)]).toEqual([true, false]);
 
   c.skewMs = 0;
@@ -33,6 +36,31 @@ it('refuses a join while different clocks leave the order of a revocation unknow
   await a.join([c, b], true);
   await expect.poll(() => b.accepts(bert), WAIT).toBe(true);
   for (const site of [a, b, c]) await expect.poll(() => site.accepts(anna), WAIT).toBe(false);
+});
+
+it('refuses the removal of a user by a site with a fast clock, if the members may have created the user since', async () => {
+  skewClocks();
+  skipArgon2();
+  await using a = await Member.start('a');
+  await using b = await Member.start('b');
+  const anna = keyOf('anna');
+  await a.putUser(anna);
+  await a.join([b]);
+  await expect.poll(() => pendingWork([a, b]), WAIT).toEqual([]);
+  await a.sites.removeSites(['b'], false);
+  b.skewMs = 120_000;
+  for (const site of [b, a]) await site.iam.users.remove('anna');
+  await a.putUser(anna);
+  await a.iam.policies.attach(['readwrite'], { user: 'anna' });
+
+  await expect(a.join([b], true)).rejects.toThrow(/differ by about 12\d seconds.*user anna is removed/);
+  expect(await a.accepts(anna)).toBe(true);
+
+  // The operator waits, and changes the user again.
+  [a.skewMs, b.skewMs] = [300_000, 420_000];
+  await a.putUser(anna);
+  await a.join([b], true);
+  for (const site of [a, b]) await expect.poll(() => site.accepts(anna), WAIT).toBe(true);
 });
 
 it('joins a site with a slow clock if the order of its revocations is certain', async () => {

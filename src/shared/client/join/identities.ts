@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { Identities } from '../identities/index.js';
 import { identitiesOf, type Identity } from '../verify/site-identities.js';
 import { JoinRefusal, type JoinPlan } from './plan.js';
-import { clockLagMs, type InspectedSite, type Joiner, type Sides } from './sides.js';
+import { clockLeadMs, type InspectedSite, type Joiner, type Sides } from './sides.js';
 
 export interface IdentityPlan {
   /** The members' identities that the joining site lacks, or has in another form, in the order of their dependencies. */
@@ -35,8 +35,8 @@ async function sharedIdentities({ s3 }: InspectedSite): Promise<ById> {
 /** Changes nothing. */
 export async function planIdentities(members: Sides['members'], joiner: Joiner, plan: JoinPlan): Promise<IdentityPlan> {
   const [member] = members;
-  const lagMs = clockLagMs(members, joiner);
-  const unordered: string[] = [];
+  const [lagMs, leadMs] = [clockLeadMs(members, [joiner]), clockLeadMs([joiner], members)];
+  const [ordered, unordered] = [[] as string[], [] as string[]];
   const [theirs, own] = await Promise.all([sharedIdentities(member), sharedIdentities(joiner)]);
   const [copied, kept, revocations] = [[] as Identity[], new Set<string>(), [] as Revocation[]];
   for (const [id, identity] of theirs) {
@@ -57,17 +57,16 @@ export async function planIdentities(members: Sides['members'], joiner: Joiner, 
     };
     // MinIO shows no times, so its state is never taken for the earlier one.
     const theirsMs = member.history?.changedMs[id] ?? Infinity;
-    const revoked = revokedAfter(theirsMs);
+    const revoked = revokedAfter(theirsMs + leadMs);
     const certain = new Set(revoked.map(({ text }) => text));
-    for (const { text } of lagMs > 0 ? revokedAfter(theirsMs - lagMs) : [])
-      if (!certain.has(text)) unordered.push(text);
+    for (const { text } of revokedAfter(theirsMs - lagMs)) (certain.has(text) ? ordered : unordered).push(text);
     // An access key or a membership goes before its user, whose removal would make the request fail.
     revocations.unshift(...revoked);
     copied.push(identity);
     for (const { text } of revoked) plan.noteForMembers('accessRevoked', text);
     if (revoked.length === 0) plan.note(joiner.name, own.has(id) ? 'identitiesReplaced' : 'identitiesAdded', id);
   }
-  if (unordered.length > 0) throw unknownOrder(unordered, lagMs);
+  if (unordered.length > 0) throw unknownOrder(unordered, ordered, Math.max(lagMs, leadMs));
   const common = new Set(kept);
   for (const [id, identity] of own) {
     if (theirs.has(id) || BUILT_IN.test(id)) continue;
@@ -96,16 +95,17 @@ export async function planIdentities(members: Sides['members'], joiner: Joiner, 
   };
 }
 
-const UNORDERED_SHOWN_MAX = 20;
-
-/** Applying such a revocation could remove an account that the members have created since, and dropping it grants access. */
-function unknownOrder(revocations: readonly string[], lagMs: number): JoinRefusal {
-  const more = revocations.length - UNORDERED_SHOWN_MAX;
+/**
+ * Applying an unordered revocation could remove an account that the members have created since, and dropping it grants
+ * access. The others are listed too, because removing a user on a member renews the times of that user's groups.
+ */
+function unknownOrder(unordered: readonly string[], ordered: readonly string[], skewMs: number): JoinRefusal {
+  const seconds = Math.ceil(skewMs / 1000);
   return new JoinRefusal(
-    `Its clock is about ${Math.round(lagMs / 1000)} seconds behind that of a member, so it is unknown whether these ` +
-      `revocations on it are later than the members' changes: ${revocations.slice(0, UNORDERED_SHOWN_MAX).join('; ')}` +
-      `${more > 0 ? `; and ${more} more` : ''}. First repeat on a member those that must hold. Then synchronize the ` +
-      'clocks and run the command again, which drops the others',
+    `Its clock and a member's differ by about ${seconds} seconds, so it is unknown whether these revocations on it are later ` +
+      `than the members' changes: ${unordered.join('; ')}.${ordered.length > 0 ? ` These are later: ${ordered.join('; ')}.` : ''} ` +
+      'On a member, repeat every listed revocation that must hold. To reject one, change that identity again on a member ' +
+      `after ${2 * seconds} seconds. Then run the command again`,
   );
 }
 

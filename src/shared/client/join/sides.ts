@@ -63,12 +63,14 @@ export async function inspectSite(s3: S3): Promise<InspectedSite> {
 /** Synchronized clocks differ by less. */
 const CLOCK_TOLERANCE_MS = 1000;
 
-/** How far the site's clock can be behind that of the fastest member; 0 unless it is known to be behind. */
-export function clockLagMs(members: readonly InspectedSite[], { clockOffset: own }: InspectedSite): number {
-  const lags = members.map(({ clockOffset: theirs }) =>
-    own && theirs && theirs.leastMs - own.mostMs > CLOCK_TOLERANCE_MS ? theirs.mostMs - own.leastMs : 0,
+/** How far the clock of one of `sites` can be ahead of that of one of `others`; 0 unless it is known to be ahead. */
+export function clockLeadMs(sites: readonly InspectedSite[], others: readonly InspectedSite[]): number {
+  const leads = sites.flatMap(({ clockOffset: own }) =>
+    others.map(({ clockOffset: theirs }) =>
+      own && theirs && own.leastMs - theirs.mostMs > CLOCK_TOLERANCE_MS ? own.mostMs - theirs.leastMs : 0,
+    ),
   );
-  return Math.max(...lags);
+  return Math.max(...leads);
 }
 
 const namesOf = (sites: readonly { name: string }[]): string => sites.map(({ name }) => name).join(', ');

@@ -242,10 +242,12 @@ class History {
     const others = this.members.filter((one) => one !== adder);
     const plan = (): ReturnType<typeof planReturn> => planReturn([adder, ...others], site, this.#sharesExpiry);
     const expectPlanned = await plan().catch(async (error: unknown) => {
-      if (!this.#hasSkew || !String(error).includes('seconds behind that of a member')) throw error;
+      if (!this.#hasSkew || !String(error).includes("clock and a member's differ")) throw error;
       this.#log.push(String(error));
       if (String(error).includes(outside.name)) await outside.removeOn(adder);
-      site.skewMs = Math.max(...this.members.map(({ skewMs }) => skewMs));
+      const clocks = [site, ...this.members].filter(({ isMts }) => isMts);
+      const fastestMs = Math.max(...clocks.map(({ skewMs }) => skewMs));
+      for (const one of clocks) one.skewMs = fastestMs;
       await this.settle();
       return plan();
     });
