@@ -3,7 +3,7 @@
 /** With a heap of 256 MB, every route survives its largest permitted body in each shape, eight at once. */
 import { expect, it } from 'vitest';
 
-import { IS_SOAK } from '../support/soak.js';
+import { IS_SOAK, scaled } from '../support/soak.js';
 import { BodyLoad } from '../support/clients/body-load.js';
 
 /** For each parser, one of the shapes that need the most memory. The soak suite runs all routes and shapes. */
@@ -16,11 +16,13 @@ const SAMPLE: Readonly<Record<string, readonly string[]>> = {
   'tar upload': ['deep'],
 };
 
-it('survives the largest bodies', { timeout: 1_800_000 }, async () => {
+const BATCHES = Array.from({ length: scaled(1, 8) }, (_, index) => index);
+
+it.each(BATCHES)('survives the largest bodies (batch %i of the routes)', { timeout: 1_800_000 }, async (batch) => {
   await using load = await BodyLoad.start();
   const routes = await load.routes();
   expect(routes.map(({ name }) => name)).toEqual(expect.arrayContaining(Object.keys(SAMPLE)));
-  for (const route of routes)
+  for (const route of routes.filter((_, index) => index % BATCHES.length === batch))
     for (const shape of IS_SOAK ? Object.keys(route.shapes) : (SAMPLE[route.name] ?? [])) {
       const statuses = await (await load.prepare(route, shape))();
       const name = `${route.name}, ${shape}`;
