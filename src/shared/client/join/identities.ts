@@ -104,8 +104,8 @@ function unknownOrder(unordered: readonly string[], ordered: readonly string[], 
   return new JoinRefusal(
     `Its clock and a member's differ by about ${seconds} seconds, so it is unknown whether these revocations on it are later ` +
       `than the members' changes: ${unordered.join('; ')}.${ordered.length > 0 ? ` These are later: ${ordered.join('; ')}.` : ''} ` +
-      'On a member, repeat every listed revocation that must hold. To reject one, change that identity again on a member ' +
-      `after ${2 * seconds} seconds. Then run the command again`,
+      'On a member, repeat every listed revocation that must hold. To reject one, wait ' +
+      `${2 * seconds} seconds, then remove that grant on a member and give it again; the removal of a user also lists that user's policies and groups. Then run the command again`,
   );
 }
 
