@@ -51,11 +51,16 @@ it('sends MinIO nothing from the backup while the site that can detect the resto
   await using restored = await Member.start('restored');
   const sites = [old, other, restored];
   const settled = (): Promise<void> => expect.poll(() => pendingWork(sites), { ...WAIT, interval: 1000 }).toEqual([]);
+  await restored.makeBucket('docs');
+  const versionId = await restored.put('docs', 'note');
   await restored.join([other, old]);
-  for (const name of USERS) await restored.putUser(keyOf(name));
+  for (const name of [...USERS, 'dora']) await restored.putUser(keyOf(name));
+  await restored.iam.groups.add('team', ['bob', 'dora']);
+  await restored.iam.policies.attach(['readwrite'], { group: 'team' });
   await settled();
 
   for (const { gateway } of [old, other]) gateway.isCut = true;
+  await restored.tag('docs', 'note', versionId, { state: 'old' });
   await restored.iam.policies.attach(['readwrite'], { user: 'ada' });
   await restored.iam.users.remove('bob');
   await restored.backUp();
@@ -63,7 +68,9 @@ it('sends MinIO nothing from the backup while the site that can detect the resto
   await settled();
   await other.iam.policies.detach(['readwrite'], { user: 'ada' });
   await other.putUser(rotated('bob'));
-  await other.iam.policies.attach(['readwrite'], { user: 'bob' });
+  await other.iam.groups.add('team', ['bob']);
+  await other.iam.groups.remove('team', ['dora']);
+  await other.tag('docs', 'note', versionId, { state: 'new' });
   await settled();
 
   await other.stop();
@@ -71,16 +78,22 @@ it('sends MinIO nothing from the backup while the site that can detect the resto
   // A change that is made after the start does not wait.
   await restored.putUser(keyOf('cleo'));
   await restored.iam.policies.attach(['readwrite'], { user: 'cleo' });
-  const keys = [keyOf('ada'), rotated('bob'), keyOf('cleo')];
+  const keys = [keyOf('ada'), rotated('bob'), keyOf('cleo'), keyOf('dora')];
   const accepted = (site: Member): Promise<boolean[]> => Promise.all(keys.map((key) => site.accepts(key)));
   await expect.poll(() => old.accepts(keyOf('cleo')), WAIT).toBe(true);
-  expect(await accepted(old)).toEqual([false, true, true]);
+  expect(await accepted(old)).toEqual([false, true, true, false]);
+  // MinIO's healing would merge its groups into those of the backup.
+  await expect(old.sites.sitesStatus({ groups: 'true' })).rejects.toThrow(/wait for site other/);
+  // This change reaches only the restored site, whose group is outdated.
+  await old.iam.groups.add('team', ['cleo']).catch(() => undefined);
   expect((await pendingWork([restored, old])).join()).toMatch(/for old: changes from before .* wait for site other/);
 
   await other.start();
   await settled();
   for (const site of sites)
-    await expect.poll(() => accepted(site), { message: site.name }).toEqual([false, true, true]);
+    await expect.poll(() => accepted(site), { message: site.name }).toEqual([false, true, true, false]);
+  await expect.poll(async () => (await other.iam.groups.info('team')).members, WAIT).toEqual(['bob', 'cleo']);
+  for (const { s3, name } of sites) expect(await s3.tagsOf('docs', 'note'), name).toEqual({ state: 'new' });
 });
 
 it('delivers the changes from before a restart to MinIO once the offline site is removed', async () => {

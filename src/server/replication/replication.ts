@@ -47,7 +47,7 @@ export interface PendingFilter {
 export interface SiteHooks {
   recorded(change: RecordedChange): void;
   /** Throws while this site may not send to that one. A new change need not wait for that site's deletions. */
-  requireCurrent(deploymentId: string, isNew: boolean): Promise<void>;
+  requireCurrent(deploymentId: string, isNew: boolean, hasOldTags: boolean): Promise<void>;
 }
 
 interface Counts {

@@ -13,6 +13,7 @@ import { isInTransit, UntimedPeer, type IdentityEntry } from './identities/untim
 import { FORWARDED, CATEGORIES, type Entry, type Category } from './outbox.js';
 import type { Peer } from './peer.js';
 import type { Site, SiteState } from './state.js';
+import { awaitedWitness, waitingFor } from './witnesses.js';
 
 /** While a peer is offline, requests do not wait for it, and it is probed this often. */
 export const RETRY_MS = 2000;
@@ -202,7 +203,11 @@ export class Delivery {
       try {
         entry = await outbox.read(path);
         if (entry === undefined) continue;
-        if (!peer.isMts && entry.writtenMs < replication.startedMs && (awaited ??= await this.#unheardWitness(state)))
+        if (
+          !peer.isMts &&
+          entry.writtenMs < replication.startedMs &&
+          (awaited ??= await awaitedWitness(this.context, state))
+        )
           continue;
         const wait = channel.waits.get(path);
         const sinceMs = wait?.tag === tag ? wait.sinceMs : clock.monotonicMs();
@@ -226,14 +231,6 @@ export class Delivery {
       log.warn(`for site ${site.name}, ${waitingFor(awaited)}`);
     channel.awaited = awaited;
     return hasSent;
-  }
-
-  /** An mts peer that has not yet shown this process whether its drives were restored from a backup. */
-  async #unheardWitness({ peers }: SiteState): Promise<Site | undefined> {
-    const { clients, epochs } = this.context;
-    for (const site of peers)
-      if (clients.last(site)?.isAhead !== false && (await epochs.of(site)).held > 0) return site;
-    return undefined;
   }
 
   /** False if the entry waits for the site that made the change. */
@@ -330,10 +327,6 @@ export class Delivery {
       });
   }
 }
-
-const waitingFor = ({ name }: Site): string =>
-  `changes from before the last start wait for site ${name}, which knows whether they come from a backup; start that site, ` +
-  'or remove it with "mts admin replicate remove"';
 
 const NOUNS: Readonly<Partial<Record<Entry['kind'], string>>> = {
   attachedToUser: 'policies of user',

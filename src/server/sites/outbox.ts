@@ -230,7 +230,8 @@ export class Outbox {
 
   /**
    * The entries that were written before `beforeMs` then no longer prevail against a later change. A recreated user counts
-   * as passed on, because repeating the removal on MinIO would delete what that user has got since.
+   * as passed on, because repeating the removal on MinIO would delete what that user has got since. So does a group,
+   * whose later changes on MinIO this site has refused meanwhile.
    */
   async markOutdated(peer: Site, beforeMs: number): Promise<void> {
     const isRecreation = ({ kind, atMs, removedMs = Infinity }: Entry): boolean => kind === 'user' && atMs > removedMs;
@@ -242,7 +243,7 @@ export class Outbox {
         await this.locked(listed, async (lock) => {
           const entry = await this.read(path);
           if (!isAffected(entry)) return;
-          const detail = isRecreation(entry) ? FORWARDED : entry.detail;
+          const detail = isRecreation(entry) || entry.kind === 'group' ? FORWARDED : entry.detail;
           await this.#write(peer, { ...entry, detail, grantTimes: undefined }, lock);
         });
     }

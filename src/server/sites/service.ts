@@ -53,6 +53,7 @@ import { SenderChecks } from './senders.js';
 import { replicatesExpiry, siteSchema, SKEW_MS, timeMs, type Site, type SiteState } from './state.js';
 import { siteStatus } from './status.js';
 import { waitWarnings } from './waits.js';
+import { requireCurrentTags, requireNoWaitingIdentities } from './witnesses.js';
 import type { Held } from '../../engine/cluster/index.js';
 
 const HEAL_MS = 30_000;
@@ -129,8 +130,9 @@ export class SiteService {
     this.#exchange.touch();
   }
 
-  async requireCurrent(deploymentId: string, isNew = false): Promise<void> {
+  async requireCurrent(deploymentId: string, isNew = false, hasOldTags = false): Promise<void> {
     await this.senders.requireAcceptable(deploymentId);
+    if (hasOldTags) await requireCurrentTags(this.context, deploymentId);
     if (!isNew) await this.#exchange.requireCurrent(deploymentId);
   }
 
@@ -156,6 +158,12 @@ export class SiteService {
   async status(query: InfoQuery): Promise<object> {
     const state = await this.context.recorder.state();
     return state === undefined ? { Enabled: false } : siteStatus(this.context, state, this.#delivery, query);
+  }
+
+  /** MinIO's healing copies the latest bucket settings that it reads here, and sends its own identities where they differ. */
+  async requireComparable(): Promise<void> {
+    await this.senders.requireCurrentDrives();
+    await requireNoWaitingIdentities(this.context);
   }
 
   async metainfo(query: InfoQuery): Promise<object> {

@@ -82,8 +82,7 @@ const edit: SiteCall = async (sites, request) => {
 const metainfo: SiteCall = async (sites, request) => {
   if (isSet(request, 'mts-history')) return { mtsHistory: await (await loadJoinCalls()).siteHistory(sites.context) };
   const isMinio = request.message.headers['user-agent']?.startsWith('MinIO') === true;
-  // MinIO's healing copies the latest bucket settings that it reads here.
-  if (isMinio) await sites.senders.requireCurrentDrives();
+  if (isMinio) await sites.requireComparable();
   return sites.metainfo({ 'minio-view': String(isMinio), ...queryOf(request) });
 };
 

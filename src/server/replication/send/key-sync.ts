@@ -28,6 +28,7 @@ import {
   siteOfArn,
   statusOf,
   tagsOf,
+  unsentChanges,
   withoutFormerTargets,
   withPurgeStatus,
   withRemoteVersion,
@@ -95,8 +96,12 @@ export interface KeySyncOptions {
   readonly onOutcome: (outcome: VersionOutcome) => Promise<void>;
   /** Called when another target needs a key again. */
   readonly onPending: (arn: string, key: string) => void;
-  /** Throws while this site may not send to the peer site. @param isNew this process has accepted the change */
-  readonly requireCurrent: (deploymentId: string, isNew: boolean) => Promise<void>;
+  /**
+   * Throws while this site may not send to the peer site.
+   * @param isNew this process has accepted the change
+   * @param hasOldTags a change of tags from before this process started is still to be sent
+   */
+  readonly requireCurrent: (deploymentId: string, isNew: boolean, hasOldTags: boolean) => Promise<void>;
 }
 
 export interface KeyRequest {
@@ -137,7 +142,7 @@ export class KeySync {
   }
 
   async #sendAll(settings: BucketSettings, versions: readonly XlVersionEntry[]): Promise<void> {
-    const { arn, clock } = this.options;
+    const { arn, clock, startedMs } = this.options;
     const { key, resyncBeforeMs } = this.request;
     const pending = new Map(
       pendingVersions(settings, { key, versions }, arn).map((one) => [one.version.versionId, one]),
@@ -150,8 +155,11 @@ export class KeySync {
     const site = siteOfArn(settings, arn);
     // After a restore from a backup, the backlog has versions that were sent and deleted long ago.
     const isNew = all.every((version) => this.#isFirstAttempt(version));
+    const hasOldTags = [...pending.values()].some(
+      ({ version }) => unsentChanges(version).includes('tags') && nsToMs(changeTimeNs(version, 'tags')) < startedMs,
+    );
     if (site !== undefined && all.length > 0)
-      await this.options.requireCurrent(site, isNew).catch((error: unknown) => {
+      await this.options.requireCurrent(site, isNew, hasOldTags).catch((error: unknown) => {
         this.#failure = { message: errorMessage(error), isRejection: false, isPostponed: true };
       });
     let isStopped = this.#failure !== undefined;

@@ -28,6 +28,7 @@ import type { IdentityItem } from '../messages.js';
 import { FORWARDED } from '../outbox.js';
 import { skippingRefusal, type RefusableItem } from '../refusals.js';
 import { SKEW_MS, timeMs, type Site, type SiteState } from '../state.js';
+import { requireNoWaitingIdentities } from '../witnesses.js';
 import { noteAgreement } from './agreements.js';
 import { readGrantTimes, revoking, STATUS, type GrantTimes } from './grant-times.js';
 import { checkRepair, notePassedCopy } from './minio-repairs.js';
@@ -70,8 +71,12 @@ export async function receiveIdentity(
   if (sender !== undefined) await notePassedCopy(context, state, item);
   const amended = await withCurrentSecret(context, item, possibleSenders(context, state, { sender }));
   const origin = { sender, missesSecret: amended !== undefined };
-  const apply = async (): Promise<void> =>
-    applyIdentity(context, state, await changeIn(context, amended ?? item), repair?.atMs ?? sentMs, origin);
+  const apply = async (): Promise<void> => {
+    const change = await changeIn(context, amended ?? item);
+    // MinIO sends only the members that change, so a group from a backup would get the time of that change.
+    if (sender === undefined && change.kind === 'group') await requireNoWaitingIdentities(context, change);
+    await applyIdentity(context, state, change, repair?.atMs ?? sentMs, origin);
+  };
   if (sender !== undefined || !isSiteKey) return apply();
   await skippingRefusal(context, context.clients.possibleMinios(state.peers), refusableItem(item), () =>
     apply().catch((error: unknown) => {

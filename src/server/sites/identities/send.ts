@@ -237,7 +237,9 @@ async function sendGroup(sending: Sending): Promise<void> {
   const extra = remote?.members.filter((member) => !kept.has(member)) ?? [];
   const revokes =
     group === undefined ? remote !== undefined : extra.length > 0 || (!group.isEnabled && remote?.status === true);
-  if (timeMs(remote?.updatedAt) > peer.clock.toPeer(atMs) && (!revokes || entry.detail === FORWARDED)) return;
+  const leadMs = timeMs(remote?.updatedAt) - peer.clock.toPeer(atMs);
+  // A state with MinIO's own time is a copy of its group, which lacks the members that were unknown when it was made.
+  if (entry.detail === FORWARDED ? remote !== undefined && leadMs >= 0 : leadMs > 0 && !revokes) return;
   const updates = [
     ...(extra.length > 0 ? [{ members: extra, isRemove: true }] : []),
     // With a status and no members, MinIO would not create the group.
