@@ -76,8 +76,14 @@ it('joins a site with a slow clock if the order of its revocations is certain', 
   await a.iam.users.setStatus('bert', 'disabled');
   await a.join([b]);
   await expect.poll(() => pendingWork([a, b]), WAIT).toEqual([]);
+  // Both sites know of this removal, although it is only a moment before the members' time of the user.
+  await a.putUser(keyOf('cleo'));
+  await a.iam.users.remove('cleo');
+  await a.putUser(keyOf('cleo'));
+  await expect.poll(() => pendingWork([a, b]), WAIT).toEqual([]);
   await a.sites.removeSites(['b'], false);
   [a.skewMs, b.skewMs] = [0, -60_000];
+  await b.putUser({ accessKey: 'cleo', secretKey: 'another-secret' });
   await a.iam.users.setStatus('bert', 'enabled');
   await b.iam.users.setStatus('anna', 'disabled');
 

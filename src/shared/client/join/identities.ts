@@ -52,7 +52,7 @@ export async function planIdentities(members: Sides['members'], joiner: Joiner, 
     }
     const revokedAfter = (sinceMs: number): Revocation[] => {
       const isLater = (ms: number | undefined): boolean => joiner.isReturning && ms !== undefined && ms > sinceMs;
-      const isRemoved = isLater(removedMs[id]);
+      const isRemoved = isLater(removedMs[id]) && removedMs[id] !== member.history?.removedMs[id];
       return isRemoved || isLater(changedMs[id]) ? revocationsOf(identity, own.get(id), isRemoved, theirs) : [];
     };
     // MinIO shows no times, so its state is never taken for the earlier one.

@@ -248,7 +248,7 @@ class History {
       const clocks = [site, ...this.members].filter(({ isMts }) => isMts);
       const fastestMs = Math.max(...clocks.map(({ skewMs }) => skewMs));
       for (const one of clocks) one.skewMs = fastestMs;
-      await this.settle();
+      await vi.waitFor(async () => expect(await pendingWork(this.members)).toEqual([]), SETTLED);
       return plan();
     });
     this.#log.push(`${site.name} joins again`);
