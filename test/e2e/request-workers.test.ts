@@ -1,6 +1,7 @@
 // @module-tag long
 /** Several processes that serve requests for one node: whoever gets a request, the answer is the same. */
 import { createHash, randomBytes } from 'node:crypto';
+import { execFileSync } from 'node:child_process';
 import { appendFileSync, cpSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { Agent, createServer, request, type IncomingMessage } from 'node:http';
 import { connect, type AddressInfo, type Socket } from 'node:net';
@@ -277,14 +278,20 @@ it(
       for (let request = 0; request < 4; request++) expect(await contentOf(s3, 'a')).toHaveLength(7);
     };
 
+    // A worker limits its connections by the limit that it started with, so only a lower one can be reached.
+    const limitFiles = (count: number): void => {
+      for (const pid of workersOf(server)) execFileSync('prlimit', [`--pid=${pid}`, `--nofile=${count}:`]);
+    };
+    limitFiles(64);
     const held: Socket[] = [];
-    const isExhausted = (pid: number): boolean => readdirSync(`/proc/${pid}/fd`).length >= 256;
+    const isExhausted = (pid: number): boolean => readdirSync(`/proc/${pid}/fd`).length >= 64;
     while (!workersOf(server).every(isExhausted)) {
       for (let count = 0; count < 10; count++)
         held.push(connect(server.port, '127.0.0.1').on('error', () => undefined));
       await sleep(20);
     }
     for (const socket of held) socket.destroy();
+    limitFiles(256);
     await vi.waitFor(isServing, WAIT);
 
     appendFileSync(at('dist/src/server/main/workers/worker-process.js'), '// Another release.\n');
