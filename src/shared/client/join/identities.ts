@@ -105,7 +105,8 @@ function unknownOrder(unordered: readonly string[], ordered: readonly string[], 
     `Its clock and a member's differ by about ${seconds} seconds, so it is unknown whether these revocations on it are later ` +
       `than the members' changes: ${unordered.join('; ')}.${ordered.length > 0 ? ` These are later: ${ordered.join('; ')}.` : ''} ` +
       'On a member, repeat every listed revocation that must hold. To reject one, wait ' +
-      `${2 * seconds} seconds, then remove that grant on a member and give it again; the removal of a user also lists that user's policies and groups. Then run the command again`,
+      `${2 * seconds} seconds, then remove that grant on a member and give it again. A removed user's policies and groups ` +
+      'are listed separately. Then run the command again',
   );
 }
 

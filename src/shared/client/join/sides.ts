@@ -47,13 +47,10 @@ export async function inspectSite(s3: S3): Promise<InspectedSite> {
   const { enabled, sites } = await new ReplicationAdmin(s3).sites();
   const query = { 'mts-history': 'true', 'api-version': '1' };
   const sentMs = Date.now();
-  const { mtsHistory: history } = await new IdentityCalls(s3).json<{ mtsHistory?: SiteHistory }>(
-    'GET',
-    'site-replication/metainfo',
-    {
-      query,
-    },
-  );
+  const info = await new IdentityCalls(s3).json<{ mtsHistory?: SiteHistory }>('GET', 'site-replication/metainfo', {
+    query,
+  });
+  const history = info.mtsHistory;
   const nowMs = history?.nowMs;
   const clockOffset = nowMs === undefined ? undefined : { leastMs: nowMs - Date.now(), mostMs: nowMs - sentMs };
   const group = enabled ? (sites ?? []) : [];
