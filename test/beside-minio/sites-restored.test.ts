@@ -96,21 +96,34 @@ it('sends MinIO nothing from the backup while the site that can detect the resto
   for (const { s3, name } of sites) expect(await s3.tagsOf('docs', 'note'), name).toEqual({ state: 'new' });
 });
 
-it('delivers the changes from before a restart to MinIO once the offline site is removed', async () => {
+it('sends new objects and disables accounts after a restart, and sends the rest once the offline site is removed', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using lost = await Member.start('lost');
   await using site = await Member.start('site');
   await site.join([lost, old]);
-  await site.putUser(keyOf('ada'));
-  await site.iam.policies.attach(['readwrite'], { user: 'ada' });
+  await site.makeBucket('docs');
+  const versions = new Map<string, string>();
+  for (let index = 0; index < 100; index++) versions.set(`note-${index}`, await site.put('docs', `note-${index}`));
+  for (const name of USERS) {
+    await site.putUser(keyOf(name));
+    await site.iam.policies.attach(['readwrite'], { user: name });
+  }
   await expect.poll(() => pendingWork([old, lost, site]), WAIT).toEqual([]);
   await lost.stop();
   old.gateway.isCut = true;
   await site.iam.users.remove('ada');
+  await site.iam.users.setStatus('bob', 'disabled');
+  for (const [key, versionId] of versions) await site.tag('docs', key, versionId, { state: 'done' });
   await site.stop();
   old.gateway.isCut = false;
   await site.start();
+  await expect.poll(() => old.accepts(keyOf('bob')), WAIT).toBe(false);
+  await site.put('docs', 'new');
+  await expect.poll(() => old.keys('docs'), WAIT).toContain('new');
+
   await site.sites.removeSites(['lost'], false);
   await expect.poll(() => old.accepts(keyOf('ada')), WAIT).toBe(false);
+  await expect.poll(() => pendingWork([old, site]), WAIT).toEqual([]);
+  for (const key of versions.keys()) expect(await old.s3.tagsOf('docs', key), key).toEqual({ state: 'done' });
 });

@@ -13,7 +13,7 @@ import { isInTransit, UntimedPeer, type IdentityEntry } from './identities/untim
 import { FORWARDED, CATEGORIES, type Entry, type Category } from './outbox.js';
 import type { Peer } from './peer.js';
 import type { Site, SiteState } from './state.js';
-import { awaitedWitness, waitingFor } from './witnesses.js';
+import { awaitedWitness, needsWitness, waitingFor } from './witnesses.js';
 
 /** While a peer is offline, requests do not wait for it, and it is probed this often. */
 export const RETRY_MS = 2000;
@@ -181,7 +181,7 @@ export class Delivery {
       isRetry,
     }: { readonly category: Category; readonly channel: Channel; readonly isRetry: boolean },
   ): Promise<boolean> {
-    const { outbox, clients, clock, log, replication } = this.context;
+    const { outbox, clients, clock, log } = this.context;
     const gone = new Set([...channel.refusals.keys(), ...channel.waits.keys()]);
     let peer: Peer | undefined;
     let untimed: UntimedPeer | undefined;
@@ -203,12 +203,10 @@ export class Delivery {
       try {
         entry = await outbox.read(path);
         if (entry === undefined) continue;
-        if (
-          !peer.isMts &&
-          entry.writtenMs < replication.startedMs &&
-          (awaited ??= await awaitedWitness(this.context, state))
-        )
-          continue;
+        if (!peer.isMts && needsWitness(this.context, entry)) {
+          awaited ??= await awaitedWitness(this.context, state);
+          if (awaited !== undefined) continue;
+        }
         const wait = channel.waits.get(path);
         const sinceMs = wait?.tag === tag ? wait.sinceMs : clock.monotonicMs();
         const isDone = await this.#send(state, peer, entry, untimed, clock.monotonicMs() - sinceMs < AUTHOR_WAIT_MS);

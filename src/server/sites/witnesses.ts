@@ -4,12 +4,22 @@
  */
 import type { SiteContext } from './context.js';
 import { SiteError } from './errors.js';
+import { namesAllGrants, SECRET, STATUS } from './identities/grant-times.js';
+import { isCredential } from './identities/precedence.js';
 import type { Entry, Subject } from './outbox.js';
 import type { Site, SiteState } from './state.js';
 
 export const waitingFor = ({ name }: Site): string =>
   `changes from before the last start wait for site ${name}, which knows whether they come from a backup; start that site, ` +
   'or remove it with "mts admin replicate remove"';
+
+/** True for an entry that may come from a backup. Disabling an account is urgent and can be undone, so that alone does not wait. */
+export function needsWitness({ replication }: SiteContext, entry: Entry): boolean {
+  const { kind, writtenMs, removedMs, grantTimes: times = {} } = entry;
+  const disables = isCredential(kind) && (times[`-${STATUS}`] ?? 0) > (times[`+${STATUS}`] ?? 0);
+  const replacesAccount = removedMs !== undefined || `+${SECRET}` in times || `-${SECRET}` in times;
+  return writtenMs < replication.startedMs && (!disables || replacesAccount || !namesAllGrants(times));
+}
 
 /**
  * A peer that has not responded yet, or that is still sending what has changed since a backup. Sends no request.
@@ -42,12 +52,12 @@ export async function requireCurrentTags(context: SiteContext, deploymentId: str
  * @param subject limits that to the change of this identity
  */
 export async function requireNoWaitingIdentities(context: SiteContext, subject?: Subject): Promise<void> {
-  const { recorder, epochs, outbox, replication } = context;
+  const { recorder, epochs, outbox } = context;
   const state = await recorder.state();
   const witness = state && (await awaitedWitness(context, state));
   if (state === undefined || witness === undefined) return;
   const refuseOld = (entry: Entry | undefined): void => {
-    if (entry !== undefined && entry.writtenMs < replication.startedMs)
+    if (entry !== undefined && needsWitness(context, entry))
       throw new SiteError(`On site ${state.self.name}, ${waitingFor(witness)}`);
   };
   for (const site of state.peers) {
