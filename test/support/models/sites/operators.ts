@@ -4,6 +4,7 @@ import { expect } from 'vitest';
 import { Admin } from '../../../../src/shared/client/admin/index.js';
 import { isS3Error } from '../../../../src/shared/client/index.js';
 import { Join, type JoinEffect } from '../../../../src/shared/client/join/index.js';
+import { compareBuckets, s3Repairs, s3Side } from '../../../../src/shared/client/verify/index.js';
 import { keyOf, setPolicy } from '../../sites/site.js';
 import { confirmed } from '../../confirmed.js';
 import { publicPolicy, retentionOf } from './documents.js';
@@ -125,4 +126,25 @@ export async function planReturn(
         planned(name, effect),
       );
   };
+}
+
+/**
+ * MinIO's resync skips a null version of which the target has an earlier write, and never sends it afterwards.
+ * Returns a log line for each repair.
+ */
+export async function repairFolder(writer: Member | undefined, members: readonly Member[]): Promise<string[]> {
+  if (writer === undefined || writer.isMts) return [];
+  const repairs: string[] = [];
+  const options = { prefix: 'dir/', withBytes: false, repair: true, signal: new AbortController().signal };
+  for (const { s3, name } of members.filter(({ isMts }) => isMts)) {
+    const [from, to] = [
+      { s3: writer.s3, bucket: 'docs' },
+      { s3, bucket: 'docs' },
+    ];
+    const sides = { source: s3Side(from.s3, 'docs', options), target: s3Side(s3, 'docs', options) };
+    const planRepair = s3Repairs({ from, to, isJoined: true, signal: options.signal });
+    for await (const line of compareBuckets({ ...sides, ...options, isMirrored: () => true, planRepair }))
+      if ('key' in line) repairs.push(`${name}: repair of ${line.key} (${line.difference})`);
+  }
+  return repairs;
 }

@@ -4,7 +4,6 @@ import { expect, vi } from 'vitest';
 
 import { Admin } from '../../../../src/shared/client/admin/admin.js';
 import { isS3Error } from '../../../../src/shared/client/index.js';
-import { compareBuckets, s3Repairs, s3Side } from '../../../../src/shared/client/verify/index.js';
 import { generator } from '../../fuzzing.js';
 import { keyOf } from '../../sites/site.js';
 import { scaled } from '../../soak.js';
@@ -12,7 +11,7 @@ import { COLLECTIONS, entriesIn, ENTRIES, EXPIRY, GRANT_LISTS, policyOf, type Co
 import { EXPIRE_MARKERS, EXPIRE_NONCURRENT, oddPolicy, publicPolicy, retentionOf } from './documents.js';
 import { NONE, Register, versionViolations, type Written } from './expected.js';
 import { KMS, Member, ROOT, shortenTimers, skewClocks, skipArgon2, UNPROXIED } from './member.js';
-import { contentsOf, expectNoLoss, misuse, OUTSIDER, planReturn, type Contents } from './operators.js';
+import { contentsOf, expectNoLoss, misuse, OUTSIDER, planReturn, repairFolder, type Contents } from './operators.js';
 import { pendingWork, reportedLosses, SETTLED, untilPeersAreSeenOnline } from './progress.js';
 import { ModelUser, USER_CHANGES } from './users.js';
 
@@ -595,7 +594,7 @@ class History {
     ];
     await vi
       .waitFor(async () => {
-        await this.#repairFolder();
+        this.#log.push(...(await repairFolder(this.#owners.get('folder'), this.members)));
         for (const check of checks) expect(await check()).toEqual([]);
       }, SETTLED)
       .catch(async () => {
@@ -608,23 +607,6 @@ class History {
     this.#deleted.clear();
     for (const one of this.#written) one.isSettled = true;
     for (const register of this.#registers.values()) register.settle(await register.read(this.members[0]!.name));
-  }
-
-  /** MinIO's resync skips a null version of which the target has an earlier write, and never sends it afterwards. */
-  async #repairFolder(): Promise<void> {
-    const writer = this.#owners.get('folder');
-    if (writer === undefined || writer.isMts) return;
-    const options = { prefix: 'dir/', withBytes: false, repair: true, signal: new AbortController().signal };
-    for (const { s3, name } of this.members.filter(({ isMts }) => isMts)) {
-      const [from, to] = [
-        { s3: writer.s3, bucket: 'docs' },
-        { s3, bucket: 'docs' },
-      ];
-      const sides = { source: s3Side(from.s3, 'docs', options), target: s3Side(s3, 'docs', options) };
-      const planRepair = s3Repairs({ from, to, isJoined: true, signal: options.signal });
-      for await (const line of compareBuckets({ ...sides, ...options, isMirrored: () => true, planRepair }))
-        if ('key' in line) this.#log.push(`${name}: repair of ${line.key} (${line.difference})`);
-    }
   }
 
   async #violations(): Promise<string[]> {
