@@ -169,3 +169,8 @@ it('refuses a deletion, a move or a restart whose scope is unclear', async () =>
     ['PUT set-remote-target?bucket=data', { ...target, credentials: {} }, 'needs an access key and a secret key'],
   ]);
 });
+
+it("refuses a peer site's list of accounts that is too long to parse", async () => {
+  const names = Array.from({ length: 200_001 }, (_, index) => `user-${index}`);
+  await expectRefused(await start(), [['PUT site-replication/peer/startup', names, 'more than 200000 items']]);
+});

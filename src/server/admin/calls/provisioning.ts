@@ -2,9 +2,10 @@
 import { defineSchema, parseJson, SchemaError, validate } from '../../../shared/encoding/index.js';
 import type { AdminCall } from '../context.js';
 import { invalidArgument } from '../errors.js';
+import { readLargeJson } from '../sealed.js';
 
-/** More than the largest provisioning file needs. */
-const BODY_BYTES_MAX = 16 * 1024 * 1024;
+/** The size of the largest provisioning file, of which the body has only the names. */
+const BODY_BYTES_MAX = 4 * 1024 * 1024;
 
 const namesSchema = defineSchema((v) => v.array(v.string()));
 
@@ -19,7 +20,7 @@ const listDifferences: AdminCall = async ({ provisioning }, { may }) => {
 const preparePeerStart: AdminCall = async ({ sites, retiredSecrets }, request) => {
   let names: readonly string[];
   try {
-    names = validate(namesSchema, parseJson(await request.body(BODY_BYTES_MAX)));
+    names = validate(namesSchema, parseJson(await readLargeJson(request, BODY_BYTES_MAX)));
   } catch (error) {
     throw error instanceof SchemaError ? invalidArgument(error.message) : error;
   }
