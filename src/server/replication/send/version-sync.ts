@@ -86,7 +86,9 @@ export async function syncReplica(task: VersionTask): Promise<SyncOutcome> {
     const outcome = await sendObject(destination, object);
     if (outcome.wasSent) return outcome;
   }
-  if (head === undefined ? hasChanges : differences(object.version, head).length > 0)
+  // mts orders the next change by the time of the last one, so it needs that time even if the values are equal.
+  const needsTimes = hasChanges && (head === undefined || isMts(destination));
+  if (needsTimes || (head !== undefined && differences(object.version, head).length > 0))
     await syncProperties(task, object, found);
   return KEPT;
 }

@@ -5,7 +5,7 @@ import type { SiteContext } from '../context.js';
 import { RESTORED, type Entry } from '../outbox.js';
 import { policyFor, type Peer } from '../peer.js';
 import { timeMs, wireTime, type SiteState } from '../state.js';
-import { compareSetting, differs, remoteDocument, type ComparedBucket } from './compare.js';
+import { compareSetting, differs, ownSetting, remoteDocument, type ComparedBucket } from './compare.js';
 import { bucketOn, changeSiteState, findBucket, isLive, remoteIdentity } from './identity.js';
 import { settingDigest, weakens } from './precedence.js';
 import { reconcileIdentity, resyncBucket } from './removal.js';
@@ -65,9 +65,11 @@ async function sendBucket(
   const compared = { peer, name, settings: await context.store.bucketSettings(name), remote };
   const failures: unknown[] = [];
   const fail = (error: unknown): void => void failures.push(error);
-  for (const setting of sharedSettings(state, peer.isMts))
-    if (compareSetting(setting, compared) === 'newer' || (isNew && differsInBytes(setting, compared)))
+  for (const setting of sharedSettings(state, peer.isMts)) {
+    const isNewer = compareSetting(setting, compared) === 'newer' || lacksTime(setting, compared);
+    if (isNewer || (isNew && differsInBytes(setting, compared)))
       await sendSetting(context, setting, compared).catch(fail);
+  }
   await client.bucketOperation(name, 'configure-replication').catch(fail);
   if (detail === RESTORED && failures.length === 0) await resyncFromMinio(context, state, peer, entry);
   if ((detail === 'resync' || detail === RESTORED) && (isNew || failures.length === 0))
@@ -106,6 +108,12 @@ export async function makeOnPeer(
     ...(isLocked && { lockEnabled: 'true' }),
     mts: JSON.stringify({ originMs, replacedMs, awaited: [...awaited, deploymentId] }),
   });
+}
+
+/** An mts peer has this value with an earlier time, as after a join. A slow clock would date its next change before this one. */
+function lacksTime(setting: Setting, { peer, name, settings, remote }: ComparedBucket): boolean {
+  const isEarlier = timeMs(String(remote.members[setting.time])) < ownSetting(setting, name, settings).atMs;
+  return peer.isMts && isEarlier && !differs(setting, settings, remote);
 }
 
 /** MinIO compares XML documents byte by byte, and reports a bucket as out of sync where they differ. */
