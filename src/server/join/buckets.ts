@@ -1,9 +1,10 @@
 /** Aligns the buckets of a joining site and their settings with those of the members. */
-import { NEW_VERSIONING_DOCUMENTS } from '../../shared/bucket/index.js';
+import { orUndefined } from '../../shared/base/index.js';
+import { bucketSiteState, NEW_VERSIONING_DOCUMENTS } from '../../shared/bucket/index.js';
 import { isS3Error, readText, type S3 } from '../../shared/client/index.js';
 import { parseJson } from '../../shared/encoding/index.js';
 import type { BucketDocumentName } from '../../shared/format/index.js';
-import { loadJoinParts, SiteError, type SettingType } from '../sites/index.js';
+import { loadJoinParts, SiteError, type SettingType, type SiteContext } from '../sites/index.js';
 import type { Alignment } from './alignment.js';
 import { alignVersions } from './versions.js';
 
@@ -22,12 +23,23 @@ const RESOURCES: Readonly<Record<SettingType, string>> = {
   'cors-config': 'cors',
 };
 
+/** For each bucket, the time from which a deletion applies to it. */
+export async function liveTimes({ store }: SiteContext): Promise<Record<string, number>> {
+  const times = new Map<string, number>();
+  for (const { name } of await store.listBuckets()) {
+    const settings = await orUndefined(store.bucketSettings(name), 'bucket-not-found');
+    if (settings !== undefined) times.set(name, bucketSiteState(name, settings).liveMs);
+  }
+  return Object.fromEntries(times);
+}
+
 export async function alignBuckets(alignment: Alignment): Promise<void> {
   const { context, members, isDryRun, signal } = alignment;
   const { changeSiteState } = await loadJoinParts();
   const created = members.map(
     ({ buckets }) => new Map(buckets.map(({ name, createdAt }) => [name, createdAt.getTime()])),
   );
+  const live = members.map(({ history }) => new Map(Object.entries(history?.liveMs ?? {})));
   for (const { name } of await context.store.listBuckets()) {
     signal.throwIfAborted();
     const originMs = created[0]?.get(name);
@@ -36,11 +48,12 @@ export async function alignBuckets(alignment: Alignment): Promise<void> {
         `Only some members have the bucket ${name}; retry when "mts admin replicate status" shows them in sync`,
       );
     const nowMs = context.clock.now();
-    // No earlier deletion of a bucket with this name applies to it any more.
+    const theirs = live.map((times) => times.get(name) ?? 0);
+    // No earlier deletion of a bucket with this name applies to it any more. A later one on a member must apply here too.
     if (!isDryRun)
       await changeSiteState(context, name, ({ liveMs }) => ({
         ...(originMs !== undefined && { originMs: Math.max(originMs, 1) }),
-        liveMs: Math.max(liveMs, originMs ?? nowMs),
+        liveMs: originMs === undefined ? Math.max(liveMs, nowMs) : Math.max(originMs, 1, ...theirs),
         joinsUntilMs: nowMs + EXPIRY_PAUSE_MS,
       }));
     await (originMs === undefined ? alignOwnBucket(alignment, name) : alignSharedBucket(alignment, name, originMs));

@@ -4,6 +4,7 @@ import { loadJoin, type IdentityPlan, type SiteHistory } from '../../shared/clie
 import { pathOf, SITE_ACCESS_KEY, type Directory, type IdentityKind } from '../iam/index.js';
 import { loadJoinParts, SiteError, type SiteContext } from '../sites/index.js';
 import type { Alignment } from './alignment.js';
+import { liveTimes } from './buckets.js';
 
 /** The copies are dated before every change on the members, so they replace nothing there. */
 const COPIED_AT = '1971-01-01T00:00:00.000Z';
@@ -40,7 +41,8 @@ function* sharedIdentities(
         yield { kind, name, atMs: Math.max(Date.parse(updatedAt) || 0, 0) };
 }
 
-export async function siteHistory({ changes, clock, epochs, outbox }: SiteContext): Promise<SiteHistory> {
+export async function siteHistory(context: SiteContext): Promise<SiteHistory> {
+  const { changes, clock, epochs, outbox } = context;
   const directory = await changes.directory();
   const peers = new Map<string, SiteHistory['peers'][string]>();
   for await (const [id, { parting }] of epochs.all()) peers.set(id, parting ?? '');
@@ -55,7 +57,13 @@ export async function siteHistory({ changes, clock, epochs, outbox }: SiteContex
     if (changedMs[id] !== undefined) changedMs[id] = Math.max(changedMs[id], tombstone.atMs);
     if (tombstone.removedMs !== undefined) removedMs[id] = tombstone.removedMs;
   }
-  return { peers: Object.fromEntries(peers), changedMs, removedMs, nowMs: clock.now() };
+  return {
+    peers: Object.fromEntries(peers),
+    changedMs,
+    removedMs,
+    liveMs: await liveTimes(context),
+    nowMs: clock.now(),
+  };
 }
 
 export async function alignIdentities({

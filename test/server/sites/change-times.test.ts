@@ -91,6 +91,29 @@ it('keeps the revocations that a site with a slow clock makes after it has joine
   for (const site of [a, b]) expect(await accepted(site), site.name).toEqual([false, false, false, false]);
 });
 
+it('deletes a bucket on a returning site that had created it again by a faster clock', async () => {
+  skewClocks();
+  shortenTimers();
+  skipArgon2();
+  await using a = await Member.start('a');
+  await using b = await Member.start('b');
+  await a.makeBucket('docs');
+  await a.put('docs', 'note');
+  await a.join([b]);
+  await settled(a, b);
+  await a.sites.removeSites(['b'], false);
+  b.skewMs = 300_000;
+  await b.s3.deleteBucket('docs', { force: true });
+  await b.makeBucket('docs');
+  await a.join([b], true);
+  await settled(a, b);
+  expect(await b.keys('docs')).toEqual(['note']);
+
+  await a.s3.deleteBucket('docs', { force: true });
+  await settled(a, b);
+  for (const { s3, name } of [a, b]) expect(await s3.listBuckets(), name).toEqual([]);
+});
+
 it("prefers tags that were changed and changed back to another site's earlier change", async () => {
   shortenTimers();
   skipArgon2();

@@ -14,7 +14,8 @@ export interface SiteHistory {
   /** Both by `KIND NAME`, with the kinds of `identitiesOf`. Built-in policies have no entry. */
   readonly changedMs: Readonly<Record<string, number>>;
   readonly removedMs: Readonly<Record<string, number>>;
-  /** The site's clock. Release 0.5 does not send it. */
+  /** By bucket: the time from which a deletion applies to it. Release 0.5 sends neither this nor its clock. */
+  readonly liveMs?: Readonly<Record<string, number>>;
   readonly nowMs?: number;
 }
 
