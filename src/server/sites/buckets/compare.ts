@@ -10,9 +10,20 @@ import { canonicalSetting, decodeMember, sharedDocument, type Setting } from './
 export const remoteDocument = ({ listed }: Setting, { members }: BucketInfo): Uint8Array | undefined =>
   decodeMember(listed, members[listed]);
 
+const COMPRESSION = 10;
+
+/**
+ * The time of MinIO's change by this site's clock, which can be behind MinIO's creation time of the bucket. The changes
+ * until it has caught up are dated closely after the creation, in their order. They would otherwise all count as undated.
+ */
+export const afterCreation = (convertedMs: number, shownMs: number, originMs: number): number =>
+  shownMs > originMs ? Math.max(convertedMs, originMs + Math.ceil((shownMs - originMs) / COMPRESSION)) : convertedMs;
+
 /** By this site's clock. */
-export const remoteTimeMs = ({ clock }: Peer, { time }: Setting, { members }: BucketInfo): number =>
-  clock.earliest(timeMs(String(members[time])));
+export function remoteTimeMs({ clock }: Peer, { time }: Setting, remote: BucketInfo): number {
+  const shownMs = timeMs(String(remote.members[time]));
+  return afterCreation(clock.earliest(shownMs), shownMs, remoteIdentity(remote).originMs);
+}
 
 export function ownSetting(setting: Setting, bucket: string, settings: BucketSettings): DatedSetting {
   const atMs = settings.updatedMs.get(setting.document) ?? 0;

@@ -22,7 +22,7 @@ import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
 import type { BucketItem } from '../messages.js';
 import { SKEW_MS, timeMs, type SiteState } from '../state.js';
-import { ownSetting } from './compare.js';
+import { afterCreation, ownSetting } from './compare.js';
 import { findBucket } from './identity.js';
 import { prevails, settingDigest, weakens, type DatedSetting } from './precedence.js';
 import { linkBucket } from './rules.js';
@@ -101,6 +101,7 @@ export async function receiveSetting(context: SiteContext, state: SiteState, ite
     setting,
     bytes: decodeMember(member, value),
     sentMs,
+    shownMs,
     source: item.mts,
   });
 }
@@ -111,6 +112,8 @@ interface ReceivedSetting {
   readonly bytes: Uint8Array | undefined;
   /** 0 if the peer gave no time. */
   readonly sentMs: number;
+  /** That time by the peer's clock, if it has been converted. */
+  readonly shownMs?: number;
   /** The peer and its bucket, if they are known. */
   readonly source?: (BucketIdentity & { readonly from: string }) | undefined;
 }
@@ -120,7 +123,7 @@ export function applySetting(
   context: SiteContext,
   { peers }: SiteState,
   name: string,
-  { setting, bytes, sentMs, source }: ReceivedSetting,
+  { setting, bytes, sentMs: convertedMs, shownMs = convertedMs, source }: ReceivedSetting,
 ): Promise<void> {
   const { store, outbox, clock } = context;
   const subject = { kind: setting.type, name };
@@ -131,7 +134,8 @@ export function applySetting(
       throw new SiteError(`This site still has the previous bucket with the name ${name}`);
     // It may be meant for the previous bucket. If it is not, healing fetches it.
     if (source === undefined ? identity.isPartlyLinked : replaces(identity, source)) return;
-    if (sentMs > 0 && sentMs <= identity.replacedMs) return;
+    if (convertedMs > 0 && convertedMs <= identity.replacedMs) return;
+    const sentMs = afterCreation(convertedMs, shownMs, identity.originMs);
     const own = ownSetting(setting, name, settings);
     const sent = { bytes, atMs: sentMs > (source ?? identity).originMs ? sentMs : 0 };
     const isSame = canonicalSetting(setting, own.bytes) === canonicalSetting(setting, bytes);

@@ -1,0 +1,40 @@
+/** A bucket from MinIO has a creation time that a slow clock reaches only later. Its settings must still follow MinIO's. */
+import { expect, it } from 'vitest';
+
+import { publicPolicy, retentionOf } from '../support/models/sites/documents.js';
+import { Member, shortenTimers, skewClocks } from '../support/models/sites/member.js';
+import { pendingWork } from '../support/models/sites/progress.js';
+import { WAIT } from '../support/sites/site.js';
+import { MINIO } from './servers.js';
+
+it("applies MinIO's changes of a new bucket on a site whose clock is behind", async () => {
+  skewClocks();
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using site = await Member.start('site');
+  site.skewMs = -600_000;
+  await site.join([old]);
+  const settled = (): Promise<void> => expect.poll(() => pendingWork([old, site]), WAIT).toEqual([]);
+  await settled();
+  await old.s3.createBucket('vault', { withLock: true });
+  const stateOf = async (one: Member): Promise<unknown[]> => [
+    /<Days>(\d+)/.exec(await one.setting('vault', 'object-lock'))?.[1],
+    (await one.setting('vault', 'policy')) !== '',
+  ];
+  const expectOnBoth = async (days: number, isPublic: boolean): Promise<void> => {
+    await settled();
+    for (const one of [site, old]) await expect.poll(() => stateOf(one), WAIT).toEqual([String(days), isPublic]);
+  };
+  for (const [one, days, isPublic] of [
+    [old, 30, true],
+    [old, 20, false],
+    [site, 10, true],
+    [old, 5, false],
+  ] as const) {
+    await one.putDocument('vault', '', { 'object-lock': '' }, retentionOf(days));
+    await (isPublic
+      ? one.putDocument('vault', '', { policy: '' }, publicPolicy('vault'))
+      : one.call({ method: 'DELETE', bucket: 'vault', query: { policy: '' } }));
+    await expectOnBoth(days, isPublic);
+  }
+});
