@@ -54,7 +54,9 @@ it('sends MinIO nothing from the backup while the site that can detect the resto
   await restored.makeBucket('docs');
   const versionId = await restored.put('docs', 'note');
   await restored.join([other, old]);
-  for (const name of [...USERS, 'dora']) await restored.putUser(keyOf(name));
+  for (const name of [...USERS, 'cleo', 'dora', 'eve']) await restored.putUser(keyOf(name));
+  for (const user of ['cleo', 'eve']) await restored.iam.policies.attach(['readwrite'], { user });
+  await restored.addKey('cleo', keyOf('key'));
   await restored.iam.groups.add('team', ['bob', 'dora']);
   await restored.iam.policies.attach(['readwrite'], { group: 'team' });
   await settled();
@@ -63,10 +65,12 @@ it('sends MinIO nothing from the backup while the site that can detect the resto
   await restored.tag('docs', 'note', versionId, { state: 'old' });
   await restored.iam.policies.attach(['readwrite'], { user: 'ada' });
   await restored.iam.users.remove('bob');
+  await restored.iam.accessKeys.edit('key', { newStatus: 'off' });
   await restored.backUp();
   for (const { gateway } of sites) gateway.isCut = false;
   await settled();
   await other.iam.policies.detach(['readwrite'], { user: 'ada' });
+  await other.iam.accessKeys.remove('key');
   await other.putUser(rotated('bob'));
   await other.iam.groups.add('team', ['bob']);
   await other.iam.groups.remove('team', ['dora']);
@@ -75,12 +79,12 @@ it('sends MinIO nothing from the backup while the site that can detect the resto
 
   await other.stop();
   await restored.restore();
-  // A change that is made after the start does not wait.
-  await restored.putUser(keyOf('cleo'));
-  await restored.iam.policies.attach(['readwrite'], { user: 'cleo' });
+  // A revocation of an account that is made after the start does not wait.
+  await restored.iam.users.setStatus('eve', 'disabled');
+  await expect.poll(() => old.accepts(keyOf('eve')), WAIT).toBe(false);
+  await expect(old.iam.accessKeys.serviceAccount('key')).rejects.toThrow(/not found|not exist/i);
   const keys = [keyOf('ada'), rotated('bob'), keyOf('cleo'), keyOf('dora')];
   const accepted = (site: Member): Promise<boolean[]> => Promise.all(keys.map((key) => site.accepts(key)));
-  await expect.poll(() => old.accepts(keyOf('cleo')), WAIT).toBe(true);
   expect(await accepted(old)).toEqual([false, true, true, false]);
   // MinIO's healing would merge its groups into those of the backup.
   await expect(old.sites.sitesStatus({ groups: 'true' })).rejects.toThrow(/wait for site other/);
@@ -96,7 +100,7 @@ it('sends MinIO nothing from the backup while the site that can detect the resto
   for (const { s3, name } of sites) expect(await s3.tagsOf('docs', 'note'), name).toEqual({ state: 'new' });
 });
 
-it('sends new objects and disables accounts after a restart, and sends the rest once the offline site is removed', async () => {
+it('sends new objects after a restart, and grants nothing before the held revocations are sent', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using lost = await Member.start('lost');
@@ -109,21 +113,27 @@ it('sends new objects and disables accounts after a restart, and sends the rest 
     await site.putUser(keyOf(name));
     await site.iam.policies.attach(['readwrite'], { user: name });
   }
+  for (const name of ['cleo', 'dora']) await site.putUser(keyOf(name));
+  await site.iam.groups.add('team', ['cleo', 'dora']);
   await expect.poll(() => pendingWork([old, lost, site]), WAIT).toEqual([]);
   await lost.stop();
   old.gateway.isCut = true;
   await site.iam.users.remove('ada');
-  await site.iam.users.setStatus('bob', 'disabled');
+  await site.iam.groups.remove('team', ['cleo']);
   for (const [key, versionId] of versions) await site.tag('docs', key, versionId, { state: 'done' });
   await site.stop();
   old.gateway.isCut = false;
   await site.start();
+  await site.iam.policies.attach(['readwrite'], { group: 'team' });
+  await site.iam.users.remove('bob');
   await expect.poll(() => old.accepts(keyOf('bob')), WAIT).toBe(false);
   await site.put('docs', 'new');
   await expect.poll(() => old.keys('docs'), WAIT).toContain('new');
+  expect(await old.accepts(keyOf('cleo'))).toBe(false);
 
   await site.sites.removeSites(['lost'], false);
   await expect.poll(() => old.accepts(keyOf('ada')), WAIT).toBe(false);
   await expect.poll(() => pendingWork([old, site]), WAIT).toEqual([]);
+  expect([await old.accepts(keyOf('cleo')), await old.accepts(keyOf('dora'))]).toEqual([false, true]);
   for (const key of versions.keys()) expect(await old.s3.tagsOf('docs', key), key).toEqual({ state: 'done' });
 });

@@ -7,13 +7,15 @@ import { sendRemoval } from './buckets/send-removal.js';
 import { sendBucketChange } from './buckets/send.js';
 import type { SiteContext } from './context.js';
 import { confirmRevocation } from './identities/confirm.js';
+import { asRestored } from './identities/grant-times.js';
 import { isCredential } from './identities/precedence.js';
+import type { IdentitySubject } from './identities/receive.js';
 import { sendIdentity } from './identities/send.js';
 import { isInTransit, UntimedPeer, type IdentityEntry } from './identities/untimed-peer.js';
 import { FORWARDED, CATEGORIES, type Entry, type Category } from './outbox.js';
 import type { Peer } from './peer.js';
 import type { Site, SiteState } from './state.js';
-import { awaitedWitness, needsWitness, waitingFor } from './witnesses.js';
+import { HeldChanges, waitingFor } from './witnesses.js';
 
 /** While a peer is offline, requests do not wait for it, and it is probed this often. */
 export const RETRY_MS = 2000;
@@ -185,7 +187,7 @@ export class Delivery {
     const gone = new Set([...channel.refusals.keys(), ...channel.waits.keys()]);
     let peer: Peer | undefined;
     let untimed: UntimedPeer | undefined;
-    let awaited: Site | undefined;
+    const held = new HeldChanges(this.context, state, site);
     let hasSent = false;
     for await (const { path, tag } of outbox.list(site, category)) {
       gone.delete(path);
@@ -202,11 +204,7 @@ export class Delivery {
       let entry: Entry | undefined;
       try {
         entry = await outbox.read(path);
-        if (entry === undefined) continue;
-        if (!peer.isMts && needsWitness(this.context, entry)) {
-          awaited ??= await awaitedWitness(this.context, state);
-          if (awaited !== undefined) continue;
-        }
+        if (entry === undefined || (!peer.isMts && (await held.includes(entry)))) continue;
         const wait = channel.waits.get(path);
         const sinceMs = wait?.tag === tag ? wait.sinceMs : clock.monotonicMs();
         const isDone = await this.#send(state, peer, entry, untimed, clock.monotonicMs() - sinceMs < AUTHOR_WAIT_MS);
@@ -225,9 +223,9 @@ export class Delivery {
       }
     }
     for (const path of gone) for (const records of [channel.refusals, channel.waits]) records.delete(path);
-    if (awaited !== undefined && channel.awaited === undefined)
-      log.warn(`for site ${site.name}, ${waitingFor(awaited)}`);
-    channel.awaited = awaited;
+    if (held.witness !== undefined && channel.awaited === undefined)
+      log.warn(`for site ${site.name}, ${waitingFor(held.witness)}`);
+    channel.awaited = held.witness;
     return hasSent;
   }
 
@@ -280,10 +278,18 @@ export class Delivery {
       // That takes seconds if a site is offline, in which the account can be created again. The next sweep sends it.
       if ((await this.#pendingIdentity(peer, listed))?.document !== undefined) return;
     }
-    await sendIdentity(context, peer, entry, document);
+    const mergeGroup = async (name: string): Promise<void> => {
+      const group = await this.#pendingIdentity(peer, { kind: 'group', name });
+      if (group !== undefined) await untimed?.mergeBeforeDelivery(group.entry, group.document);
+    };
+    // A peer is also ahead after a join, but no backup can have been restored since without a start.
+    const isRestored = peer.isAhead && peer.takesGrantTimes && context.replication.startedMs > state.updatedMs;
+    const sent = isRestored ? { ...entry, grantTimes: asRestored(entry.grantTimes) } : entry;
+    await sendIdentity(context, peer, sent, document, { mergeGroup });
     if (await untimed?.prepareOverride(entry, document)) {
       const current = await this.#pendingIdentity(peer, listed);
-      if (current?.document !== undefined) await sendIdentity(context, peer, current.entry, current.document, true);
+      if (current?.document !== undefined)
+        await sendIdentity(context, peer, current.entry, current.document, { isOverride: true });
     }
     // The peer may have a later state than what another site has passed on.
     if (entry.detail !== FORWARDED) await confirmRevocation(peer, entry, document);
@@ -294,7 +300,7 @@ export class Delivery {
   }
 
   /** Reads the entry and its identity under the lock that covers both writes of a change. */
-  async #pendingIdentity({ site }: Peer, listed: IdentityEntry): Promise<PendingIdentity | undefined> {
+  async #pendingIdentity({ site }: Peer, listed: IdentitySubject): Promise<PendingIdentity | undefined> {
     const { outbox, identityDocuments } = this.context;
     const [entry, bytes] = await outbox.locked(listed, () =>
       Promise.all([outbox.pending(site, listed), identityDocuments.read(pathOf[listed.kind](listed.name))]),

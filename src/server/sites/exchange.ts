@@ -89,10 +89,12 @@ export class Exchange {
   async #noteRestore(site: Site): Promise<void> {
     const { context } = this;
     context.log.warn(`this site was restored from a backup; site ${site.name} sends what has changed since`);
-    await adoptSites(context, await context.clients.connect(site));
+    const witness = await context.clients.connect(site);
+    await adoptSites(context, witness);
     // The peer was reachable after the backup and got its revocations, so they must not undo what was granted since.
     for (const peer of (await context.recorder.state())?.peers ?? [])
       await context.outbox.markOutdated(peer, context.replication.startedMs);
+    if (witness.takesGrantTimes) await context.outbox.markRestored(site);
     this.reset();
     await eachBucket(context, (bucket) =>
       changeSiteState(context, bucket, ({ awaited }) => ({

@@ -9,7 +9,14 @@ import type { Held, Guard } from '../../engine/cluster/index.js';
 import type { IdentityKind } from '../iam/index.js';
 import { storedDocument } from '../../shared/encoding/index.js';
 import { SETTINGS, type SettingType } from './buckets/settings.js';
-import { combinedTimes, inTransit, joinTimes, type GrantTimes } from './identities/grant-times.js';
+import {
+  asRestored,
+  combinedTimes,
+  isRestored,
+  inTransit,
+  joinTimes,
+  type GrantTimes,
+} from './identities/grant-times.js';
 import { DELETIONS_KEPT_MS, OWN_PREFIX, siteLock, type Site } from './state.js';
 import type { Documents } from '../../engine/store/index.js';
 
@@ -233,18 +240,33 @@ export class Outbox {
    * as passed on, because repeating the removal on MinIO would delete what that user has got since. So does a group,
    * whose later changes on MinIO this site has refused meanwhile.
    */
-  async markOutdated(peer: Site, beforeMs: number): Promise<void> {
-    const isRecreation = ({ kind, atMs, removedMs = Infinity }: Entry): boolean => kind === 'user' && atMs > removedMs;
-    const isAffected = (entry: Entry | undefined): entry is Entry =>
-      entry !== undefined && entry.writtenMs < beforeMs && (entry.grantTimes !== undefined || isRecreation(entry));
+  markOutdated(peer: Site, beforeMs: number): Promise<void> {
+    return this.#rewriteIdentities(peer, (entry) => {
+      const isRecreation = entry.kind === 'user' && entry.atMs > (entry.removedMs ?? Infinity);
+      if (entry.writtenMs >= beforeMs || (entry.grantTimes === undefined && !isRecreation)) return undefined;
+      const detail = isRecreation || entry.kind === 'group' ? FORWARDED : entry.detail;
+      return { ...entry, detail, grantTimes: undefined };
+    });
+  }
+
+  /** The peer then keeps its revocations against the queued changes, which were made on the identities of a backup. */
+  markRestored(peer: Site): Promise<void> {
+    return this.#rewriteIdentities(peer, (entry) =>
+      entry.grantTimes === undefined || isRestored(entry.grantTimes)
+        ? undefined
+        : { ...entry, grantTimes: asRestored(entry.grantTimes) },
+    );
+  }
+
+  /** @param change returns undefined for an entry that stays as it is */
+  async #rewriteIdentities(peer: Site, change: (entry: Entry) => Entry | undefined): Promise<void> {
     for await (const { path } of this.list(peer, 'identities')) {
       const listed = await this.read(path);
-      if (isAffected(listed))
+      if (listed !== undefined && change(listed) !== undefined)
         await this.locked(listed, async (lock) => {
           const entry = await this.read(path);
-          if (!isAffected(entry)) return;
-          const detail = isRecreation(entry) || entry.kind === 'group' ? FORWARDED : entry.detail;
-          await this.#write(peer, { ...entry, detail, grantTimes: undefined }, lock);
+          const changed = entry && change(entry);
+          if (changed !== undefined) await this.#write(peer, changed, lock);
         });
     }
   }

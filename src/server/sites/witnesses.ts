@@ -2,9 +2,10 @@
  * Only an mts peer can show this site that its drives come from a backup, and MinIO would apply the outdated changes in
  * that backup. So what was queued for MinIO before this process started waits until each of those peers has responded.
  */
+import { pathOf } from '../iam/index.js';
 import type { SiteContext } from './context.js';
 import { SiteError } from './errors.js';
-import { namesAllGrants, SECRET, STATUS } from './identities/grant-times.js';
+import { STATUS } from './identities/grant-times.js';
 import { isCredential } from './identities/precedence.js';
 import type { Entry, Subject } from './outbox.js';
 import type { Site, SiteState } from './state.js';
@@ -13,19 +14,50 @@ export const waitingFor = ({ name }: Site): string =>
   `changes from before the last start wait for site ${name}, which knows whether they come from a backup; start that site, ` +
   'or remove it with "mts admin replicate remove"';
 
-/** True for an entry that may come from a backup. Disabling an account is urgent and can be undone, so that alone does not wait. */
-export function needsWitness({ replication }: SiteContext, entry: Entry): boolean {
-  const { kind, writtenMs, removedMs, grantTimes: times = {} } = entry;
-  const disables = isCredential(kind) && (times[`-${STATUS}`] ?? 0) > (times[`+${STATUS}`] ?? 0);
-  const replacesAccount = removedMs !== undefined || `+${SECRET}` in times || `-${SECRET}` in times;
-  return writtenMs < replication.startedMs && (!disables || replacesAccount || !namesAllGrants(times));
+const isFromBeforeStart = ({ replication }: SiteContext, entry: Entry | undefined): boolean =>
+  entry !== undefined && entry.writtenMs < replication.startedMs;
+
+async function hasIdentitiesFromBeforeStart(context: SiteContext, site: Site): Promise<boolean> {
+  for await (const { path } of context.outbox.list(site, 'identities'))
+    if (isFromBeforeStart(context, await context.outbox.read(path))) return true;
+  return false;
+}
+
+function revokesAccount({ kind, atMs, removedMs = -1, grantTimes: times = {} }: Entry): boolean {
+  return isCredential(kind) && (removedMs >= atMs || (times[`-${STATUS}`] ?? 0) > (times[`+${STATUS}`] ?? 0));
+}
+
+/** Decides which entries for a MinIO peer wait during one pass over its outbox. */
+export class HeldChanges {
+  /** Set once an entry has to wait. */
+  witness: Site | undefined;
+  #awaited: Promise<Site | undefined> | undefined;
+  #holdsIdentities: Promise<boolean> | undefined;
+
+  constructor(
+    private readonly context: SiteContext,
+    private readonly state: SiteState,
+    private readonly minio: Site,
+  ) {}
+
+  /** A later grant must not overtake a held revocation: a group could get a policy while it still has a removed member. */
+  async includes(entry: Entry): Promise<boolean> {
+    const { context, state, minio } = this;
+    const isOld = isFromBeforeStart(context, entry);
+    if (!isOld && (!Object.hasOwn(pathOf, entry.kind) || revokesAccount(entry))) return false;
+    const witness = await (this.#awaited ??= awaitedWitness(context, state));
+    if (witness === undefined) return false;
+    if (!isOld && !(await (this.#holdsIdentities ??= hasIdentitiesFromBeforeStart(context, minio)))) return false;
+    this.witness = witness;
+    return true;
+  }
 }
 
 /**
  * A peer that has not responded yet, or that is still sending what has changed since a backup. Sends no request.
  * @param needsVersions the peer must also have compared its versions
  */
-export async function awaitedWitness(
+async function awaitedWitness(
   { clients, epochs }: SiteContext,
   { peers }: SiteState,
   needsVersions = false,
@@ -56,13 +88,12 @@ export async function requireNoWaitingIdentities(context: SiteContext, subject?:
   const state = await recorder.state();
   const witness = state && (await awaitedWitness(context, state));
   if (state === undefined || witness === undefined) return;
-  const refuseOld = (entry: Entry | undefined): void => {
-    if (entry !== undefined && needsWitness(context, entry))
-      throw new SiteError(`On site ${state.self.name}, ${waitingFor(witness)}`);
-  };
   for (const site of state.peers) {
     if ((await epochs.of(site)).held > 0) continue;
-    if (subject !== undefined) refuseOld(await outbox.pending(site, subject));
-    else for await (const { path } of outbox.list(site, 'identities')) refuseOld(await outbox.read(path));
+    const isWaiting =
+      subject === undefined
+        ? await hasIdentitiesFromBeforeStart(context, site)
+        : isFromBeforeStart(context, await outbox.pending(site, subject));
+    if (isWaiting) throw new SiteError(`On site ${state.self.name}, ${waitingFor(witness)}`);
   }
 }

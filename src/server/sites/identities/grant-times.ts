@@ -25,6 +25,15 @@ export const [STATUS, EXPIRATION, POLICY, SECRET] = [',status', ',expiration', '
 /** Marks an entry that also stands for changes without times, as after a join. The peer may then lack any grant. */
 const UNNAMED = '+,unnamed';
 
+/** Marks changes of an identity from a backup. The grants that they do not name may have been revoked since. */
+const RESTORED = '+,restored';
+
+export const asRestored = (times: GrantTimes | undefined): GrantTimes | undefined =>
+  times && { ...times, [RESTORED]: 1 };
+export const isRestored = (times: GrantTimes | undefined): boolean => times !== undefined && RESTORED in times;
+export const withoutRestored = (times: GrantTimes): GrantTimes =>
+  Object.fromEntries(Object.entries(times).filter(([key]) => key !== RESTORED));
+
 /** The times of a change that a comparison or a join has found. */
 export const UNKNOWN_TIMES: GrantTimes = { [UNNAMED]: 1 };
 

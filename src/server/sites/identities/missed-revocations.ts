@@ -91,15 +91,18 @@ export async function withCurrentSecret(
 /**
  * Writes or removes an identity for a later change. If that has missed a revocation, all sites get the identity with
  * the revocation instead.
+ * @param isRestored the change was made on a backup, so it has missed the delivered revocations too
  */
 export async function storeKeepingRevocations(
   draft: Draft,
   arrival: Arrival,
   sent: Document | undefined,
+  isRestored = false,
 ): Promise<void> {
   const { subject, times } = arrival;
   const path = pathOf[subject.kind](subject.name);
-  const own = await ownState(draft, arrival, times === undefined ? arrival.senders : arrival.peers);
+  const queued = await ownState(draft, arrival, times === undefined ? arrival.senders : arrival.peers);
+  const own = isRestored && sent !== undefined ? await withDelivered(draft, arrival, queued, sent) : queued;
   const result = await merged(subject.kind, { document: sent, times: times ?? {} }, own, restrictions(draft, arrival));
   let { document } = result;
   if (document !== undefined && (await missesDisabling(arrival, own.document, document)))
@@ -195,19 +198,13 @@ export async function adoptUnnamedRevocations(draft: Draft, target: Target, remo
   const [own, listed] = [await ownState(draft, target, [peer.site]), await resultOf(draft, target, remote.apply)];
   if (listed === undefined || own.document === undefined) return;
   const { document } = listed;
-  const [restricts, held] = [restrictions(draft, target), itemsOf(kind, document)];
-  const keys = [...held.keys()].map((grant) => `+${grant}`);
-  if (isDisabled(kind, document)) keys.push(`-${STATUS}`);
-  for (const [grant, item] of itemsOf(kind, own.document))
-    if (!held.has(grant) && !(await restricts(item, isDisabled(kind, own.document)))) keys.push(`-${grant}`);
-  if (kind === 'accessKey') keys.push(`-${EXPIRATION}`);
-  if (kind === 'accessKey' || kind === 'policy') {
-    const sent = await policyFor(peer, policyIn(kind, own.document)).catch((error: unknown) => {
+  const restricts = restrictions(draft, target);
+  const sentPolicy = (policy: Document | undefined): Promise<unknown> =>
+    policyFor(peer, policy).catch((error: unknown) => {
       if (error instanceof PolicyError) return {};
       throw error;
     });
-    if (!(await isNarrower(sent as Document | undefined, policyIn(kind, document)))) keys.push(`-${POLICY}`);
-  }
+  const keys = await impliedChanges(kind, { before: own.document, after: document }, restricts, sentPolicy);
   // The earliest time yields to every change that this site has named. A third site may have delivered such a change.
   const atMs = target.peers.length > 1 ? (peerMs ?? 1) : 1;
   const made = keys.filter((key) => peerMs === undefined || !isOppositeInTransit(own.times, key, peerMs));
@@ -217,6 +214,38 @@ export async function adoptUnnamedRevocations(draft: Draft, target: Target, remo
   // A change that has arrived since may have granted the same again.
   if (documentTimeMs(own.document) > target.atMs) throw new Error('it changed while it was compared with that site');
   await writeForAll(draft, target, result.document, result.times);
+}
+
+/**
+ * The keys of `GrantTimes` that explain why an identity has less than it had before.
+ * @param sentPolicy gives the form in which the site with the later state has received a policy
+ */
+async function impliedChanges(
+  kind: IdentityKind,
+  { before, after }: { readonly before: Document; readonly after: Document | undefined },
+  restricts: Restricts,
+  sentPolicy = (policy: Document | undefined): Promise<unknown> => Promise.resolve(policy),
+): Promise<string[]> {
+  const held = itemsOf(kind, after);
+  const keys = [...held.keys()].map((grant) => `+${grant}`);
+  if (isDisabled(kind, after)) keys.push(`-${STATUS}`);
+  for (const [grant, item] of itemsOf(kind, before))
+    if (!held.has(grant) && !(await restricts(item, isDisabled(kind, before)))) keys.push(`-${grant}`);
+  if (kind === 'accessKey') keys.push(`-${EXPIRATION}`);
+  if (kind === 'accessKey' || kind === 'policy') {
+    const sent = await sentPolicy(policyIn(kind, before));
+    if (!(await isNarrower(sent as Document | undefined, policyIn(kind, after)))) keys.push(`-${POLICY}`);
+  }
+  return keys;
+}
+
+/** Adds the revocations that a restored site has forgotten. They are at most as late as this site's last change. */
+async function withDelivered(draft: Draft, target: Target, own: IdentityState, sent: Document): Promise<IdentityState> {
+  const { outbox, subject } = target;
+  const atMs = Math.max(documentTimeMs(own.document), (await outbox.tombstone(subject))?.atMs ?? 0);
+  if (atMs === 0) return own;
+  const keys = await impliedChanges(subject.kind, { before: sent, after: own.document }, restrictions(draft, target));
+  return { ...own, times: { ...Object.fromEntries(keys.map((key) => [key, atMs])), ...own.times } };
 }
 
 /** The identity as a change would leave it. Nothing is written. */

@@ -30,7 +30,7 @@ import { skippingRefusal, type RefusableItem } from '../refusals.js';
 import { SKEW_MS, timeMs, type Site, type SiteState } from '../state.js';
 import { requireNoWaitingIdentities } from '../witnesses.js';
 import { noteAgreement } from './agreements.js';
-import { readGrantTimes, revoking, STATUS, type GrantTimes } from './grant-times.js';
+import { isRestored, readGrantTimes, withoutRestored, revoking, STATUS, type GrantTimes } from './grant-times.js';
 import { checkRepair, notePassedCopy } from './minio-repairs.js';
 import { adoptRevocations, storeKeepingRevocations, withCurrentSecret } from './missed-revocations.js';
 import { creationTimeMs, documentTimeMs, isCredential, revokes, withCreationTime, type Lineage } from './precedence.js';
@@ -65,7 +65,8 @@ export async function receiveIdentity(
   const sentMs = from === '' ? await context.clients.minioTime(state.peers, shownMs) : shownMs;
   // A user's temporary credentials are removed too, and other processes do not announce those that they issue.
   if (item.iamUser?.isDeleteReq === true) await context.changes.prepareRemoval(item.iamUser.accessKey);
-  const sender = from === '' ? undefined : { from, removedMs, createdMs, times };
+  const named = { times: times && withoutRestored(times), isRestored: isRestored(times) };
+  const sender = from === '' ? undefined : { from, removedMs, createdMs, ...named };
   const repair = sender === undefined && isSiteKey ? await checkRepair(context, state, item) : undefined;
   if (repair === 'overruled') return;
   if (sender !== undefined) await notePassedCopy(context, state, item);
@@ -123,6 +124,7 @@ function refusableItem(item: IdentityItem): RefusableItem {
 interface Sender extends Lineage {
   readonly from: string;
   readonly times?: GrantTimes | undefined;
+  readonly isRestored?: boolean;
 }
 
 /** Where a change comes from. Without a sender or a listing, that is one of the MinIO peers. */
@@ -188,7 +190,7 @@ export async function applyIdentity(
     const store = async (at: string, document?: Document): Promise<void> => {
       if (at !== path || kind === 'temporary') return document ? draft.write(at, document) : draft.remove(at);
       const dated = document && isCredential(kind) ? withCreationTime(document, createdMs) : document;
-      await storeKeepingRevocations(draft, arrival, dated);
+      await storeKeepingRevocations(draft, arrival, dated, sender?.isRestored);
     };
     await apply({ ...draft, write: store, remove: store, updatedAt: new Date(atMs).toISOString() });
     const isPresent = (await draft.read(path)) !== undefined;

@@ -22,6 +22,7 @@ import { FORWARDED, type Entry } from '../outbox.js';
 import { policyFor, type Peer } from '../peer.js';
 import { timeMs, wireTime } from '../state.js';
 import { hasAgreement } from './agreements.js';
+import { hasAccessKey } from './confirm.js';
 import { EXPIRATION, namesAllGrants, POLICY, SECRET, UNKNOWN_TIMES } from './grant-times.js';
 import { MinioExport } from './minio-export.js';
 import { creationTimeMs, isCredential } from './precedence.js';
@@ -37,13 +38,19 @@ const DENY_ALL = {
 };
 const USER_TYPES = { user: 0, external: 1 };
 
-interface Sending {
+interface SendOptions {
+  /** The peer has been sent this user or access key, and must apply it even if it holds a later change. */
+  readonly isOverride?: boolean;
+  /** Adopts MinIO's revocations in a group with a pending change. The removal of a member's account would hide them. */
+  readonly mergeGroup?: (name: string) => Promise<void>;
+}
+
+interface Sending extends SendOptions {
   readonly context: SiteContext;
   readonly peer: Peer;
   readonly entry: Entry;
   /** Undefined if the identity was removed. */
   readonly document: Document | undefined;
-  readonly isOverride: boolean;
   /** `isFollowUp` omits the time, which MinIO would compare with that of the item before. */
   readonly send: (
     item: { readonly mts?: object; readonly [member: string]: unknown },
@@ -51,13 +58,12 @@ interface Sending {
   ) => Promise<void>;
 }
 
-/** @param isOverride the peer has been sent this user or access key, and must apply it even if it holds a later change */
 export async function sendIdentity(
   context: SiteContext,
   peer: Peer,
   entry: Entry,
   document: Document | undefined,
-  isOverride = false,
+  options: SendOptions = {},
 ): Promise<void> {
   const { kind, name, detail } = entry;
   const removedMs = (await context.outbox.tombstone(entry))?.removedMs ?? 0;
@@ -78,11 +84,11 @@ export async function sendIdentity(
           grantTimes: peer.isMts ? (entry.grantTimes ?? UNKNOWN_TIMES) : undefined,
         },
       });
-    const sent = SENDERS[kind as IdentityKind]({ context, peer, entry, document: state, isOverride, send });
+    const sent = SENDERS[kind as IdentityKind]({ ...options, context, peer, entry, document: state, send });
     return state === undefined ? sent.catch(ignoreMissing) : sent;
   };
   // Release 0.5 drops a change without a time while it has an undelivered one.
-  if (isOverride) return deliver(document, peer.isMts ? Math.max(context.clock.now(), entry.atMs) : 0);
+  if (options.isOverride) return deliver(document, peer.isMts ? Math.max(context.clock.now(), entry.atMs) : 0);
   // The keys, groups and policies that the peer has for the previous user of this name must not pass to the new one.
   const wasRemoved = entry.removedMs !== undefined && removedMs >= entry.removedMs;
   // MinIO would also remove the new user, which the site that made the change may have sent there already.
@@ -176,6 +182,7 @@ async function sendUser(sending: Sending): Promise<void> {
   const user = document && accountOf(document, entry.name);
   const userReq = user && { secretKey: user.secretKey, status: user.isEnabled ? 'enabled' : 'disabled' };
   const groups = user === undefined && !peer.isMts ? await outdatedGroups(sending) : [];
+  for (const name of groups) await sending.mergeGroup?.(name);
   const change = (request: object | undefined): Promise<void> =>
     send({
       type: 'iam-user',
@@ -313,17 +320,24 @@ async function sendKeyWith(sending: Sending, policy: unknown): Promise<void> {
     });
   };
   if (isOverride) return update({ name: '', description: '' });
-  const create = { crSvcAccCreate: { ...fields, parent: account.parent, groups: account.groups, claims } };
+  // MinIO creates every key as enabled, so a disabled one gets its secret key only together with its status.
+  const needsDisabling = !peer.isMts && !account.isEnabled;
+  let hidesSecret = needsDisabling && !(await hasAccessKey(peer, accessKey));
+  const create = (): Promise<void> => {
+    const secretKey = hidesSecret ? newSecretKey() : account.secretKey;
+    return change({ crSvcAccCreate: { ...fields, secretKey, parent: account.parent, groups: account.groups, claims } });
+  };
   try {
-    await change(create);
+    await create();
   } catch (error) {
     if (peer.isMts || !isS3Error(error)) throw error;
     if (!/taken by another user/.test(error.message)) return update({});
     await remove();
-    await change(create);
+    hidesSecret = needsDisabling;
+    await create();
   }
-  // MinIO creates every key as enabled. If it has dropped the creation, its secret key is the later one.
-  if (!peer.isMts && !account.isEnabled) await change({ crSvcAccUpdate: { ...fields, secretKey: '' } }, true);
+  // If MinIO has dropped the creation, its secret key is the later one.
+  if (needsDisabling) await change({ crSvcAccUpdate: hidesSecret ? fields : { ...fields, secretKey: '' } }, true);
 }
 
 function keyFields(

@@ -128,8 +128,10 @@ export class UntimedPeer {
     // An entry without times comes from a comparison or a join, which has decided already.
     if (!isCredential(entry.kind)) return entry.grantTimes !== undefined;
     const account = document && accountOf(document, entry.name);
-    const isValid = account?.isEnabled === true && (account.expiresMs ?? Infinity) > this.context.clock.now();
-    return isValid && entry.removedMs === undefined;
+    if (account === undefined || (account.expiresMs ?? Infinity) <= this.context.clock.now()) return false;
+    // A disabled account can be enabled again, so its delivery must not restore it or its former limits either.
+    const isOwnChange = entry.detail !== FORWARDED && namesAllGrants(entry.grantTimes);
+    return (account.isEnabled || isOwnChange) && entry.removedMs === undefined;
   }
 
   async #read(subject: IdentitySubject): Promise<PeerState | 'missing' | 'removed' | 'unconfirmed'> {

@@ -207,6 +207,7 @@ export class Scripted {
         using: (_: Site, work: (client: unknown) => Promise<void>) => work(this.client),
         minioTime: (_: unknown, ms: number) => done(ms),
         others: () => done([]),
+        last: () => this.peer,
         knownMinios: () => minios,
         timed: () => (this.peer.takesGrantTimes ? [this.peer.site] : []),
         soleMinio: () => minios[0],
