@@ -76,24 +76,25 @@ export class Exchange {
     if (isFirst) this.#upToDate.delete(site.deploymentID);
     if (held >= confirmed)
       return (await epochs.update(site, (now) => ({ held: Math.max(now.held + 1, clock.now()) }))).held;
-    await this.#noteRestore(site);
+    await this.#noteRestore(site, confirmed);
     return held;
   }
 
   /** A peer's first deletions can arrive before its checkpoint, and must go to the quarantine too. */
   async noticeRestore(site: Site): Promise<void> {
-    const { epoch } = await this.context.clients.connect(site);
-    if ((await this.context.epochs.of(site)).held < (epoch?.confirmed ?? 0)) await this.#noteRestore(site);
+    const confirmed = (await this.context.clients.connect(site)).epoch?.confirmed ?? 0;
+    if ((await this.context.epochs.of(site)).held < confirmed) await this.#noteRestore(site, confirmed);
   }
 
-  async #noteRestore(site: Site): Promise<void> {
+  /** @param lostMs the checkpoint that this site has lost, which is a time of its clock between the backup and the restore */
+  async #noteRestore(site: Site, lostMs: number): Promise<void> {
     const { context } = this;
     context.log.warn(`this site was restored from a backup; site ${site.name} sends what has changed since`);
     const witness = await context.clients.connect(site);
     await adoptSites(context, witness);
     // The peer was reachable after the backup and got its revocations, so they must not undo what was granted since.
     for (const peer of (await context.recorder.state())?.peers ?? [])
-      await context.outbox.markOutdated(peer, context.replication.startedMs);
+      await context.outbox.markOutdated(peer, Math.min(lostMs, context.replication.startedMs));
     if (witness.takesGrantTimes) await context.outbox.markRestored(site);
     this.reset();
     await eachBucket(context, (bucket) =>

@@ -9,9 +9,13 @@ import { keyOf, WAIT } from '../../support/sites/site.js';
 
 const keyPolicy = (entries: readonly string[]): object => ({ newPolicy: JSON.parse(policyOf(entries)) as unknown });
 
-it.each(['restored site', 'peer'])(
-  'keeps both an edit on a restored site and the revocations since its backup, if the %s connects first',
-  async (first) => {
+it.each([
+  { first: 'restored site', starts: 1 },
+  { first: 'peer', starts: 1 },
+  { first: 'peer', starts: 2 },
+])(
+  'keeps both an edit on a restored site and the revocations since its backup (the $first connects first, starts: $starts)',
+  async ({ first, starts }) => {
     shortenTimers();
     skipArgon2();
     await using site = await Member.start('site');
@@ -40,6 +44,10 @@ it.each(['restored site', 'peer'])(
     for (const group of ['team', 'gone']) await site.iam.groups.add(group, ['dora']);
     await site.iam.policies.attach(['diagnostics'], { user: 'ada' });
     await site.iam.accessKeys.edit('key', { newDescription: 'edited' });
+    if (starts === 2) {
+      await site.stop();
+      await site.start();
+    }
     if (first === 'peer') {
       peer.gateway.refuses = /peer\/iam-item/;
       site.gateway.isCut = peer.gateway.isCut = false;
