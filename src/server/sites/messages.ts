@@ -201,6 +201,8 @@ export const identityItemSchema = defineSchema((v) => {
         removedMs: v.nullish(milliseconds(v), 0),
         /** When this user or access key was created. */
         createdMs: v.optional(milliseconds(v)),
+        /** The same two times of the built-in user to whom these credentials belong. */
+        owner: v.optional(wireObject(v, { removedMs: milliseconds(v), createdMs: milliseconds(v) })),
       }),
       {},
     ),

@@ -28,6 +28,7 @@ export interface Address {
   readonly url: string;
   readonly accessKey: string;
   readonly secretKey: string;
+  readonly sessionToken?: string | undefined;
 }
 
 export class Site {
@@ -37,9 +38,9 @@ export class Site {
     readonly address: Address,
     name = 'site',
   ) {
-    const { url, accessKey, secretKey } = address;
+    const { url, accessKey, secretKey, sessionToken } = address;
     const alias = { name, url, accessKey, secretKey, api: 's3v4', path: 'on', source: 'test' } as const;
-    this.s3 = new S3(alias, { insecure: true });
+    this.s3 = new S3({ ...alias, ...(sessionToken !== undefined && { sessionToken }) }, { insecure: true });
   }
 
   async call(options: S3Request): Promise<string> {

@@ -62,6 +62,20 @@ export async function setPolicy(s3: S3, userOrGroup: string, policyName: string,
   await new IdentityCalls(s3).bytes('PUT', 'set-user-or-group-policy', { query });
 }
 
+export async function assumeRole(
+  endpoint: string,
+  { accessKey, secretKey }: Key,
+  { region = 'us-east-1', policy }: { readonly region?: string | undefined; readonly policy?: object | undefined } = {},
+): Promise<Key> {
+  const sts = new STSClient({ endpoint, region, credentials: { accessKeyId: accessKey, secretAccessKey: secretKey } });
+  const role = { RoleArn: 'arn:aws:iam::000000000000:role/any', RoleSessionName: 'test' };
+  const { Credentials: issued } = await sts.send(
+    new AssumeRoleCommand({ ...role, Policy: policy && JSON.stringify(policy) }),
+  );
+  sts.destroy();
+  return { accessKey: issued!.AccessKeyId!, secretKey: issued!.SecretAccessKey!, sessionToken: issued!.SessionToken };
+}
+
 export class TestSite implements AsyncDisposable {
   readonly s3: S3;
   readonly iam: Identities;
@@ -155,16 +169,8 @@ export class TestSite implements AsyncDisposable {
     return keyOf(name);
   }
 
-  async temporaryKey({ accessKey, secretKey }: Key, policy?: object): Promise<Key> {
-    const credentials = { accessKeyId: accessKey, secretAccessKey: secretKey };
-    const region = this.server.env['MINIO_SITE_REGION'] ?? 'us-east-1';
-    const sts = new STSClient({ endpoint: this.server.url, region, credentials });
-    const role = { RoleArn: 'arn:aws:iam::000000000000:role/any', RoleSessionName: 'test' };
-    const { Credentials: issued } = await sts.send(
-      new AssumeRoleCommand({ ...role, Policy: policy && JSON.stringify(policy) }),
-    );
-    sts.destroy();
-    return { accessKey: issued!.AccessKeyId!, secretKey: issued!.SecretAccessKey!, sessionToken: issued!.SessionToken };
+  temporaryKey(key: Key, policy?: object): Promise<Key> {
+    return assumeRole(this.server.url, key, { region: this.server.env['MINIO_SITE_REGION'], policy });
   }
 
   /** Which of `list` and `tags` (reading the bucket's tags) a key may do here. */

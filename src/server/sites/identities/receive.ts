@@ -30,6 +30,7 @@ import { skippingRefusal, type RefusableItem } from '../refusals.js';
 import { SKEW_MS, timeMs, type Site, type SiteState } from '../state.js';
 import { requireNoWaitingIdentities } from '../witnesses.js';
 import { noteAgreement } from './agreements.js';
+import { formerUser, revokeIssued } from './former-users.js';
 import { isRestored, readGrantTimes, withoutRestored, revoking, STATUS, type GrantTimes } from './grant-times.js';
 import { checkRepair, notePassedCopy } from './minio-repairs.js';
 import { adoptRevocations, storeKeepingRevocations, withCurrentSecret } from './missed-revocations.js';
@@ -76,7 +77,16 @@ export async function receiveIdentity(
     const change = await changeIn(context, amended ?? item);
     // MinIO sends only the members that change, so a group from a backup would get the time of that change.
     if (sender === undefined && change.kind === 'group') await requireNoWaitingIdentities(context, change);
-    await applyIdentity(context, state, change, repair?.atMs ?? sentMs, origin);
+    const checked = async (draft: Draft): Promise<unknown> => {
+      const senders = possibleSenders(context, state, origin);
+      const user = change.isRemoval === true ? undefined : await formerUser(context, item, senders);
+      if (user === undefined) return change.apply(draft);
+      // MinIO does not remove temporary credentials with their user.
+      if (change.kind === 'temporary' && sender === undefined)
+        await context.outbox.queue(senders, { kind: 'temporary', name: change.name, atMs: draft.nowMs, detail: user });
+      throw new ForeignIdentity(`The user ${JSON.stringify(user)} was removed, and that removal is still on its way`);
+    };
+    await applyIdentity(context, state, { ...change, apply: checked }, repair?.atMs ?? sentMs, origin);
   };
   if (sender !== undefined || !isSiteKey) return apply();
   await skippingRefusal(context, context.clients.possibleMinios(state.peers), refusableItem(item), () =>
@@ -188,6 +198,7 @@ export async function applyIdentity(
     if (!isUnseenRemoval && (await isEarlier())) return adoptRevocations(draft, arrival, apply);
     const createdMs = sender?.createdMs ?? own.createdMs ?? atMs;
     const store = async (at: string, document?: Document): Promise<void> => {
+      if (kind === 'user' && isRemoval) await revokeIssued(arrival, at, draft.nowMs);
       if (at !== path || kind === 'temporary') return document ? draft.write(at, document) : draft.remove(at);
       const dated = document && isCredential(kind) ? withCreationTime(document, createdMs) : document;
       await storeKeepingRevocations(draft, arrival, dated, sender?.isRestored);

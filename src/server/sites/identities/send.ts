@@ -23,6 +23,7 @@ import { policyFor, type Peer } from '../peer.js';
 import { timeMs, wireTime } from '../state.js';
 import { hasAgreement } from './agreements.js';
 import { hasAccessKey } from './confirm.js';
+import { userLineage } from './former-users.js';
 import { EXPIRATION, namesAllGrants, POLICY, SECRET, UNKNOWN_TIMES } from './grant-times.js';
 import { MinioExport } from './minio-export.js';
 import { creationTimeMs, isCredential } from './precedence.js';
@@ -70,6 +71,8 @@ export async function sendIdentity(
   const hasSecret = peer.isMts && isCredential(kind) && document !== undefined;
   const history = hasSecret ? await context.retiredSecrets.of([name]) : undefined;
   const retired = history?.unknown.length === 0 ? history.accounts : undefined;
+  const parent = peer.isMts && kind !== 'user' && document ? accountOf(document, name)?.parent : undefined;
+  const owner = parent ? await userLineage(context, parent) : undefined;
   const deliver = (state: Document | undefined, atMs: number): Promise<void> => {
     const send: Sending['send'] = (item, isFollowUp = false) =>
       peer.client.put('peer/iam-item', {
@@ -80,6 +83,7 @@ export async function sendIdentity(
           from: context.deploymentId,
           removedMs,
           retired,
+          owner,
           createdMs: state && creationTimeMs(state),
           grantTimes: peer.isMts ? (entry.grantTimes ?? UNKNOWN_TIMES) : undefined,
         },
