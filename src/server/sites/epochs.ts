@@ -3,7 +3,7 @@
  * with each join, and when a peer has lost a checkpoint that it once confirmed: its drives were restored from a backup.
  */
 import { storedDocument } from '../../shared/encoding/index.js';
-import { OWN_PREFIX, siteLock, type Site } from './state.js';
+import { OWN_PREFIX, siteLock, type Site, type SiteState } from './state.js';
 import type { Documents } from '../../engine/store/index.js';
 
 export interface Epoch {
@@ -68,6 +68,13 @@ export class Epochs {
       const deploymentID = path.slice(path.lastIndexOf('/') + 1, -'.json'.length);
       yield [deploymentID, await this.of({ deploymentID })];
     }
+  }
+
+  /** The last join of any site, also of one that has left since. */
+  async lastJoinMs({ peers, updatedMs }: SiteState): Promise<number> {
+    const times = new Map(peers.map(({ deploymentID }) => [deploymentID, updatedMs]));
+    for await (const [id, { joinedMs }] of this.all()) if (joinedMs !== undefined) times.set(id, joinedMs);
+    return Math.max(...times.values());
   }
 
   update(peer: PeerId, change: (epoch: Epoch) => Partial<Epoch>): Promise<Epoch> {

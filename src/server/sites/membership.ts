@@ -166,6 +166,10 @@ export async function saveSites(
   const lacking = (some: SiteState | undefined, others: SiteState | undefined): readonly Site[] =>
     some?.peers.filter(({ deploymentID }) => others?.peers.some(hasId(deploymentID)) !== true) ?? [];
   const [added, removed] = [lacking(after, before), lacking(before, after)];
+  // For a site that joined under MinIO or an earlier release, the time of the membership stands for that of the join.
+  for (const site of after?.peers ?? [])
+    if (before !== undefined && !added.includes(site) && (await epochs.of(site)).joinedMs === undefined)
+      await epochs.update(site, () => ({ joinedMs: before.updatedMs }));
   for (const site of added) {
     await outbox.clear(site, lock);
     await known.clear(site, lock);

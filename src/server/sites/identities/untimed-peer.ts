@@ -20,6 +20,7 @@ import { documentTimeMs, isCredential } from './precedence.js';
 import { accessKeyChange, applyIdentity, removal, type IdentityChange, type IdentitySubject } from './receive.js';
 import { disableUnconfirmed } from './unconfirmed.js';
 import { isNarrowedOn } from './undelivered-accounts.js';
+import { confirmUnnamedGrants } from './unnamed-grants.js';
 
 export type IdentityEntry = Entry & IdentitySubject;
 
@@ -45,6 +46,7 @@ export const isInTransit = (entry: Entry, document: Document | undefined): boole
 export class UntimedPeer {
   #known: Promise<ReadonlySet<string>> | undefined;
   #listing: Promise<SiteInfo> | undefined;
+  #joinedMs: Promise<number> | undefined;
 
   constructor(
     private readonly context: SiteContext,
@@ -97,8 +99,11 @@ export class UntimedPeer {
     const [ownMs, isForwarded] = [Math.max(entry.atMs, documentTimeMs(document)), entry.detail === FORWARDED];
     const remote = await this.#read(entry);
     if (remote === 'missing') {
+      const times = entry.grantTimes;
+      if (document === undefined || isForwarded || !namesAllGrants(times)) return;
+      if (!peer.isMts) await confirmUnnamedGrants(context, state, entry, { document, times });
       // A delivery that fails halfway leaves a group without some of its members.
-      if (entry.kind === 'group' && document !== undefined && !isForwarded && namesAllGrants(entry.grantTimes))
+      if (entry.kind === 'group')
         await context.outbox.queue([peer.site], { kind: entry.kind, name: entry.name, atMs: entry.atMs });
       return;
     }
@@ -115,8 +120,9 @@ export class UntimedPeer {
     // The peer drops a forwarded state that is older than its own, which the author may not have sent completely yet.
     if (peerMs > ownMs)
       return isForwarded ? undefined : applyIdentity(context, state, change, peerMs, { listedBy: peer.site });
-    // A state from before the last change of the membership may lack the grants of a site that has joined or left.
-    if (remote !== 'removed' && (!wasSentAll || (atMs > 0 && peerMs <= state.updatedMs))) return;
+    // A state from before the last join may lack the grants of the site that has joined.
+    const isBeforeJoin = atMs > 0 && peerMs <= (await (this.#joinedMs ??= context.epochs.lastJoinMs(state)));
+    if (remote !== 'removed' && (!wasSentAll || isBeforeJoin)) return;
     const target = { outbox: context.outbox, peers: state.peers, subject: change, atMs: ownMs };
     const listed = { peer, apply: change.apply, atMs: atMs > 0 ? peerMs : undefined };
     await context.changes.make((draft) => adoptUnnamedRevocations(draft, target, listed));
