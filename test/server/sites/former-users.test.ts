@@ -42,3 +42,30 @@ it.each(['an outage', 'a restore'])(
       expect(await Promise.all(keys.map((key) => one.accepts(key))), one.name).toEqual([false, false, true, true]);
   },
 );
+
+it("keeps the new user's key and policy when an outdated site has edited those of the former user", async () => {
+  shortenTimers();
+  skipArgon2();
+  await using site = await Member.start('site');
+  await using peer = await Member.start('peer');
+  const settled = (): Promise<void> => expect.poll(() => pendingWork([site, peer]), WAIT).toEqual([]);
+  await site.join([peer]);
+  await site.putUser(keyOf('ada'));
+  await site.addKey('ada', keyOf('key'));
+  await settled();
+  site.gateway.isCut = peer.gateway.isCut = true;
+  await peer.iam.users.remove('ada');
+  await peer.putUser(rotated('ada'));
+  await peer.iam.policies.attach(['readwrite'], { user: 'ada' });
+  await peer.addKey('ada', rotated('key'));
+  await site.iam.accessKeys.edit('key', { newDescription: 'edited' });
+  await site.iam.policies.attach(['diagnostics'], { user: 'ada' });
+
+  site.gateway.isCut = false;
+  await expect.poll(async () => (await pendingWork([peer, site])).join(), WAIT).not.toMatch(/peer has changes/);
+  peer.gateway.isCut = false;
+  await settled();
+  const keys = [keyOf('ada'), keyOf('key'), rotated('ada'), rotated('key')];
+  for (const one of [site, peer])
+    expect(await Promise.all(keys.map((key) => one.accepts(key))), one.name).toEqual([false, false, true, true]);
+});

@@ -2,10 +2,10 @@
  * A site that has missed the removal of a user still issues access keys and temporary credentials to that user. On the other
  * sites, they would serve the next user with that name.
  */
-import { identityAt, parseDocument, pathOf } from '../../iam/index.js';
+import { identityAt, parseDocument, pathOf, type Draft } from '../../iam/index.js';
 import type { SiteContext } from '../context.js';
 import type { IdentityItem } from '../messages.js';
-import { FORWARDED, type Entry } from '../outbox.js';
+import { FORWARDED, type Entry, type Subject } from '../outbox.js';
 import type { Site } from '../state.js';
 import { SECRET } from './grant-times.js';
 import type { Arrival } from './missed-revocations.js';
@@ -24,7 +24,7 @@ async function removalMs({ outbox }: SiteContext, name: string): Promise<number>
 
 /**
  * The user of the credentials in this item, if their sender has missed that user's removal. An mts sender keeps refused
- * credentials in its outbox, where `revokeIssued` finds them.
+ * credentials in its outbox, where `removeDependent` finds them.
  * @param senders each peer from which the item may come
  */
 export async function formerUser(
@@ -44,28 +44,44 @@ export async function formerUser(
 }
 
 /**
- * Queues the removal of credentials that this site has issued without knowing that their user was removed. MinIO may have
- * got them after the user's removal, and would keep them.
- * @param arrival the removal of the user
- * @param path of a document that is removed with the user
+ * Removes a document that belongs to a user or group whose removal has arrived. This site's undelivered changes of it end
+ * too, because they would be sent as its removal, and so remove that of a successor.
  */
-export async function revokeIssued(arrival: Arrival, path: string, nowMs: number): Promise<void> {
-  const [{ outbox, peers, source }, subject] = [arrival, identityAt(path)];
-  if (subject?.kind !== 'accessKey' && subject?.kind !== 'temporary') return;
-  const isKey = subject.kind === 'accessKey';
-  const issuedMs = ({ detail, grantTimes, atMs }: Entry): number | undefined =>
-    !isKey ? atMs : detail === FORWARDED ? undefined : grantTimes?.[`+${SECRET}`];
-  for (const peer of peers) {
-    const entry = await outbox.pending(peer, subject);
-    const sinceMs = entry && issuedMs(entry);
-    // Older credentials that the sender has had are removed by it, and it may have reused their name.
-    if (entry === undefined || sinceMs === undefined || (peer !== source && sinceMs < arrival.atMs)) continue;
-    // A later key with this name must prevail. MinIO compares the removal of temporary credentials with their arrival.
-    const atMs = Math.max(entry.atMs + 1, isKey ? 0 : nowMs);
-    const removal = { ...subject, atMs, grantTimes: {}, ...(isKey ? { removedMs: atMs } : { detail: entry.detail }) };
-    return outbox.locked(subject, async (lock) => {
+export async function removeDependent(draft: Draft, arrival: Arrival, path: string): Promise<void> {
+  const [{ outbox, peers }, subject] = [arrival, identityAt(path)];
+  if (subject === undefined) return draft.remove(path);
+  await outbox.locked(subject, async (lock) => {
+    const issued = await issuedEntry(arrival, subject);
+    // MinIO may have got these credentials after the removal of their user, and would keep them.
+    if (issued !== undefined) {
+      const isKey = subject.kind === 'accessKey';
+      // A later key with this name must prevail. MinIO compares the removal of temporary credentials with their arrival.
+      const atMs = Math.max(issued.atMs + 1, isKey ? 0 : draft.nowMs);
+      const removal = {
+        ...subject,
+        atMs,
+        grantTimes: {},
+        ...(isKey ? { removedMs: atMs } : { detail: issued.detail }),
+      };
       await outbox.add(peers, removal, lock);
       if (isKey) await outbox.noteTombstone(removal, lock);
-    });
+    }
+    const exists = (await draft.read(path)) !== undefined;
+    // Without a document, an entry is a revocation that must still be delivered.
+    if (issued === undefined && exists && arrival.source !== undefined) await outbox.discard(peers, subject, lock);
+    await draft.remove(path);
+  });
+}
+
+/** The entry of credentials that this site has issued without knowing that their user was removed. */
+async function issuedEntry({ outbox, peers, source, atMs }: Arrival, subject: Subject): Promise<Entry | undefined> {
+  if (subject.kind !== 'accessKey' && subject.kind !== 'temporary') return undefined;
+  for (const peer of peers) {
+    const entry = await outbox.pending(peer, subject);
+    if (entry === undefined || entry.detail === FORWARDED) continue;
+    const issuedMs = subject.kind === 'temporary' ? entry.atMs : entry.grantTimes?.[`+${SECRET}`];
+    // Older credentials that the sender has had are removed by it, and it may have reused their name.
+    if (issuedMs !== undefined && (peer === source || issuedMs >= atMs)) return entry;
   }
+  return undefined;
 }

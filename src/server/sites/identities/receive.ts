@@ -30,8 +30,16 @@ import { skippingRefusal, type RefusableItem } from '../refusals.js';
 import { SKEW_MS, timeMs, type Site, type SiteState } from '../state.js';
 import { requireNoWaitingIdentities } from '../witnesses.js';
 import { noteAgreement } from './agreements.js';
-import { formerUser, revokeIssued } from './former-users.js';
-import { isRestored, readGrantTimes, withoutRestored, revoking, STATUS, type GrantTimes } from './grant-times.js';
+import { formerUser, removeDependent } from './former-users.js';
+import {
+  isAttachment,
+  isRestored,
+  readGrantTimes,
+  withoutRestored,
+  revoking,
+  STATUS,
+  type GrantTimes,
+} from './grant-times.js';
 import { checkRepair, notePassedCopy } from './minio-repairs.js';
 import { adoptRevocations, storeKeepingRevocations, withCurrentSecret } from './missed-revocations.js';
 import { creationTimeMs, documentTimeMs, isCredential, revokes, withCreationTime, type Lineage } from './precedence.js';
@@ -198,7 +206,7 @@ export async function applyIdentity(
     if (!isUnseenRemoval && (await isEarlier())) return adoptRevocations(draft, arrival, apply);
     const createdMs = sender?.createdMs ?? own.createdMs ?? atMs;
     const store = async (at: string, document?: Document): Promise<void> => {
-      if (kind === 'user' && isRemoval) await revokeIssued(arrival, at, draft.nowMs);
+      if (at !== path && isRemoval && document === undefined) return removeDependent(draft, arrival, at);
       if (at !== path || kind === 'temporary') return document ? draft.write(at, document) : draft.remove(at);
       const dated = document && isCredential(kind) ? withCreationTime(document, createdMs) : document;
       await storeKeepingRevocations(draft, arrival, dated, sender?.isRestored);
@@ -214,8 +222,10 @@ export async function applyIdentity(
       : [];
     if (isPresent && unsent.length > 0) await outbox.queue(unsent, { ...subject, ...revoking([STATUS], atMs) });
     // Another MinIO site may have missed the removal of an account that has never arrived here, and would restore it.
+    // An attachment has already been removed with its holder, but MinIO keeps that of a holder that is created again.
     const isPassedOn =
       before !== undefined ||
+      (source !== undefined && isRemoval && isAttachment(kind)) ||
       (source === undefined && isRemoval && isCredential(kind) && clients.hasSeveralMinios(peers));
     if (isPresent || (!isPassedOn && source === undefined)) return;
     const removed = { ...subject, atMs, removedMs: atMs, detail: FORWARDED, grantTimes: times };
