@@ -1,12 +1,14 @@
 /** An mts site that has missed a revocation can still reach MinIO, which keeps no record of removals. */
 import { expect, it } from 'vitest';
 
+import { entriesIn, ENTRIES, policyOf } from '../support/models/sites/collections.js';
 import { Member, shortenTimers } from '../support/models/sites/member.js';
 import { pendingWork } from '../support/models/sites/progress.js';
 import { rotated } from '../support/sites/concurrent-revocations.js';
 import { assumeRole, keyOf, WAIT } from '../support/sites/site.js';
 import { MINIO } from './servers.js';
 
+const keyPolicy = (entries: readonly string[]): object => ({ newPolicy: JSON.parse(policyOf(entries)) as unknown });
 const settled = (sites: readonly Member[]): Promise<void> => expect.poll(() => pendingWork(sites), WAIT).toEqual([]);
 
 it('does not recreate a removed key or grant on MinIO when an outdated site edits it', async () => {
@@ -129,4 +131,66 @@ it('refuses the credentials that MinIO issues to a user whose removal it has not
   const keys = [...issued, keyOf('current')];
   for (const one of [old, site])
     expect(await Promise.all(keys.map((key) => one.accepts(key))), one.name).toEqual([false, false, true]);
+});
+
+it('passes on to MinIO the revocations of accounts that a lost site has sent only to mts', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using lost = await Member.start('lost');
+  await using site = await Member.start('site');
+  await site.join([lost, old]);
+  for (const user of ['ada', 'bob', 'cleo', 'dora', 'eve']) {
+    await site.putUser(keyOf(user));
+    await site.iam.policies.attach(['readwrite'], { user });
+  }
+  for (const name of ['rotated', 'disabled', 'narrowed']) await site.addKey('eve', keyOf(name));
+  await site.editKey('narrowed', keyPolicy(ENTRIES.slice(0, 2)));
+  await settled([old, lost, site]);
+
+  old.gateway.isCut = true;
+  await lost.iam.users.setStatus('ada', 'disabled');
+  await lost.putUser(rotated('bob'));
+  for (const name of ['cleo', 'dora']) {
+    await lost.iam.users.remove(name);
+    await lost.putUser(rotated(name));
+  }
+  await lost.editKey('rotated', { newSecretKey: rotated('rotated').secretKey });
+  await lost.editKey('disabled', { newStatus: 'off' });
+  await lost.editKey('narrowed', keyPolicy(ENTRIES.slice(1)));
+  await expect.poll(async () => (await pendingWork([lost, old])).join(), WAIT).not.toMatch(/changes for site/);
+  await lost.stop();
+  // MinIO dates a user by its attachment, and drops the earlier change of its secret key.
+  await site.iam.policies.attach(['readwrite'], { user: 'cleo' });
+  old.gateway.isCut = false;
+  await expect.poll(async () => (await pendingWork([site, old])).join(), WAIT).not.toMatch(/changes for old/);
+  await site.sites.removeSites(['lost'], false);
+  await settled([old, site]);
+
+  const refused = [...['ada', 'bob', 'cleo', 'rotated', 'disabled'].map((name) => keyOf(name)), rotated('dora')];
+  const keys = [...refused, ...['bob', 'cleo', 'rotated'].map((name) => rotated(name))];
+  for (const one of [old, site]) {
+    const results = await Promise.all(keys.map((key) => one.accepts(key)));
+    expect.soft(results, one.name).toEqual(keys.map((key) => !refused.includes(key)));
+    const { policy } = await one.iam.accessKeys.serviceAccount('narrowed');
+    expect.soft(entriesIn(policy), one.name).toEqual(ENTRIES.slice(1));
+  }
+});
+
+it('replaces the secret key of a recreated user on MinIO after another site has attached a policy there', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using site = await Member.start('site');
+  await site.join([old]);
+  await site.putUser(keyOf('ada'));
+  await settled([old, site]);
+  old.gateway.isCut = true;
+  site.gateway.discards = /peer\/iam-item|metainfo.*users/;
+  await site.iam.users.remove('ada');
+  await site.putUser(rotated('ada'));
+  await site.iam.policies.attach(['readwrite'], { user: 'ada' });
+  await old.iam.policies.attach(['readwrite'], { user: 'ada' });
+  old.gateway.isCut = false;
+  await settled([old, site]);
+  for (const one of [old, site])
+    expect([await one.accepts(keyOf('ada')), await one.accepts(rotated('ada'))], one.name).toEqual([false, true]);
 });

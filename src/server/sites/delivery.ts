@@ -7,7 +7,7 @@ import { sendRemoval } from './buckets/send-removal.js';
 import { sendBucketChange } from './buckets/send.js';
 import type { SiteContext } from './context.js';
 import { confirmRevocation } from './identities/confirm.js';
-import { asRestored } from './identities/grant-times.js';
+import { asRestored, joinTimes, revoking } from './identities/grant-times.js';
 import { isCredential } from './identities/precedence.js';
 import type { IdentitySubject } from './identities/receive.js';
 import { sendIdentity } from './identities/send.js';
@@ -242,9 +242,13 @@ export class Delivery {
     if (pending === undefined) return true;
     if (wasNeverStored(pending)) return this.context.outbox.settle(peer.site, pending.entry, false).then(() => true);
     if (untimed !== undefined && isInTransit(pending.entry, pending.document)) {
-      const isLacking = await untimed.holdsEarlierState(pending.entry);
+      const isLacking = await untimed.holdsEarlierState(pending.entry, pending.document);
       if (!isLacking) return this.context.outbox.settle(peer.site, pending.entry, false).then(() => true);
-      if (mayWait) return false;
+      // The grants of a recreated user follow this entry, and must not serve the former secret key.
+      const isUrgent =
+        pending.entry.removedMs !== undefined &&
+        (await untimed.missedRevocations(pending.entry, pending.document)).length > 0;
+      if (mayWait && !isUrgent) return false;
     }
     await this.#sendIdentity(state, peer, pending, untimed);
     return true;
@@ -285,11 +289,15 @@ export class Delivery {
     // A peer is also ahead after a join, but no backup can have been restored since without a start.
     const isRestored = peer.isAhead && peer.takesGrantTimes && context.replication.startedMs > state.updatedMs;
     const sent = isRestored ? { ...entry, grantTimes: asRestored(entry.grantTimes) } : entry;
+    const missed = (await untimed?.missedRevocations(entry, document)) ?? [];
     await sendIdentity(context, peer, sent, document, { mergeGroup });
-    if (await untimed?.prepareOverride(entry, document)) {
+    if ((await untimed?.prepareOverride(entry, document)) === true || missed.length > 0) {
       const current = await this.#pendingIdentity(peer, listed);
-      if (current?.document !== undefined)
-        await sendIdentity(context, peer, current.entry, current.document, { isOverride: true });
+      if (current?.document !== undefined) {
+        const grantTimes = joinTimes(current.entry.grantTimes, revoking(missed, entry.atMs).grantTimes);
+        const overriding = missed.length > 0 ? { ...current.entry, grantTimes } : current.entry;
+        await sendIdentity(context, peer, overriding, current.document, { isOverride: true });
+      }
     }
     // The peer may have a later state than what another site has passed on.
     if (entry.detail !== FORWARDED) await confirmRevocation(peer, entry, document);

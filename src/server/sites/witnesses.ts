@@ -57,7 +57,7 @@ export class HeldChanges {
  * A peer that has not responded yet, or that is still sending what has changed since a backup. Sends no request.
  * @param needsVersions the peer must also have compared its versions
  */
-async function awaitedWitness(
+export async function awaitedWitness(
   { clients, epochs }: SiteContext,
   { peers }: SiteState,
   needsVersions = false,

@@ -156,6 +156,12 @@ export function inTransit(times: GrantTimes, atMs?: number): GrantTimes {
 export const isOppositeInTransit = (times: GrantTimes, key: string, peerMs: number): boolean =>
   (times[IN_TRANSIT + (isRevocation(key) ? '+' : '-') + key.slice(1)] ?? 0) >= peerMs;
 
+export const isRevokedInTransit = (times: GrantTimes, grant: string): boolean => `${IN_TRANSIT}-${grant}` in times;
+
+/** When a change of this site, or one in transit, has given the grant. */
+export const grantedMs = (times: GrantTimes, grant: string): number | undefined =>
+  times[`+${grant}`] ?? times[`${IN_TRANSIT}+${grant}`];
+
 /** True if the times only say what another site is sending. */
 export const isOnlyInTransit = (times: GrantTimes | undefined): boolean =>
   times !== undefined && Object.keys(times).every(isInTransit);

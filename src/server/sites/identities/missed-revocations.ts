@@ -126,13 +126,13 @@ export async function storeKeepingRevocations(
   });
 }
 
-/** What this change gives and revokes, for the peers without grant times. MinIO dates neither users nor access keys. */
+/** What this change gives and revokes, for the peers without grant times. The author sends them a new account. */
 async function timesInTransit(
   { subject: { kind }, times, atMs }: Arrival,
   before: Document | undefined,
   after: Document,
 ): Promise<GrantTimes | undefined> {
-  if (isCredential(kind)) return undefined;
+  if (isCredential(kind)) return before && times && joinTimes(inTransit(times));
   const isNamed = namesAllGrants(times) && before !== undefined;
   return inTransit(isNamed ? times : { ...(await timesOfEdit({ kind, before, after }, atMs)), ...times });
 }
@@ -207,7 +207,9 @@ export async function adoptUnnamedRevocations(draft: Draft, target: Target, remo
   const keys = await impliedChanges(kind, { before: own.document, after: document }, restricts, sentPolicy);
   // The earliest time yields to every change that this site has named. A third site may have delivered such a change.
   const atMs = target.peers.length > 1 ? (peerMs ?? 1) : 1;
-  const made = keys.filter((key) => peerMs === undefined || !isOppositeInTransit(own.times, key, peerMs));
+  // MinIO dates neither users nor access keys.
+  const sinceMs = isCredential(kind) ? 1 : peerMs;
+  const made = keys.filter((key) => sinceMs === undefined || !isOppositeInTransit(own.times, key, sinceMs));
   const earlier = { document, times: Object.fromEntries(made.map((key) => [key, atMs])) };
   const result = await merged(kind, own, earlier, restricts);
   if (result.document === undefined || result.document === own.document) return;

@@ -7,7 +7,8 @@ import { namesIn, type Document } from '../../iam/index.js';
 import type { SiteContext } from '../context.js';
 import type { SiteInfo } from '../messages.js';
 import type { SiteState } from '../state.js';
-import { itemsOf, SECRET, type GrantTimes } from './grant-times.js';
+import { awaitedWitness } from '../witnesses.js';
+import { grantedMs, itemsOf, SECRET, type GrantTimes } from './grant-times.js';
 import { isCredential } from './precedence.js';
 import type { IdentitySubject } from './receive.js';
 
@@ -20,18 +21,20 @@ function grantsIn(info: SiteInfo, { kind, name }: IdentitySubject): readonly str
 
 /** Throws unless every mts peer still has the grants of the document that the undelivered changes did not give. */
 export async function confirmUnnamedGrants(
-  { clients, epochs }: SiteContext,
-  { peers }: SiteState,
+  context: SiteContext,
+  state: SiteState,
   subject: IdentitySubject,
   { document, times }: { readonly document: Document; readonly times: GrantTimes },
 ): Promise<void> {
-  const { kind, name } = subject;
+  const [{ clients, epochs, replication }, { kind, name }] = [context, subject];
   // A change of a policy names its whole document.
   const grants = kind === 'policy' ? [] : isCredential(kind) ? [SECRET] : [...itemsOf(kind, document).keys()];
-  const unnamed = grants.filter((grant) => !(`+${grant}` in times));
+  // The changes from before the start may come from a backup.
+  const sinceMs = (await awaitedWitness(context, state)) === undefined ? 0 : replication.startedMs;
+  const unnamed = grants.filter((grant) => (grantedMs(times, grant) ?? -1) < sinceMs);
   if (unnamed.length === 0) return;
   const query = { entity: kind === 'group' || kind === 'attachedToGroup' ? 'group' : 'user', entityvalue: name };
-  for (const site of peers) {
+  for (const site of state.peers) {
     if ((await epochs.of(site)).held === 0) continue;
     try {
       const { client, isAhead } = await clients.connect(site);

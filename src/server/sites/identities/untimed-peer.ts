@@ -14,10 +14,11 @@ import { noteAgreement } from './agreements.js';
 import { EXPIRATION, isOnlyInTransit, namesAllGrants, POLICY, SECRET, STATUS } from './grant-times.js';
 import { hasLoadedIdentities, IDENTITY_QUERY, peerIdentity } from './heal.js';
 import { isUnconfirmed, keyOf } from './known.js';
-import type { Limits } from './minio-export.js';
+import { MinioExport, type Limits } from './minio-export.js';
 import { adoptUnnamedRevocations } from './missed-revocations.js';
 import { documentTimeMs, isCredential } from './precedence.js';
 import { accessKeyChange, applyIdentity, removal, type IdentityChange, type IdentitySubject } from './receive.js';
+import { grantsLeft, relayedRevocations } from './relayed-accounts.js';
 import { disableUnconfirmed } from './unconfirmed.js';
 import { isNarrowedOn } from './undelivered-accounts.js';
 import { confirmUnnamedGrants } from './unnamed-grants.js';
@@ -46,6 +47,7 @@ export const isInTransit = (entry: Entry, document: Document | undefined): boole
 export class UntimedPeer {
   #known: Promise<ReadonlySet<string>> | undefined;
   #listing: Promise<SiteInfo> | undefined;
+  #export: { readonly atMs: number; readonly accounts: MinioExport } | undefined;
   #joinedMs: Promise<number> | undefined;
 
   constructor(
@@ -61,9 +63,23 @@ export class UntimedPeer {
   }
 
   /** False if the peer's state is at least as recent, or if it has none, which healing decides on. */
-  async holdsEarlierState(entry: IdentityEntry): Promise<boolean> {
+  async holdsEarlierState(entry: IdentityEntry, document: Document | undefined): Promise<boolean> {
+    if (isCredential(entry.kind) && entry.removedMs === undefined && !this.peer.isMts)
+      return (await this.missedRevocations(entry, document)).length > 0;
     const remote = await this.#read(entry);
     return typeof remote === 'object' && this.peer.clock.earliest(remote.atMs ?? 0) < entry.atMs;
+  }
+
+  /** The grants of a user or access key that another site has revoked, and that MinIO still has. */
+  async missedRevocations(entry: IdentityEntry, document: Document | undefined): Promise<string[]> {
+    const [{ kind, name }, { context, peer }] = [entry, this];
+    if (peer.isMts || (kind !== 'user' && kind !== 'accessKey')) return [];
+    const [account, revoked] = [document && accountOf(document, name), relayedRevocations(entry)];
+    if (account === undefined || revoked.length === 0) return [];
+    // An export from before this entry may predate the change that it follows.
+    if (this.#export === undefined || this.#export.atMs <= entry.writtenMs)
+      this.#export = { atMs: context.clock.now(), accounts: await MinioExport.read(peer) };
+    return grantsLeft(context, this.#export.accounts, kind, account, revoked);
   }
 
   /** After a delivery to MinIO, records which values of a user or access key it now has. */
@@ -87,7 +103,8 @@ export class UntimedPeer {
    */
   async prepareOverride(entry: IdentityEntry, document: Document | undefined): Promise<boolean> {
     if (!isCredential(entry.kind) || document === undefined || entry.detail === FORWARDED) return false;
-    if (!names(entry, `-${SECRET}`, `-${POLICY}`, `-${EXPIRATION}`)) return false;
+    const isRecreatedUser = entry.kind === 'user' && entry.removedMs !== undefined && names(entry, `+${SECRET}`);
+    if (!names(entry, `-${SECRET}`, `-${POLICY}`, `-${EXPIRATION}`)) return isRecreatedUser && !this.peer.isMts;
     await this.#merge(entry, document, true);
     return true;
   }
@@ -136,8 +153,8 @@ export class UntimedPeer {
     const account = document && accountOf(document, entry.name);
     if (account === undefined || (account.expiresMs ?? Infinity) <= this.context.clock.now()) return false;
     // A disabled account can be enabled again, so its delivery must not restore it or its former limits either.
-    const isOwnChange = entry.detail !== FORWARDED && namesAllGrants(entry.grantTimes);
-    return (account.isEnabled || isOwnChange) && entry.removedMs === undefined;
+    const isEnforced = entry.detail !== FORWARDED || relayedRevocations(entry).length > 0;
+    return (account.isEnabled || (isEnforced && namesAllGrants(entry.grantTimes))) && entry.removedMs === undefined;
   }
 
   async #read(subject: IdentitySubject): Promise<PeerState | 'missing' | 'removed' | 'unconfirmed'> {
