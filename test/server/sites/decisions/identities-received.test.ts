@@ -161,7 +161,7 @@ describe('a received identity', () => {
     [mapping('ada', ''), {}, ['p', 'q'], true, 'pq'],
     [mapping('ada', ''), {}, ['p'], true, ''],
     [mapping('bob', ''), {}, ['p', 'q'], false, ''],
-    [mapping('bob', ''), FROM, ['p', 'q'], true, ''],
+    [mapping('bob', ''), FROM, ['p', 'q'], true, 'q'],
     [temporary({ mtsRevoked: true }), FROM, ['p', 'q'], true, ''],
   ])(
     'that is a removal leaves a tombstone, and goes to third sites (%#)',
