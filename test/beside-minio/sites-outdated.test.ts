@@ -194,3 +194,24 @@ it('replaces the secret key of a recreated user on MinIO after another site has 
   for (const one of [old, site])
     expect([await one.accepts(keyOf('ada')), await one.accepts(rotated('ada'))], one.name).toEqual([false, true]);
 });
+
+it('adopts the limits of a key that MinIO has narrowed further than a lost site', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using lost = await Member.start('lost');
+  await using site = await Member.start('site');
+  await site.join([lost, old]);
+  await site.putUser(keyOf('ada'));
+  await site.addKey('ada', keyOf('key'));
+  await settled([old, lost, site]);
+  const entries = async (): Promise<unknown> => entriesIn((await site.iam.accessKeys.serviceAccount('key')).policy);
+  old.gateway.isCut = true;
+  await lost.editKey('key', keyPolicy(ENTRIES.slice(0, 2)));
+  await expect.poll(entries, WAIT).toEqual(ENTRIES.slice(0, 2));
+  await lost.stop();
+  site.gateway.discards = /peer\/iam-item|metainfo.*users/;
+  await old.editKey('key', keyPolicy(ENTRIES.slice(0, 1)));
+  old.gateway.isCut = false;
+  await site.sites.removeSites(['lost'], false);
+  await expect.poll(entries, WAIT).toEqual(ENTRIES.slice(0, 1));
+});

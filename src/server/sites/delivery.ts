@@ -243,7 +243,10 @@ export class Delivery {
     if (wasNeverStored(pending)) return this.context.outbox.settle(peer.site, pending.entry, false).then(() => true);
     if (untimed !== undefined && isInTransit(pending.entry, pending.document)) {
       const isLacking = await untimed.holdsEarlierState(pending.entry, pending.document);
-      if (!isLacking) return this.context.outbox.settle(peer.site, pending.entry, false).then(() => true);
+      if (!isLacking) {
+        await untimed.noteAgreements(pending.entry, pending.document);
+        return this.context.outbox.settle(peer.site, pending.entry, false).then(() => true);
+      }
       // The grants of a recreated user follow this entry, and must not serve the former secret key.
       const isUrgent =
         pending.entry.removedMs !== undefined &&

@@ -7,7 +7,7 @@ import type { SiteContext } from '../context.js';
 import { FORWARDED, type Entry } from '../outbox.js';
 import { policyFor } from '../peer.js';
 import { timeMs } from '../state.js';
-import { EXPIRATION, isNarrower, isRevokedInTransit, POLICY, SECRET, STATUS } from './grant-times.js';
+import { EXPIRATION, grantedMs, isNarrower, isRevokedInTransit, POLICY, SECRET, STATUS } from './grant-times.js';
 import { policyOf, seconds, type MinioExport } from './minio-export.js';
 
 /** The grants that another site has revoked. A recreation replaces the secret key. */
@@ -15,6 +15,15 @@ export function relayedRevocations({ grantTimes = {}, removedMs, detail }: Entry
   const isRecreated = removedMs !== undefined && detail === FORWARDED;
   return [STATUS, SECRET, POLICY, EXPIRATION].filter(
     (grant) => isRevokedInTransit(grantTimes, grant) || (grant === SECRET && isRecreated),
+  );
+}
+
+/** True if another site has narrowed the policy or expiration of an access key, and no queued change has widened them. */
+export function relaysOnlyNarrowing({ grantTimes: times = {} }: Entry): boolean {
+  const limits = [POLICY, EXPIRATION];
+  return (
+    limits.some((grant) => isRevokedInTransit(times, grant)) &&
+    limits.every((grant) => grantedMs(times, grant) === undefined)
   );
 }
 

@@ -18,7 +18,7 @@ import { MinioExport, type Limits } from './minio-export.js';
 import { adoptUnnamedRevocations } from './missed-revocations.js';
 import { documentTimeMs, isCredential } from './precedence.js';
 import { accessKeyChange, applyIdentity, removal, type IdentityChange, type IdentitySubject } from './receive.js';
-import { grantsLeft, relayedRevocations } from './relayed-accounts.js';
+import { grantsLeft, relayedRevocations, relaysOnlyNarrowing } from './relayed-accounts.js';
 import { disableUnconfirmed } from './unconfirmed.js';
 import { isNarrowedOn } from './undelivered-accounts.js';
 import { confirmUnnamedGrants } from './unnamed-grants.js';
@@ -82,11 +82,14 @@ export class UntimedPeer {
     return grantsLeft(context, this.#export.accounts, kind, account, revoked);
   }
 
-  /** After a delivery to MinIO, records which values of a user or access key it now has. */
+  /** Before an entry for MinIO ends, records which values of a user or access key it now has. */
   async noteAgreements(entry: IdentityEntry, document: Document | undefined): Promise<void> {
     const { context, peer } = this;
     const account = document && isCredential(entry.kind) ? accountOf(document, entry.name) : undefined;
-    if (peer.isMts || account === undefined || entry.detail === FORWARDED) return;
+    if (peer.isMts || account === undefined) return;
+    // MinIO has at most the limits that another site has set, so narrower ones are its own change.
+    if (relaysOnlyNarrowing(entry)) await noteAgreement(context, peer.site, account, 'limits');
+    if (entry.detail === FORWARDED) return;
     if (names(entry, `+${SECRET}`, `-${SECRET}`)) await noteAgreement(context, peer.site, account, 'secret');
     if (entry.kind !== 'accessKey') return;
     // MinIO can refuse a later expiration and ignore the removal of a policy, which leaves its key narrower.
