@@ -1,4 +1,4 @@
-/** A bucket from MinIO has a creation time that a slow clock reaches only later. Its settings must still follow MinIO's. */
+/** MinIO shows only the creation time of a new bucket, by its own clock. The settings on mts must still follow MinIO's. */
 import { expect, it } from 'vitest';
 
 import { publicPolicy, retentionOf } from '../support/models/sites/documents.js';
@@ -36,5 +36,29 @@ it("applies MinIO's changes of a new bucket on a site whose clock is behind", as
       ? one.putDocument('vault', '', { policy: '' }, publicPolicy('vault'))
       : one.call({ method: 'DELETE', bucket: 'vault', query: { policy: '' } }));
     await expectOnBoth(days, isPublic);
+  }
+});
+
+it("does not give the former bucket's public policy to one that MinIO has recreated during an outage", async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using site = await Member.start('site');
+  await site.join([old]);
+  for (const bucket of ['kept', 'recreated']) {
+    await site.s3.createBucket(bucket);
+    await site.putDocument(bucket, '', { policy: '' }, publicPolicy(bucket));
+  }
+  await expect.poll(() => pendingWork([old, site]), WAIT).toEqual([]);
+  site.gateway.isCut = old.gateway.isCut = true;
+  await old.s3.deleteBucket('recreated', { force: false });
+  await old.s3.createBucket('recreated');
+  old.gateway.isCut = false;
+
+  await expect.poll(() => site.setting('recreated', 'policy'), WAIT).toBe('');
+  site.gateway.isCut = false;
+  await expect.poll(() => pendingWork([old, site]), WAIT).toEqual([]);
+  for (const one of [old, site]) {
+    expect(await one.setting('recreated', 'policy'), one.name).toBe('');
+    expect(await one.setting('kept', 'policy'), one.name).not.toBe('');
   }
 });
