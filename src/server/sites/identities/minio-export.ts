@@ -1,8 +1,11 @@
 /** The accounts in MinIO's IAM export, the only place where it shows secret keys. */
 import { isRecord } from '../../../shared/base/index.js';
 import { loadIdentities } from '../../../shared/client/index.js';
-import type { Claims, Document } from '../../iam/index.js';
-import type { Peer } from '../peer.js';
+import { sessionPolicyOf, wasRetired, type Account, type Claims, type Document } from '../../iam/index.js';
+import type { SiteContext } from '../context.js';
+import { policyFor, type Peer } from '../peer.js';
+import { timeMs } from '../state.js';
+import { isNarrower } from './grant-times.js';
 
 export interface Limits {
   readonly sessionPolicy?: unknown;
@@ -21,6 +24,29 @@ export const policyOf = ({ sessionPolicy }: Limits): Document | undefined =>
   isRecord(sessionPolicy) && sessionPolicy['Version'] ? sessionPolicy : undefined;
 
 export const seconds = (ms = 0): number => (ms > 0 ? Math.floor(ms / 1000) : Infinity);
+
+export const expiresLater = (remote: Limits, own: Account): boolean =>
+  seconds(timeMs(remote.expiration ?? undefined)) > seconds(own.expiresMs);
+
+export async function hasWiderPolicy(peer: Peer, remote: Limits, own: Account): Promise<boolean> {
+  const limit = await policyFor(peer, sessionPolicyOf(own.sessionToken));
+  return !(await isNarrower(policyOf(remote), limit as Document | undefined));
+}
+
+/** Undefined if the record of former secret keys cannot be read. */
+export async function hasFormerSecret({
+  context,
+  own,
+  remote,
+}: {
+  readonly context: SiteContext;
+  readonly own: Account;
+  readonly remote: PeerAccount;
+}): Promise<boolean | undefined> {
+  const { accounts, unknown } = await context.retiredSecrets.of([own.accessKey]);
+  if (unknown.length > 0) return undefined;
+  return accounts[0] !== undefined && wasRetired(accounts[0], remote.secretKey ?? '');
+}
 
 export class MinioExport {
   /** Until April 2024, the export had no expirations, names or descriptions. */

@@ -2,13 +2,11 @@
  * The site that restricts a user or access key sends that to MinIO, but it may be lost before it can. The other mts sites
  * therefore check that MinIO has the restriction, and otherwise send it themselves.
  */
-import { sessionPolicyOf, wasRetired, type Account, type Document } from '../../iam/index.js';
+import type { Account } from '../../iam/index.js';
 import type { SiteContext } from '../context.js';
 import { FORWARDED, type Entry } from '../outbox.js';
-import { policyFor } from '../peer.js';
-import { timeMs } from '../state.js';
-import { EXPIRATION, grantedMs, isNarrower, isRevokedInTransit, POLICY, SECRET, STATUS } from './grant-times.js';
-import { policyOf, seconds, type MinioExport } from './minio-export.js';
+import { EXPIRATION, grantedMs, isRevokedInTransit, POLICY, SECRET, STATUS } from './grant-times.js';
+import { expiresLater, hasFormerSecret, hasWiderPolicy, type MinioExport } from './minio-export.js';
 
 /** The grants that another site has revoked. A recreation replaces the secret key. */
 export function relayedRevocations({ grantTimes = {}, removedMs, detail }: Entry): string[] {
@@ -29,7 +27,7 @@ export function relaysOnlyNarrowing({ grantTimes: times = {} }: Entry): boolean 
 
 /** Those of the revoked grants that the account still has on MinIO. */
 export async function grantsLeft(
-  { retiredSecrets }: SiteContext,
+  context: SiteContext,
   exported: MinioExport,
   kind: 'user' | 'accessKey',
   own: Account,
@@ -42,16 +40,10 @@ export async function grantsLeft(
   const tests: Readonly<Record<string, () => boolean | Promise<boolean>>> = {
     [STATUS]: () => !own.isEnabled && remote.status !== 'off' && remote.status !== 'disabled',
     // An unknown secret key is MinIO's own later change, which the comparison takes over.
-    [SECRET]: async () => {
-      if (remote.secretKey === own.secretKey) return false;
-      const { accounts, unknown } = await retiredSecrets.of([name]);
-      return unknown.length > 0 || (accounts[0] !== undefined && wasRetired(accounts[0], remote.secretKey ?? ''));
-    },
-    [POLICY]: async () => {
-      const limit = await policyFor(exported.peer, sessionPolicyOf(own.sessionToken));
-      return !(await isNarrower(policyOf(remote), limit as Document | undefined));
-    },
-    [EXPIRATION]: () => seconds(timeMs(remote.expiration ?? undefined)) > seconds(own.expiresMs),
+    [SECRET]: async () =>
+      remote.secretKey !== own.secretKey && (await hasFormerSecret({ context, own, remote })) !== false,
+    [POLICY]: () => hasWiderPolicy(exported.peer, remote, own),
+    [EXPIRATION]: () => expiresLater(remote, own),
   };
   const left: string[] = [];
   for (const grant of revoked) if ((await tests[grant]?.()) === true) left.push(grant);

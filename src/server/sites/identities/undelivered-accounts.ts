@@ -12,7 +12,6 @@ import {
   putUser,
   sessionPolicyOf,
   SITE_ACCESS_KEY,
-  wasRetired,
 } from '../../iam/index.js';
 import type { Account, Document, Draft } from '../../iam/index.js';
 import { canonicalPolicy } from '../canonical.js';
@@ -24,7 +23,16 @@ import { agreementOf, isAgreement, type Aspect } from './agreements.js';
 import { EXPIRATION, isNarrower, POLICY, revoking, SECRET, STATUS } from './grant-times.js';
 import { accountContent, IDENTITY_QUERY, peerIdentity } from './heal.js';
 import { disabled } from './merge.js';
-import { MinioExport, policyOf, seconds, type Limits, type PeerAccount } from './minio-export.js';
+import {
+  expiresLater,
+  hasFormerSecret,
+  hasWiderPolicy,
+  MinioExport,
+  policyOf,
+  seconds,
+  type Limits,
+  type PeerAccount,
+} from './minio-export.js';
 import { copyMissingKeys } from './missing-keys.js';
 import { adoptUnnamedRevocations, resultOf, writeForAll } from './missed-revocations.js';
 import { creationTimeMs, withCreationTime } from './precedence.js';
@@ -48,12 +56,6 @@ interface Comparison {
 
 /** The accounts that differed in a comparison, with their times, and the keys that could not be copied. */
 export type Findings = ReadonlySet<string>;
-
-async function isWiderOnPeer({ peer, own, remote }: Comparison): Promise<boolean> {
-  if (seconds(timeMs(remote.expiration ?? undefined)) > seconds(own.expiresMs)) return true;
-  const limit = await policyFor(peer, sessionPolicyOf(own.sessionToken));
-  return !(await isNarrower(policyOf(remote), limit as Document | undefined));
-}
 
 /** True if the access key allows less on the peer, or expires earlier there. */
 export async function isNarrowedOn(peer: Peer, own: Account, remote: Limits): Promise<boolean> {
@@ -149,13 +151,6 @@ async function isUnchangedHere({ context, own }: Comparison): Promise<boolean> {
   return document !== undefined && creationTimeMs(document) === timeMs(own.updatedAt);
 }
 
-/** Undefined if the record of former secret keys cannot be read. */
-async function hasFormerSecret({ context, own, remote }: Comparison): Promise<boolean | undefined> {
-  const { accounts, unknown } = await context.retiredSecrets.of([own.accessKey]);
-  if (unknown.length > 0) return undefined;
-  return accounts[0] !== undefined && wasRetired(accounts[0], remote.secretKey ?? '');
-}
-
 const hasOtherParent = ({ kind, own, remote }: Comparison): boolean =>
   kind === 'accessKey' && remote.parent !== own.parent;
 
@@ -183,7 +178,7 @@ const ASPECTS: Readonly<Record<Aspect, AspectRule>> = {
   },
   limits: {
     differs: ({ peer, own, remote }) => isNarrowedOn(peer, own, remote),
-    mayLack: isWiderOnPeer,
+    mayLack: ({ peer, own, remote }) => expiresLater(remote, own) || hasWiderPolicy(peer, remote, own),
     revokedGrants: () => [POLICY, EXPIRATION],
     mayBeLater: isUnchangedHere,
     adopt: adoptLimits,
