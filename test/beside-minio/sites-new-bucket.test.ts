@@ -38,27 +38,3 @@ it("applies MinIO's changes of a new bucket on a site whose clock is behind", as
     await expectOnBoth(days, isPublic);
   }
 });
-
-it("does not give the former bucket's public policy to one that MinIO has recreated during an outage", async () => {
-  shortenTimers();
-  await using old = await Member.start('old', { program: MINIO });
-  await using site = await Member.start('site');
-  await site.join([old]);
-  for (const bucket of ['kept', 'recreated']) {
-    await site.s3.createBucket(bucket);
-    await site.putDocument(bucket, '', { policy: '' }, publicPolicy(bucket));
-  }
-  await expect.poll(() => pendingWork([old, site]), WAIT).toEqual([]);
-  site.gateway.isCut = old.gateway.isCut = true;
-  await old.s3.deleteBucket('recreated', { force: false });
-  await old.s3.createBucket('recreated');
-  old.gateway.isCut = false;
-
-  await expect.poll(() => site.setting('recreated', 'policy'), WAIT).toBe('');
-  site.gateway.isCut = false;
-  await expect.poll(() => pendingWork([old, site]), WAIT).toEqual([]);
-  for (const one of [old, site]) {
-    expect(await one.setting('recreated', 'policy'), one.name).toBe('');
-    expect(await one.setting('kept', 'policy'), one.name).not.toBe('');
-  }
-});

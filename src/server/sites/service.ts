@@ -10,6 +10,7 @@ import { healBuckets } from './buckets/heal.js';
 import { restoreAfterJoin } from './buckets/join-record.js';
 import { indexOfPending } from './buckets/pending-versions.js';
 import { receiveBucket, receiveSetting } from './buckets/receive.js';
+import { checkForRecreation } from './buckets/recreation.js';
 import { receiveRemoval, receiveUndatedRemoval } from './buckets/removal.js';
 import { linkBucket } from './buckets/rules.js';
 import type { SiteContext, SiteOptions } from './context.js';
@@ -161,9 +162,10 @@ export class SiteService {
   }
 
   /** MinIO's healing copies the latest bucket settings that it reads here, and sends its own identities where they differ. */
-  async requireComparable(): Promise<void> {
+  async requireComparable({ entity, entityvalue = '' }: InfoQuery): Promise<void> {
     await this.senders.requireCurrentDrives();
     await requireNoWaitingIdentities(this.context);
+    if (entity === 'bucket') await checkForRecreation(this.context, entityvalue);
   }
 
   async metainfo(query: InfoQuery): Promise<object> {
@@ -277,6 +279,8 @@ export class SiteService {
     const { bucket = '', operation, mts } = query;
     switch (operation) {
       case 'make-with-versioning':
+        // A refusal would end MinIO's first synchronization, and healing repeats the check.
+        if (mts === undefined) await checkForRecreation(context, bucket).catch(() => this.#healing.wake());
         return receiveBucket(context, state, bucket, {
           ...(mts !== undefined && readMessage(newBucketSchema, mts)),
           liveMs: timeMs(query['createdAt']),

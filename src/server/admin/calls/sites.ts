@@ -82,7 +82,7 @@ const edit: SiteCall = async (sites, request) => {
 const metainfo: SiteCall = async (sites, request) => {
   if (isSet(request, 'mts-history')) return { mtsHistory: await (await loadJoinCalls()).siteHistory(sites.context) };
   const isMinio = request.message.headers['user-agent']?.startsWith('MinIO') === true;
-  if (isMinio) await sites.requireComparable();
+  if (isMinio) await sites.requireComparable(queryOf(request));
   return sites.metainfo({ 'minio-view': String(isMinio), ...queryOf(request) });
 };
 

@@ -1,19 +1,20 @@
 /** Compares the buckets of this site with those of a peer, and repairs what no outbox entry covers. */
 import { errorMessage, isStorageError } from '../../../shared/base/index.js';
-import { bucketSiteState, siteRuleId } from '../../../shared/bucket/index.js';
+import { bucketSiteState } from '../../../shared/bucket/index.js';
 import type { SiteContext } from '../context.js';
 import type { BucketInfo } from '../messages.js';
 import type { Peer } from '../peer.js';
 import type { Refusal } from '../problems.js';
 import { settingItem, skippingRefusal } from '../refusals.js';
 import { timeMs, type SiteState } from '../state.js';
-import { compareSetting, remoteDocument, remoteTimeMs, type ComparedBucket } from './compare.js';
+import { compareSetting, remoteDocument, remoteTimeMs } from './compare.js';
 import { bucketOn, findBucket, isLive, remoteIdentity } from './identity.js';
 import { recordedBuckets, restoreAfterJoin } from './join-record.js';
 import { applySetting, receiveBucket } from './receive.js';
-import { NOT_INHERITED, receiveUndatedRemoval, reconcileIdentity } from './removal.js';
-import { linkBucket, siteArn } from './rules.js';
-import { sharedSettings, type Setting } from './settings.js';
+import { removeFormerSettings } from './recreation.js';
+import { receiveUndatedRemoval, reconcileIdentity } from './removal.js';
+import { hasSiteRule, linkBucket, siteArn } from './rules.js';
+import { sharedSettings } from './settings.js';
 
 const JOIN_MS = 5 * 60_000;
 
@@ -82,10 +83,11 @@ async function healBucket(context: SiteContext, state: SiteState, peer: Peer, co
   // The listing may show the previous bucket with this name.
   if (settings.createdMs >= startedMs && settings.createdMs <= context.clock.now()) return;
   if (!(await reconcileIdentity(context, peer, name, remote))) return;
+  await removeFormerSettings(context, state, peer, { name, remote });
   await linkBucket(context, name);
   // MinIO ends its first synchronization if this call overlaps with its own.
   const isJoining = !peer.isMts && state.peers.length === 1 && startedMs - state.updatedMs < JOIN_MS;
-  if (!isJoining && !Buffer.from(remote.replicationConfig, 'base64').includes(siteRuleId(deploymentId)))
+  if (!isJoining && !hasSiteRule(remote, deploymentId))
     await peer.client.bucketOperation(name, 'configure-replication');
   if (compared.isRecorded && !peer.isMts && (await restoreAfterJoin(context, state, name, remote))) return;
   const current = await store.bucketSettings(name);
@@ -100,18 +102,6 @@ async function healBucket(context: SiteContext, state: SiteState, peer: Peer, co
     if (isSame || (await outbox.pending(peer.site, change)) !== undefined) continue;
     // A change may have been delivered since the listing.
     const latest = await bucketOn(peer, name);
-    if (
-      isLive(latest) &&
-      (await isOfFormerBucket(context, state, setting, { peer, name, settings: current, remote: latest }))
-    ) {
-      context.log.warn(
-        `the bucket ${name} was created again on site ${peer.site.name}, so its former ${setting.type} is removed`,
-      );
-      // MinIO's creation time would count as no time.
-      const sentMs = Math.max(remoteIdentity(latest).originMs, change.atMs) + 1;
-      await applySetting(context, state, name, { setting, bytes: undefined, sentMs, source });
-      continue;
-    }
     if (compare(latest) === 'newer') await outbox.queue([peer.site], change);
     if (latest === undefined || compare(latest) !== 'older') continue;
     const sentMs = Math.max(remoteTimeMs(peer, setting, latest), source.originMs);
@@ -120,26 +110,6 @@ async function healBucket(context: SiteContext, state: SiteState, peer: Peer, co
       applySetting(context, state, name, received),
     );
   }
-}
-
-/**
- * MinIO does not repeat the deletion of a bucket that it has created again, and shows only the new creation time. True if
- * this site's setting, which has no pending change, is older than that bucket and missing on it. With a third site, the
- * setting could still be on its way from there.
- */
-async function isOfFormerBucket(
-  { epochs }: SiteContext,
-  state: SiteState,
-  setting: Setting,
-  { peer, name, settings, remote }: ComparedBucket,
-): Promise<boolean> {
-  if (peer.isMts || state.peers.length > 1 || !NOT_INHERITED.some(({ type }) => type === setting.type)) return false;
-  const { originMs } = remoteIdentity(remote);
-  const isUnset =
-    remoteDocument(setting, remote) === undefined && timeMs(String(remote.members[setting.time])) <= originMs;
-  if (!isUnset || originMs <= bucketSiteState(name, settings).liveMs) return false;
-  const [setMs, createdMs] = [settings.updatedMs.get(setting.document) ?? 0, peer.clock.latest(originMs)];
-  return createdMs > setMs && createdMs > (await epochs.lastJoinMs(state));
 }
 
 /** This site refuses a bucket that it has deleted. The peer deletes it too if it is empty, and otherwise restores it. */

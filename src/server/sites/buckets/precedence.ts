@@ -74,11 +74,25 @@ const WEAKENS: Readonly<Partial<Record<SettingType, (before: Document, after: Do
 export const exceeds = (some: readonly string[] = [], others: readonly string[] = []): boolean =>
   some.some((one) => !others.includes(one));
 
+interface Policy {
+  readonly Statement?: PolicyStatement | readonly PolicyStatement[];
+}
+type PolicyStatement = { readonly Effect?: unknown };
+
+const policyOf = (bytes: Uint8Array): Policy => JSON.parse(Buffer.from(bytes).toString()) as Policy;
+
+const withEffect = ({ Statement: all = [] }: Policy, effect: 'Allow' | 'Deny'): PolicyStatement[] =>
+  [all].flat().filter(({ Effect }) => Effect === effect);
+
 function statements(bytes: Document, effect: 'Allow' | 'Deny'): string[] {
-  if (bytes === undefined) return [];
-  type Statement = { readonly Effect?: unknown };
-  const { Statement: all = [] } = JSON.parse(Buffer.from(bytes).toString()) as { Statement?: Statement | Statement[] };
-  return [all].flat().flatMap((one) => (one.Effect === effect ? [canonicalJson({ ...one, Sid: '' })] : []));
+  return withEffect(bytes ? policyOf(bytes) : {}, effect).map((one) => canonicalJson({ ...one, Sid: '' }));
+}
+
+/** The Deny statements of a bucket policy; undefined if it has none. */
+export function withoutGrants(bytes: Document): Document {
+  const policy = bytes ? policyOf(bytes) : {};
+  const Statement = withEffect(policy, 'Deny');
+  return Statement.length === 0 ? undefined : Buffer.from(JSON.stringify({ ...policy, Statement }));
 }
 
 /** Equal for equal settings. */

@@ -11,6 +11,7 @@ import {
 import { SITE_ACCESS_KEY } from '../../iam/index.js';
 import type { BucketReplication, RemoteTarget } from '../../replication/index.js';
 import type { SiteContext } from '../context.js';
+import type { BucketInfo } from '../messages.js';
 import type { Site } from '../state.js';
 import { changeSiteState } from './identity.js';
 import type { Held } from '../../../engine/cluster/index.js';
@@ -22,6 +23,9 @@ export const defaultArn = (bucket: string, peer: Site): string =>
 
 export const siteArn = (settings: BucketSettings, peer: Site): string | undefined =>
   replicationRules(settings).find(({ id }) => id === siteRuleId(peer.deploymentID))?.arn;
+
+export const hasSiteRule = ({ replicationConfig }: BucketInfo, deploymentId: string): boolean =>
+  Buffer.from(replicationConfig, 'base64').includes(siteRuleId(deploymentId));
 
 /**
  * Enables versioning and gives the bucket exactly the site rules of the current peers. Other rules stay.

@@ -8,6 +8,7 @@ import { timeMs, wireTime, type SiteState } from '../state.js';
 import { compareSetting, differs, ownSetting, remoteDocument, type ComparedBucket } from './compare.js';
 import { bucketOn, changeSiteState, findBucket, isLive, remoteIdentity } from './identity.js';
 import { settingDigest, weakens } from './precedence.js';
+import { removeFormerSettings } from './recreation.js';
 import { reconcileIdentity, resyncBucket } from './removal.js';
 import { defaultArn, linkBucket } from './rules.js';
 import { canonicalSetting, encodeMember, sharedDocument, sharedSettings, wireType, type Setting } from './settings.js';
@@ -27,6 +28,7 @@ export async function sendBucketChange(
   const remote = await bucketOn(peer, name);
   if (isLive(remote) && !(await reconcileIdentity(context, peer, name, remote)))
     throw new Error('it was deleted and created again, and one of the two sites still has the old bucket');
+  if (isLive(remote)) await removeFormerSettings(context, state, peer, { name, remote });
   const settings = await context.store.bucketSettings(name);
   if (kind === 'bucket') return sendBucket(context, state, { peer, name, settings, remote }, entry);
   const setting = sharedSettings(state, peer.isMts).find(({ type }) => type === kind);
