@@ -4,6 +4,7 @@
  */
 import { backoffMs } from '../../../shared/base/index.js';
 import type { Amount } from '../status.js';
+import type { ReplacedTags } from '../transfer/send-metadata-minio.js';
 import type { KeyResult } from './key-sync.js';
 
 /** Keys that wait for their first attempt. */
@@ -48,6 +49,8 @@ export class Entry extends Tally {
   mayBeSent = false;
   /** Versions before this time are compared with the target, whatever their status says. */
   resyncBeforeMs: number | undefined;
+  /** Earlier changes of tags that are read again. */
+  tagChecks: ReplacedTags[] | undefined;
   /** Called after the next attempt, or with undefined if there is none soon. */
   waiters: ((result: KeyResult | undefined) => void)[] | undefined;
 

@@ -50,6 +50,7 @@ import { exportVersion, type Store } from '../../../engine/store/index.js';
 import { pendingVersions, sizeOf, type PendingVersion } from '../pending.js';
 import type { Amount } from '../status.js';
 import { openOutgoing, type OutgoingObject } from '../transfer/outgoing.js';
+import { repeatRevertedTags, type MinioUpdate, type ReplacedTags } from '../transfer/send-metadata-minio.js';
 import { syncPlainCopy } from './plain-sync.js';
 import type { TransferCounts } from './transfer-counts.js';
 import { syncReplica, type SyncOutcome } from './version-sync.js';
@@ -82,7 +83,7 @@ export interface VersionOutcome {
   readonly isFailed: boolean;
 }
 
-export interface KeySyncOptions {
+export interface KeySyncOptions extends Pick<MinioUpdate, 'onTagsReplaced'> {
   readonly store: Pick<Store, 'records' | 'bucketSettings' | 'open'>;
   readonly kms: Kms | undefined;
   readonly clock: Clock;
@@ -108,6 +109,7 @@ export interface KeyRequest {
   readonly key: string;
   readonly mayBeSent: boolean;
   readonly resyncBeforeMs: number | undefined;
+  readonly tagChecks?: readonly ReplacedTags[] | undefined;
 }
 
 export class KeySync {
@@ -134,7 +136,24 @@ export class KeySync {
       return { done: this.#done, remaining: this.#remaining, failure: this.#failure };
     } catch (error) {
       return { done: this.#done, remaining: undefined, failure: failureOf(error) };
+    } finally {
+      for (const replaced of this.request.tagChecks ?? []) await this.#checkTags(replaced);
     }
+  }
+
+  /** It runs with the key's transfers, so that it cannot overtake a later change. Never rejects. */
+  async #checkTags(replaced: ReplacedTags): Promise<void> {
+    const { store, bucket, destination, onTagsReplaced } = this.options;
+    const reload = async (): Promise<ObjectVersion | undefined> => {
+      const versions = await store.records.ofKey(bucket, replaced.key);
+      const entry = versions.find(({ header }) => header.versionId === replaced.versionId);
+      const version = entry && decodeVersion(entry);
+      return version?.kind === 'object' && !isPurged(version.metaSys) ? version : undefined;
+    };
+    const isRepeated = await repeatRevertedTags(destination, replaced, reload).catch(
+      (error: unknown) => !isS3Error(error) || error.status >= 500,
+    );
+    if (isRepeated) onTagsReplaced(replaced);
   }
 
   get #isPlain(): boolean {
@@ -253,6 +272,7 @@ export class KeySync {
       // The source of a one-way rule stays as it is.
       adopt: async (sent: ObjectVersion, metaUser: ObjectVersion['metaUser']) =>
         isSite ? this.#adopt(settings, sent, metaUser) : undefined,
+      onTagsReplaced: this.options.onTagsReplaced,
       isFirstAttempt: this.#isFirstAttempt(version),
     };
     if (!this.#isPlain) return syncReplica(task);

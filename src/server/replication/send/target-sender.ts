@@ -11,6 +11,7 @@ import { targetName, targetUrl, type RemoteTarget } from '../targets.js';
 import { scanBacklog } from './backlog-scan.js';
 import { Backlog, type Entry, type PendingWork } from './backlog.js';
 import { KeySync, type KeyResult, type KeySyncOptions } from './key-sync.js';
+import { TagChecks } from './tag-checks.js';
 import { TargetHealth } from './target-health.js';
 import { TransferCounts } from './transfer-counts.js';
 
@@ -48,6 +49,7 @@ export interface Connection {
 
 export class TargetSender {
   readonly #backlog = new Backlog();
+  readonly #tagChecks = new TagChecks();
   readonly #health: TargetHealth;
   readonly #ticks: PeriodicTask;
   readonly #startedMs: number;
@@ -233,7 +235,14 @@ export class TargetSender {
         return this.#limit?.take(bytes, signal);
       },
     } as const;
-    const options = { ...this.options, arn: target.arn, destination, startedMs: this.#startedMs, counts: this.#counts };
+    const options: KeySyncOptions = {
+      ...this.options,
+      arn: target.arn,
+      destination,
+      startedMs: this.#startedMs,
+      counts: this.#counts,
+      onTagsReplaced: (replaced) => this.#tagChecks.add(replaced, clock.monotonicMs()),
+    };
     this.#load.countTransfer(1);
     const result = await new KeySync(options, entry).run();
     this.#load.countTransfer(-1);
@@ -288,6 +297,8 @@ export class TargetSender {
     const nowMs = this.options.clock.monotonicMs();
     this.#failuresLeft = CONCURRENCY;
     this.#backlog.release(nowMs);
+    for (const replaced of this.#isSending ? this.#tagChecks.takeDue(nowMs) : [])
+      (this.#backlog.force(replaced.key).tagChecks ??= []).push(replaced);
     if (nowMs >= this.#earlyRetryMs) {
       this.#earlyRetryMs = nowMs + EARLY_RETRY_MS;
       this.#backlog.releaseOne();

@@ -23,7 +23,7 @@ import { updateOnMinio, type MinioUpdate } from '../transfer/send-metadata-minio
 import { copyOntoItself, differences, putProperties } from '../transfer/send-metadata.js';
 import { sendObject } from '../transfer/send-object.js';
 
-export interface VersionTask extends Pick<MinioUpdate, 'isSite' | 'isLate' | 'adopt'> {
+export interface VersionTask extends Pick<MinioUpdate, 'isSite' | 'isLate' | 'adopt' | 'onTagsReplaced'> {
   readonly destination: Destination;
   readonly arn: string;
   readonly key: string;

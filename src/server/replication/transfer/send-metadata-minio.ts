@@ -36,6 +36,43 @@ export interface MinioUpdate {
   readonly isLate: (changedNs: bigint) => boolean;
   /** Takes over the metadata that has prevailed there. */
   readonly adopt: (sent: ObjectVersion, metaUser: ObjectVersion['metaUser']) => Promise<void>;
+  /** Schedules `repeatRevertedTags`. */
+  readonly onTagsReplaced: (replaced: ReplacedTags) => void;
+}
+
+export interface ReplacedTags {
+  readonly key: string;
+  readonly versionId: string;
+  /** What the target showed of the version before the change. */
+  readonly shown: string;
+}
+
+/** A null version that was written again differs in its ETag or time. */
+const shownTags = ({ etag, headers }: ObjectHead): string =>
+  JSON.stringify([etag, headers['last-modified'], [...new URLSearchParams(String(headers['x-amz-tagging']))].sort()]);
+
+/** MinIO reverts only to tags that are not empty, and only if it sends the version to a target of its own. */
+function noteReplacedTags({ object, isSite, onTagsReplaced }: MinioUpdate, before: ObjectHead): void {
+  if (before.headers['x-amz-tagging'] && (isSite || isReplica(object.version)))
+    onTagsReplaced({ key: object.key, versionId: object.version.versionId, shown: shownTags(before) });
+}
+
+/**
+ * When MinIO ends an attempt to send a version, it stores the tags that it read before that attempt, and reports that to
+ * no one. True if it has reverted a change in this way, which is then made again.
+ * @param reload the version as it is here now; a client's change on MinIO has arrived there
+ */
+export async function repeatRevertedTags(
+  destination: Destination,
+  { key, versionId, shown }: ReplacedTags,
+  reload: () => Promise<ObjectVersion | undefined>,
+): Promise<boolean> {
+  const head = await inspectVersion(destination, key, versionId);
+  if (typeof head !== 'object' || shownTags(head) !== shown) return false;
+  const version = await reload();
+  if (version === undefined || !differences(version, head).includes('tags')) return false;
+  await putProperties(destination, { key, version }, versionId, ['tags']);
+  return true;
 }
 
 /** Throws if the replica lacks a change afterwards. */
@@ -78,6 +115,7 @@ export async function updateOnMinio(update: MinioUpdate, found: ObjectHead): Pro
   const after = await inspect();
   const lost = after === undefined ? [] : differences(version, after).filter((property) => changed.includes(property));
   if (lost.length > 0) throw new Error(`the target accepted a change of ${lost.join(' and ')}, but did not apply it`);
+  if (changed.includes('tags')) noteReplacedTags(update, before);
 }
 
 /** MinIO does not retry the change of a replica. A legal hold that was set here is applied whatever is later. */
@@ -102,10 +140,11 @@ interface Conflict {
 
 /** Only a copy onto itself makes MinIO compare the times. A property that it clears was changed there later. */
 async function settleByTime(
-  { destination, object, adopt }: MinioUpdate,
+  update: MinioUpdate,
   { version, head, changed, contested }: Conflict,
   inspect: () => Promise<ObjectHead | undefined>,
 ): Promise<void> {
+  const { destination, object, adopt } = update;
   await copyOntoItself(
     destination,
     { ...object, version: merged(version, head, changed) },
@@ -128,6 +167,7 @@ async function settleByTime(
     differences(wanted, after),
     after,
   );
+  if (changed.includes('tags') && !later.includes('tags')) noteReplacedTags(update, head);
   const kept = REPLICATED_PROPERTIES.filter((property) => !later.includes(property));
   if (later.length > 0) await adopt(version, merged(version, head, kept).metaUser);
 }
@@ -176,6 +216,8 @@ function changeTimes(
   const targetMs = Date.parse(headers.date ?? '') || nowMs;
   // The header has whole seconds.
   const aheadMs = targetMs > nowMs ? targetMs + 1000 - nowMs : 0;
-  return (property) =>
-    (contested.includes(property) ? changeTimeNs(version, property) : msToNs(nowMs)) + msToNs(aheadMs);
+  // Tags that MinIO reverts keep the time of this change. With an equal time, they would replace it on the other sites.
+  const ownNs = (property: ReplicatedProperty): bigint =>
+    changeTimeNs(version, property) - (property === 'tags' ? 1n : 0n);
+  return (property) => (contested.includes(property) ? ownNs(property) : msToNs(nowMs)) + msToNs(aheadMs);
 }

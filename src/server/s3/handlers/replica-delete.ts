@@ -31,7 +31,9 @@ export async function receiveMarker(context: S3Context, request: S3Request, clai
   if (origin?.versionId === undefined || settings.versioning === 'unversioned')
     throw new S3Error('InvalidArgument', 'A replicated delete marker needs its version id and a versioned bucket.');
   const { versionId, modTimeNs } = origin;
+  let replacesObject = false;
   const precondition = async (existing: VersionInfo | undefined): Promise<void> => {
+    replacesObject = existing !== undefined;
     if (existing === undefined) return;
     if (!claim.isReplication) throw versionExists();
     if (existing.kind === 'delete-marker') throw new MarkerExists(existing.modTimeNs);
@@ -39,6 +41,11 @@ export async function receiveMarker(context: S3Context, request: S3Request, clai
       throw new S3Error('InvalidRequest', `The version ${versionId} of ${bucket}/${key} is not a delete marker.`);
     if (await isSuperseded(context, bucket, origin, existing)) throw new Superseded();
     await refuseVersionDeletion(request.permission, bucket, key, versionId);
+  };
+  // A null marker can be replaced while the other sites are asked for it.
+  const requireMarker = (current: VersionInfo | undefined): void => {
+    if (current?.kind === 'object' || (versionId === NULL_VERSION_ID && current?.modTimeNs !== modTimeNs))
+      throw new Superseded();
   };
   const metaSys = claim.isReplica ? markedAsReplica(new Map(), msToNs(context.clock.now())) : new Map();
   try {
@@ -49,9 +56,9 @@ export async function receiveMarker(context: S3Context, request: S3Request, clai
       replacesExpiryMarker: claim.isFromSite,
     });
     // MinIO sends a marker several times, and a late copy can arrive after the marker was deleted on all sites.
-    const mayBeStale = claim.isFromSite && claim.source === undefined && versionId !== NULL_VERSION_ID;
+    const mayBeStale = claim.isFromSite && claim.source === undefined && !replacesObject;
     if (mayBeStale && (await context.proxy?.isOnNoSite(settings, bucket, key, versionId)) === true)
-      await context.store.delete(bucket, key, { versionId, isLocal: true });
+      await context.store.delete(bucket, key, { versionId, precondition: requireMarker, isLocal: true });
     if (!claim.isReplication) await request.publish('s3:ObjectRemoved:DeleteMarkerCreated', { key, versionId });
   } catch (error) {
     if (error instanceof Superseded) return { status: 204 };

@@ -7,6 +7,7 @@ export class Gateway {
   refuses: Pick<RegExp, 'test'> | undefined;
   /** Requests that match this get a 200 and never arrive. MinIO of 2023 would retry a lost connection for half a minute. */
   discards: Pick<RegExp, 'test'> | undefined;
+  #held: { readonly pattern: RegExp; readonly onHeld: (release: () => void) => void } | undefined;
   #isCut = false;
   readonly #sockets = new Set<Socket>();
   readonly #server = createServer({ noDelay: true }, (incoming) => {
@@ -24,7 +25,10 @@ export class Gateway {
       if (this.discards?.test(start) === true)
         incoming.end('HTTP/1.1 200 OK\r\ncontent-length: 0\r\nconnection: close\r\n\r\n');
       else if (this.refuses?.test(start) === true) incoming.destroy();
-      else outgoing.write(chunk);
+      else if (this.#held?.pattern.test(start) === true) {
+        this.#held.onHeld(() => void outgoing.write(chunk));
+        this.#held = undefined;
+      } else outgoing.write(chunk);
     });
     outgoing.pipe(incoming);
   });
@@ -48,6 +52,11 @@ export class Gateway {
   set isCut(isCut: boolean) {
     this.#isCut = isCut;
     if (isCut) for (const socket of this.#sockets) socket.destroy();
+  }
+
+  /** Delays the next matching request, which must have no body. Resolves with the function that passes it on. */
+  hold(pattern: RegExp): Promise<() => void> {
+    return new Promise((onHeld) => (this.#held = { pattern, onHeld }));
   }
 
   close(): void {

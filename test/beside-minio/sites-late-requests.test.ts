@@ -1,0 +1,89 @@
+/** MinIO finishes an attempt to send a version with the state that it read before, even if that has changed since. */
+import { expect, it } from 'vitest';
+
+import { Member, shortenTimers, UNPROXIED } from '../support/models/sites/member.js';
+import { pendingWork } from '../support/models/sites/progress.js';
+import { Site } from '../support/servers/replication-site.js';
+import { WAIT } from '../support/sites/site.js';
+import { MINIO } from './servers.js';
+
+const settled = (members: readonly Member[]): Promise<void> =>
+  expect.poll(() => pendingWork(members), WAIT).toEqual([]);
+
+const tagsOn = async (site: Member, key: string, versionId: string): Promise<unknown> => {
+  const headers = { ...UNPROXIED, 'x-amz-tagging-directive': 'ACCESS' };
+  return (await site.s3.head('docs', key, { versionId, headers })).headers['x-amz-tagging'];
+};
+
+async function startResync(minio: Member, to: Member): Promise<void> {
+  const peer = (await minio.sites.sites()).sites?.find(({ name }) => name === to.name);
+  await minio.admin('PUT', 'site-replication/resync/op', { operation: 'start' }, Buffer.from(JSON.stringify(peer)));
+}
+
+it('sets tags again that MinIO has reverted while it was sending the version, but not those of its clients', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using near = await Member.start('near');
+  await using far = await Member.start('far');
+  await near.join([old, far]);
+  await near.s3.createBucket('docs');
+  await settled([old, near, far]);
+  const tags = { 'x-amz-tagging': 'state=first' };
+  const [reverted, changed] = [
+    await old.put('docs', 'reverted', 'x', tags),
+    await old.put('docs', 'changed', 'x', tags),
+  ];
+  const statusOf = async (key: string): Promise<unknown> =>
+    (await old.s3.head('docs', key)).headers['x-amz-replication-status'];
+  for (const key of ['reverted', 'changed']) await expect.poll(() => statusOf(key), WAIT).toBe('COMPLETED');
+  await near.tag('docs', 'changed', changed, { state: 'second' });
+  await expect.poll(() => tagsOn(old, 'changed', changed), WAIT).toBe('state=second');
+  await old.tag('docs', 'changed', changed, { state: 'first' });
+  await expect.poll(() => tagsOn(near, 'changed', changed), WAIT).toBe('state=first');
+
+  const held = far.gateway.hold(/^HEAD \/docs\/reverted[^]*user-agent: MinIO/i);
+  await startResync(old, far);
+  const release = await held;
+  old.gateway.refuses = /^HEAD \/docs\/reverted/;
+  await near.tag('docs', 'reverted', reverted, { state: 'second' });
+  await expect.poll(async () => (await near.targets('docs')).some(({ failing }) => failing.count > 0), WAIT).toBe(true);
+  old.gateway.refuses = undefined;
+  await settled([old, near, far]);
+  release();
+  await expect.poll(() => tagsOn(old, 'reverted', reverted), WAIT).toBe('state=first');
+
+  for (const one of [old, near, far]) {
+    await expect.poll(() => tagsOn(one, 'reverted', reverted), WAIT).toBe('state=second');
+    expect(await tagsOn(one, 'changed', changed), one.name).toBe('state=first');
+  }
+});
+
+it("discards MinIO's copy of a null delete marker that arrives after its deletion", async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using site = await Member.start('site');
+  await old.makeBucket('docs');
+  const versionId = await old.put('docs', 'hidden');
+  await old.s3.setVersioning('docs', 'Suspended');
+  await old.mark('docs', 'hidden');
+  const [marker] = await old.versions('docs');
+  await old.join([site]);
+  const idsOn = async (one: Member): Promise<string[]> => (await one.versions('docs')).map((entry) => entry.versionId);
+  await startResync(old, site);
+  await expect.poll(() => idsOn(site), WAIT).toEqual(['null', versionId]);
+  await site.s3.delete('docs', 'hidden', { versionId: 'null' });
+  await expect.poll(() => idsOn(old), WAIT).toEqual([versionId]);
+  await settled([old, site]);
+
+  const asMinio = new Site({ url: site.address.url, ...site.siteKey });
+  const headers = {
+    'x-minio-source-deletemarker': 'true',
+    'x-minio-source-mtime': marker!.modifiedAt.toISOString(),
+    'x-minio-source-replication-request': 'true',
+    'x-amz-replication-status': 'REPLICA',
+  };
+  await asMinio.call({ method: 'DELETE', bucket: 'docs', key: 'hidden', query: { versionId: 'null' }, headers });
+  asMinio.close();
+
+  expect(await idsOn(site)).toEqual([versionId]);
+});
