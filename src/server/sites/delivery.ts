@@ -9,7 +9,7 @@ import type { SiteContext } from './context.js';
 import { confirmRevocation } from './identities/confirm.js';
 import { asRestored, joinTimes, revoking } from './identities/grant-times.js';
 import { isCredential } from './identities/precedence.js';
-import type { IdentitySubject } from './identities/receive.js';
+import type { IdentitySubject } from './identities/changes.js';
 import { sendIdentity } from './identities/send.js';
 import { isInTransit, UntimedPeer, type IdentityEntry } from './identities/untimed-peer.js';
 import { FORWARDED, CATEGORIES, type Entry, type Category } from './outbox.js';

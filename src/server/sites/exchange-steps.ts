@@ -11,7 +11,7 @@ import type { SiteContext } from './context.js';
 import type { DeletedVersion } from './deletion-log.js';
 import type { ExchangeStep } from './epochs.js';
 import { IDENTITY_QUERY, ownIdentities, peerIdentity } from './identities/heal.js';
-import type { IdentitySubject } from './identities/receive.js';
+import type { IdentitySubject } from './identities/changes.js';
 import { sendIdentity } from './identities/send.js';
 import { FORWARDED } from './outbox.js';
 import type { Peer } from './peer.js';

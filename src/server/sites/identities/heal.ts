@@ -17,8 +17,9 @@ import { hasAccessKey } from './confirm.js';
 import { revoking, STATUS } from './grant-times.js';
 import { isUnconfirmed, keyOf } from './known.js';
 import { documentTimeMs, isCredential, prevails } from './precedence.js';
-import { applyIdentity, groupChange, isOrphan, mappingChange, policyChange, removal } from './receive.js';
-import type { IdentityChange, IdentitySubject } from './receive.js';
+import { groupChange, isOrphan, mappingChange, policyChange, removal } from './changes.js';
+import { applyIdentity } from './receive.js';
+import type { IdentityChange, IdentitySubject } from './changes.js';
 
 interface OwnIdentity extends IdentitySubject {
   readonly atMs: number;

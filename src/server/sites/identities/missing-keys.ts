@@ -12,7 +12,8 @@ import { timeMs, type SiteState } from '../state.js';
 import { noteAgreement } from './agreements.js';
 import { MinioExport, policyOf, seconds, type PeerAccount } from './minio-export.js';
 import { repeatsRemoval, timeOfCopy } from './minio-repairs.js';
-import { applyIdentity, changeIn, isOrphan } from './receive.js';
+import { changeIn, isOrphan } from './changes.js';
+import { applyIdentity } from './receive.js';
 import { offlineMinios } from './unconfirmed.js';
 
 const ownerAndSecret = (key: PeerAccount | undefined): string => JSON.stringify([key?.parent, key?.secretKey]);

@@ -36,7 +36,7 @@ import {
 import { copyMissingKeys } from './missing-keys.js';
 import { adoptUnnamedRevocations, resultOf, writeForAll } from './missed-revocations.js';
 import { creationTimeMs, withCreationTime } from './precedence.js';
-import { accessKeyChange } from './receive.js';
+import { accessKeyChange } from './changes.js';
 
 /** From an older MinIO, each comparison reads this many expirations, because each costs a key derivation. */
 const EXPIRATIONS_READ = 3;

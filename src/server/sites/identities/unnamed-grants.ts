@@ -10,7 +10,7 @@ import type { SiteState } from '../state.js';
 import { awaitedWitness } from '../witnesses.js';
 import { grantedMs, itemsOf, SECRET, type GrantTimes } from './grant-times.js';
 import { isCredential } from './precedence.js';
-import type { IdentitySubject } from './receive.js';
+import type { IdentitySubject } from './changes.js';
 
 /** The account itself, or the members or attached policies. */
 function grantsIn(info: SiteInfo, { kind, name }: IdentitySubject): readonly string[] {
