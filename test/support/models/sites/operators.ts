@@ -9,6 +9,7 @@ import { keyOf, setPolicy } from '../../sites/site.js';
 import { confirmed } from '../../confirmed.js';
 import { publicPolicy, retentionOf } from './documents.js';
 import type { Member } from './member.js';
+import { pendingWork } from './progress.js';
 
 /** A user who exists only outside the members, and must never have access to them. */
 export const OUTSIDER = 'outsider';
@@ -147,4 +148,30 @@ export async function repairFolder(writer: Member | undefined, members: readonly
       if ('key' in line) repairs.push(`${name}: repair of ${line.key} (${line.difference})`);
   }
   return repairs;
+}
+
+const RESYNC_GAP_MS = 30_000;
+
+/**
+ * MinIO sends objects from before a join only with a resync, which leaves out a bucket that the new site lacks yet. The
+ * returned function repeats it if the status still names that command, and returns a log line then.
+ */
+export async function startMinioResyncs(members: readonly Member[]): Promise<() => Promise<string[]>> {
+  const minios = members.filter(({ isMts }) => !isMts);
+  let startedMs = 0;
+  const start = async (): Promise<void> => {
+    startedMs = Date.now();
+    for (const site of minios)
+      for (const peer of (await site.sites.sites()).sites ?? []) {
+        const body = Buffer.from(JSON.stringify(peer));
+        await site.admin('PUT', 'site-replication/resync/op', { operation: 'start' }, body).catch(() => undefined);
+      }
+  };
+  await start();
+  return async () => {
+    if (minios.length === 0 || Date.now() - startedMs < RESYNC_GAP_MS) return [];
+    if (!(await pendingWork(members)).some((line) => line.includes('mts admin replicate resync start'))) return [];
+    await start();
+    return ['the resync is repeated'];
+  };
 }

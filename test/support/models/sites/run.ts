@@ -11,7 +11,16 @@ import { COLLECTIONS, entriesIn, ENTRIES, EXPIRY, GRANT_LISTS, policyOf, type Co
 import { EXPIRE_MARKERS, EXPIRE_NONCURRENT, oddPolicy, publicPolicy, retentionOf } from './documents.js';
 import { NONE, Register, versionViolations, type Written } from './expected.js';
 import { KMS, Member, ROOT, shortenTimers, skewClocks, skipArgon2, UNPROXIED } from './member.js';
-import { contentsOf, expectNoLoss, misuse, OUTSIDER, planReturn, repairFolder, type Contents } from './operators.js';
+import {
+  contentsOf,
+  expectNoLoss,
+  misuse,
+  OUTSIDER,
+  planReturn,
+  repairFolder,
+  startMinioResyncs,
+  type Contents,
+} from './operators.js';
 import { pendingWork, reportedLosses, SETTLED, untilPeersAreSeenOnline } from './progress.js';
 import { ModelUser, USER_CHANGES } from './users.js';
 
@@ -581,12 +590,7 @@ class History {
   /** Ends all faults, and waits until the sites agree on a permitted state and have nothing left to do. */
   async settle(): Promise<void> {
     await this.#endFaults();
-    // MinIO sends objects from before the join only with a resync.
-    for (const site of this.members.filter(({ isMts }) => !isMts))
-      for (const peer of (await site.sites.sites()).sites ?? []) {
-        const body = Buffer.from(JSON.stringify(peer));
-        await site.admin('PUT', 'site-replication/resync/op', { operation: 'start' }, body).catch(() => undefined);
-      }
+    const repeatResyncs = await startMinioResyncs(this.members);
     const checks = [
       () => pendingWork(this.members),
       () => this.#violations(),
@@ -594,7 +598,7 @@ class History {
     ];
     await vi
       .waitFor(async () => {
-        this.#log.push(...(await repairFolder(this.#owners.get('folder'), this.members)));
+        this.#log.push(...(await repairFolder(this.#owners.get('folder'), this.members)), ...(await repeatResyncs()));
         for (const check of checks) expect(await check()).toEqual([]);
       }, SETTLED)
       .catch(async () => {
