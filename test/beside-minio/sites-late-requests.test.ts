@@ -58,6 +58,35 @@ it('sets tags again that MinIO has reverted while it was sending the version, bu
   }
 });
 
+it.each(['MinIO', 'mts'])(
+  "keeps the former tags of %s's version if MinIO cannot send yet that a client has set them again",
+  async (writer) => {
+    shortenTimers();
+    await using old = await Member.start('old', { program: MINIO });
+    await using site = await Member.start('site');
+    await site.join([old]);
+    await site.s3.createBucket('docs');
+    await settled([old, site]);
+    const versionId = await (writer === 'mts' ? site : old).put('docs', 'job', 'x', { 'x-amz-tagging': 'state=first' });
+    const statusOn = async (one: Member): Promise<unknown> =>
+      (await one.s3.head('docs', 'job', { headers: UNPROXIED })).headers['x-amz-replication-status'];
+    await expect.poll(() => statusOn(writer === 'mts' ? site : old), WAIT).toBe('COMPLETED');
+    await site.tag('docs', 'job', versionId, { state: 'second' });
+    await expect.poll(() => tagsOn(old, 'job', versionId), WAIT).toBe('state=second');
+    await settled([old, site]);
+    site.gateway.isCut = true;
+    await old.tag('docs', 'job', versionId, { state: 'first' });
+    // The first check, and the repeated one.
+    for (let checks = 0; checks < 2; checks++) (await old.gateway.hold(/^HEAD \/docs\/job/))();
+    expect(await tagsOn(old, 'job', versionId)).toBe('state=first');
+
+    site.gateway.isCut = false;
+    await expect
+      .poll(() => Promise.all([old, site].map((one) => tagsOn(one, 'job', versionId))), WAIT)
+      .toEqual(['state=first', 'state=first']);
+  },
+);
+
 it("discards MinIO's copy of a null delete marker that arrives after its deletion", async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });

@@ -1,5 +1,5 @@
 /** MinIO does not repeat the deletion of a bucket that it has created again. Its peers must not reuse the old settings. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 
 import { EXPIRE_NONCURRENT, publicPolicy } from '../support/models/sites/documents.js';
 import { Member, shortenTimers, skewClocks } from '../support/models/sites/member.js';
@@ -8,6 +8,8 @@ import { WAIT } from '../support/sites/site.js';
 import { MINIO } from './servers.js';
 
 const TAGS = '<Tagging><TagSet><Tag><Key>team</Key><Value>former</Value></Tag></TagSet></Tagging>';
+/** MinIO applies such a deletion at once, although it cannot replicate it. */
+const PURGING = { 'x-amz-replication-status': 'REPLICA', 'x-minio-source-replication-request': 'true' };
 const BUCKET_LISTING = /metainfo\?[^ ]*buckets=true/;
 
 const settled = (members: readonly Member[]): Promise<void> =>
@@ -113,15 +115,75 @@ describe('a bucket that MinIO has recreated during an outage', () => {
     expect(await effectsOf(site, 'share')).toEqual([]);
   });
 
-  it('gets neither a queued policy nor local expiration rules from the former bucket', async () => {
+  it('does not serve its objects through a site that still has the former policy', async () => {
+    await using old = await Member.start('old', { program: MINIO });
+    await using site = await Member.start('site');
+    await joinWithPublicBucket(old, site);
+    const anonymousGet = async (key: string): Promise<number> => {
+      const response = await fetch(`${site.address.url}/share/${key}`);
+      await response.arrayBuffer();
+      return response.status;
+    };
+    site.gateway.isCut = true;
+    old.gateway.refuses = BUCKET_LISTING;
+    const versionId = await old.put('share', 'unsent');
+    expect(await anonymousGet('unsent')).toBe(200);
+
+    await old.call({ method: 'DELETE', bucket: 'share', key: 'unsent', query: { versionId }, headers: PURGING });
+    await recreate(old, 'share');
+    await old.put('share', 'secret');
+    expect(await anonymousGet('secret')).toBe(404);
+    expect((await site.s3.head('share', 'secret')).sizeBytes).toBeGreaterThan(0);
+  });
+
+  it('does not get local expiration rules on a site for which another site has linked it', async () => {
+    shortenTimers();
+    await using old = await Member.start('old', { program: MINIO });
+    await using near = await Member.start('near');
+    await using far = await Member.start('far');
+    await near.join([old, far]);
+    await near.s3.createBucket('share');
+    await settled([old, near, far]);
+    await far.putDocument('share', '', { lifecycle: '' }, EXPIRE_NONCURRENT);
+    cut([old, near, far], true);
+    await recreate(old, 'share');
+    cut([near, far], false);
+    const link = (): Promise<unknown> =>
+      old.admin('PUT', 'site-replication/peer/bucket-ops', { bucket: 'share', operation: 'configure-replication' });
+    await vi.waitFor(link, WAIT);
+    old.gateway.isCut = false;
+
+    await expect.poll(() => far.setting('share', 'lifecycle'), WAIT).toBe('');
+  });
+
+  it('is recognized after a script has set its versioning and policy', async () => {
+    shortenTimers();
+    await using old = await Member.start('old', { program: MINIO });
+    await using site = await Member.start('site');
+    await joinWithPublicBucket(old, site);
+    await site.putDocument('share', '', { tagging: '' }, TAGS);
+    await settled([old, site]);
+    cut([old, site], true);
+    await recreate(old, 'share');
+    await old.s3.setVersioning('share', 'Enabled');
+    await makePublic(old, 'share', publicPolicy('share', 'second'));
+    cut([old, site], false);
+
+    await expect.poll(() => site.setting('share', 'policy'), WAIT).toContain('second');
+    await settled([old, site]);
+    for (const one of [old, site]) expect(await one.setting('share', 'tagging'), one.name).toBe('');
+  });
+
+  it.each(['before', 'after'])('gets no policy or rule that mts gave the former bucket %s that', async (when) => {
     shortenTimers();
     await using old = await Member.start('old', { program: MINIO });
     await using site = await Member.start('site');
     await joinWithPublicBucket(old, site);
     cut([old, site], true);
+    if (when === 'after') await recreate(old, 'share');
     await makePublic(site, 'share', publicPolicy('share', 'queued'));
     await site.putDocument('share', '', { lifecycle: '' }, EXPIRE_NONCURRENT);
-    await recreate(old, 'share');
+    if (when === 'before') await recreate(old, 'share');
     cut([old, site], false);
 
     await settled([old, site]);

@@ -9,6 +9,7 @@ import {
   type ReplicationRule,
 } from '../../shared/bucket/index.js';
 import type { S3ClientResponse } from '../../shared/client/index.js';
+import { canonicalPolicy } from '../../shared/policy/index.js';
 import type { Kms } from '../../engine/content/index.js';
 import type { TargetClients } from './target-clients.js';
 import { readTargets, type RemoteTarget } from './targets.js';
@@ -37,6 +38,8 @@ export interface ProxiedRequest {
   readonly query: Readonly<Record<string, string | undefined>>;
   readonly headers: Readonly<Record<string, string | undefined>>;
   readonly body?: Uint8Array | undefined;
+  /** Only the bucket policy has authorized it. */
+  readonly isAnonymous?: boolean;
 }
 
 export interface ProxyOptions {
@@ -66,6 +69,10 @@ export class TargetProxy {
     let found: TargetResponse;
     for (const target of targets) {
       const response = await this.#ask(settings, target, request);
+      if (hasObject(response) && !(await this.#mayServe(settings, target, request))) {
+        if (typeof response === 'object') response.body.destroy();
+        continue;
+      }
       if (hasObject(response) || response === 'overloaded') found = response;
       if (hasObject(found)) break;
     }
@@ -76,7 +83,11 @@ export class TargetProxy {
   /** Sends a change of tags to all targets. Returns the response of one that applied it. */
   async change(settings: BucketSettings, request: ProxiedRequest): Promise<Exclude<TargetResponse, number>> {
     const targets = await this.#targetsFor(settings, request);
-    const responses = await Promise.all(targets.map((target) => this.#ask(settings, target, request)));
+    const responses = await Promise.all(
+      targets.map(async (target) =>
+        (await this.#mayServe(settings, target, request)) ? this.#ask(settings, target, request) : undefined,
+      ),
+    );
     const applied = responses.filter((response) => typeof response === 'object');
     if (targets.length > 0) this.options.onProxied(request.bucket, request.operation, applied.length === 0);
     return applied[0] ?? responses.find((response) => response === 'overloaded');
@@ -111,6 +122,26 @@ export class TargetProxy {
       return false;
     const responses = await Promise.all(sites.map((target) => this.#ask(settings, target, request)));
     return responses.every((response) => response === 404);
+  }
+
+  /** A site with another policy may have revoked the access, or recreated the bucket, without this one knowing yet. */
+  async #mayServe(settings: BucketSettings, target: RemoteTarget, request: ProxiedRequest): Promise<boolean> {
+    if (request.isAnonymous !== true || !siteArns(settings).includes(target.arn)) return true;
+    const policyRead = {
+      operation: 'get',
+      bucket: request.bucket,
+      key: '',
+      query: { policy: '' },
+      headers: {},
+    } as const;
+    const response = await this.#ask(settings, target, policyRead);
+    const own = settings.documents.get('PolicyConfigJSON');
+    if (typeof response !== 'object' || own === undefined) return false;
+    const canonical = (text: string): string => canonicalPolicy(JSON.parse(text), true);
+    const { readText } = await import('../../shared/client/index.js');
+    return readText(response.body)
+      .then((text) => canonical(text) === canonical(Buffer.from(own).toString()))
+      .catch(() => false);
   }
 
   async #targetsFor(

@@ -2,12 +2,12 @@
 import { errorMessage, isOverload } from '../../shared/base/index.js';
 import { siteRuleId } from '../../shared/bucket/index.js';
 import { isS3Error } from '../../shared/client/index.js';
+import { canonicalJson, canonicalPolicy } from '../../shared/policy/index.js';
 import { namesIn } from '../iam/index.js';
 import type { Level, Load, ReplicationStatus, TargetStatus } from '../replication/index.js';
 import { remoteDocument } from './buckets/compare.js';
 import { isLive } from './buckets/identity.js';
 import { canonicalSetting, SETTINGS, type SettingType } from './buckets/settings.js';
-import { canonicalJson, canonicalPolicy } from './canonical.js';
 import type { SiteContext } from './context.js';
 import type { Delivery } from './delivery.js';
 import { readMessage, siteInfoSchema, type BucketInfo, type SiteInfo } from './messages.js';

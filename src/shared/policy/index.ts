@@ -18,6 +18,7 @@ export { OF_VERSIONS } from './aws-rules.js';
 export { bucketReach } from './bucket-reach.js';
 export { EvaluationBudget } from './budget.js';
 export { BUILT_IN_DOCUMENTS, builtInPolicies } from './built-in.js';
+export { canonicalJson, canonicalPolicy } from './canonical.js';
 export { keyName, originOfKey, type KeyName } from './condition-keys.js';
 export type { ConditionValues } from './condition-values.js';
 export { expectedInstead } from './conditions.js';

@@ -150,10 +150,10 @@ export class KeySync {
       const version = entry && decodeVersion(entry);
       return version?.kind === 'object' && !isPurged(version.metaSys) ? version : undefined;
     };
-    const isRepeated = await repeatRevertedTags(destination, replaced, reload).catch(
+    const isOpen = await repeatRevertedTags(destination, replaced, reload).catch(
       (error: unknown) => !isS3Error(error) || error.status >= 500,
     );
-    if (isRepeated) onTagsReplaced(replaced);
+    if (isOpen) onTagsReplaced(replaced);
   }
 
   get #isPlain(): boolean {

@@ -59,8 +59,8 @@ function noteReplacedTags({ object, isSite, onTagsReplaced }: MinioUpdate, befor
 
 /**
  * When MinIO ends an attempt to send a version, it stores the tags that it read before that attempt, and reports that to
- * no one. True if it has reverted a change in this way, which is then made again.
- * @param reload the version as it is here now; a client's change on MinIO has arrived there
+ * no one. A change that it has reverted in this way is made again. True if the version needs another check.
+ * @param reload the version as it is here now; a client's change that MinIO has sent is part of it
  */
 export async function repeatRevertedTags(
   destination: Destination,
@@ -71,7 +71,8 @@ export async function repeatRevertedTags(
   if (typeof head !== 'object' || shownTags(head) !== shown) return false;
   const version = await reload();
   if (version === undefined || !differences(version, head).includes('tags')) return false;
-  await putProperties(destination, { key, version }, versionId, ['tags']);
+  // Until MinIO has sent the version, a client there may have set these tags again.
+  if (!hasUnsent(head)) await putProperties(destination, { key, version }, versionId, ['tags']);
   return true;
 }
 

@@ -6,7 +6,7 @@ import { hideLock } from '../access/seen-lock.js';
 import { S3Error } from '../errors.js';
 import type { S3Context, S3Request, S3Response } from '../handler.js';
 import { failed } from '../parameters/conditions.js';
-import { mayBeProxied, requireSameBucket, sourceBucket } from '../parameters/origin.js';
+import { proxyingOf, requireSameBucket, sourceBucket, type Proxying } from '../parameters/origin.js';
 import { header, type RawRequest } from '../request/request.js';
 
 export type Operation = (context: S3Context, request: S3Request & RawRequest) => Promise<S3Response> | S3Response;
@@ -54,7 +54,7 @@ export const isMissing = (error: unknown): boolean => isStorageError(error, 'obj
 export async function proxyTagChange(
   context: S3Context,
   request: S3Request,
-  versionId: string | undefined,
+  { versionId, isAnonymous }: Pick<Proxying, 'isAnonymous'> & { readonly versionId: string | undefined },
   document: string | undefined,
 ): Promise<S3Response | undefined> {
   const settings = await proxyingSettings(context, request);
@@ -66,6 +66,7 @@ export async function proxyTagChange(
     query: { tagging: '', versionId },
     headers: {},
     body: document === undefined ? undefined : Buffer.from(document),
+    isAnonymous,
   });
   if (response === 'overloaded') throw targetOverloaded();
   if (response === undefined) return undefined;
@@ -94,8 +95,8 @@ async function askTargets(
 ): Promise<S3Response | undefined> {
   const { bucket, key, permission, target, message } = request;
   const { proxy } = context;
-  if (proxy === undefined || header(request, 'x-minio-extract') !== undefined || !mayBeProxied(request))
-    return undefined;
+  const { mayBeProxied, isAnonymous } = proxyingOf(request);
+  if (proxy === undefined || header(request, 'x-minio-extract') !== undefined || !mayBeProxied) return undefined;
   const settings = await proxyingSettings(context, request);
   if (settings === undefined) return undefined;
   const passed = Object.keys(message.headers).filter((name) => PASSED_HEADERS.test(name));
@@ -105,6 +106,7 @@ async function askTargets(
     key,
     query: Object.fromEntries(target.query.pairs.filter(([name]) => PASSED_QUERY.test(name))),
     headers: Object.fromEntries(passed.map((name) => [name, header(request, name)])),
+    isAnonymous,
   });
   if (response === 'overloaded') throw targetOverloaded();
   if (response === 412) throw failed('If-Match or If-Unmodified-Since');

@@ -24,11 +24,11 @@ export const getObjectTagging: Handler<VersionParameters> = async (context, requ
 export const putObjectTagging: Handler<PutVersionDocumentParameters & Proxying> = async (
   context,
   request,
-  { claims, version, mayBeProxied },
+  { claims, version, mayBeProxied, isAnonymous },
 ) => {
   const tags = parseTagging(await readDocument(request.body, claims), 'object');
   await request.permission.require('PutObjectTagging', request.bucket, request.key, { tags });
-  return changeTags(context, request, { versionId: namedVersion(version), mayBeProxied }, tags);
+  return changeTags(context, request, { versionId: namedVersion(version), mayBeProxied, isAnonymous }, tags);
 };
 
 export const deleteObjectTagging: Handler<VersionParameters & Proxying> = (context, request, parameters) =>
@@ -38,7 +38,7 @@ export const deleteObjectTagging: Handler<VersionParameters & Proxying> = (conte
 async function changeTags(
   context: S3Context,
   request: S3Request,
-  { versionId, mayBeProxied }: VersionParameters & Proxying,
+  { versionId, mayBeProxied, isAnonymous }: VersionParameters & Proxying,
   tags: ReturnType<typeof parseTagging> | undefined,
 ): Promise<S3Response> {
   let changed: ObjectInfo;
@@ -46,7 +46,7 @@ async function changeTags(
     changed = await setTags(context, request, versionId, tags);
   } catch (error) {
     if (!mayBeProxied || !isMissing(error)) throw error;
-    const response = await proxyTagChange(context, request, versionId, tags && taggingDocument(tags));
+    const response = await proxyTagChange(context, request, { versionId, isAnonymous }, tags && taggingDocument(tags));
     if (response === undefined) throw error;
     return response;
   }

@@ -28,6 +28,7 @@ import { SITE_ACCESS_KEY } from '../../iam/index.js';
 import type { Origin } from '../../../engine/store/index.js';
 import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
+import { isAnonymous } from '../signature/auth.js';
 import { namesSealedKey, sealedReplica, type SealedReplica } from './sealed-replica.js';
 import { namedVersion } from './values.js';
 
@@ -80,17 +81,23 @@ export function isReplicationRequest(request: RawRequest): boolean {
 }
 
 /** False for a request from another server, which would otherwise get its own request back. */
-export function mayBeProxied(request: RawRequest): boolean {
+function mayBeProxied(request: RawRequest): boolean {
   return header(request, 'x-minio-source-proxy-request') === undefined && !isReplicationRequest(request);
 }
 
-/** Adds `mayBeProxied` to the parameters of an operation. */
+export const proxyingOf = (request: RawRequest): Proxying => ({
+  mayBeProxied: mayBeProxied(request),
+  isAnonymous: isAnonymous(request),
+});
+
+/** Adds `Proxying` to the parameters of an operation. */
 export const withProxying =
   <P>(read: (request: RawRequest) => P) =>
-  (request: RawRequest): P & Proxying => ({ ...read(request), mayBeProxied: mayBeProxied(request) });
+  (request: RawRequest): P & Proxying => ({ ...read(request), ...proxyingOf(request) });
 
 export interface Proxying {
   readonly mayBeProxied: boolean;
+  readonly isAnonymous: boolean;
 }
 
 /** True if a header claims an origin, which requires replication permission. */

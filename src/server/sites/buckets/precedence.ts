@@ -7,7 +7,7 @@ import {
   parseVersioning,
   retentionEnd,
 } from '../../../shared/bucket/index.js';
-import { canonicalJson } from '../canonical.js';
+import { canonicalJson } from '../../../shared/policy/index.js';
 import { canonicalSetting, type Setting, type SettingType } from './settings.js';
 
 type Document = Uint8Array | undefined;

@@ -1,6 +1,6 @@
 /**
  * MinIO does not repeat the deletion of a bucket that it has created again, and shows only the new creation time. So that
- * creation counts as a change that removes this site's earlier settings. The bucket and its versions stay.
+ * creation counts as a change that removes this site's former settings. The bucket and its versions stay.
  */
 import { errorMessage } from '../../../shared/base/index.js';
 import { bucketSiteState } from '../../../shared/bucket/index.js';
@@ -37,14 +37,10 @@ export async function removeFormerSettings(
   const { originMs: createdMs } = remoteIdentity(remote);
   // The settings here can be dated by either clock.
   const untilMs = Math.max(createdMs, peer.clock.latest(createdMs));
-  const isShared = ({ type }: Setting): boolean => sharedSettings(state, false).some((one) => one.type === type);
-  // The settings that MinIO does not see cannot be restored from it, so they are removed only if its bucket is certainly new.
-  const former = NOT_INHERITED.filter(
-    (setting) =>
-      (compared.settings.updatedMs.get(setting.document) ?? 0) <= untilMs &&
-      (isShared(setting) || !hasSiteRule(remote, context.deploymentId)),
-  );
-  if (former.length === 0 || !(await isCreatedLater(context, state, compared, untilMs))) return;
+  const changedMs = ({ document }: Setting): number => compared.settings.updatedMs.get(document) ?? 0;
+  // Afterwards all of these settings are dated later, so each creation is applied once.
+  const isEarlier = (setting: Setting): boolean => changedMs(setting) <= untilMs;
+  if (!NOT_INHERITED.some(isEarlier) || !(await isCreatedLater(context, state, compared, untilMs))) return;
   if ((await isCreatedOnBoth(context, state, compared)) || (await wasSentByPeer(context, state, compared))) {
     const own = bucketSiteState(name, compared.settings);
     return changeSiteState(context, name, ({ originMs, liveMs }) =>
@@ -52,9 +48,13 @@ export async function removeFormerSettings(
     );
   }
   const source = { ...remoteIdentity(remote), from: peer.site.deploymentID };
-  for (const setting of former) {
+  const isLinked = hasSiteRule(remote, context.deploymentId);
+  for (const setting of NOT_INHERITED) {
+    // A later edit on a site that is not linked with the new bucket has carried over the former grants or rules.
+    if (!isEarlier(setting) && (isLinked || !['policy-config', 'lc-config'].includes(setting.type))) continue;
+    const isShared = sharedSettings(state, false).some(({ type }) => type === setting.type);
     const before = sharedDocument(setting, compared.settings);
-    const theirs = isShared(setting) ? remoteDocument(setting, remote) : undefined;
+    const theirs = isShared ? remoteDocument(setting, remote) : undefined;
     const bytes = theirs ?? (setting.type === 'policy-config' ? withoutGrants(before) : undefined);
     const item = settingItem(setting.type, name);
     if (isSet(setting, before) && canonicalSetting(setting, before) !== canonicalSetting(setting, bytes))
@@ -62,7 +62,11 @@ export async function removeFormerSettings(
         dropped: Buffer.from(before ?? []).toString(),
       });
     // An unchanged setting is dated too, so that a third site cannot supply the former value.
-    const sentMs = Math.max(untilMs + 1, theirs === undefined ? 0 : remoteTimeMs(peer, setting, remote));
+    const sentMs = Math.max(
+      untilMs + 1,
+      changedMs(setting) + 1,
+      theirs === undefined ? 0 : remoteTimeMs(peer, setting, remote),
+    );
     await skippingRefusal(context, [peer.site], item, () =>
       applySetting(context, state, name, { setting, bytes, sentMs, source }),
     );
@@ -71,7 +75,7 @@ export async function removeFormerSettings(
 
 /** True if MinIO's bucket was created after this site's, while the two were peers. */
 async function isCreatedLater(
-  { epochs }: SiteContext,
+  { epochs, deploymentId }: SiteContext,
   state: SiteState,
   { peer, name, settings, remote }: ComparedBucket,
   untilMs: number,
@@ -79,9 +83,11 @@ async function isCreatedLater(
   const [own, { originMs: createdMs }] = [bucketSiteState(name, settings), remoteIdentity(remote)];
   if (createdMs === own.originMs || createdMs === own.liveMs || untilMs <= own.liveMs) return false;
   // MinIO dates the initial settings like their bucket. They keep that time if it changes the time of an existing bucket.
-  if (!['policyTimestamp', 'versioningTimestamp'].some((time) => timeMs(String(remote.members[time])) === createdMs))
-    return false;
-  return peer.clock.latest(createdMs) > ((await epochs.of(peer.site)).joinedMs ?? state.updatedMs);
+  const shown = ['policyTimestamp', 'versioningTimestamp'].map((time) => timeMs(String(remote.members[time])));
+  if (shown.some((ms) => ms > 0 && ms < createdMs)) return false;
+  const joinedMs = (await epochs.of(peer.site)).joinedMs ?? state.updatedMs;
+  // Early releases of MinIO did not date a join, and gave a bucket another creation time on each site.
+  return joinedMs > 0 ? peer.clock.latest(createdMs) > joinedMs : !hasSiteRule(remote, deploymentId);
 }
 
 /** True if MinIO never had this site's bucket, nor any of its settings. A third site could have sent them. */

@@ -22,7 +22,7 @@ import {
   type BucketSettings,
   type LifecycleRule,
 } from '../../../shared/bucket/index.js';
-import { canonicalPolicy } from '../canonical.js';
+import { canonicalPolicy } from '../../../shared/policy/index.js';
 import { SiteError } from '../errors.js';
 import { replicatesExpiry, wireTime, type SiteState } from '../state.js';
 

@@ -3,8 +3,8 @@
  * records that a MinIO peer has had a value of this site. While this site keeps that value, a difference is the peer's change.
  */
 import { createHmac } from 'node:crypto';
+import { canonicalJson } from '../../../shared/policy/index.js';
 import { sessionPolicyOf, type Account } from '../../iam/index.js';
-import { canonicalJson } from '../canonical.js';
 import type { SiteContext } from '../context.js';
 import type { Site } from '../state.js';
 

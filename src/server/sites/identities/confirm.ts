@@ -1,7 +1,7 @@
 /** Reads a revocation back from a peer. MinIO responds with 200 also to a change that it drops. */
 import { isS3Error } from '../../../shared/client/index.js';
+import { canonicalPolicy } from '../../../shared/policy/index.js';
 import { accountOf, attachmentOf, groupOf, namesIn, policyDocumentOf, type Document } from '../../iam/index.js';
-import { canonicalPolicy } from '../canonical.js';
 import { exceeds } from '../buckets/precedence.js';
 import type { SiteInfo } from '../messages.js';
 import type { Entry, Subject } from '../outbox.js';

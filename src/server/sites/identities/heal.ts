@@ -4,9 +4,9 @@
  */
 import { createHmac } from 'node:crypto';
 import { errorMessage } from '../../../shared/base/index.js';
+import { canonicalJson, canonicalPolicy } from '../../../shared/policy/index.js';
 import { setUserStatus, SITE_ACCESS_KEY, updateAccessKey, type Directory, type IdentityKind } from '../../iam/index.js';
 import { namesIn, parseDocument, pathOf, sessionPolicyOf, tokenClaims, type Account } from '../../iam/index.js';
-import { canonicalJson, canonicalPolicy } from '../canonical.js';
 import type { SiteContext } from '../context.js';
 import type { SiteInfo } from '../messages.js';
 import { FORWARDED } from '../outbox.js';

@@ -4,8 +4,8 @@
  * it. Waiting for the others would leave mts unable to pass on the key's revocations.
  */
 import { errorMessage } from '../../../shared/base/index.js';
+import { canonicalPolicy } from '../../../shared/policy/index.js';
 import { SITE_ACCESS_KEY } from '../../iam/index.js';
-import { canonicalPolicy } from '../canonical.js';
 import type { SiteContext } from '../context.js';
 import { identityItemSchema, readMessage } from '../messages.js';
 import { timeMs, type SiteState } from '../state.js';

@@ -4,6 +4,7 @@
  */
 import { randomInt } from 'node:crypto';
 import { errorMessage } from '../../../shared/base/index.js';
+import { canonicalPolicy } from '../../../shared/policy/index.js';
 import {
   accountOf,
   newSecretKey,
@@ -14,7 +15,6 @@ import {
   SITE_ACCESS_KEY,
 } from '../../iam/index.js';
 import type { Account, Document, Draft } from '../../iam/index.js';
-import { canonicalPolicy } from '../canonical.js';
 import type { SiteContext } from '../context.js';
 import { FORWARDED } from '../outbox.js';
 import { policyFor, type Peer } from '../peer.js';

@@ -1,5 +1,5 @@
 /** Comparison of documents that two servers store in different spellings. */
-import { comparablePolicy } from '../../shared/policy/index.js';
+import { comparablePolicy } from './minio-form.js';
 
 /** The same text for a policy and for the form in which MinIO is sent it. */
 export const canonicalPolicy = (document: unknown, isOfBucket = false): string =>
