@@ -116,3 +116,29 @@ it("discards MinIO's copy of a null delete marker that arrives after its deletio
 
   expect(await idsOn(site)).toEqual([versionId]);
 });
+
+it('sends a rewritten folder object only after MinIO has completed its own deletion of it', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using site = await Member.start('site');
+  await site.join([old]);
+  await site.s3.createBucket('docs');
+  await site.put('docs', 'dir/', '');
+  await settled([old, site]);
+  const methods: string[] = [];
+  const record = (request: string): boolean => {
+    methods.push(...(/^\w+(?= \/docs\/dir\/\?versionId=null)/.exec(request) ?? []));
+    return false;
+  };
+  old.gateway.refuses = { test: record };
+  site.gateway.isCut = true;
+  await old.s3.delete('docs', 'dir/');
+  await site.put('docs', 'dir/', '', { 'x-amz-meta-state': 'second' });
+  await expect.poll(() => methods.length, WAIT).toBeGreaterThan(1);
+  expect(methods).not.toContain('PUT');
+
+  site.gateway.isCut = false;
+  await settled([old, site]);
+  for (const one of [old, site])
+    expect((await one.s3.head('docs', 'dir/', { headers: UNPROXIED })).headers['x-amz-meta-state']).toBe('second');
+});

@@ -8,7 +8,14 @@ import {
   wasChanged,
   type ReplicatedProperty,
 } from '../../../shared/bucket/index.js';
-import { isS3Error, knownTime, type Destination, type ObjectHead, type Outcome } from '../../../shared/client/index.js';
+import {
+  isS3Error,
+  knownTime,
+  TransferRefusal,
+  type Destination,
+  type ObjectHead,
+  type Outcome,
+} from '../../../shared/client/index.js';
 import { isPurged, nsToMs, NULL_VERSION_ID, type ObjectVersion, type Version } from '../../../shared/format/index.js';
 import { inspectVersion, isMts, type Lookup } from '../transfer/inspect.js';
 import {
@@ -80,6 +87,9 @@ export async function syncReplica(task: VersionTask): Promise<SyncOutcome> {
       await putProperties(destination, object, version.versionId, ['tags'], head);
     return KEPT;
   }
+  // The HEAD has made MinIO retry its deletion, which ends by removing whichever null version it has by then.
+  if (found === 'marker' && order === 'unknown' && key.endsWith('/') && !isMts(destination))
+    throw new TransferRefusal('the target has yet to replicate its deletion of the earlier folder object');
   if (!isThere || order === 'earlier') {
     if (object.length === 0) await confirm();
     if (isNull && head !== undefined) return replaceNullVersion(destination, object, head);
