@@ -100,6 +100,8 @@ describe('a bucket that MinIO has recreated during an outage', () => {
     await expect(healingRead()).rejects.toThrow(/share.*site old/);
     old.gateway.refuses = BUCKET_LISTING;
     old.gateway.isCut = false;
+    void old.gateway.hold(/entityvalue=share/);
+    await expect(healingRead()).rejects.toThrow(/share.*within 5 s/);
     expect(await healingRead()).not.toContain('Allow');
     expect(await effectsOf(site, 'share')).toEqual([]);
   });

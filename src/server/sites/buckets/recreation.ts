@@ -2,7 +2,7 @@
  * MinIO does not repeat the deletion of a bucket that it has created again, and shows only the new creation time. So that
  * creation counts as a change that removes this site's former settings. The bucket and its versions stay.
  */
-import { errorMessage } from '../../../shared/base/index.js';
+import { errorMessage, withLimit } from '../../../shared/base/index.js';
 import { bucketSiteState } from '../../../shared/bucket/index.js';
 import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
@@ -17,6 +17,9 @@ import { applySetting } from './receive.js';
 import { NOT_INHERITED } from './removal.js';
 import { hasSiteRule } from './rules.js';
 import { canonicalSetting, sharedDocument, sharedSettings, type Setting } from './settings.js';
+
+/** While MinIO waits for this site, a change of its list of sites blocks its response to the check. */
+const CHECK_MS = 5000;
 
 interface ListedBucket {
   readonly name: string;
@@ -141,6 +144,11 @@ export async function checkForRecreation(context: SiteContext, name: string): Pr
       throw new SiteError(`The bucket ${name} cannot be compared with site ${site.name}: ${errorMessage(error)}`);
     }
   });
-  // If all fail, a peer that may run MinIO supplies the error.
-  await Promise.any(checks).catch(() => checks[sites.findIndex((site) => clients.last(site)?.isMts !== true)]);
+  let isDone = false;
+  const first = Promise.any(checks)
+    // If all fail, a peer that may run MinIO supplies the error.
+    .catch(() => checks[sites.findIndex((site) => clients.last(site)?.isMts !== true)])
+    .then(() => (isDone = true));
+  await withLimit(first, CHECK_MS);
+  if (!isDone) throw new SiteError(`The bucket ${name} was not compared with MinIO within ${CHECK_MS / 1000} s`);
 }
