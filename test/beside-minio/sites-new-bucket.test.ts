@@ -38,3 +38,28 @@ it("applies MinIO's changes of a new bucket on a site whose clock is behind", as
     await expectOnBoth(days, isPublic);
   }
 });
+
+it("applies MinIO's undelivered change that closely follows a delivered one, although the clocks differ", async () => {
+  skewClocks();
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using site = await Member.start('site');
+  site.skewMs = 20_000;
+  await site.join([old]);
+  const buckets = ['one', 'two', 'three'];
+  for (const bucket of buckets) await site.s3.createBucket(bucket, { withLock: true });
+  await expect.poll(() => pendingWork([old, site]), WAIT).toEqual([]);
+  site.gateway.discards = /peer\/bucket-meta/;
+  old.gateway.refuses = /metainfo\?[^ ]*buckets=true/;
+  for (const bucket of buckets) {
+    await site.putDocument(bucket, '', { 'object-lock': '' }, retentionOf(30));
+    await expect.poll(() => old.setting(bucket, 'object-lock'), WAIT).toContain('<Days>30<');
+    await old.putDocument(bucket, '', { 'object-lock': '' }, retentionOf(90));
+  }
+  await site.stop();
+  old.gateway.refuses = undefined;
+  await site.start();
+
+  for (const bucket of buckets)
+    await expect.poll(() => site.setting(bucket, 'object-lock'), WAIT).toContain('<Days>90<');
+});

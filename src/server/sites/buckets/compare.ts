@@ -19,10 +19,13 @@ const COMPRESSION = 10;
 export const afterCreation = (convertedMs: number, shownMs: number, originMs: number): number =>
   shownMs > originMs ? Math.max(convertedMs, originMs + Math.ceil((shownMs - originMs) / COMPRESSION)) : convertedMs;
 
-/** By this site's clock. */
-export function remoteTimeMs({ clock }: Peer, { time }: Setting, remote: BucketInfo): number {
+/**
+ * By this site's clock. The difference of the clocks is known only to a second, and the doubt favors this site's change.
+ * @param isDelivered the peer has had that change, so the doubt favors the peer's
+ */
+export function remoteTimeMs({ clock }: Peer, { time }: Setting, remote: BucketInfo, isDelivered = false): number {
   const shownMs = timeMs(String(remote.members[time]));
-  return afterCreation(clock.earliest(shownMs), shownMs, remoteIdentity(remote).originMs);
+  return afterCreation(clock[isDelivered ? 'latest' : 'earliest'](shownMs), shownMs, remoteIdentity(remote).originMs);
 }
 
 export function ownSetting(setting: Setting, bucket: string, settings: BucketSettings): DatedSetting {
@@ -48,10 +51,14 @@ export interface ComparedBucket {
 export function compareSetting(
   setting: Setting,
   { peer, name, settings, remote }: ComparedBucket,
+  isDelivered = false,
 ): 'same' | 'newer' | 'older' {
   if (!differs(setting, settings, remote)) return 'same';
   const { originMs } = remoteIdentity(remote);
-  const [shownMs, peerMs] = [timeMs(String(remote.members[setting.time])), remoteTimeMs(peer, setting, remote)];
+  const [shownMs, peerMs] = [
+    timeMs(String(remote.members[setting.time])),
+    remoteTimeMs(peer, setting, remote, isDelivered),
+  ];
   const bytes = remoteDocument(setting, remote);
   // It was made for the previous bucket with this name.
   if (bytes !== undefined && shownMs > 0 && Math.max(shownMs, peerMs) <= bucketSiteState(name, settings).replacedMs)

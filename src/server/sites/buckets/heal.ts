@@ -10,11 +10,12 @@ import { timeMs, type SiteState } from '../state.js';
 import { compareSetting, remoteDocument, remoteTimeMs } from './compare.js';
 import { bucketOn, findBucket, isLive, remoteIdentity } from './identity.js';
 import { recordedBuckets, restoreAfterJoin } from './join-record.js';
+import { weakens } from './precedence.js';
 import { applySetting, receiveBucket } from './receive.js';
 import { removeFormerSettings } from './recreation.js';
 import { receiveUndatedRemoval, reconcileIdentity } from './removal.js';
 import { hasSiteRule, linkBucket, siteArn } from './rules.js';
-import { sharedSettings } from './settings.js';
+import { sharedDocument, sharedSettings } from './settings.js';
 
 const JOIN_MS = 5 * 60_000;
 
@@ -94,8 +95,13 @@ async function healBucket(context: SiteContext, state: SiteState, peer: Peer, co
   const source = { ...remoteIdentity(remote), from: peer.site.deploymentID };
   for (const setting of sharedSettings(state, peer.isMts)) {
     const change = { kind: setting.type, name, atMs: current.updatedMs.get(setting.document) ?? 0 };
+    // No change is pending when this decides, but one that a third site has made may still be on its way.
+    const isDelivered = (info: BucketInfo): boolean =>
+      state.peers.length === 1 || !weakens(setting, sharedDocument(setting, current), remoteDocument(setting, info));
     const compare = (info: BucketInfo | undefined): string =>
-      isLive(info) ? compareSetting(setting, { peer, name, settings: current, remote: info }) : 'same';
+      isLive(info)
+        ? compareSetting(setting, { peer, name, settings: current, remote: info }, isDelivered(info))
+        : 'same';
     const isSame = compare(remote) === 'same';
     const refusal = compared.refusals.find((one) => one.kind === setting.type && one.name === name);
     if (isSame && refusal !== undefined) context.problems.endRefusal(refusal);
@@ -104,8 +110,8 @@ async function healBucket(context: SiteContext, state: SiteState, peer: Peer, co
     const latest = await bucketOn(peer, name);
     if (compare(latest) === 'newer') await outbox.queue([peer.site], change);
     if (latest === undefined || compare(latest) !== 'older') continue;
-    const sentMs = Math.max(remoteTimeMs(peer, setting, latest), source.originMs);
-    const received = { setting, bytes: remoteDocument(setting, latest), sentMs, source };
+    const sentMs = Math.max(remoteTimeMs(peer, setting, latest, isDelivered(latest)), source.originMs);
+    const received = { setting, bytes: remoteDocument(setting, latest), sentMs, source, comparedMs: change.atMs };
     await skippingRefusal(context, [peer.site], settingItem(setting.type, name), () =>
       applySetting(context, state, name, received),
     );

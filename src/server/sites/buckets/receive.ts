@@ -114,6 +114,8 @@ interface ReceivedSetting {
   readonly sentMs: number;
   /** That time by the peer's clock, if it has been converted. */
   readonly shownMs?: number;
+  /** The time of this site's setting in a comparison. The result is void if the setting has changed since. */
+  readonly comparedMs?: number;
   /** The peer and its bucket, if they are known. */
   readonly source?: (BucketIdentity & { readonly from: string }) | undefined;
 }
@@ -123,12 +125,13 @@ export function applySetting(
   context: SiteContext,
   { peers }: SiteState,
   name: string,
-  { setting, bytes, sentMs: convertedMs, shownMs = convertedMs, source }: ReceivedSetting,
+  { setting, bytes, sentMs: convertedMs, shownMs = convertedMs, comparedMs, source }: ReceivedSetting,
 ): Promise<void> {
   const { store, outbox, clock } = context;
   const subject = { kind: setting.type, name };
   return outbox.locked(subject, async (lock) => {
     const settings = await store.bucketSettings(name);
+    if (comparedMs !== undefined && comparedMs !== (settings.updatedMs.get(setting.document) ?? 0)) return;
     const identity = bucketSiteState(name, settings);
     if (source !== undefined && replaces(source, identity))
       throw new SiteError(`This site still has the previous bucket with the name ${name}`);
