@@ -407,7 +407,8 @@ class History {
     putDocs: (site) => this.#put(site, 'docs', 'late'),
     user: (site) => this.#changeUser(site, this.#pick(this.#users), this.#draw(USER_CHANGES)),
     backUp: async (site) => {
-      if (!site.isMts || this.members.length === 1) return undefined;
+      // A site whose backup lists no mts peer must be removed before it is restored.
+      if (!site.isMts || !this.members.some((one) => one !== site && one.isMts)) return undefined;
       const before = await contentsOf(site);
       await site.backUp();
       const { versions } = await contentsOf(site);
@@ -509,13 +510,15 @@ class History {
     const seen = await this.#registers.get('policy')!.read(site.name);
     const held = (await site.versions('share')).map(({ versionId }) => versionId);
     await site.s3.deleteBucket('share', { force });
+    // MinIO shows a version as unsent again if a part of its resync fails.
+    const isResending = this.#isResending || (this.#hadOutage && this.members.some(({ isMts }) => !isMts));
     for (const one of force ? this.#written : []) {
       // What could not reach the site is spared.
       const isSpared = !one.isSettled && site.gateway.isCut && !held.includes(one.versionId);
       const isGone = one.disposition === 'deleted' && !(this.#isResending && this.#deleted.has(one.versionId));
       if (one.bucket === 'share' && !isGone && !isSpared)
         // A site that has just joined may lack a version that the others have settled on.
-        one.disposition = one.isSettled && held.includes(one.versionId) && !this.#isResending ? 'deleted' : 'either';
+        one.disposition = one.isSettled && held.includes(one.versionId) && !isResending ? 'deleted' : 'either';
     }
     this.#log.push(`${site.name}: share removed${force ? ' by force' : ''}`);
     await (this.members.length === 1 ? site.makeBucket('share') : site.s3.createBucket('share'));
