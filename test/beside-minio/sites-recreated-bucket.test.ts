@@ -176,6 +176,52 @@ describe('a bucket that MinIO has recreated during an outage', () => {
     for (const one of [old, site]) expect(await one.setting('share', 'tagging'), one.name).toBe('');
   });
 
+  it('keeps a later revocation on mts, although MinIO has made the new bucket public', async () => {
+    shortenTimers();
+    await using old = await Member.start('old', { program: MINIO });
+    await using site = await Member.start('site');
+    await joinWithPublicBucket(old, site);
+    cut([old, site], true);
+    await recreate(old, 'share');
+    await makePublic(old, 'share');
+    await site.call({ method: 'DELETE', bucket: 'share', query: { policy: '' } });
+    cut([old, site], false);
+
+    await settled([old, site]);
+    for (const one of [old, site]) expect(await effectsOf(one, 'share'), one.name).toEqual([]);
+  });
+
+  it('gets no grant from a third site until that site has compared the bucket with MinIO', async () => {
+    shortenTimers();
+    await using old = await Member.start('old', { program: MINIO });
+    await using near = await Member.start('near');
+    await using far = await Member.start('far');
+    const members = [old, near, far];
+    await near.join([old, far]);
+    await near.s3.createBucket('share');
+    await makePublic(near, 'share');
+    await settled(members);
+    cut(members, true);
+    await recreate(old, 'share');
+    await makePublic(far, 'share', publicPolicy('share', 'edited'));
+    await far.stop();
+    cut([old, near], false);
+    await expect.poll(() => effectsOf(near, 'share'), WAIT).toEqual([]);
+    old.gateway.isCut = true;
+    far.gateway.isCut = false;
+    await far.start();
+    const stateOfNear = async (): Promise<string> =>
+      `${(await pendingWork([near, far]).catch(() => [])).join()} ${await near.setting('share', 'policy')}`;
+    await expect.poll(stateOfNear, WAIT).toMatch(/edited|has yet to compare/);
+    expect(await effectsOf(near, 'share')).toEqual([]);
+
+    old.gateway.isCut = false;
+    await settled(members);
+    for (const one of members) await expect.poll(() => effectsOf(one, 'share'), WAIT).toEqual([]);
+    await makePublic(far, 'share');
+    for (const one of members) await expect.poll(() => effectsOf(one, 'share'), WAIT).toEqual(['Allow']);
+  });
+
   it.each(['before', 'after'])('gets no policy or rule that mts gave the former bucket %s that', async (when) => {
     shortenTimers();
     await using old = await Member.start('old', { program: MINIO });

@@ -31,7 +31,11 @@ const required = (v: SchemaBuilders) => v.pipe(v.string(), v.nonEmpty());
 const flag = (v: SchemaBuilders) => v.nullish(v.boolean(), false);
 const names = (v: SchemaBuilders) => v.nullish(v.array(v.string()), []);
 const milliseconds = (v: SchemaBuilders) => v.pipe(v.number(), v.safeInteger(), v.minValue(0));
-const identityFields = (v: SchemaBuilders) => ({ originMs: milliseconds(v), replacedMs: milliseconds(v) });
+const identityFields = (v: SchemaBuilders) => ({
+  originMs: milliseconds(v),
+  replacedMs: milliseconds(v),
+  knownUntilMs: v.optional(milliseconds(v)),
+});
 /** Undefined where the message leaves it as it is. */
 const isEnabled = (v: SchemaBuilders) =>
   v.pipe(

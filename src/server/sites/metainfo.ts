@@ -5,7 +5,7 @@
 import { bucketLifecycle, bucketSiteState, storedLifecycle, type BucketSettings } from '../../shared/bucket/index.js';
 import { isExternalGroup } from '../../shared/policy/index.js';
 import { SITE_ACCESS_KEY, type Attachment, type Directory, type IdentityKind } from '../iam/index.js';
-import { findBucket } from './buckets/identity.js';
+import { findBucket, sentIdentity } from './buckets/identity.js';
 import { encodeMember, expiryRules, sharedDocument, sharedSettings } from './buckets/settings.js';
 import type { SiteContext } from './context.js';
 import { ownIdentities } from './identities/heal.js';
@@ -92,7 +92,8 @@ function wireBucket(
   state: SiteState,
   { bucket, settings, isForMinio }: ListedBucket,
 ): object {
-  const { originMs, replacedMs, liveMs, awaited } = bucketSiteState(bucket, settings);
+  const siteState = bucketSiteState(bucket, settings);
+  const { originMs, liveMs, awaited } = siteState;
   const members = sharedSettings(state, !isForMinio).flatMap((setting): [string, unknown][] => {
     const bytes = sharedDocument(setting, settings);
     const updatedMs = settings.updatedMs.get(setting.document) ?? 0;
@@ -112,7 +113,7 @@ function wireBucket(
     replicationConfigTimestamp: wireTime(settings.updatedMs.get('ReplicationConfigXML')),
     bucketTimestamp: wireTime(liveMs),
     bucketDeletedTimestamp: wireTime(0),
-    mts: { originMs, replacedMs, awaited, waits },
+    mts: { ...sentIdentity(siteState), awaited, waits },
   };
 }
 

@@ -23,6 +23,8 @@ export interface BucketSiteState extends BucketIdentity {
   readonly joinsUntilMs?: number | undefined;
   /** While it catches up after a restore: versions from before this time come from the backup. */
   readonly restoredMs?: number | undefined;
+  /** The latest creation time of MinIO's bucket with this name that this site has applied to its settings. */
+  readonly minioCreatedMs?: number | undefined;
 }
 
 const DOCUMENT = 'SiteStateJSON';
@@ -39,6 +41,7 @@ const stored = storedDocument<BucketSiteState>({
       isPartlyLinked: v.boolean(),
       joinsUntilMs: v.optional(v.number()),
       restoredMs: v.optional(v.number()),
+      minioCreatedMs: v.optional(v.number()),
     }),
 });
 

@@ -22,8 +22,17 @@ export async function bucketOn({ client, site }: Peer, name: string): Promise<Bu
 export const isLive = (info: BucketInfo | undefined): info is BucketInfo =>
   info !== undefined && timeMs(info.bucketTimestamp) > timeMs(info.bucketDeletedTimestamp);
 
+export interface PeerBucket extends BucketIdentity {
+  /** The peer has missed any later creation of the bucket on MinIO. MinIO and earlier releases of mts do not send it. */
+  readonly knownUntilMs?: number | undefined;
+}
+
+export function sentIdentity({ originMs, replacedMs, liveMs, minioCreatedMs = 0 }: BucketSiteState): PeerBucket {
+  return { originMs, replacedMs, knownUntilMs: Math.max(liveMs, minioCreatedMs) };
+}
+
 /** MinIO and earlier releases of mts show only a creation time. */
-export const remoteIdentity = ({ mts, bucketTimestamp }: BucketInfo): BucketIdentity =>
+export const remoteIdentity = ({ mts, bucketTimestamp }: BucketInfo): PeerBucket =>
   mts ?? { originMs: timeMs(bucketTimestamp), replacedMs: 0 };
 
 export function changeSiteState(

@@ -44,6 +44,14 @@ export function weakens({ type }: Setting, before: Document, after: Document): b
   }
 }
 
+/** True if `after` is a policy that may allow more than `before`, or has other expiration rules. */
+export function grantsOrDeletes(setting: Setting, before: Document, after: Document): boolean {
+  if (setting.type === 'policy-config') return exceeds(statements(after, 'Allow'), statements(before, 'Allow'));
+  return (
+    setting.type === 'lc-config' && ![canonicalSetting(setting, before), ''].includes(canonicalSetting(setting, after))
+  );
+}
+
 const WEAKENS: Readonly<Partial<Record<SettingType, (before: Document, after: Document) => boolean>>> = {
   'object-lock-config'(before, after) {
     const [from, to] = [before, after].map((bytes) => bytes && parseObjectLock(bytes, 'stored'));

@@ -12,7 +12,6 @@ import {
   replaces,
   siteStateDocuments,
   storedLifecycle,
-  type BucketIdentity,
   type BucketSettings,
   type LifecycleRule,
 } from '../../../shared/bucket/index.js';
@@ -21,10 +20,10 @@ import { APPLY_DOCUMENT, type SettingsContext } from '../../s3/index.js';
 import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
 import type { BucketItem } from '../messages.js';
-import { SKEW_MS, timeMs, type SiteState } from '../state.js';
+import { SKEW_MS, timeMs, type Site, type SiteState } from '../state.js';
 import { afterCreation, ownSetting } from './compare.js';
-import { findBucket } from './identity.js';
-import { prevails, settingDigest, weakens, type DatedSetting } from './precedence.js';
+import { findBucket, type PeerBucket } from './identity.js';
+import { grantsOrDeletes, prevails, settingDigest, weakens, type DatedSetting } from './precedence.js';
 import { linkBucket } from './rules.js';
 import { canonicalSetting, decodeMember, expiryRules, sharedSettings, wireType, type Setting } from './settings.js';
 import { unshared } from '../../../engine/cluster/index.js';
@@ -117,7 +116,7 @@ interface ReceivedSetting {
   /** The time of this site's setting in a comparison. The result is void if the setting has changed since. */
   readonly comparedMs?: number;
   /** The peer and its bucket, if they are known. */
-  readonly source?: (BucketIdentity & { readonly from: string }) | undefined;
+  readonly source?: (PeerBucket & { readonly from: string }) | undefined;
 }
 
 /** The later change wins. One without a time, or with an equal one, weakens nothing. */
@@ -150,6 +149,16 @@ export function applySetting(
       isSame ? sent.atMs < own.atMs || (isStored && sent.atMs === own.atMs) : isOverridden(setting, own, sent, sentMs)
     )
       return;
+    const { minioCreatedMs = 0 } = identity;
+    const isUnaware = (source?.knownUntilMs ?? Infinity) < minioCreatedMs;
+    if (
+      isUnaware &&
+      grantsOrDeletes(setting, own.bytes, bytes) &&
+      (await hasMinioSince(context, peers, minioCreatedMs))
+    )
+      throw new SiteError(
+        `MinIO has created the bucket ${name} again, and the sending site has yet to compare it with MinIO`,
+      );
     const pending = (await Promise.all(peers.map((peer) => outbox.pending(peer, subject)))).flatMap((one) => one ?? []);
     // MinIO's healing sends back what it has, dated by when it received that.
     const isEcho = pending.some(({ replaced }) => sentMs === 0 || replaced?.includes(settingDigest(setting, bytes)));
@@ -169,6 +178,13 @@ export function applySetting(
     const document = settings.documents.get(setting.document);
     if (document !== undefined || isRemovable(setting.type)) await write(document);
   });
+}
+
+/** Without such a peer, a site that has missed a creation at that time can no longer learn of it. */
+async function hasMinioSince({ epochs }: SiteContext, peers: readonly Site[], sinceMs: number): Promise<boolean> {
+  const all = await Promise.all(peers.map((site) => epochs.of(site)));
+  // MinIO stores no checkpoints.
+  return all.some(({ held, joinedMs = 0 }) => held === 0 && joinedMs < sinceMs);
 }
 
 function isOverridden(setting: Setting, own: DatedSetting, sent: DatedSetting, sentMs: number): boolean {

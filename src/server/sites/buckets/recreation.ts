@@ -12,7 +12,7 @@ import { settingItem, skippingRefusal } from '../refusals.js';
 import { timeMs, type SiteState } from '../state.js';
 import { remoteDocument, remoteTimeMs, type ComparedBucket } from './compare.js';
 import { bucketOn, changeSiteState, findBucket, isLive, remoteIdentity } from './identity.js';
-import { withoutGrants } from './precedence.js';
+import { grantsOrDeletes, withoutGrants } from './precedence.js';
 import { applySetting } from './receive.js';
 import { NOT_INHERITED } from './removal.js';
 import { hasSiteRule } from './rules.js';
@@ -37,60 +37,83 @@ export async function removeFormerSettings(
 ): Promise<void> {
   if (peer.isMts) return;
   const compared = { peer, name, remote, settings: await context.store.bucketSettings(name) };
-  const { originMs: createdMs } = remoteIdentity(remote);
-  // The settings here can be dated by either clock.
-  const untilMs = Math.max(createdMs, peer.clock.latest(createdMs));
-  const changedMs = ({ document }: Setting): number => compared.settings.updatedMs.get(document) ?? 0;
-  // Afterwards all of these settings are dated later, so each creation is applied once.
-  const isEarlier = (setting: Setting): boolean => changedMs(setting) <= untilMs;
-  if (!NOT_INHERITED.some(isEarlier) || !(await isCreatedLater(context, state, compared, untilMs))) return;
-  if ((await isCreatedOnBoth(context, state, compared)) || (await wasSentByPeer(context, state, compared))) {
-    const own = bucketSiteState(name, compared.settings);
-    return changeSiteState(context, name, ({ originMs, liveMs }) =>
-      originMs === own.originMs ? { liveMs: Math.max(liveMs, createdMs) } : {},
-    );
-  }
-  const source = { ...remoteIdentity(remote), from: peer.site.deploymentID };
-  const isLinked = hasSiteRule(remote, context.deploymentId);
-  for (const setting of NOT_INHERITED) {
-    // A later edit on a site that is not linked with the new bucket has carried over the former grants or rules.
-    if (!isEarlier(setting) && (isLinked || !['policy-config', 'lc-config'].includes(setting.type))) continue;
-    const isShared = sharedSettings(state, false).some(({ type }) => type === setting.type);
-    const before = sharedDocument(setting, compared.settings);
-    const theirs = isShared ? remoteDocument(setting, remote) : undefined;
-    const bytes = theirs ?? (setting.type === 'policy-config' ? withoutGrants(before) : undefined);
-    const item = settingItem(setting.type, name);
-    if (isSet(setting, before) && canonicalSetting(setting, before) !== canonicalSetting(setting, bytes))
-      context.log.warn(`${item.label} is dropped, because site ${peer.site.name} has created that bucket since`, {
-        dropped: Buffer.from(before ?? []).toString(),
-      });
-    // An unchanged setting is dated too, so that a third site cannot supply the former value.
-    const sentMs = Math.max(
-      untilMs + 1,
-      changedMs(setting) + 1,
-      theirs === undefined ? 0 : remoteTimeMs(peer, setting, remote),
-    );
-    await skippingRefusal(context, [peer.site], item, () =>
-      applySetting(context, state, name, { setting, bytes, sentMs, source }),
-    );
-  }
+  if (!isCreatedLater(compared)) return;
+  const isRecreated =
+    (await isCreatedSinceJoin(context, state, compared)) &&
+    !(await isCreatedOnBoth(context, state, compared)) &&
+    !(await wasSentByPeer(context, state, compared));
+  for (const setting of isRecreated ? NOT_INHERITED : []) await removeFormerSetting(context, state, setting, compared);
+  const own = bucketSiteState(name, compared.settings);
+  await changeSiteState(context, name, ({ originMs, minioCreatedMs = 0 }) =>
+    originMs === own.originMs ? { minioCreatedMs: Math.max(minioCreatedMs, remoteIdentity(remote).originMs) } : {},
+  );
 }
 
-/** True if MinIO's bucket was created after this site's, while the two were peers. */
-async function isCreatedLater(
-  { epochs, deploymentId }: SiteContext,
+async function removeFormerSetting(
+  context: SiteContext,
   state: SiteState,
-  { peer, name, settings, remote }: ComparedBucket,
-  untilMs: number,
+  setting: Setting,
+  compared: ComparedBucket,
+): Promise<void> {
+  const { peer, name, settings, remote } = compared;
+  const [changedMs, createdMs] = [settings.updatedMs.get(setting.document) ?? 0, latestCreationMs(compared)];
+  const isShared = sharedSettings(state, false).some(({ type }) => type === setting.type);
+  const [before, theirs] = [sharedDocument(setting, settings), isShared ? remoteDocument(setting, remote) : undefined];
+  const isLater = changedMs > createdMs;
+  // A later edit that MinIO has not seen can carry over the former grants or rules. What it revokes stays revoked.
+  if (isLater && !(grantsOrDeletes(setting, theirs, before) && (await isUndelivered(context, setting, compared))))
+    return;
+  const adopted = isLater ? undefined : theirs;
+  const bytes = adopted ?? (setting.type === 'policy-config' ? withoutGrants(before) : undefined);
+  const item = settingItem(setting.type, name);
+  if (isSet(setting, before) && canonicalSetting(setting, before) !== canonicalSetting(setting, bytes))
+    context.log.warn(`${item.label} is dropped, because site ${peer.site.name} has created that bucket again`, {
+      dropped: Buffer.from(before ?? []).toString(),
+    });
+  // An unchanged setting is dated too, so that a third site cannot supply the former value.
+  const sentMs = Math.max(changedMs + 1, createdMs + 1, adopted ? remoteTimeMs(peer, setting, remote) : 0);
+  const source = { ...remoteIdentity(remote), from: peer.site.deploymentID };
+  await skippingRefusal(context, [peer.site], item, () =>
+    applySetting(context, state, name, { setting, bytes, sentMs, source }),
+  );
+}
+
+/** The settings here can be dated by either clock. */
+function latestCreationMs({ peer, remote }: ComparedBucket): number {
+  const { originMs } = remoteIdentity(remote);
+  return Math.max(originMs, peer.clock.latest(originMs));
+}
+
+async function isUndelivered(
+  { outbox, deploymentId }: SiteContext,
+  { type }: Setting,
+  { peer, name, remote }: ComparedBucket,
 ): Promise<boolean> {
-  const [own, { originMs: createdMs }] = [bucketSiteState(name, settings), remoteIdentity(remote)];
-  if (createdMs === own.originMs || createdMs === own.liveMs || untilMs <= own.liveMs) return false;
+  return !hasSiteRule(remote, deploymentId) || (await outbox.pending(peer.site, { kind: type, name })) !== undefined;
+}
+
+/** True if MinIO's bucket was created after this site's, and this site has not applied that yet. */
+function isCreatedLater(compared: ComparedBucket): boolean {
+  const { name, settings, remote } = compared;
+  const { originMs, liveMs, minioCreatedMs = 0 } = bucketSiteState(name, settings);
+  const { originMs: createdMs } = remoteIdentity(remote);
+  if ([originMs, liveMs].includes(createdMs) || createdMs <= minioCreatedMs || latestCreationMs(compared) <= liveMs)
+    return false;
   // MinIO dates the initial settings like their bucket. They keep that time if it changes the time of an existing bucket.
   const shown = ['policyTimestamp', 'versioningTimestamp'].map((time) => timeMs(String(remote.members[time])));
-  if (shown.some((ms) => ms > 0 && ms < createdMs)) return false;
+  return shown.every((ms) => ms === 0 || ms >= createdMs);
+}
+
+async function isCreatedSinceJoin(
+  { epochs, deploymentId }: SiteContext,
+  state: SiteState,
+  { peer, remote }: ComparedBucket,
+): Promise<boolean> {
   const joinedMs = (await epochs.of(peer.site)).joinedMs ?? state.updatedMs;
   // Early releases of MinIO did not date a join, and gave a bucket another creation time on each site.
-  return joinedMs > 0 ? peer.clock.latest(createdMs) > joinedMs : !hasSiteRule(remote, deploymentId);
+  return joinedMs > 0
+    ? peer.clock.latest(remoteIdentity(remote).originMs) > joinedMs
+    : !hasSiteRule(remote, deploymentId);
 }
 
 /** True if MinIO never had this site's bucket, nor any of its settings. A third site could have sent them. */

@@ -6,7 +6,7 @@ import { RESTORED, type Entry } from '../outbox.js';
 import { policyFor, type Peer } from '../peer.js';
 import { timeMs, wireTime, type SiteState } from '../state.js';
 import { compareSetting, differs, ownSetting, remoteDocument, type ComparedBucket } from './compare.js';
-import { bucketOn, changeSiteState, findBucket, isLive, remoteIdentity } from './identity.js';
+import { bucketOn, changeSiteState, findBucket, isLive, remoteIdentity, sentIdentity } from './identity.js';
 import { settingDigest, weakens } from './precedence.js';
 import { removeFormerSettings } from './recreation.js';
 import { reconcileIdentity, resyncBucket } from './removal.js';
@@ -133,11 +133,11 @@ async function sendSetting(
   { peer, name, settings, remote }: ComparedBucket,
 ): Promise<void> {
   const bytes = sharedDocument(setting, settings);
-  const { originMs, replacedMs } = bucketSiteState(name, settings);
+  const mts = { from: context.deploymentId, ...sentIdentity(bucketSiteState(name, settings)) };
+  const { originMs } = mts;
   // MinIO gets no time, because the comparison is made. So does an earlier release of mts for a setting without one.
   const ownMs = settings.updatedMs.get(setting.document) ?? 0;
   const isDated = peer.isMts && (remote.mts !== undefined || ownMs > originMs);
-  const mts = { from: context.deploymentId, originMs, replacedMs };
   await putSetting(peer, name, setting, bytes, isDated ? { updatedAt: wireTime(Math.max(ownMs, originMs)), mts } : {});
   const before = remoteDocument(setting, remote);
   if (!differs(setting, settings, remote) || !weakens(setting, bytes, before)) return;
