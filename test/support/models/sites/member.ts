@@ -35,20 +35,15 @@ function skewOf(clock: SystemClock): number {
 
 /** Makes the clocks of servers follow `skewMs` until the test ends. */
 export function skewClocks(): void {
-  const nextModTimeNs = Object.getOwnPropertyDescriptor(SystemClock.prototype, 'nextModTimeNs')!.value as () => bigint;
-  const spies = [
-    vi.spyOn(SystemClock.prototype, 'now').mockImplementation(function (this: SystemClock) {
-      return Date.now() + skewOf(this);
-    }),
-    vi.spyOn(SystemClock.prototype, 'nextModTimeNs').mockImplementation(function (this: SystemClock) {
-      return nextModTimeNs.call(this) + BigInt(skewOf(this)) * 1_000_000n;
-    }),
-  ];
-  // The spies would keep every call.
-  const clearing = setInterval(() => spies.forEach((spy) => spy.mockClear()), 1000);
+  // The times of versions follow this method too, for a skew of more than a moment.
+  const spy = vi.spyOn(SystemClock.prototype, 'now').mockImplementation(function (this: SystemClock) {
+    return Date.now() + skewOf(this);
+  });
+  // The spy would keep every call.
+  const clearing = setInterval(() => spy.mockClear(), 1000);
   onTestFinished(() => {
     clearInterval(clearing);
-    for (const spy of spies) spy.mockRestore();
+    spy.mockRestore();
   });
 }
 
