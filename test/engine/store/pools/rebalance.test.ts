@@ -64,7 +64,7 @@ it('can be stopped, excludes a decommission while it runs, and does nothing on b
   await stopped;
   const { id, state } = await pools.ended();
   expect([state, (await moves.rebalanceStatus()).rebalance.pools[1]!.status]).toEqual(['canceled', 'Stopped']);
-  expect(await snapshot(store)).toEqual(before);
+  expect(await snapshot(store, { ignoresMarks: true })).toEqual(before);
   await expect(store.jobs.resume(id)).rejects.toThrow('start a new one');
 
   pools.space[1] = { ...pools.space[0]! };

@@ -7,7 +7,12 @@ import type { Drive } from '../../../../src/engine/drive/index.js';
 import type { JobStatus } from '../../../../src/engine/jobs/index.js';
 import { exportVersion, type ObjectInfo, type PoolMoves, type Store } from '../../../../src/engine/store/index.js';
 import { updatePoolList } from '../../../../src/engine/store/pools/pool-list.js';
-import { encodeDecommission, NO_DECOMMISSION, type DecommissionRecord } from '../../../../src/shared/format/index.js';
+import {
+  withoutSupersededMark,
+  encodeDecommission,
+  NO_DECOMMISSION,
+  type DecommissionRecord,
+} from '../../../../src/shared/format/index.js';
 import { FaultyDrive } from '../../../support/doubles/faulty-drive.js';
 import { FreshDeployment, poolOf, storeOver } from '../../../support/drives/deployment.js';
 import { body, contextOver, finalizeWithMd5, md5 } from '../../../support/drives/test-set.js';
@@ -132,13 +137,18 @@ export async function read(store: Store, key: string): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-/** Every version with its metadata and the digest of its bytes, apart from how it is laid out on the drives. */
-export async function snapshot(store: Store): Promise<object[]> {
+/**
+ * Every version with its metadata and the digest of its bytes, apart from how it is laid out on the drives.
+ * @param ignoresMarks a move that was stopped leaves superseded marks on the keys that it had begun
+ */
+export async function snapshot(store: Store, { ignoresMarks = false } = {}): Promise<object[]> {
   const described: object[] = [];
   for (const version of (await store.listVersions(BUCKET, ALL)).versions) {
     const { key, versionId, modTimeNs, isLatest, kind } = version;
     // A move marks versions in place, which counts as a revision.
-    const internal = [...version.metaSys].filter(([name]) => !/(inline-data|mts-revision)$/.test(name));
+    const internal = [...(ignoresMarks ? withoutSupersededMark(version) : version).metaSys].filter(
+      ([name]) => !/(inline-data|mts-revision)$/.test(name),
+    );
     const metaSys = Object.fromEntries(internal.map(([name, value]) => [name, Buffer.from(value).toString()]));
     const common = { key, versionId, modTimeNs, isLatest, kind, metaSys };
     if (version.kind !== 'object') described.push(common);
