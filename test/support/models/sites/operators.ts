@@ -153,8 +153,8 @@ export async function repairFolder(writer: Member | undefined, members: readonly
 const RESYNC_GAP_MS = 30_000;
 
 /**
- * MinIO sends objects from before a join only with a resync, which leaves out a bucket that the new site lacks yet. The
- * returned function repeats it if the status still names that command, and returns a log line then.
+ * MinIO sends objects from before a join only with a resync, which it can refuse. The returned function repeats it if the
+ * status still names that command, and returns a log line then.
  */
 export async function startMinioResyncs(members: readonly Member[]): Promise<() => Promise<string[]>> {
   const minios = members.filter(({ isMts }) => !isMts);
