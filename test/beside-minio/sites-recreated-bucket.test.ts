@@ -30,10 +30,15 @@ function cut(members: readonly Member[], isCut: boolean): void {
   for (const { gateway } of members) gateway.isCut = isCut;
 }
 
-/** MinIO and one mts site, with the public bucket `share`. */
-async function joinWithPublicBucket(old: Member, site: Member): Promise<void> {
-  await site.join([old]);
+/** The first site adds the others and creates the bucket `share`. Returns all of them. */
+async function joinWithBucket(site: Member, ...others: Member[]): Promise<Member[]> {
+  await site.join(others);
   await site.s3.createBucket('share');
+  return [site, ...others];
+}
+
+async function joinWithPublicBucket(old: Member, site: Member): Promise<void> {
+  await joinWithBucket(site, old);
   await makePublic(site, 'share');
   await settled([old, site]);
 }
@@ -143,9 +148,7 @@ describe('a bucket that MinIO has recreated during an outage', () => {
     await using old = await Member.start('old', { program: MINIO });
     await using near = await Member.start('near');
     await using far = await Member.start('far');
-    await near.join([old, far]);
-    await near.s3.createBucket('share');
-    await settled([old, near, far]);
+    await settled(await joinWithBucket(near, old, far));
     await far.putDocument('share', '', { lifecycle: '' }, EXPIRE_NONCURRENT);
     cut([old, near, far], true);
     await recreate(old, 'share');
@@ -196,9 +199,7 @@ describe('a bucket that MinIO has recreated during an outage', () => {
     await using old = await Member.start('old', { program: MINIO });
     await using near = await Member.start('near');
     await using far = await Member.start('far');
-    const members = [old, near, far];
-    await near.join([old, far]);
-    await near.s3.createBucket('share');
+    const members = await joinWithBucket(near, old, far);
     await makePublic(near, 'share');
     await settled(members);
     cut(members, true);
@@ -262,9 +263,7 @@ describe('a bucket with another creation time on MinIO keeps its policy', () => 
     await using old = await Member.start('old', { program: MINIO });
     await using near = await Member.start('near');
     await using far = await Member.start('far');
-    const members = [old, near, far];
-    await near.join([old, far]);
-    await near.s3.createBucket('share');
+    const members = await joinWithBucket(near, old, far);
     await settled(members);
     old.gateway.isCut = true;
     await recreate(near, 'share');

@@ -150,10 +150,10 @@ export class KeySync {
       const version = entry && decodeVersion(entry);
       return version?.kind === 'object' && !isPurged(version.metaSys) ? version : undefined;
     };
-    const isOpen = await repeatRevertedTags(destination, replaced, reload).catch(
+    const needsAnotherCheck = await repeatRevertedTags(destination, replaced, reload).catch(
       (error: unknown) => !isS3Error(error) || error.status >= 500,
     );
-    if (isOpen) onTagsReplaced(replaced);
+    if (needsAnotherCheck) onTagsReplaced(replaced);
   }
 
   get #isPlain(): boolean {
