@@ -1,7 +1,7 @@
 /** MinIO finishes an attempt to send a version with the state that it read before, even if that has changed since. */
 import { expect, it } from 'vitest';
 
-import { Member, shortenTimers, UNPROXIED } from '../support/models/sites/member.js';
+import { Member, shortenTimers, skewClocks, UNPROXIED } from '../support/models/sites/member.js';
 import { pendingWork } from '../support/models/sites/progress.js';
 import { Site } from '../support/servers/replication-site.js';
 import { WAIT } from '../support/sites/site.js';
@@ -21,10 +21,13 @@ async function startResync(minio: Member, to: Member): Promise<void> {
 }
 
 it('sets tags again that MinIO has reverted while it was sending the version, but not those of its clients', async () => {
+  skewClocks();
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');
   await using far = await Member.start('far');
+  // The time that MinIO keeps for the reverted tags must not be later than the change.
+  near.skewMs = far.skewMs = -20_000;
   await near.join([old, far]);
   await near.s3.createBucket('docs');
   await settled([old, near, far]);
@@ -51,6 +54,7 @@ it('sets tags again that MinIO has reverted while it was sending the version, bu
   await settled([old, near, far]);
   release();
   await expect.poll(() => tagsOn(old, 'reverted', reverted), WAIT).toBe('state=first');
+  await startResync(old, near);
 
   for (const one of [old, near, far]) {
     await expect.poll(() => tagsOn(one, 'reverted', reverted), WAIT).toBe('state=second');

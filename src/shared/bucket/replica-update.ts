@@ -1,11 +1,12 @@
 /** A metadata-only change that a replication source sends for a version that the target already has. */
-import { nsToMs, NULL_VERSION_ID, type ObjectVersion } from '../format/index.js';
+import { findName, nsToMs, NULL_VERSION_ID, type ObjectVersion } from '../format/index.js';
 import type { LegalHold } from './legal-hold.js';
 import {
   changeTimeNs,
   markedAsReplica,
   withChangeTime,
   withReplicaStatus,
+  withTagRemoval,
   type ReplicatedProperty,
 } from './replication-state.js';
 import type { Retention } from './retention.js';
@@ -22,6 +23,8 @@ export interface ReplicaUpdate {
   readonly changeTimesNs: Readonly<Partial<Record<ReplicatedProperty, bigint>>>;
   /** The time of the version on the source. */
   readonly writtenNs?: bigint | undefined;
+  /** The source is an mts site, which also dates a removal of tags. */
+  readonly isFromMts?: boolean;
 }
 
 type Metadata = Pick<ObjectVersion, 'metaUser' | 'metaSys'>;
@@ -56,6 +59,9 @@ export function updatedReplica(
   };
   const sent = new Map(isReplacedWrite ? [] : update.metaUser);
   if (update.tags !== undefined && accept('tags')) sent.set('X-Amz-Tagging', update.tags);
+  // This can be a removal of the tags that MinIO got from here. `afterReplicaUpdate` has that checked.
+  else if (update.tags === '' && update.isFromMts !== true && findName(current.metaUser, 'x-amz-tagging'))
+    metaSys = withTagRemoval({ ...current, metaSys }, nowNs);
   const { retention, legalHold } = update.lock;
   const change: VersionLock = {
     ...('retention' in update.lock && accept('retention') && { retention }),

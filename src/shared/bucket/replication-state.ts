@@ -13,6 +13,8 @@
  * | `replication-exempt`           | both   | `ARN;` for targets to which it is no existing object; not MinIO's     |
  * | `replication-changes`          | source | the properties that changed since all targets last had it; not MinIO's |
  * | `replication-kept-until`       | source | of a delete marker for a version that has not arrived; not MinIO's    |
+ * | `replication-sent-tags`        | source | `ARN=TIME;` with the change of tags that a MinIO target got; not MinIO's |
+ * | `replication-tag-removal`      | target | when a source last sent no tags, with too early a time; not MinIO's   |
  */
 import { createHash } from 'node:crypto';
 import { findName, NS_PER_SECOND, nsToMs, nsToRfc3339, rfc3339ToNs } from '../format/index.js';
@@ -45,6 +47,8 @@ const EXEMPT = 'x-minio-internal-replication-exempt';
 const CHANGES = 'x-minio-internal-replication-changes';
 const QUEUED_TIME = 'x-minio-internal-replication-queued';
 const KEPT_UNTIL = 'x-minio-internal-replication-kept-until';
+const SENT_TAGS = 'x-minio-internal-replication-sent-tags';
+const TAG_REMOVAL = 'x-minio-internal-replication-tag-removal';
 const CHANGE_TIMES: Readonly<Record<ReplicatedProperty, string>> = {
   tags: 'x-minio-internal-tagging-timestamp',
   retention: 'x-minio-internal-objectlock-retention-timestamp',
@@ -159,6 +163,31 @@ export function withUnsentChanges(metaSys: InternalMetadata, changes: readonly R
   return withText(metaSys, CHANGES, [...new Set(changes)].join());
 }
 
+/** True if this server has delivered the current tags to that MinIO target. */
+export function hasSentTags(version: TimedVersion, arn: string): boolean {
+  return entriesOf(version, SENT_TAGS).get(arn) === String(changeTimeNs(version, 'tags'));
+}
+
+/** With several MinIO targets, it discards an earlier report of no tags, which may be this target's former state. */
+export function withSentTags<V extends Version>(version: V, arn: string): V {
+  if (hasSentTags(version, arn)) return version;
+  const entries = entriesOf(version, SENT_TAGS).set(arn, String(changeTimeNs(version, 'tags')));
+  const metaSys = entries.size > 1 ? without(version.metaSys, TAG_REMOVAL) : version.metaSys;
+  return { ...version, metaSys: withText(metaSys, SENT_TAGS, formatEntries(entries)) };
+}
+
+/** When a source last reported that it has no tags. Undefined if the tags have changed here since. */
+export function tagRemovalNs(version: TimedVersion): bigint | undefined {
+  const reportedNs = timeOf(version.metaSys, TAG_REMOVAL) ?? 0n;
+  return reportedNs >= changeTimeNs(version, 'tags') ? reportedNs : undefined;
+}
+
+/** The internal metadata with such a report. Its time follows that of the tags and of the previous report. */
+export function withTagRemoval(version: TimedVersion, nowNs: bigint): InternalMetadata {
+  const previousNs = tagRemovalNs(version) ?? changeTimeNs(version, 'tags');
+  return withText(version.metaSys, TAG_REMOVAL, nsToRfc3339(nowNs > previousNs ? nowNs : previousNs + 1n));
+}
+
 export type SourceStatus = Exclude<ReplicationStatus, 'REPLICA'>;
 
 /** By the ARN of the target; the empty ARN stands for the only target of an old release. */
@@ -226,12 +255,12 @@ export function withPurgeStatus(version: Version, arn: string, status: SourceSta
 
 /** The ID that a plain S3 target gave its copy of the version. */
 export function remoteVersionOf(version: StoredVersion, arn: string): string | undefined {
-  const id = remoteVersions(version).get(arn);
+  const id = entriesOf(version, REMOTE_VERSIONS).get(arn);
   return id && decodeURIComponent(id);
 }
 
 export function withRemoteVersion<V extends Version>(version: V, arn: string, id: string): V {
-  const text = formatEntries(remoteVersions(version).set(arn, encodeURIComponent(id)));
+  const text = formatEntries(entriesOf(version, REMOTE_VERSIONS).set(arn, encodeURIComponent(id)));
   return { ...version, metaSys: withText(version.metaSys, REMOTE_VERSIONS, text) };
 }
 
@@ -245,7 +274,17 @@ export function isExempt({ metaSys }: StoredVersion, arn: string): boolean {
 
 /** The version as if a client had written it here, and no other server had received it. */
 export function withoutReplicationState<V extends Version>(version: V): V {
-  const names = [SENT_STATUS, SENT_TIME, REPLICA_STATUS, REPLICA_TIME, REMOTE_VERSIONS, EXEMPT, CHANGES];
+  const names = [
+    SENT_STATUS,
+    SENT_TIME,
+    REPLICA_STATUS,
+    REPLICA_TIME,
+    REMOTE_VERSIONS,
+    EXEMPT,
+    CHANGES,
+    SENT_TAGS,
+    TAG_REMOVAL,
+  ];
   const metaSys = names.reduce((rest, name) => without(rest, name), version.metaSys);
   return {
     ...version,
@@ -262,11 +301,11 @@ export function isExpiryMarker(version: Version): boolean {
 
 /** The IDs of the version's copies on all plain S3 targets, including those of removed rules. */
 export function allRemoteVersions(version: StoredVersion): string[] {
-  return [...remoteVersions(version).values()].map(decodeURIComponent);
+  return [...entriesOf(version, REMOTE_VERSIONS).values()].map(decodeURIComponent);
 }
 
-function remoteVersions({ metaSys }: StoredVersion): Map<string, string> {
-  const entries = (textOf(metaSys, REMOTE_VERSIONS) ?? '').split(';').filter((entry) => entry !== '');
+function entriesOf({ metaSys }: StoredVersion, name: string): Map<string, string> {
+  const entries = (textOf(metaSys, name) ?? '').split(';').filter((entry) => entry !== '');
   return new Map(entries.map((entry) => entry.split('=') as [string, string]));
 }
 

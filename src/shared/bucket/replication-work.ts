@@ -4,6 +4,7 @@ import type { DeleteMarker, ObjectVersion, Version } from '../format/index.js';
 import { replicationRules, type ReplicationRule } from './replication.js';
 import {
   changeTimeNs,
+  hasSentTags,
   isExempt,
   isReplica,
   nextChangeTimeNs,
@@ -14,12 +15,14 @@ import {
   replicationStatus,
   sentTimeNs,
   statusOf,
+  tagRemovalNs,
   targetStatuses,
   tombstoneOf,
   unsentChanges,
   withChangeTime,
   withExemption,
   withQueuedTime,
+  withSentTags,
   withStatus,
   withUnsentChanges,
   type ReplicatedProperty,
@@ -101,6 +104,36 @@ export function afterUpdate(
   for (const property of changed)
     metaSys = withChangeTime(metaSys, property, nextChangeTimeNs(before, property, nowNs, tagsOf(after)));
   return pendingFor(rules, { ...after, metaSys }, nowNs);
+}
+
+/**
+ * A version that a source has updated. MinIO dates neither a removal of tags nor the tags that it gets from here, so a
+ * removal looks like a late request from before their delivery. The version then becomes pending for the targets that
+ * have these tags, and its transfer reads whether they still do.
+ */
+export function afterReplicaUpdate(before: ObjectVersion, after: ObjectVersion): ObjectVersion {
+  if (tagRemovalNs(after) === undefined || tagRemovalNs(after) === tagRemovalNs(before)) return after;
+  const listed = { ...after, metaSys: withUnsentChanges(after.metaSys, unsentChanges(after)) };
+  const arns = [...targetStatuses(after).keys()].filter((arn) => hasSentTags(after, arn));
+  return arns.length === 0 ? after : arns.reduce((marked, arn) => withStatus(marked, arn, 'PENDING'), listed);
+}
+
+/** True while a target lacks the current tags. If it runs MinIO, it can clear them on another one, which is no removal. */
+export function awaitsTagDelivery(version: Version): boolean {
+  const lacksTags = (arn: string): boolean => isPendingFor(version, arn) && !hasSentTags(version, arn);
+  return unsentChanges(version).includes('tags') && [...targetStatuses(version).keys()].some(lacksTags);
+}
+
+/** The version after a client of that target has removed its tags. The removal directly follows them, so any other change wins. */
+export function afterTagRemoval(
+  settings: BucketSettings,
+  key: string,
+  before: ObjectVersion,
+  arn: string,
+): ObjectVersion {
+  const metaUser = new Map([...before.metaUser].filter(([name]) => name.toLowerCase() !== 'x-amz-tagging'));
+  const change = { before, after: { ...before, metaUser } };
+  return withSentTags(afterUpdate(settings, key, change, changeTimeNs(before, 'tags')), arn);
 }
 
 function valueOf(version: ObjectVersion, property: ReplicatedProperty): string {

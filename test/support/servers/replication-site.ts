@@ -111,6 +111,10 @@ export class Site {
     return this.putDocument(bucket, key, { tagging: '', versionId }, taggingDocument(Object.entries(tags)));
   }
 
+  async untag(bucket: string, key: string, versionId?: string): Promise<void> {
+    await this.call({ method: 'DELETE', bucket, key, query: { tagging: '', versionId } });
+  }
+
   async statusOf(bucket: string, key: string, versionId?: string): Promise<unknown> {
     return (await this.s3.head(bucket, key, { versionId })).headers['x-amz-replication-status'];
   }

@@ -171,7 +171,9 @@ export class Admission {
   readonly updateReplica: ObjectStore['updateReplica'] = async (bucket, key, options, update) => {
     const { retention, legalHold } = update.lock;
     if (retention !== undefined || legalHold !== undefined) requireLocks(bucket, await this.settings.read(bucket));
-    return updateReplica(this.context, bucket, key, options, update);
+    return this.#recording(bucket, key, (recorder) =>
+      updateReplica(this.context, bucket, key, { ...options, recorder }, update),
+    );
   };
 
   readonly abortUpload: ObjectStore['abortUpload'] = async (bucket, key, uploadId) => {

@@ -4,6 +4,7 @@ import {
   afterCreation,
   afterDeletion,
   afterMarking,
+  afterReplicaUpdate,
   afterSiteDeletion,
   afterUpdate,
   awaitsDeletion,
@@ -101,6 +102,13 @@ export class ChangeRecorder {
     if (settings === undefined) return after;
     const marked = afterUpdate(settings, this.key, { before, after }, this.#nowNs);
     return marked === after ? after : this.#track(settings, before, marked);
+  }
+
+  /** The same for a change that a replication source has sent. */
+  async received(before: ObjectVersion, after: ObjectVersion): Promise<ObjectVersion> {
+    const marked = afterReplicaUpdate(before, after);
+    const settings = marked === after ? undefined : await this.#settings();
+    return settings === undefined ? after : this.#track(settings, before, marked);
   }
 
   /**

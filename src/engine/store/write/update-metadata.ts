@@ -12,7 +12,7 @@ export async function updateMetadata(
   context: StoreContext,
   bucket: string,
   key: string,
-  options: { readonly versionId?: string; readonly recorder?: ChangeRecorder | undefined },
+  options: { readonly versionId?: string; readonly recorder?: Pick<ChangeRecorder, 'updated'> | undefined },
   change: Parameters<ObjectStore['updateMetadata']>[3],
 ): Promise<ObjectInfo> {
   const ref = objectRef(bucket, key, options.versionId);

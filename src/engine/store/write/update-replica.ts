@@ -2,6 +2,7 @@
 import { updatedReplica, type ReplicaUpdate } from '../../../shared/bucket/index.js';
 import type { StoreContext } from '../context.js';
 import type { ObjectInfo, ReplicaUpdateOptions } from '../types.js';
+import type { ChangeRecorder } from './change-recorder.js';
 import { updateMetadata } from './update-metadata.js';
 
 /** Throws as `updateMetadata` does, object-locked, and what the precondition throws. */
@@ -9,10 +10,11 @@ export function updateReplica(
   context: StoreContext,
   bucket: string,
   key: string,
-  { versionId, mayBypass, precondition }: ReplicaUpdateOptions,
+  { versionId, mayBypass, precondition, recorder }: ReplicaUpdateOptions & { readonly recorder: ChangeRecorder },
   update: ReplicaUpdate,
 ): Promise<ObjectInfo> {
-  return updateMetadata(context, bucket, key, { versionId }, (current) => {
+  const updated = recorder.received.bind(recorder);
+  return updateMetadata(context, bucket, key, { versionId, recorder: { updated } }, (current) => {
     precondition?.(current);
     const requesting = { nowMs: context.lockTime.earliestMs(), mayBypass };
     return updatedReplica(current, update, requesting, context.clock.nextModTimeNs());

@@ -11,6 +11,7 @@ import {
 } from '../../../shared/base/index.js';
 import {
   afterDeletion,
+  afterTagRemoval,
   afterUpdate,
   awaitsDeletion,
   bucketIdentityHeaders,
@@ -27,11 +28,13 @@ import {
   siteArns,
   siteOfArn,
   statusOf,
+  tagRemovalNs,
   tagsOf,
   unsentChanges,
   withoutFormerTargets,
   withPurgeStatus,
   withRemoteVersion,
+  withSentTags,
   withStatus,
   type BucketSettings,
 } from '../../../shared/bucket/index.js';
@@ -49,6 +52,7 @@ import {
 import { exportVersion, type Store } from '../../../engine/store/index.js';
 import { pendingVersions, sizeOf, type PendingVersion } from '../pending.js';
 import type { Amount } from '../status.js';
+import { isMts } from '../transfer/inspect.js';
 import { openOutgoing, type OutgoingObject } from '../transfer/outgoing.js';
 import { repeatRevertedTags, type MinioUpdate, type ReplacedTags } from '../transfer/send-metadata-minio.js';
 import { syncPlainCopy } from './plain-sync.js';
@@ -259,6 +263,7 @@ export class KeySync {
     const headers = isSite ? bucketIdentityHeaders(bucket, settings) : {};
     const task = {
       destination: { ...destination, headers, storageClass: rule?.storageClass || destination.storageClass },
+      clock: this.options.clock,
       isSite,
       isDeletedElsewhere: isSite && sites.some((one) => one !== arn && purgeStatusOf(version, one) === 'COMPLETED'),
       arn,
@@ -270,8 +275,14 @@ export class KeySync {
         statusOf(version, arn) === 'FAILED' ||
         nsToMs(changedNs) <= Math.max(startedMs, this.options.clock.now() - LATE_MS),
       // The source of a one-way rule stays as it is.
-      adopt: async (sent: ObjectVersion, metaUser: ObjectVersion['metaUser']) =>
-        isSite ? this.#adopt(settings, sent, metaUser) : undefined,
+      adopt: async (sent: ObjectVersion, metaUser: ObjectVersion['metaUser']) => {
+        const nowNs = msToNs(this.options.clock.now());
+        if (isSite)
+          await this.#adopt(settings, sent, (before) =>
+            afterUpdate(settings, key, { before, after: { ...before, metaUser } }, nowNs),
+          );
+      },
+      adoptTagRemoval: () => this.#adopt(settings, version, (before) => afterTagRemoval(settings, key, before, arn)),
       onTagsReplaced: this.options.onTagsReplaced,
       isFirstAttempt: this.#isFirstAttempt(version),
     };
@@ -287,14 +298,10 @@ export class KeySync {
   }
 
   /** Changes the version as a client would, so that the other sites get the change too. */
-  async #adopt(settings: BucketSettings, sent: ObjectVersion, metaUser: ObjectVersion['metaUser']): Promise<void> {
-    const { clock, onPending } = this.options;
+  async #adopt(settings: BucketSettings, sent: Version, change: (before: ObjectVersion) => Version): Promise<void> {
+    const { onPending } = this.options;
     const { key } = this.request;
-    await this.#record(sent, (before) =>
-      before.kind === 'object'
-        ? afterUpdate(settings, key, { before, after: { ...before, metaUser } }, msToNs(clock.now()))
-        : before,
-    );
+    await this.#record(sent, (before) => (before.kind === 'object' ? change(before) : before));
     for (const arn of new Set(replicationRules(settings).map((rule) => rule.arn)))
       if (arn !== this.options.arn) onPending(arn, key);
   }
@@ -325,7 +332,8 @@ export class KeySync {
         isComplete = tombstone === undefined;
         return tombstone;
       }
-      const current = remoteId === undefined ? found : withRemoteVersion(found, arn, remoteId);
+      const current =
+        remoteId === undefined ? this.#withDeliveredTags(sent, found) : withRemoteVersion(found, arn, remoteId);
       if (!isUnchanged(sent, current)) {
         isComplete = false;
         return current === found ? undefined : current;
@@ -336,6 +344,15 @@ export class KeySync {
     });
     for (const one of repeated) this.options.onPending(one, key);
     return isComplete;
+  }
+
+  #withDeliveredTags(sent: Version, current: Version): Version {
+    const { arn, destination } = this.options;
+    const isDelivered =
+      current.kind === 'object' &&
+      unsentChanges(sent).includes('tags') &&
+      changeTimeNs(sent, 'tags') === changeTimeNs(current, 'tags');
+    return isDelivered && !this.#isPlain && !isMts(destination) ? withSentTags(current, arn) : current;
   }
 
   /** Changes the record unless the version has changed since it was read. */
@@ -358,6 +375,7 @@ function isUnchanged(sent: Version, current: Version): boolean {
   if (isPurged(sent.metaSys) || isPurged(current.metaSys)) return isPurged(sent.metaSys) && isPurged(current.metaSys);
   return (
     sent.modTimeNs === current.modTimeNs &&
+    tagRemovalNs(sent) === tagRemovalNs(current) &&
     REPLICATED_PROPERTIES.every((property) => changeTimeNs(sent, property) === changeTimeNs(current, property))
   );
 }

@@ -1,9 +1,13 @@
 /** Makes one version on a target match its state here, with the fewest requests that are safe. */
 import {
+  awaitsTagDelivery,
   changeTimeNs,
+  hasSentTags,
   isPendingFor,
   REPLICATED_PROPERTIES,
   sentTimeNs,
+  tagRemovalNs,
+  tagsOf,
   unsentChanges,
   wasChanged,
   type ReplicatedProperty,
@@ -30,7 +34,7 @@ import { updateOnMinio, type MinioUpdate } from '../transfer/send-metadata-minio
 import { copyOntoItself, differences, putProperties } from '../transfer/send-metadata.js';
 import { sendObject } from '../transfer/send-object.js';
 
-export interface VersionTask extends Pick<MinioUpdate, 'isSite' | 'isLate' | 'adopt' | 'onTagsReplaced'> {
+export interface VersionTask extends Pick<MinioUpdate, 'clock' | 'isSite' | 'isLate' | 'adopt' | 'onTagsReplaced'> {
   readonly destination: Destination;
   readonly arn: string;
   readonly key: string;
@@ -44,6 +48,8 @@ export interface VersionTask extends Pick<MinioUpdate, 'isSite' | 'isLate' | 'ad
    * has replicated that deletion; so the version is looked up again before it is sent. Reading its data does the same.
    */
   readonly confirm: () => Promise<Version>;
+  /** Removes the tags here too, because a client has removed them on the target. */
+  readonly adoptTagRemoval: () => Promise<void>;
   /** Another site has received this deletion already, and this target may have sent it the version since. */
   readonly isDeletedElsewhere: boolean;
 }
@@ -104,21 +110,40 @@ export async function syncReplica(task: VersionTask): Promise<SyncOutcome> {
 }
 
 async function syncProperties(task: VersionTask, object: OutgoingObject, before: Lookup): Promise<void> {
-  const { destination, version } = task;
+  const { destination, arn, version } = task;
   const found = before === 'absent' || before === 'unknown' ? await inspectIfAllowed(task) : before;
   if ((typeof found === 'object' || found === 'sealed') && isMts(destination))
     return copyOntoItself(destination, object);
+  if (tagRemovalNs(version) === undefined || !hasSentTags(version, arn)) return sendProperties(task, object, found);
+  const isRemoved = tagsOf(version) !== '' && (await showsNoTags(task, found));
+  if (isRemoved && !awaitsTagDelivery(version)) return task.adoptTagRemoval();
+  // A version that is pending only for this check has nothing to send.
+  if (unsentChanges(version).length > 0 || !isPendingFor(version, arn)) await sendProperties(task, object, found);
+  if (isRemoved)
+    throw new TransferRefusal('its tags were removed there, which applies here once all targets have received them');
+}
+
+async function sendProperties(task: VersionTask, object: OutgoingObject, found: Lookup): Promise<void> {
+  const { destination, arn, version } = task;
   const reload = async (): Promise<ObjectVersion> => {
     const current = await task.confirm();
     return current.kind === 'object' ? current : object.version;
   };
   if (typeof found === 'object') return updateOnMinio({ ...task, object, reload }, found);
-  if (found === 'sealed') return putProperties(destination, object, version.versionId, unsentChanges(version));
+  const unsent = unsentChanges(version).filter((property) => property !== 'tags' || !hasSentTags(version, arn));
+  if (found === 'sealed') return putProperties(destination, object, version.versionId, unsent);
   // Credentials that may only write.
   if (found === 'absent' || found === 'unknown')
     await (object.encryption === undefined
       ? copyOntoItself(destination, object)
-      : putProperties(destination, object, version.versionId, unsentChanges(version)));
+      : putProperties(destination, object, version.versionId, unsent));
+}
+
+async function showsNoTags({ destination, key, version }: VersionTask, found: Lookup): Promise<boolean> {
+  if (typeof found === 'object')
+    return !found.headers['x-amz-tagging'] && !Number(found.headers['x-amz-tagging-count']);
+  if (found !== 'sealed') return false;
+  return Object.keys(await destination.s3.tagsOf(destination.bucket, key, version.versionId)).length === 0;
 }
 
 async function syncDeletion(task: VersionTask): Promise<SyncOutcome> {

@@ -2,10 +2,11 @@
  * Changes tags, retention and legal hold of a replica on MinIO. For a copy onto itself MinIO clears all three, and
  * restores only what the request dates later than its own record. So ordinary S3 requests set each property by itself.
  */
-import { pause } from '../../../shared/base/index.js';
+import { pause, type Clock } from '../../../shared/base/index.js';
 import {
   REPLICATED_PROPERTIES,
   changeTimeNs,
+  hasSentTags,
   isReplica,
   lockOf,
   tagsOf,
@@ -27,7 +28,9 @@ const CONFLICT_POLL_MS = 500;
 
 export interface MinioUpdate {
   readonly destination: Destination;
+  readonly arn: string;
   readonly object: OutgoingObject;
+  readonly clock: Clock;
   /** The target is a peer site, whose own changes replicate to this server. */
   readonly isSite: boolean;
   /** The version as it is here now. */
@@ -107,11 +110,7 @@ export async function updateOnMinio(update: MinioUpdate, found: ObjectHead): Pro
   } catch (error) {
     // The policy that MinIO documents for replication does not allow PutObjectTagging.
     if (!isS3Error(error, 'AccessDenied') || object.encryption !== undefined) throw error;
-    await copyOntoItself(
-      destination,
-      { ...object, version: merged(version, head, changed) },
-      changeTimes(version, head, []),
-    );
+    await overrideByCopy(update, { version, head, changed, contested }, inspect);
   }
   const after = await inspect();
   const lost = after === undefined ? [] : differences(version, after).filter((property) => changed.includes(property));
@@ -139,17 +138,32 @@ interface Conflict {
   readonly contested: readonly ReplicatedProperty[];
 }
 
+/** The change prevails even over later tags, which the first copy only clears. */
+async function overrideByCopy(
+  { destination, object, clock }: MinioUpdate,
+  conflict: Conflict,
+  inspect: () => Promise<ObjectHead | undefined>,
+): Promise<void> {
+  const copy = { ...object, version: merged(conflict.version, conflict.head, conflict.changed) };
+  const timeOf = changeTimes(conflict, clock.now());
+  await copyOntoItself(destination, copy, timeOf);
+  const after = await inspect();
+  if (after !== undefined && differences(copy.version, after).includes('tags'))
+    await copyOntoItself(destination, copy, () => timeOf('retention') + 1n);
+}
+
 /** Only a copy onto itself makes MinIO compare the times. A property that it clears was changed there later. */
 async function settleByTime(
   update: MinioUpdate,
-  { version, head, changed, contested }: Conflict,
+  conflict: Conflict,
   inspect: () => Promise<ObjectHead | undefined>,
 ): Promise<void> {
-  const { destination, object, adopt } = update;
+  const { destination, object, adopt, clock } = update;
+  const { version, head, changed, contested } = conflict;
   await copyOntoItself(
     destination,
     { ...object, version: merged(version, head, changed) },
-    changeTimes(version, head, contested),
+    changeTimes(conflict, clock.now()),
   );
   const after = await inspect();
   if (after === undefined) return;
@@ -177,12 +191,12 @@ const hasUnsent = ({ headers }: ObjectHead): boolean =>
   /^(PENDING|FAILED)$/.test(String(headers['x-amz-replication-status']));
 
 /** What the replica must take over: the changes that were made here, and whatever protects it more. */
-function outdated({ isSite }: MinioUpdate, version: ObjectVersion, head: ObjectHead): ReplicatedProperty[] {
+function outdated({ isSite, arn }: MinioUpdate, version: ObjectVersion, head: ObjectHead): ReplicatedProperty[] {
   const unsent = unsentChanges(version);
   const hasEnded = (lockOf(version.metaUser).retention?.untilMs ?? Infinity) <= Date.now();
   return differences(version, head).filter((property) => {
     if (property === 'retention' && hasEnded) return false;
-    if (unsent.includes(property)) return true;
+    if (unsent.includes(property)) return property !== 'tags' || !hasSentTags(version, arn);
     // A resync, which has no unsent changes, also repairs tags. A site's are later than those that never changed here.
     if (property === 'tags') return unsent.length === 0 && (!isSite || wasChanged(version, property));
     return !weakens(version, head, property);
@@ -207,18 +221,22 @@ function merged(version: ObjectVersion, head: ObjectHead, changed: readonly Repl
   return { ...version, metaUser: tags === '' ? metaUser : metaUser.set('X-Amz-Tagging', tags) };
 }
 
-/** By the target's clock: the true times of the contested properties, and for the others one later than all it has. */
+/**
+ * By the target's clock: the true time of a contested lock, and for what must stay a time later than all it has. But this
+ * site's tags get no later time than they have here, because MinIO keeps it for tags that it reverts, and sends it with them.
+ */
 function changeTimes(
-  version: ObjectVersion,
-  { headers }: ObjectHead,
-  contested: readonly ReplicatedProperty[],
+  { version, head, changed, contested }: Conflict,
+  nowMs: number,
 ): (property: ReplicatedProperty) => bigint {
-  const nowMs = Date.now();
-  const targetMs = Date.parse(headers.date ?? '') || nowMs;
+  const targetMs = Date.parse(head.headers.date ?? '') || nowMs;
   // The header has whole seconds.
   const aheadMs = targetMs > nowMs ? targetMs + 1000 - nowMs : 0;
-  // Tags that MinIO reverts keep the time of this change. With an equal time, they would replace it on the other sites.
-  const ownNs = (property: ReplicatedProperty): bigint =>
-    changeTimeNs(version, property) - (property === 'tags' ? 1n : 0n);
-  return (property) => (contested.includes(property) ? ownNs(property) : msToNs(nowMs)) + msToNs(aheadMs);
+  return (property) => {
+    const ownNs = changeTimeNs(version, property);
+    // The other sites would accept reverted tags with an equal time.
+    if (property === 'tags' && changed.includes('tags')) return ownNs - 1n;
+    if (property === 'tags' && !differences(version, head).includes('tags')) return ownNs;
+    return (contested.includes(property) ? ownNs : msToNs(nowMs)) + msToNs(aheadMs);
+  };
 }

@@ -1,5 +1,5 @@
 /** The CopyObject request with which a replication source changes the metadata of a version in place. */
-import type { ReplicaUpdate } from '../../../shared/bucket/index.js';
+import { SENDER_HEADER, type ReplicaUpdate } from '../../../shared/bucket/index.js';
 import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
 import { copySourceOf } from './copy-source.js';
@@ -45,6 +45,7 @@ export function replicaUpdateParameters(request: RawRequest): ReplicaUpdateParam
       lock: { ...(namesRetention(request) && { retention }), ...(legalHold !== undefined && { legalHold }) },
       changeTimesNs: origin.changeTimesNs,
       writtenNs: origin.modTimeNs,
+      isFromMts: header(request, SENDER_HEADER) !== undefined,
     },
   };
 }

@@ -1,0 +1,123 @@
+/** MinIO does not date the removal of tags, so its request looks older than the tags that mts has sent it. */
+import { expect, it } from 'vitest';
+
+import { KMS, Member, shortenTimers, UNPROXIED } from '../support/models/sites/member.js';
+import { pendingWork } from '../support/models/sites/progress.js';
+import { WAIT } from '../support/sites/site.js';
+import { MINIO } from './servers.js';
+
+const settled = (members: readonly Member[]): Promise<void> =>
+  expect.poll(() => pendingWork(members), WAIT).toEqual([]);
+
+const tagsOn = (sites: readonly Member[], key: string): Promise<unknown[]> => {
+  const headers = { ...UNPROXIED, 'x-amz-tagging-directive': 'ACCESS' };
+  return Promise.all(sites.map(async ({ s3 }) => (await s3.head('docs', key, { headers })).headers['x-amz-tagging']));
+};
+
+const expectTags = (sites: readonly Member[], key: string, tags: string | undefined): Promise<void> =>
+  expect.poll(() => tagsOn(sites, key), { ...WAIT, message: key }).toEqual(sites.map(() => tags));
+
+it("applies MinIO's removal of tags that mts has set, also after a restart or an outage", async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO, env: KMS });
+  await using near = await Member.start('near', { env: KMS });
+  await using far = await Member.start('far', { env: KMS });
+  const sites = [old, near, far];
+  await near.join([old, far]);
+  await near.s3.createBucket('docs');
+  await settled(sites);
+  const versions = new Map([
+    ['from-minio', await old.put('docs', 'from-minio', 'x', { 'x-amz-tagging': 'state=first' })],
+    ['from-mts', await far.put('docs', 'from-mts', 'x')],
+    ['encrypted', await near.put('docs', 'encrypted', 'x', { 'x-amz-server-side-encryption': 'AES256' })],
+  ]);
+  for (const site of sites) await expect.poll(() => site.versions('docs'), WAIT).toHaveLength(versions.size);
+  await expect.poll(() => old.statusOf('docs', 'from-minio'), WAIT).toBe('COMPLETED');
+  for (const [key, versionId] of versions) await near.tag('docs', key, versionId, { state: 'second' });
+  for (const key of versions.keys()) await expectTags(sites, key, 'state=second');
+  await settled(sites);
+  await near.stop();
+  await near.start();
+
+  for (const key of versions.keys()) await old.untag('docs', key);
+  for (const key of versions.keys()) await expectTags(sites, key, undefined);
+  await settled(sites);
+
+  await far.stop();
+  await near.tag('docs', 'from-mts', versions.get('from-mts')!, { state: 'third' });
+  await expectTags([old, near], 'from-mts', 'state=third');
+  await old.untag('docs', 'from-mts');
+  await expect.poll(async () => (await pendingWork([old, near])).join(), WAIT).toContain('its tags were removed there');
+  await far.start();
+  await settled(sites);
+  await expectTags(sites, 'from-mts', undefined);
+});
+
+it('keeps tags if MinIO reports none from before it received them', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using site = await Member.start('site');
+  await site.join([old]);
+  await site.s3.createBucket('docs');
+  await settled([old, site]);
+  const versionId = await old.put('docs', 'job', 'x', { 'x-amz-tagging': 'state=first' });
+  await expect.poll(() => old.statusOf('docs', 'job'), WAIT).toBe('COMPLETED');
+
+  const held = site.gateway.hold(/^PUT \/docs\/job/);
+  await old.untag('docs', 'job');
+  const release = await held;
+  await site.tag('docs', 'job', versionId, { state: 'second' });
+  await expectTags([old, site], 'job', 'state=second');
+  await settled([old, site]);
+  const check = old.gateway.hold(/^HEAD \/docs\/job/);
+  release();
+  (await check)();
+  await settled([old, site]);
+
+  await expectTags([old, site], 'job', 'state=second');
+});
+
+it('keeps tags that a second MinIO site clears with its state from before it received them', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using late = await Member.start('late', { program: MINIO });
+  await using site = await Member.start('site');
+  const sites = [old, late, site];
+  await site.join([old, late]);
+  await site.s3.createBucket('docs');
+  await settled(sites);
+  const versionId = await late.put('docs', 'job');
+  await expect.poll(() => late.statusOf('docs', 'job'), WAIT).toBe('COMPLETED');
+  late.gateway.refuses = /^HEAD \/docs\/job/;
+  await site.tag('docs', 'job', versionId, { state: 'first' });
+  await expectTags([old, site], 'job', 'state=first');
+  const held = site.gateway.hold(/^PUT \/docs\/job/);
+  await late.untag('docs', 'job');
+  const release = await held;
+  await expectTags([old], 'job', undefined);
+  release();
+  await expect.poll(async () => JSON.stringify(await site.targets('docs')), WAIT).toContain('its tags were removed');
+
+  late.gateway.refuses = undefined;
+  await settled(sites);
+  await expectTags([late, site], 'job', 'state=first');
+
+  await late.untag('docs', 'job');
+  await expectTags(sites, 'job', undefined);
+});
+
+it("applies MinIO's removal of tags with replication rules in both directions", async () => {
+  await using old = await Member.start('old', { program: MINIO });
+  await using site = await Member.start('site');
+  for (const one of [old, site]) await one.makeBucket('docs');
+  await site.replicate('docs', old.address);
+  await old.replicate('docs', site.address);
+  const versionId = await site.put('docs', 'job');
+  await expect.poll(() => site.statusOf('docs', 'job'), WAIT).toBe('COMPLETED');
+  await site.tag('docs', 'job', versionId, { state: 'first' });
+  await expectTags([old, site], 'job', 'state=first');
+
+  await old.untag('docs', 'job');
+
+  await expectTags([old, site], 'job', undefined);
+});
