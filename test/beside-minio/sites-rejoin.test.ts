@@ -1,8 +1,10 @@
 import { expect, it } from 'vitest';
 
+import { compareSites } from '../../src/shared/client/verify/site.js';
 import { runMts } from '../support/clients/mts.js';
 import { publicPolicy } from '../support/models/sites/documents.js';
 import { Member, shortenTimers } from '../support/models/sites/member.js';
+import { pendingWork } from '../support/models/sites/progress.js';
 import { keyOf, setPolicy, WAIT } from '../support/sites/site.js';
 import { MINIO } from './servers.js';
 
@@ -82,3 +84,34 @@ it(
     await expect(reading).rejects.toThrow('No mts peer has confirmed');
   },
 );
+
+it('names the repair that ends a wait for versions after a resync that MinIO never finishes', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using near = await Member.start('near');
+  await using far = await Member.start('far');
+  const sites = [old, near, far];
+  const work = async (): Promise<string> => (await pendingWork(sites)).join();
+  await near.join([old, far]);
+  for (const bucket of ['docs', 'logs']) await near.s3.createBucket(bucket);
+  await expect.poll(work, WAIT).toBe('');
+  await old.put('logs', 'app.log');
+  await expect.poll(() => old.statusOf('logs', 'app.log'), WAIT).toBe('COMPLETED');
+  await near.sites.removeSites(['far'], false);
+  await far.s3.deleteBucket('logs', { force: true });
+
+  old.gateway.refuses = /^PUT \S*bucket=logs\S*operation=configure-replication/;
+  await near.join([old, far], true);
+  const peer = (await old.sites.sites()).sites?.find(({ name }) => name === 'far');
+  const resync = (): Promise<string> =>
+    old.admin('PUT', 'site-replication/resync/op', { operation: 'start' }, Buffer.from(JSON.stringify(peer)));
+  expect(await resync().catch(String)).toMatch(/partial failure|all buckets resync failed/);
+  old.gateway.refuses = undefined;
+  await expect.poll(work, WAIT).toMatch(/waiting for .*app\.log.*mts replicate verify --repair old far/);
+  await expect(resync()).rejects.toThrow('already in progress');
+
+  const options = { withBytes: false, repair: true, signal: new AbortController().signal };
+  for await (const line of compareSites(old.s3, far.s3, options)) void line;
+  await expect.poll(work, WAIT).toBe('');
+  expect(await far.keys('logs')).toEqual(['app.log']);
+});

@@ -137,3 +137,38 @@ it('sends new objects after a restart, and grants nothing before the held revoca
   expect([await old.accepts(keyOf('cleo')), await old.accepts(keyOf('dora'))]).toEqual([false, true]);
   for (const key of versions.keys()) expect(await old.s3.tagsOf('docs', key), key).toEqual({ state: 'done' });
 });
+
+it('takes over a site that has joined since a backup whose only peer is MinIO', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using restored = await Member.start('restored');
+  await using later = await Member.start('later');
+  const sites = [old, restored, later];
+  const settled = (members = sites): Promise<void> => expect.poll(() => pendingWork(members), WAIT).toEqual([]);
+  await restored.join([old]);
+  await restored.s3.createBucket('docs');
+  await restored.putUser(keyOf('ada'));
+  await restored.iam.policies.attach(['readwrite'], { user: 'ada' });
+  const deleted = await restored.put('docs', 'deleted');
+  await settled([old, restored]);
+  await restored.backUp();
+  await restored.join([old, later]);
+  await settled();
+  await later.s3.delete('docs', 'deleted', { versionId: deleted });
+  await later.iam.users.remove('ada');
+  await later.put('docs', 'missed');
+  await settled();
+
+  await later.stop();
+  await restored.restore();
+  await restored.put('docs', 'new');
+  await expect.poll(async () => (await pendingWork([old, restored])).join(), WAIT).toContain('lists site later');
+  await later.start();
+  await settled();
+
+  for (const site of sites) {
+    await expect.poll(() => site.keys('docs'), { ...WAIT, message: site.name }).toEqual(['missed', 'new']);
+    await expect.poll(() => site.accepts(keyOf('ada')), { ...WAIT, message: site.name }).toBe(false);
+  }
+  expect(await restored.quarantined()).toEqual([`docs/deleted ${deleted}`]);
+});

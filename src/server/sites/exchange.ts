@@ -8,6 +8,7 @@ import { adoptSites, eachBucket } from './membership.js';
 import { checkpointReplySchema, readMessage, type Checkpoint } from './messages.js';
 import type { Peer } from './peer.js';
 import type { Site, SiteState } from './state.js';
+import { laterSites } from './witnesses.js';
 
 const LOCK_WAIT_MS = 200;
 const CURSOR_GAP_MS = 2000;
@@ -105,12 +106,21 @@ export class Exchange {
     );
   }
 
+  /** MinIO cannot detect a restore, but a site that it lists can, if that one has joined since the backup. */
+  async #askLaterSites(peer: Peer): Promise<void> {
+    const { clients, epochs } = this.context;
+    for (const { site, epoch } of await clients.others(await laterSites(this.context, peer)))
+      if (epoch !== undefined && (await epochs.of(site)).held < epoch.confirmed)
+        await this.#noteRestore(site, epoch.confirmed);
+  }
+
   async #checkCurrent(deploymentId: string): Promise<void> {
     const { recorder, clients } = this.context;
-    const { peers = [] } = (await recorder.state()) ?? {};
-    const site = peers.find(({ deploymentID }) => deploymentID === deploymentId);
+    const site = (await recorder.state())?.peers.find(({ deploymentID }) => deploymentID === deploymentId);
     if (site === undefined) return;
     const peer = await clients.connect(site);
+    await this.#askLaterSites(peer);
+    const { peers = [] } = (await recorder.state()) ?? {};
     // MinIO keeps no checkpoints, and a site that joined late lacks the earlier deletions.
     const witnesses = [peer, ...(await clients.others(peers, site))];
     const ahead = witnesses.find(({ isAhead }) => isAhead);
@@ -135,7 +145,9 @@ export class Exchange {
   /** True if no step is left. */
   async #exchange(site: Site): Promise<boolean> {
     const { clients, epochs, recorder } = this.context;
-    await this.#checkpoint(await clients.connect(site));
+    const peer = await clients.connect(site);
+    await this.#askLaterSites(peer);
+    await this.#checkpoint(peer);
     for (;;) {
       const [epoch, state] = [await epochs.of(site), await recorder.state()];
       if (epoch.steps.length === 0 || state === undefined) return true;

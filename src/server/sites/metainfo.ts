@@ -105,7 +105,7 @@ function wireBucket(
   });
   const waits = awaited
     .flatMap((id) => problems.catchUps.get(`${id}/${bucket}`) ?? [])
-    .map(({ reason, command }) => `${reason}; run "${command}"`);
+    .map(({ reason, remedy }) => `${reason}; ${remedy}`);
   return {
     bucket,
     ...Object.fromEntries(members),

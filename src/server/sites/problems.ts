@@ -10,7 +10,7 @@ export interface CatchUpWait {
   readonly sinceMs: number;
   readonly reason: string;
   /** With site names as aliases. */
-  readonly command: string;
+  readonly remedy: string;
 }
 
 export interface Refusal extends Subject {

@@ -14,7 +14,7 @@ import { readMessage, siteInfoSchema, type BucketInfo, type SiteInfo } from './m
 import { metainfo, type InfoQuery } from './metainfo.js';
 import { refusalWaits } from './refusals.js';
 import { wireSites, wireTime, type Site, type SiteState } from './state.js';
-import { backlogWait, exchangeWait } from './waits.js';
+import { backlogWait, exchangeWait, unknownSiteWaits } from './waits.js';
 
 const EVERYTHING: InfoQuery = {
   buckets: 'true',
@@ -187,7 +187,11 @@ export async function siteStatus(
     ...compared.reduce((all, one) => ({ ...all, ...one }), {}),
     Metrics: query['metrics'] === 'true' ? objectMetrics(context, objects, peers) : {},
     mts: {
-      waits: [...[...exchanges, ...backlogs].flatMap((wait) => wait ?? []), ...(await refusalWaits(context, state))],
+      waits: [
+        ...[...exchanges, ...backlogs].flatMap((wait) => wait ?? []),
+        ...(await refusalWaits(context, state)),
+        ...(await unknownSiteWaits(context, state)),
+      ],
       quarantined: infos.flatMap(({ mtsQuarantine }) => mtsQuarantine ?? []),
       incomplete: infos.flatMap((info) => incompleteBuckets(state, info)),
       peers: peers.map(({ site: { name, deploymentID }, online, pendingChanges, oldestAgeSeconds, errors }) => ({

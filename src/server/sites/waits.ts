@@ -4,6 +4,7 @@ import type { TargetStatus } from '../replication/index.js';
 import type { SiteContext } from './context.js';
 import { refusalWaits } from './refusals.js';
 import type { Site, SiteState } from './state.js';
+import { laterSites } from './witnesses.js';
 
 /** A catch-up that has waited this long for the same thing is a warning. */
 const STALLED_MS = 10_000;
@@ -42,6 +43,17 @@ export function backlogWait({ self }: SiteState, site: Site, targets: readonly T
   return `site ${site.name} has not accepted ${changes} of objects${example}; see "mts replicate status ${self.name}/${bucket}"`;
 }
 
+export async function unknownSiteWaits(context: SiteContext, { self, peers }: SiteState): Promise<string[]> {
+  const waits: string[] = [];
+  for (const peer of peers.flatMap((site) => context.clients.last(site) ?? []))
+    for (const { name } of await laterSites(context, peer))
+      waits.push(
+        `site ${peer.site.name} lists site ${name}, which ${self.name} does not know, as after a restore; ` +
+          `start that site if it runs mts, otherwise remove ${self.name} on all sites and add it again`,
+      );
+  return waits;
+}
+
 export async function quarantineNotice({ store }: SiteContext, site: string): Promise<string | undefined> {
   const { count, example } = await store.healing.quarantine.dropped();
   if (count === 0) return undefined;
@@ -55,6 +67,7 @@ export async function waitWarnings(context: SiteContext, state: SiteState): Prom
   const { problems, clock } = context;
   const warnings = (await refusalWaits(context, state)).concat(
     (await quarantineNotice(context, state.self.name)) ?? [],
+    await unknownSiteWaits(context, state),
   );
   for (const site of state.peers) {
     const prefix = `${site.deploymentID}/`;
@@ -64,10 +77,10 @@ export async function waitWarnings(context: SiteContext, state: SiteState): Prom
       ([id, { sinceMs }]) => id.startsWith(prefix) && clock.monotonicMs() - sinceMs >= STALLED_MS,
     );
     if (first === undefined) continue;
-    const [id, { reason, command }] = first;
+    const [id, { reason, remedy }] = first;
     const buckets = `${id.slice(prefix.length)} ${others.length === 0 ? 'is' : `and ${others.length} more are`}`;
     warnings.push(
-      `the bucket ${buckets} catching up with site ${site.name}, which pauses lifecycle expiration: ${reason}; run "${command}"`,
+      `the bucket ${buckets} catching up with site ${site.name}, which pauses lifecycle expiration: ${reason}; ${remedy}`,
     );
   }
   return warnings;

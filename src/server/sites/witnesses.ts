@@ -8,7 +8,8 @@ import { SiteError } from './errors.js';
 import { STATUS } from './identities/grant-times.js';
 import { isCredential } from './identities/precedence.js';
 import type { Entry, Subject } from './outbox.js';
-import type { Site, SiteState } from './state.js';
+import type { Peer } from './peer.js';
+import { timeMs, type Site, type SiteState } from './state.js';
 
 export const waitingFor = ({ name }: Site): string =>
   `changes from before the last start wait for site ${name}, which knows whether they come from a backup; start that site, ` +
@@ -68,6 +69,18 @@ export async function awaitedWitness(
     if (!isDone && (await epochs.of(site)).held > 0) return site;
   }
   return undefined;
+}
+
+/** The sites that MinIO lists, and that may have joined since this site's backup. MinIO's list has no time after a removal. */
+export async function laterSites({ recorder, epochs }: SiteContext, { isMts, state }: Peer): Promise<Site[]> {
+  const own = isMts ? undefined : await recorder.state();
+  if (own === undefined) return [];
+  const later: Site[] = [];
+  for (const site of state.peers) {
+    if (own.sites.some(({ deploymentID }) => deploymentID === site.deploymentID)) continue;
+    if (timeMs(state.updatedAt) > own.updatedMs || (await epochs.of(site)).number === 0) later.push(site);
+  }
+  return later;
 }
 
 /** Throws while a change of tags from before the start must not go to this peer. MinIO cannot order it. */

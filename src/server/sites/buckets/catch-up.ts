@@ -31,6 +31,16 @@ interface Progress {
   readonly untilMs: number;
 }
 
+/** The command that ends a wait or explains it, and the one to use if that is refused. */
+function commandsFor({ self }: SiteState, peer: Peer, bucket: string, reason = ''): [string, string?] {
+  const { name } = peer.site;
+  if (!peer.isSettled) return [`mts admin replicate status ${name}`];
+  if (peer.epoch !== undefined) return [`mts replicate status ${name}/${bucket}`];
+  const repair = `mts replicate verify --repair ${name} ${self.name}`;
+  // MinIO refuses every further resync of a site after one that started before a bucket had its rule.
+  return reason.endsWith(REWRITTEN) ? [repair] : [`mts admin replicate resync start ${name} ${self.name}`, repair];
+}
+
 export class CatchUp {
   /** By deployment ID, bucket name, origin and epoch. */
   readonly #progress = new Map<string, Progress>();
@@ -42,7 +52,7 @@ export class CatchUp {
   /** Checks one bucket, or all. True if some bucket is still incomplete. */
   async check(state: SiteState, only?: string): Promise<boolean> {
     const { store, clients, clock, signal, log, problems } = this.context;
-    const { peers, updatedMs, self } = state;
+    const { peers, updatedMs } = state;
     const names = only === undefined ? (await store.listBuckets()).map(({ name }) => name) : [only];
     if (only === undefined) {
       const existing = new Set(names);
@@ -77,14 +87,7 @@ export class CatchUp {
               isJoining || !peer.isSettled
                 ? 'its existing versions have not been compared yet'
                 : await this.#advance(state, peer, name, settings);
-            const fromMinio = reason?.endsWith(REWRITTEN)
-              ? 'replicate verify --repair'
-              : 'admin replicate resync start';
-            const command =
-              peer.epoch === undefined
-                ? `mts ${fromMinio} ${site.name} ${self.name}`
-                : `mts replicate status ${site.name}/${name}`;
-            this.#note(site, name, reason, peer.isSettled ? command : `mts admin replicate status ${site.name}`);
+            this.#note(site, name, reason, ...commandsFor(state, peer, name, reason));
             isIncomplete ||= reason !== undefined;
           } catch (error) {
             signal.throwIfAborted();
@@ -111,12 +114,13 @@ export class CatchUp {
     return false;
   }
 
-  #note({ deploymentID }: Site, bucket: string, reason: string | undefined, command: string): void {
+  #note({ deploymentID }: Site, bucket: string, reason: string | undefined, command: string, fallback?: string): void {
     const { problems, clock } = this.context;
     const id = `${deploymentID}/${bucket}`;
+    const remedy = `run "${command}"${fallback === undefined ? '' : `, or "${fallback}" if that is refused`}`;
     if (reason === undefined) problems.catchUps.delete(id);
     else if (problems.catchUps.get(id)?.reason !== reason)
-      problems.catchUps.set(id, { sinceMs: clock.monotonicMs(), reason, command });
+      problems.catchUps.set(id, { sinceMs: clock.monotonicMs(), reason, remedy });
   }
 
   /** What is still awaited from this peer; undefined once nothing is. */

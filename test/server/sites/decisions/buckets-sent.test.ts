@@ -434,7 +434,7 @@ describe('a bucket that catches up', () => {
     site.client.s3.listVersions.mockResolvedValue({ entries: [version('k', { versionId: 'null' })] });
     site.store.records.ofKey.mockResolvedValue(own);
     await check(site);
-    expect(site.context.problems.catchUps.get('p/b')?.command).toContain(command);
+    expect(site.context.problems.catchUps.get('p/b')?.remedy).toContain(command);
   });
 
   it.each<[string, Kind, (site: Scripted) => unknown, string | undefined]>([
@@ -471,7 +471,7 @@ describe('a bucket that catches up', () => {
   ])('with a peer that %s (%s)', async (name, kind, prepare, reason) => {
     const site = waiting(kind, ['p', 'q']);
     site.client.s3.listVersions.mockResolvedValue({ entries: [version('k')] });
-    site.context.problems.catchUps.set('p/deleted', { sinceMs: 0, reason: '', command: '' });
+    site.context.problems.catchUps.set('p/deleted', { sinceMs: 0, reason: '', remedy: '' });
     prepare(site);
     const [catchUp, sinceMs] = [new CatchUp(site.context), site.nowMs];
     for (const _ of [1, 2])

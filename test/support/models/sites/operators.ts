@@ -9,7 +9,6 @@ import { keyOf, setPolicy } from '../../sites/site.js';
 import { confirmed } from '../../confirmed.js';
 import { publicPolicy, retentionOf } from './documents.js';
 import type { Member } from './member.js';
-import { pendingWork } from './progress.js';
 
 /** A user who exists only outside the members, and must never have access to them. */
 export const OUTSIDER = 'outsider';
@@ -136,42 +135,57 @@ export async function planReturn(
 export async function repairFolder(writer: Member | undefined, members: readonly Member[]): Promise<string[]> {
   if (writer === undefined || writer.isMts) return [];
   const repairs: string[] = [];
-  const options = { prefix: 'dir/', withBytes: false, repair: true, signal: new AbortController().signal };
-  for (const { s3, name } of members.filter(({ isMts }) => isMts)) {
-    const [from, to] = [
-      { s3: writer.s3, bucket: 'docs' },
-      { s3, bucket: 'docs' },
-    ];
-    const sides = { source: s3Side(from.s3, 'docs', options), target: s3Side(s3, 'docs', options) };
-    const planRepair = s3Repairs({ from, to, isJoined: true, signal: options.signal });
-    for await (const line of compareBuckets({ ...sides, ...options, isMirrored: () => true, planRepair }))
-      if ('key' in line) repairs.push(`${name}: repair of ${line.key} (${line.difference})`);
-  }
+  for (const site of members.filter(({ isMts }) => isMts))
+    repairs.push(...(await repair(writer, site, 'docs', 'dir/')));
+  return repairs;
+}
+
+async function repair(source: Member, target: Member, bucket: string, prefix: string): Promise<string[]> {
+  const repairs: string[] = [];
+  const options = { prefix, withBytes: false, repair: true, signal: new AbortController().signal };
+  const [from, to] = [
+    { s3: source.s3, bucket },
+    { s3: target.s3, bucket },
+  ];
+  const sides = { source: s3Side(from.s3, bucket, options), target: s3Side(to.s3, bucket, options) };
+  const planRepair = s3Repairs({ from, to, isJoined: true, signal: options.signal });
+  for await (const line of compareBuckets({ ...sides, ...options, isMirrored: () => true, planRepair }))
+    if ('key' in line) repairs.push(`${target.name}: repair of ${bucket}/${line.key} (${line.difference})`);
   return repairs;
 }
 
 const RESYNC_GAP_MS = 30_000;
 
 /**
- * MinIO sends objects from before a join only with a resync, which it can refuse. The returned function repeats it if the
- * status still names that command, and returns a log line then.
+ * MinIO sends objects from before a join only with a resync. While the status of a site still names that command, the
+ * returned function follows it: it repeats the resync, and repairs the waiting buckets if MinIO refuses. It returns log lines.
  */
 export async function startMinioResyncs(members: readonly Member[]): Promise<() => Promise<string[]>> {
-  const minios = members.filter(({ isMts }) => !isMts);
-  let startedMs = 0;
-  const start = async (): Promise<void> => {
-    startedMs = Date.now();
-    for (const site of minios)
-      for (const peer of (await site.sites.sites()).sites ?? []) {
-        const body = Buffer.from(JSON.stringify(peer));
-        await site.admin('PUT', 'site-replication/resync/op', { operation: 'start' }, body).catch(() => undefined);
-      }
+  const minio = members.find(({ isMts }) => !isMts);
+  if (minio === undefined) return () => Promise.resolve([]);
+  const start = async (site: Member): Promise<string> => {
+    const peer = (await minio.sites.sites()).sites?.find(({ name }) => name === site.name);
+    const body = Buffer.from(JSON.stringify(peer ?? {}));
+    return minio.admin('PUT', 'site-replication/resync/op', { operation: 'start' }, body).catch(String);
   };
-  await start();
+  const sites = members.filter(({ isMts }) => isMts);
+  for (const site of sites) await start(site);
+  let startedMs = Date.now();
   return async () => {
-    if (minios.length === 0 || Date.now() - startedMs < RESYNC_GAP_MS) return [];
-    if (!(await pendingWork(members)).some((line) => line.includes('mts admin replicate resync start'))) return [];
-    await start();
-    return ['the resync is repeated'];
+    if (Date.now() - startedMs < RESYNC_GAP_MS) return [];
+    startedMs = Date.now();
+    const log: string[] = [];
+    for (const site of sites) {
+      const { incomplete = [] } = (await site.sites.sitesStatus({ buckets: 'true' })).mts!;
+      const waiting = incomplete.filter(
+        (one) => one.site === site.name && JSON.stringify(one).includes('resync start'),
+      );
+      if (waiting.length === 0) continue;
+      const response = await start(site);
+      log.push(`the resync to ${site.name} is repeated: ${response}`);
+      if (response.includes('already in progress'))
+        for (const { bucket } of waiting) log.push(...(await repair(minio, site, bucket, '')));
+    }
+    return log;
   };
 }

@@ -407,8 +407,7 @@ class History {
     putDocs: (site) => this.#put(site, 'docs', 'late'),
     user: (site) => this.#changeUser(site, this.#pick(this.#users), this.#draw(USER_CHANGES)),
     backUp: async (site) => {
-      // A site whose backup lists no mts peer must be removed before it is restored.
-      if (!site.isMts || !this.members.some((one) => one !== site && one.isMts)) return undefined;
+      if (!site.isMts || this.members.length === 1) return undefined;
       const before = await contentsOf(site);
       await site.backUp();
       const { versions } = await contentsOf(site);
@@ -471,8 +470,12 @@ class History {
         return site.putDocument('vault', key, { 'legal-hold': '', versionId }, document);
       }),
     tag: (site) =>
-      this.#changeVersion(site, 'tag', `t${this.#counter++}`, ({ key, versionId }, state) =>
-        site.tag('vault', key, versionId, { state }),
+      this.#changeVersion(
+        site,
+        'tag',
+        this.#counter++ % 3 === 0 ? NONE : `t${this.#counter}`,
+        ({ key, versionId }, state) =>
+          state === NONE ? site.untag('vault', key, versionId) : site.tag('vault', key, versionId, { state }),
       ),
     lifecycle: async (site) => {
       if (!site.isMts) return undefined;
