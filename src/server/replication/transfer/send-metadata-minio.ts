@@ -105,13 +105,7 @@ export async function updateOnMinio(update: MinioUpdate, found: ObjectHead): Pro
   if (hasUnsent(head) && changed.some((one) => !contested.includes(one) && weakens(version, before, one)))
     throw new Error('the target has a change of this version that it has not sent yet; its lock stays until then');
   if (contested.length > 0) return settleByTime(update, { version, head, changed, contested }, inspect);
-  try {
-    await putProperties(destination, { key, version }, version.versionId, changed, head);
-  } catch (error) {
-    // The policy that MinIO documents for replication does not allow PutObjectTagging.
-    if (!isS3Error(error, 'AccessDenied') || object.encryption !== undefined) throw error;
-    await overrideByCopy(update, { version, head, changed, contested }, inspect);
-  }
+  await setProperties(update, { version, head, changed, contested }, inspect);
   const after = await inspect();
   const lost = after === undefined ? [] : differences(version, after).filter((property) => changed.includes(property));
   if (lost.length > 0) throw new Error(`the target accepted a change of ${lost.join(' and ')}, but did not apply it`);
@@ -138,18 +132,30 @@ interface Conflict {
   readonly contested: readonly ReplicatedProperty[];
 }
 
-/** The change prevails even over later tags, which the first copy only clears. */
-async function overrideByCopy(
+/** Makes the change whatever is later. */
+async function setProperties(
   { destination, object, clock }: MinioUpdate,
   conflict: Conflict,
   inspect: () => Promise<ObjectHead | undefined>,
 ): Promise<void> {
-  const copy = { ...object, version: merged(conflict.version, conflict.head, conflict.changed) };
+  const { version, head, changed } = conflict;
+  const copy = { ...object, version: merged(version, head, changed) };
+  try {
+    return await putProperties(destination, copy, version.versionId, changed, head);
+  } catch (error) {
+    // The policy that MinIO documents for replication does not allow PutObjectTagging.
+    if (!isS3Error(error, 'AccessDenied') || object.encryption !== undefined) throw error;
+  }
   const timeOf = changeTimes(conflict, clock.now());
   await copyOntoItself(destination, copy, timeOf);
-  const after = await inspect();
-  if (after !== undefined && differences(copy.version, after).includes('tags'))
+  let after = await inspect();
+  if (after !== undefined && differences(copy.version, after).includes('tags')) {
     await copyOntoItself(destination, copy, () => timeOf('retention') + 1n);
+    after = await inspect();
+  }
+  // A copy clears a lock that an earlier copy has dated as late.
+  if (after !== undefined)
+    await putProperties(destination, copy, version.versionId, differences(copy.version, after), after);
 }
 
 /** Only a copy onto itself makes MinIO compare the times. A property that it clears was changed there later. */
@@ -175,12 +181,10 @@ async function settleByTime(
     head,
     changed.filter((property) => !later.includes(property)),
   );
-  await putProperties(
-    destination,
-    { key: object.key, version: wanted },
-    version.versionId,
-    differences(wanted, after),
-    after,
+  await setProperties(
+    update,
+    { version: wanted, head: after, changed: differences(wanted, after), contested: [] },
+    inspect,
   );
   if (changed.includes('tags') && !later.includes('tags')) noteReplacedTags(update, head);
   const kept = REPLICATED_PROPERTIES.filter((property) => !later.includes(property));

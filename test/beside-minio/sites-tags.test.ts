@@ -1,9 +1,10 @@
-/** MinIO does not date the removal of tags, so its request looks older than the tags that mts has sent it. */
+/** MinIO dates neither a removal of tags nor the tags that mts sets there, so its requests can look older than they are. */
+import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
 
-import { KMS, Member, shortenTimers, UNPROXIED } from '../support/models/sites/member.js';
+import { KMS, Member, shortenTimers, skewClocks, UNPROXIED } from '../support/models/sites/member.js';
 import { pendingWork } from '../support/models/sites/progress.js';
-import { WAIT } from '../support/sites/site.js';
+import { keyOf, setPolicy, WAIT } from '../support/sites/site.js';
 import { MINIO } from './servers.js';
 
 const settled = (members: readonly Member[]): Promise<void> =>
@@ -120,4 +121,47 @@ it("applies MinIO's removal of tags with replication rules in both directions", 
   await old.untag('docs', 'job');
 
   await expectTags([old, site], 'job', undefined);
+});
+
+it.each([
+  ['a prompt change replaces', 0, 'state=second'],
+  ['a delayed change yields to', -60_000, 'state=later'],
+])('without s3:PutObjectTagging, %s later tags on MinIO, and the legal hold stays', async (_, skewMs, tags) => {
+  skewClocks();
+  await using old = await Member.start('old', { program: MINIO });
+  await using site = await Member.start('site');
+  for (const one of [old, site]) await one.makeBucket('docs', true);
+  const key = keyOf('sender');
+  const Resource = ['arn:aws:s3:::*'];
+  const Statement = [
+    { Effect: 'Allow', Action: ['s3:*'], Resource },
+    { Effect: 'Deny', Action: ['s3:PutObjectTagging'], Resource },
+  ];
+  const policy = Buffer.from(JSON.stringify({ Version: '2012-10-17', Statement }));
+  await old.admin('PUT', 'add-canned-policy', { name: 'sender' }, policy);
+  await old.putUser(key);
+  await setPolicy(old.s3, 'sender', 'sender');
+  await site.replicate('docs', { url: old.address.url, ...key });
+  await old.replicate('docs', { ...site.address, url: site.gateway.url });
+  site.gateway.isCut = true;
+  // A change that is dated before the server's start counts as delayed.
+  site.skewMs = skewMs;
+  const versionId = await site.put('docs', 'job', 'x', {
+    'content-md5': createHash('md5').update('x').digest('base64'),
+    'x-amz-object-lock-legal-hold': 'ON',
+  });
+
+  const delivered = (): Promise<void> => expect.poll(() => site.statusOf('docs', 'job'), WAIT).toBe('COMPLETED');
+  await delivered();
+  await site.tag('docs', 'job', versionId, { state: 'first' });
+  await delivered();
+  await expectTags([old, site], 'job', 'state=first');
+
+  site.skewMs = -60_000;
+  await old.tag('docs', 'job', versionId, { state: 'later' });
+  await site.tag('docs', 'job', versionId, { state: 'second' });
+  await delivered();
+
+  await expectTags([old], 'job', tags);
+  expect((await old.s3.head('docs', 'job')).headers['x-amz-object-lock-legal-hold']).toBe('ON');
 });
