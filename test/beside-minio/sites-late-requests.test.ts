@@ -1,5 +1,5 @@
 /** MinIO finishes an attempt to send a version with the state that it read before, even if that has changed since. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 
 import { Member, shortenTimers, skewClocks, UNPROXIED } from '../support/models/sites/member.js';
 import { pendingWork } from '../support/models/sites/progress.js';
@@ -91,7 +91,7 @@ it.each(['MinIO', 'mts'])(
   },
 );
 
-it("discards MinIO's copy of a null delete marker that arrives after its deletion", async () => {
+it("discards MinIO's late copies of a deleted null delete marker, and of the empty object that replaced it", async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using site = await Member.start('site');
@@ -104,11 +104,18 @@ it("discards MinIO's copy of a null delete marker that arrives after its deletio
   const idsOn = async (one: Member): Promise<string[]> => (await one.versions('docs')).map((entry) => entry.versionId);
   await startResync(old, site);
   await expect.poll(() => idsOn(site), WAIT).toEqual(['null', versionId]);
+  let placeholderTime = '';
+  const record = (request: string): boolean => {
+    placeholderTime ||= /^PUT \/docs\/hidden[^]*x-minio-source-mtime: (\S+)/i.exec(request)?.[1] ?? '';
+    return false;
+  };
+  old.gateway.refuses = { test: record };
   await site.s3.delete('docs', 'hidden', { versionId: 'null' });
   await expect.poll(() => idsOn(old), WAIT).toEqual([versionId]);
   await settled([old, site]);
 
   const asMinio = new Site({ url: site.address.url, ...site.siteKey });
+  onTestFinished(() => asMinio.close());
   const headers = {
     'x-minio-source-deletemarker': 'true',
     'x-minio-source-mtime': marker!.modifiedAt.toISOString(),
@@ -116,9 +123,17 @@ it("discards MinIO's copy of a null delete marker that arrives after its deletio
     'x-amz-replication-status': 'REPLICA',
   };
   await asMinio.call({ method: 'DELETE', bucket: 'docs', key: 'hidden', query: { versionId: 'null' }, headers });
-  asMinio.close();
-
+  const copy = (key: string, time: string): Promise<string> => {
+    const replica = { 'x-minio-source-mtime': time, 'x-amz-replication-status': 'REPLICA' };
+    const request = { bucket: 'docs', key, query: { versionId: 'null' }, headers: replica, body: Buffer.alloc(0) };
+    return asMinio.call({ method: 'PUT', ...request });
+  };
+  await expect(copy('hidden', placeholderTime)).rejects.toMatchObject({ code: 'PreconditionFailed' });
   expect(await idsOn(site)).toEqual([versionId]);
+
+  // Some build tools give files this time, and a converted object keeps it.
+  await copy('old-file', '1970-01-01T00:00:01Z');
+  expect(await site.keys('docs')).toEqual(['hidden', 'old-file']);
 });
 
 it('sends a rewritten folder object only after MinIO has completed its own deletion of it', async () => {

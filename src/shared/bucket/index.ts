@@ -39,6 +39,7 @@ export {
   keptMarkerMetadata,
   keptUntilMs,
   unsentChanges,
+  PLACEHOLDER_TIME_NS,
   purgeStatusOf,
   remoteVersionOf,
   REPLICATED_PROPERTIES,

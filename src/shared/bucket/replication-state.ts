@@ -240,6 +240,12 @@ export function tombstoneOf(version: Version, statuses: TargetStatuses, deletedN
   return { kind: 'delete-marker', versionId: version.versionId, modTimeNs: NS_PER_SECOND, metaSys, isFree: false };
 }
 
+/**
+ * The time of the empty object that replaces a null delete marker on MinIO, which cannot delete that marker itself. It is
+ * older than every version, and differs from the whole seconds that tools give to files.
+ */
+export const PLACEHOLDER_TIME_NS = NS_PER_SECOND + 1n;
+
 /** When a tombstone was written, if it does not have that time as the time of the deletion. */
 export const queuedTimeNs = ({ metaSys }: StoredVersion): bigint | undefined => timeOf(metaSys, QUEUED_TIME);
 

@@ -1,4 +1,5 @@
 /** The null version is the only one that can be replaced, so its ID and a status of 204 or 412 prove nothing. */
+import { PLACEHOLDER_TIME_NS } from '../../../shared/bucket/index.js';
 import {
   exchange,
   knownTime,
@@ -8,7 +9,7 @@ import {
   type ObjectHead,
   type Outcome,
 } from '../../../shared/client/index.js';
-import { nsToMs, NULL_VERSION_ID } from '../../../shared/format/index.js';
+import { nsToMs, nsToRfc3339, NULL_VERSION_ID } from '../../../shared/format/index.js';
 import { inspectVersion, isMts, listedVersions, type Lookup } from './inspect.js';
 import type { OutgoingObject } from './outgoing.js';
 import { deleteVersion } from './send-deletion.js';
@@ -95,7 +96,7 @@ export async function deleteNullVersion(
     !isMts(destination) &&
     (await inspectVersion(destination, key, NULL_VERSION_ID)) === found
   ) {
-    const headers = { ...protocolHeaders(destination), 'x-minio-source-mtime': '1970-01-01T00:00:01Z' };
+    const headers = { ...protocolHeaders(destination), 'x-minio-source-mtime': nsToRfc3339(PLACEHOLDER_TIME_NS) };
     const query = { versionId: NULL_VERSION_ID };
     await exchange(destination, key, { method: 'PUT', query, headers, body: new Uint8Array() });
   }

@@ -3,6 +3,7 @@ import { isStorageError } from '../../../shared/base/index.js';
 import {
   isReplica,
   markedAsReplica,
+  PLACEHOLDER_TIME_NS,
   replicationRules,
   siteArns,
   withChangeTime,
@@ -72,6 +73,9 @@ export async function refuseExisting(
   origin: Origin | undefined,
 ): Promise<void> {
   if (claim === undefined || origin?.versionId === undefined) return;
+  // MinIO can send this object during the moment in which it exists there.
+  if (claim.isReplication && origin.versionId === 'null' && claim.modTimeNs === PLACEHOLDER_TIME_NS)
+    throw versionExists();
   try {
     const existing = await context.store.stat(bucket, key, { versionId: origin.versionId });
     if (claim.isReplication && !(await isSuperseded(context, bucket, origin, existing))) {
