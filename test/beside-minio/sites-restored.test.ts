@@ -172,3 +172,32 @@ it('takes over a site that has joined since a backup whose only peer is MinIO', 
   }
   expect(await restored.quarantined()).toEqual([`docs/deleted ${deleted}`]);
 });
+
+it('does not take over a removed site that MinIO still lists', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using restored = await Member.start('restored');
+  await using later = await Member.start('later');
+  await using removed = await Member.start('removed');
+  const names = async (): Promise<string[] | undefined> =>
+    (await restored.sites.sites()).sites?.map(({ name }) => name);
+  await restored.join([old]);
+  await restored.backUp();
+  await restored.join([old, later, removed]);
+  await expect.poll(() => pendingWork([old, restored, later, removed]), WAIT).toEqual([]);
+  for (const { gateway } of [old, removed]) gateway.refuses = /^PUT \S*peer\/remove/;
+  await later.sites.removeSites(['removed'], false);
+  await later.stop();
+
+  await restored.restore();
+  // Each change starts a round, in which the site asks again.
+  const { deploymentID } = (await restored.sites.sites()).sites!.find(({ name }) => name === 'restored')!;
+  for (const name of ['one', 'two', 'three', 'four', 'five']) {
+    const asked = removed.gateway.hold(new RegExp(`^GET \\S*metainfo[^]*${deploymentID}`));
+    await Promise.all([restored.s3.createBucket(name), asked.then((release) => release())]);
+  }
+  expect(await names()).toEqual(['old', 'restored']);
+
+  await later.start();
+  await expect.poll(names, WAIT).toEqual(['later', 'old', 'restored']);
+});

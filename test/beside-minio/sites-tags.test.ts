@@ -107,6 +107,67 @@ it('keeps tags that a second MinIO site clears with its state from before it rec
   await expectTags(sites, 'job', undefined);
 });
 
+it.each(['MinIO', 'mts'])(
+  'keeps the undelivered tags of a MinIO site that missed an earlier removal on %s',
+  async (remover) => {
+    shortenTimers();
+    await using old = await Member.start('old', { program: MINIO });
+    await using late = await Member.start('late', { program: MINIO });
+    await using site = await Member.start('site');
+    const sites = [old, late, site];
+    await site.join([old, late]);
+    await site.s3.createBucket('docs');
+    await settled(sites);
+    const versionId = await site.put('docs', 'job');
+    await site.tag('docs', 'job', versionId, { state: 'first' });
+    await site.tag('docs', 'job', versionId, { state: 'second' });
+    await settled(sites);
+    await expectTags(sites, 'job', 'state=second');
+    late.gateway.refuses = /^(HEAD|PUT) \/docs\/job/;
+    await (remover === 'mts' ? site : old).untag('docs', 'job');
+    await expectTags([old, site], 'job', undefined);
+    await expect
+      .poll(async () => (await site.targets('docs')).some(({ failing }) => failing.count > 0), WAIT)
+      .toBe(true);
+    old.gateway.isCut = true;
+    site.gateway.isCut = true;
+    await late.tag('docs', 'job', versionId, { state: 'later' });
+
+    // Only mts reaches it, because MinIO's own late removal would clear the tags too.
+    late.gateway.refuses = /^(HEAD|PUT) \/docs\/job[^]*user-agent: MinIO/i;
+    await expect
+      .poll(async () => (await site.targets('docs')).some(({ failing }) => failing.count > 0), WAIT)
+      .toBe(false);
+
+    expect(await tagsOn([late], 'job')).toEqual(['state=later']);
+  },
+);
+
+it('keeps tags that a client has saved again after their removal on MinIO', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using near = await Member.start('near');
+  await using far = await Member.start('far');
+  const sites = [old, near, far];
+  await near.join([old, far]);
+  await near.s3.createBucket('docs');
+  await settled(sites);
+  const versionId = await near.put('docs', 'job');
+  await settled(sites);
+  await near.tag('docs', 'job', versionId, { state: 'first' });
+  await settled(sites);
+  const held = far.gateway.hold(/^PUT \/docs\/job[^]*user-agent: MinIO/i);
+  near.gateway.refuses = /^HEAD \/docs\/job[^]*user-agent: MinIO/i;
+  await old.untag('docs', 'job');
+  const release = await held;
+  await far.tag('docs', 'job', versionId, { state: 'first' });
+  near.gateway.refuses = undefined;
+  release();
+
+  await settled(sites);
+  await expectTags(sites, 'job', 'state=first');
+});
+
 it("applies MinIO's removal of tags with replication rules in both directions", async () => {
   await using old = await Member.start('old', { program: MINIO });
   await using site = await Member.start('site');
@@ -159,6 +220,8 @@ it.each([
 
   site.skewMs = -60_000;
   await old.tag('docs', 'job', versionId, { state: 'later' });
+  await expect.poll(() => old.statusOf('docs', 'job'), WAIT).toBe('FAILED');
+  site.skewMs = -60_000;
   await site.tag('docs', 'job', versionId, { state: 'second' });
   await delivered();
 

@@ -7,7 +7,7 @@ import { STEPS } from './exchange-steps.js';
 import { adoptSites, eachBucket } from './membership.js';
 import { checkpointReplySchema, readMessage, type Checkpoint } from './messages.js';
 import type { Peer } from './peer.js';
-import type { Site, SiteState } from './state.js';
+import { timeMs, type Site, type SiteState } from './state.js';
 import { laterSites } from './witnesses.js';
 
 const LOCK_WAIT_MS = 200;
@@ -106,12 +106,20 @@ export class Exchange {
     );
   }
 
-  /** MinIO cannot detect a restore, but a site that it lists can, if that one has joined since the backup. */
+  /**
+   * MinIO cannot detect a restore, but a site that it lists can, if that one has joined since the backup. All of them must
+   * respond, because one may have been removed without knowing it. The latest list of sites decides.
+   */
   async #askLaterSites(peer: Peer): Promise<void> {
-    const { clients, epochs } = this.context;
-    for (const { site, epoch } of await clients.others(await laterSites(this.context, peer)))
-      if (epoch !== undefined && (await epochs.of(site)).held < epoch.confirmed)
-        await this.#noteRestore(site, epoch.confirmed);
+    const { clients, epochs, recorder } = this.context;
+    const sites = await laterSites(this.context, peer);
+    const responses = await clients.others(sites);
+    const listMs = ({ state }: Peer): number => timeMs(state.updatedAt);
+    const [latest] = responses.filter(({ isMts }) => isMts).sort((a, b) => listMs(b) - listMs(a));
+    if (latest?.epoch === undefined || responses.length < sites.length) return;
+    const isLater = listMs(latest) > ((await recorder.state())?.updatedMs ?? Infinity);
+    if (isLater && (await epochs.of(latest.site)).held < latest.epoch.confirmed)
+      await this.#noteRestore(latest.site, latest.epoch.confirmed);
   }
 
   async #checkCurrent(deploymentId: string): Promise<void> {

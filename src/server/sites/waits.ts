@@ -49,7 +49,7 @@ export async function unknownSiteWaits(context: SiteContext, { self, peers }: Si
     for (const { name } of await laterSites(context, peer))
       waits.push(
         `site ${peer.site.name} lists site ${name}, which ${self.name} does not know, as after a restore; ` +
-          `start that site if it runs mts, otherwise remove ${self.name} on all sites and add it again`,
+          `if that stays while all sites are online, remove ${self.name} on all sites and add it again`,
       );
   return waits;
 }

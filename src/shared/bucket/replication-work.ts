@@ -94,8 +94,14 @@ export function afterUpdate(
   { before, after }: { readonly before: ObjectVersion; readonly after: ObjectVersion },
   nowNs: bigint,
 ): ObjectVersion {
-  const changed = REPLICATED_PROPERTIES.filter((property) => valueOf(before, property) !== valueOf(after, property));
-  if (changed.length === 0 && before.modTimeNs === after.modTimeNs) return after;
+  const isSameWrite = before.modTimeNs === after.modTimeNs;
+  // A value that was saved again has a new time, with which it overrides a concurrent change on every site.
+  const changed = REPLICATED_PROPERTIES.filter(
+    (one) =>
+      valueOf(before, one) !== valueOf(after, one) ||
+      (isSameWrite && changeTimeNs(before, one) !== changeTimeNs(after, one)),
+  );
+  if (changed.length === 0 && isSameWrite) return after;
   const rules = decidingRules(settings, key, tagsOf(after)).filter(
     ({ replicaModifications }) => replicaModifications || !isReplica(after),
   );
@@ -124,16 +130,14 @@ export function awaitsTagDelivery(version: Version): boolean {
   return unsentChanges(version).includes('tags') && [...targetStatuses(version).keys()].some(lacksTags);
 }
 
-/** The version after a client of that target has removed its tags. The removal directly follows them, so any other change wins. */
-export function afterTagRemoval(
-  settings: BucketSettings,
-  key: string,
-  before: ObjectVersion,
-  arn: string,
-): ObjectVersion {
+/**
+ * The version after a client has removed its tags on MinIO. The removal directly follows them, so any other change wins.
+ * MinIO sends it to the other MinIO targets itself.
+ */
+export function afterTagRemoval(settings: BucketSettings, key: string, before: ObjectVersion): ObjectVersion {
   const metaUser = new Map([...before.metaUser].filter(([name]) => name.toLowerCase() !== 'x-amz-tagging'));
-  const change = { before, after: { ...before, metaUser } };
-  return withSentTags(afterUpdate(settings, key, change, changeTimeNs(before, 'tags')), arn);
+  const after = afterUpdate(settings, key, { before, after: { ...before, metaUser } }, changeTimeNs(before, 'tags'));
+  return [...targetStatuses(before).keys()].filter((arn) => hasSentTags(before, arn)).reduce(withSentTags, after);
 }
 
 function valueOf(version: ObjectVersion, property: ReplicatedProperty): string {

@@ -282,7 +282,7 @@ export class KeySync {
             afterUpdate(settings, key, { before, after: { ...before, metaUser } }, nowNs),
           );
       },
-      adoptTagRemoval: () => this.#adopt(settings, version, (before) => afterTagRemoval(settings, key, before, arn)),
+      adoptTagRemoval: () => this.#adopt(settings, version, (before) => afterTagRemoval(settings, key, before)),
       onTagsReplaced: this.options.onTagsReplaced,
       isFirstAttempt: this.#isFirstAttempt(version),
     };

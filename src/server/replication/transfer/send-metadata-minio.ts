@@ -120,7 +120,9 @@ function isContested(
   property: ReplicatedProperty,
 ): boolean {
   const isComparable =
-    property === 'tags' ? tagsOf(version) !== '' : property === 'legalHold' && weakens(version, head, property);
+    property === 'tags'
+      ? Boolean(tagsOf(version) || head.headers['x-amz-tagging'])
+      : property === 'legalHold' && weakens(version, head, property);
   const mayBeEarlier = unsentChanges(version).includes(property) ? isLate(changeTimeNs(version, property)) : isSite;
   return isComparable && mayBeEarlier && object.encryption === undefined;
 }
@@ -166,15 +168,18 @@ async function settleByTime(
 ): Promise<void> {
   const { destination, object, adopt, clock } = update;
   const { version, head, changed, contested } = conflict;
-  await copyOntoItself(
-    destination,
-    { ...object, version: merged(version, head, changed) },
-    changeTimes(conflict, clock.now()),
+  // MinIO compares no times for empty tags, so a removal sends the tags that it would remove.
+  const isRemoval = contested.includes('tags') && tagsOf(version) === '';
+  const sent = merged(
+    version,
+    head,
+    changed.filter((property) => property !== 'tags' || !isRemoval),
   );
+  await copyOntoItself(destination, { ...object, version: sent }, changeTimes(conflict, clock.now()));
   const after = await inspect();
   if (after === undefined) return;
   const isApplied = (property: ReplicatedProperty): boolean =>
-    property === 'tags' ? !differences(version, after).includes('tags') : lockOn(after).legalHold === 'OFF';
+    property === 'tags' ? !differences(sent, after).includes('tags') : lockOn(after).legalHold === 'OFF';
   const later = contested.filter((property) => !isApplied(property));
   const wanted = merged(
     version,
