@@ -203,8 +203,6 @@ it.each([
   await old.putUser(key);
   await setPolicy(old.s3, 'sender', 'sender');
   await site.replicate('docs', { url: old.address.url, ...key });
-  await old.replicate('docs', { ...site.address, url: site.gateway.url });
-  site.gateway.isCut = true;
   // A change that is dated before the server's start counts as delayed.
   site.skewMs = skewMs;
   const versionId = await site.put('docs', 'job', 'x', {
@@ -219,8 +217,20 @@ it.each([
   await expectTags([old, site], 'job', 'state=first');
 
   site.skewMs = -60_000;
-  await old.tag('docs', 'job', versionId, { state: 'later' });
-  await expect.poll(() => old.statusOf('docs', 'job'), WAIT).toBe('FAILED');
+  // MinIO dates the tags that another source sends. With a rule of its own, its attempts would revert the next change.
+  const headers = {
+    'x-amz-copy-source': `docs/job?versionId=${versionId}`,
+    'x-amz-tagging': 'state=later',
+    'x-amz-tagging-directive': 'REPLACE',
+    'x-amz-object-lock-legal-hold': 'ON',
+    'x-minio-source-replication-request': 'true',
+    'x-amz-replication-status': 'REPLICA',
+    'x-minio-source-replication-tagging-timestamp': new Date().toISOString(),
+    'x-minio-source-replication-legalhold-timestamp': new Date().toISOString(),
+    'x-minio-source-mtime': (await site.versions('docs'))[0]!.modifiedAt.toISOString(),
+  };
+  await old.call({ method: 'PUT', bucket: 'docs', key: 'job', query: { versionId }, headers });
+  await expectTags([old], 'job', 'state=later');
   site.skewMs = -60_000;
   await site.tag('docs', 'job', versionId, { state: 'second' });
   await delivered();

@@ -10,7 +10,7 @@ it('waits for the deletions of a peer again after another node has handled a rej
   let isAhead = false;
   const context = {
     recorder: { state: () => Promise.resolve(stateAt(1)) },
-    clients: { connect: () => Promise.resolve({ site, isAhead }), others: () => Promise.resolve([]) },
+    clients: { connect: () => Promise.resolve({ site, isMts: true, isAhead }), others: () => Promise.resolve([]) },
     outbox: { exclusively: () => Promise.resolve(true) },
     problems: { exchanges: new Map() },
   };
