@@ -2,10 +2,13 @@
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
 
+import { retentionDocument } from '../../src/shared/bucket/index.js';
 import { KMS, Member, shortenTimers, skewClocks, UNPROXIED } from '../support/models/sites/member.js';
 import { pendingWork } from '../support/models/sites/progress.js';
 import { keyOf, setPolicy, WAIT } from '../support/sites/site.js';
 import { MINIO } from './servers.js';
+
+const DAY_MS = 86_400_000;
 
 const settled = (members: readonly Member[]): Promise<void> =>
   expect.poll(() => pendingWork(members), WAIT).toEqual([]);
@@ -44,11 +47,11 @@ it("applies MinIO's removal of tags that mts has set, also after a restart or an
   for (const key of versions.keys()) await expectTags(sites, key, undefined);
   await settled(sites);
 
-  await far.stop();
   await near.tag('docs', 'from-mts', versions.get('from-mts')!, { state: 'third' });
-  await expectTags([old, near], 'from-mts', 'state=third');
+  await settled(sites);
+  await far.stop();
   await old.untag('docs', 'from-mts');
-  await expect.poll(async () => (await pendingWork([old, near])).join(), WAIT).toContain('its tags were removed there');
+  await expectTags([old, near], 'from-mts', undefined);
   await far.start();
   await settled(sites);
   await expectTags(sites, 'from-mts', undefined);
@@ -96,8 +99,9 @@ it('keeps tags that a second MinIO site clears with its state from before it rec
   await late.untag('docs', 'job');
   const release = await held;
   await expectTags([old], 'job', undefined);
+  const check = old.gateway.hold(/^HEAD \/docs\/job[^]*x-mts-sender/i);
   release();
-  await expect.poll(async () => JSON.stringify(await site.targets('docs')), WAIT).toContain('its tags were removed');
+  (await check)();
 
   late.gateway.refuses = undefined;
   await settled(sites);
@@ -143,7 +147,50 @@ it.each(['MinIO', 'mts'])(
   },
 );
 
-it('keeps tags that a client has saved again after their removal on MinIO', async () => {
+it("repeats tags and a retention that another site's earlier, delayed changes have replaced on MinIO", async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using near = await Member.start('near');
+  await using far = await Member.start('far');
+  const sites = [old, near, far];
+  await near.join([old, far]);
+  await near.makeBucket('docs', true);
+  await settled(sites);
+  const versionId = await near.put('docs', 'job', 'x', { 'x-amz-tagging': 'state=first' });
+  await settled(sites);
+  const [shorter, longer] = [1, 2].map((days) => new Date((Math.floor(Date.now() / DAY_MS) + 1 + days) * DAY_MS));
+  const retain = (site: Member, until: Date): Promise<void> =>
+    site.putDocument(
+      'docs',
+      'job',
+      { retention: '', versionId },
+      retentionDocument({ mode: 'GOVERNANCE', untilMs: until.getTime() }),
+    );
+  const retentionOn = async ({ s3 }: Member): Promise<Date> =>
+    new Date(String((await s3.head('docs', 'job')).headers['x-amz-object-lock-retain-until-date']));
+  const transfers = /^(HEAD|PUT) \/docs\/job/;
+  const { deploymentID } = (await far.sites.sites()).sites!.find(({ name }) => name === 'far')!;
+  for (const { gateway } of [near, far]) gateway.refuses = transfers;
+  old.gateway.refuses = new RegExp(`${transfers.source}[^]*${deploymentID}`);
+  await far.untag('docs', 'job');
+  await retain(far, shorter!);
+  await near.tag('docs', 'job', versionId, { state: 'later' });
+  await retain(near, longer!);
+  await expect.poll(() => retentionOn(old), WAIT).toEqual(longer);
+  old.gateway.refuses = undefined;
+  await expect.poll(() => retentionOn(old), WAIT).toEqual(shorter);
+  await expectTags([old], 'job', undefined);
+
+  for (const { gateway } of sites) gateway.refuses = undefined;
+  await settled(sites);
+
+  await expectTags(sites, 'job', 'state=later');
+  expect(await Promise.all(sites.map(retentionOn))).toEqual([longer, longer, longer]);
+  await old.untag('docs', 'job');
+  await expectTags(sites, 'job', undefined);
+});
+
+it('applies a removal on MinIO on all sites if a client saves the same tags again meanwhile', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');
@@ -156,16 +203,13 @@ it('keeps tags that a client has saved again after their removal on MinIO', asyn
   await settled(sites);
   await near.tag('docs', 'job', versionId, { state: 'first' });
   await settled(sites);
-  const held = far.gateway.hold(/^PUT \/docs\/job[^]*user-agent: MinIO/i);
-  near.gateway.refuses = /^HEAD \/docs\/job[^]*user-agent: MinIO/i;
+  const held = near.gateway.hold(/^PUT \/docs\/job[^]*user-agent: MinIO/i);
   await old.untag('docs', 'job');
   const release = await held;
-  await far.tag('docs', 'job', versionId, { state: 'first' });
-  near.gateway.refuses = undefined;
+  for (const site of [near, far]) await site.tag('docs', 'job', versionId, { state: 'first' });
   release();
 
-  await settled(sites);
-  await expectTags(sites, 'job', 'state=first');
+  await expectTags(sites, 'job', undefined);
 });
 
 it("applies MinIO's removal of tags with replication rules in both directions", async () => {

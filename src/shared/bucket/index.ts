@@ -35,7 +35,7 @@ export {
   awaitsReplication,
   isExpiryMarker,
   changeTimeNs,
-  hasSentTags,
+  deliveriesOf,
   keptMarkerMetadata,
   keptUntilMs,
   unsentChanges,
@@ -50,7 +50,6 @@ export {
   withoutFormerTargets,
   withPurgeStatus,
   withRemoteVersion,
-  withSentTags,
   withStatus,
   isReplica,
   markedAsReplica,
@@ -63,6 +62,7 @@ export {
   withUnsentChanges,
   withoutReplicationState,
 } from './replication-state.js';
+export * from './minio-deliveries.js';
 export * from './replication-work.js';
 export * from './site-state.js';
 export {

@@ -13,7 +13,7 @@
  * | `replication-exempt`           | both   | `ARN;` for targets to which it is no existing object; not MinIO's     |
  * | `replication-changes`          | source | the properties that changed since all targets last had it; not MinIO's |
  * | `replication-kept-until`       | source | of a delete marker for a version that has not arrived; not MinIO's    |
- * | `replication-sent-tags`        | source | `ARN=TIME;` with the change of tags that a MinIO target got; not MinIO's |
+ * | `replication-deliveries`       | source | `ARN=TIME;` of the tags sent to MinIO, `TIME?` until read again; not MinIO's |
  * | `replication-tag-removal`      | target | when a source last sent no tags, with too early a time; not MinIO's   |
  */
 import { createHash } from 'node:crypto';
@@ -47,7 +47,7 @@ const EXEMPT = 'x-minio-internal-replication-exempt';
 const CHANGES = 'x-minio-internal-replication-changes';
 const QUEUED_TIME = 'x-minio-internal-replication-queued';
 const KEPT_UNTIL = 'x-minio-internal-replication-kept-until';
-const SENT_TAGS = 'x-minio-internal-replication-sent-tags';
+const DELIVERIES = 'x-minio-internal-replication-deliveries';
 const TAG_REMOVAL = 'x-minio-internal-replication-tag-removal';
 const CHANGE_TIMES: Readonly<Record<ReplicatedProperty, string>> = {
   tags: 'x-minio-internal-tagging-timestamp',
@@ -163,17 +163,27 @@ export function withUnsentChanges(metaSys: InternalMetadata, changes: readonly R
   return withText(metaSys, CHANGES, [...new Set(changes)].join());
 }
 
-/** True if this server has delivered the current tags to that MinIO target. */
-export function hasSentTags(version: TimedVersion, arn: string): boolean {
-  return entriesOf(version, SENT_TAGS).get(arn) === String(changeTimeNs(version, 'tags'));
+/** What a MinIO target has received from this server. */
+export interface Delivery {
+  /** The time of the last tags; 0 if it has received only a lock. */
+  readonly tagsNs: bigint;
+  /** False if another site may have replaced it there with an earlier change. */
+  readonly isConfirmed: boolean;
 }
 
-/** With several MinIO targets, it discards an earlier report of no tags, which may be this target's former state. */
-export function withSentTags<V extends Version>(version: V, arn: string): V {
-  if (hasSentTags(version, arn)) return version;
-  const entries = entriesOf(version, SENT_TAGS).set(arn, String(changeTimeNs(version, 'tags')));
-  const metaSys = entries.size > 1 ? without(version.metaSys, TAG_REMOVAL) : version.metaSys;
-  return { ...version, metaSys: withText(metaSys, SENT_TAGS, formatEntries(entries)) };
+/** By the ARN of the target. */
+export function deliveriesOf(version: StoredVersion): Map<string, Delivery> {
+  const parse = (text: string): Delivery => ({
+    tagsNs: BigInt(/\d+/.exec(text)?.[0] ?? 0),
+    isConfirmed: !text.endsWith('?'),
+  });
+  return new Map([...entriesOf(version, DELIVERIES)].map(([arn, text]) => [arn, parse(text)]));
+}
+
+export function withDeliveries<V extends Version>(version: V, deliveries: ReadonlyMap<string, Delivery>): V {
+  if (deliveries.size === 0) return version;
+  const entries = [...deliveries].map(([arn, one]) => [arn, `${one.tagsNs}${one.isConfirmed ? '' : '?'}`] as const);
+  return { ...version, metaSys: withText(version.metaSys, DELIVERIES, formatEntries(new Map(entries))) };
 }
 
 /** When a source last reported that it has no tags. Undefined if the tags have changed here since. */
@@ -288,7 +298,7 @@ export function withoutReplicationState<V extends Version>(version: V): V {
     REMOTE_VERSIONS,
     EXEMPT,
     CHANGES,
-    SENT_TAGS,
+    DELIVERIES,
     TAG_REMOVAL,
   ];
   const metaSys = names.reduce((rest, name) => without(rest, name), version.metaSys);

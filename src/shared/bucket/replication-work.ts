@@ -4,7 +4,6 @@ import type { DeleteMarker, ObjectVersion, Version } from '../format/index.js';
 import { replicationRules, type ReplicationRule } from './replication.js';
 import {
   changeTimeNs,
-  hasSentTags,
   isExempt,
   isReplica,
   nextChangeTimeNs,
@@ -22,7 +21,6 @@ import {
   withChangeTime,
   withExemption,
   withQueuedTime,
-  withSentTags,
   withStatus,
   withUnsentChanges,
   type ReplicatedProperty,
@@ -94,14 +92,8 @@ export function afterUpdate(
   { before, after }: { readonly before: ObjectVersion; readonly after: ObjectVersion },
   nowNs: bigint,
 ): ObjectVersion {
-  const isSameWrite = before.modTimeNs === after.modTimeNs;
-  // A value that was saved again has a new time, with which it overrides a concurrent change on every site.
-  const changed = REPLICATED_PROPERTIES.filter(
-    (one) =>
-      valueOf(before, one) !== valueOf(after, one) ||
-      (isSameWrite && changeTimeNs(before, one) !== changeTimeNs(after, one)),
-  );
-  if (changed.length === 0 && isSameWrite) return after;
+  const changed = REPLICATED_PROPERTIES.filter((property) => valueOf(before, property) !== valueOf(after, property));
+  if (changed.length === 0 && before.modTimeNs === after.modTimeNs) return after;
   const rules = decidingRules(settings, key, tagsOf(after)).filter(
     ({ replicaModifications }) => replicaModifications || !isReplica(after),
   );
@@ -110,34 +102,6 @@ export function afterUpdate(
   for (const property of changed)
     metaSys = withChangeTime(metaSys, property, nextChangeTimeNs(before, property, nowNs, tagsOf(after)));
   return pendingFor(rules, { ...after, metaSys }, nowNs);
-}
-
-/**
- * A version that a source has updated. MinIO dates neither a removal of tags nor the tags that it gets from here, so a
- * removal looks like a late request from before their delivery. The version then becomes pending for the targets that
- * have these tags, and its transfer reads whether they still do.
- */
-export function afterReplicaUpdate(before: ObjectVersion, after: ObjectVersion): ObjectVersion {
-  if (tagRemovalNs(after) === undefined || tagRemovalNs(after) === tagRemovalNs(before)) return after;
-  const listed = { ...after, metaSys: withUnsentChanges(after.metaSys, unsentChanges(after)) };
-  const arns = [...targetStatuses(after).keys()].filter((arn) => hasSentTags(after, arn));
-  return arns.length === 0 ? after : arns.reduce((marked, arn) => withStatus(marked, arn, 'PENDING'), listed);
-}
-
-/** True while a target lacks the current tags. If it runs MinIO, it can clear them on another one, which is no removal. */
-export function awaitsTagDelivery(version: Version): boolean {
-  const lacksTags = (arn: string): boolean => isPendingFor(version, arn) && !hasSentTags(version, arn);
-  return unsentChanges(version).includes('tags') && [...targetStatuses(version).keys()].some(lacksTags);
-}
-
-/**
- * The version after a client has removed its tags on MinIO. The removal directly follows them, so any other change wins.
- * MinIO sends it to the other MinIO targets itself.
- */
-export function afterTagRemoval(settings: BucketSettings, key: string, before: ObjectVersion): ObjectVersion {
-  const metaUser = new Map([...before.metaUser].filter(([name]) => name.toLowerCase() !== 'x-amz-tagging'));
-  const after = afterUpdate(settings, key, { before, after: { ...before, metaUser } }, changeTimeNs(before, 'tags'));
-  return [...targetStatuses(before).keys()].filter((arn) => hasSentTags(before, arn)).reduce(withSentTags, after);
 }
 
 function valueOf(version: ObjectVersion, property: ReplicatedProperty): string {
@@ -188,6 +152,16 @@ const isOpen = (status: string | undefined): boolean => status === 'PENDING' || 
 /** True if the version's own state says that the target lacks it, a change of it, or its deletion. */
 export function isPendingFor(version: Version, arn: string): boolean {
   return isOpen(isPurged(version.metaSys) ? purgeStatusOf(version, arn) : statusOf(version, arn));
+}
+
+/** False if the version has changed since it was read, so that its transfer must be repeated. */
+export function isUnchanged(sent: Version, current: Version): boolean {
+  if (isPurged(sent.metaSys) || isPurged(current.metaSys)) return isPurged(sent.metaSys) && isPurged(current.metaSys);
+  return (
+    sent.modTimeNs === current.modTimeNs &&
+    tagRemovalNs(sent) === tagRemovalNs(current) &&
+    REPLICATED_PROPERTIES.every((property) => changeTimeNs(sent, property) === changeTimeNs(current, property))
+  );
 }
 
 /** Since when replication of this version to the target has been pending; undefined if nothing is pending. */

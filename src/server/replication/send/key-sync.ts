@@ -11,7 +11,9 @@ import {
 } from '../../../shared/base/index.js';
 import {
   afterDeletion,
+  afterLastTransfer,
   afterTagRemoval,
+  afterTransfer,
   afterUpdate,
   awaitsDeletion,
   bucketIdentityHeaders,
@@ -21,20 +23,18 @@ import {
   isExpiryMarker,
   isPendingFor,
   isReplica,
+  isUnchanged,
   purgeStatusOf,
   remoteVersionOf,
-  REPLICATED_PROPERTIES,
   replicationRules,
   siteArns,
   siteOfArn,
   statusOf,
-  tagRemovalNs,
   tagsOf,
   unsentChanges,
   withoutFormerTargets,
   withPurgeStatus,
   withRemoteVersion,
-  withSentTags,
   withStatus,
   type BucketSettings,
 } from '../../../shared/bucket/index.js';
@@ -324,6 +324,14 @@ export class KeySync {
     // Read again, because a rule may have been added during the transfer.
     const arns = replicationRules(await store.bucketSettings(bucket)).map((rule) => rule.arn);
     const repeated = outcome.mayHaveSpread === true ? siteArns(settings).filter((one) => one !== arn) : [];
+    const transfer = {
+      sent,
+      arn,
+      isMinio: !this.#isPlain && !isMts(this.options.destination),
+      isSite: siteArns(settings).includes(arn),
+      keepsOtherTags: outcome.keepsOtherTags === true,
+    };
+    let checked: string[] = [];
     await store.records.update(bucket, key, sent.versionId, (found) => {
       if (found === undefined) {
         // The target's own deletion may have overtaken this copy, which must not survive there alone.
@@ -332,27 +340,19 @@ export class KeySync {
         isComplete = tombstone === undefined;
         return tombstone;
       }
-      const current =
-        remoteId === undefined ? this.#withDeliveredTags(sent, found) : withRemoteVersion(found, arn, remoteId);
+      const current = remoteId === undefined ? afterTransfer(found, transfer) : withRemoteVersion(found, arn, remoteId);
       if (!isUnchanged(sent, current)) {
         isComplete = false;
         return current === found ? undefined : current;
       }
-      let next = this.#withStatus(withoutFormerTargets(current, arns), 'COMPLETED');
+      const completed = this.#withStatus(withoutFormerTargets(current, arns), 'COMPLETED');
+      let next = afterLastTransfer(sent, completed);
+      checked = next === completed ? [] : arns.filter((one) => isPendingFor(next, one));
       for (const one of repeated) next = withPurgeStatus(next, one, 'PENDING', msToNs(clock.now()));
       return isPurged(next.metaSys) && !awaitsDeletion(settings, next) ? 'remove' : next;
     });
-    for (const one of repeated) this.options.onPending(one, key);
-    return isComplete;
-  }
-
-  #withDeliveredTags(sent: Version, current: Version): Version {
-    const { arn, destination } = this.options;
-    const isDelivered =
-      current.kind === 'object' &&
-      unsentChanges(sent).includes('tags') &&
-      changeTimeNs(sent, 'tags') === changeTimeNs(current, 'tags');
-    return isDelivered && !this.#isPlain && !isMts(destination) ? withSentTags(current, arn) : current;
+    for (const one of new Set([...repeated, ...checked])) if (one !== arn) this.options.onPending(one, key);
+    return isComplete && !checked.includes(arn);
   }
 
   /** Changes the record unless the version has changed since it was read. */
@@ -369,15 +369,6 @@ export class KeySync {
     if (isPurged(version.metaSys)) return withPurgeStatus(version, arn, status, nowNs);
     return withStatus(version, arn, status, isReplica(version) ? undefined : nowNs);
   }
-}
-
-function isUnchanged(sent: Version, current: Version): boolean {
-  if (isPurged(sent.metaSys) || isPurged(current.metaSys)) return isPurged(sent.metaSys) && isPurged(current.metaSys);
-  return (
-    sent.modTimeNs === current.modTimeNs &&
-    tagRemovalNs(sent) === tagRemovalNs(current) &&
-    REPLICATED_PROPERTIES.every((property) => changeTimeNs(sent, property) === changeTimeNs(current, property))
-  );
 }
 
 function failureOf(error: unknown): KeyFailure {

@@ -1,13 +1,9 @@
 /** Makes one version on a target match its state here, with the fewest requests that are safe. */
 import {
-  awaitsTagDelivery,
   changeTimeNs,
-  hasSentTags,
   isPendingFor,
   REPLICATED_PROPERTIES,
   sentTimeNs,
-  tagRemovalNs,
-  tagsOf,
   unsentChanges,
   wasChanged,
   type ReplicatedProperty,
@@ -20,7 +16,7 @@ import {
   type ObjectHead,
   type Outcome,
 } from '../../../shared/client/index.js';
-import { isPurged, nsToMs, NULL_VERSION_ID, type ObjectVersion, type Version } from '../../../shared/format/index.js';
+import { isPurged, nsToMs, NULL_VERSION_ID, type Version } from '../../../shared/format/index.js';
 import { inspectVersion, isMts, type Lookup } from '../transfer/inspect.js';
 import {
   compareNullVersion,
@@ -30,26 +26,17 @@ import {
 } from '../transfer/null-version.js';
 import type { OutgoingObject } from '../transfer/outgoing.js';
 import { deleteVersion, sendDeleteMarker } from '../transfer/send-deletion.js';
-import { updateOnMinio, type MinioUpdate } from '../transfer/send-metadata-minio.js';
-import { copyOntoItself, differences, putProperties } from '../transfer/send-metadata.js';
+import { differences, putProperties } from '../transfer/send-metadata.js';
 import { sendObject } from '../transfer/send-object.js';
+import { syncProperties, type PropertyTask } from './property-sync.js';
 
-export interface VersionTask extends Pick<MinioUpdate, 'clock' | 'isSite' | 'isLate' | 'adopt' | 'onTagsReplaced'> {
-  readonly destination: Destination;
-  readonly arn: string;
+export interface VersionTask extends Omit<PropertyTask, 'object'> {
   readonly key: string;
   readonly version: Version;
   /** Undefined for a delete marker and a deleted version. */
   readonly object: OutgoingObject | undefined;
   /** No earlier attempt can have reached the target. */
   readonly isFirstAttempt: boolean;
-  /**
-   * Throws version-not-found if the version is gone here. A target lacks a version also after deleting it, and by then it
-   * has replicated that deletion; so the version is looked up again before it is sent. Reading its data does the same.
-   */
-  readonly confirm: () => Promise<Version>;
-  /** Removes the tags here too, because a client has removed them on the target. */
-  readonly adoptTagRemoval: () => Promise<void>;
   /** Another site has received this deletion already, and this target may have sent it the version since. */
   readonly isDeletedElsewhere: boolean;
 }
@@ -59,6 +46,8 @@ export const KEPT: Outcome = { wasSent: false, versionId: undefined };
 export interface SyncOutcome extends Outcome {
   /** The target held the deleted version, and does not pass its deletion on to other sites. */
   readonly mayHaveSpread?: boolean;
+  /** See `syncProperties`. */
+  readonly keepsOtherTags?: boolean;
 }
 
 export const changedProperties = (version: Version): ReplicatedProperty[] =>
@@ -104,46 +93,9 @@ export async function syncReplica(task: VersionTask): Promise<SyncOutcome> {
   }
   // mts orders the next change by the time of the last one, so it needs that time even if the values are equal.
   const needsTimes = hasChanges && (head === undefined || isMts(destination));
-  if (needsTimes || (head !== undefined && differences(object.version, head).length > 0))
-    await syncProperties(task, object, found);
-  return KEPT;
-}
-
-async function syncProperties(task: VersionTask, object: OutgoingObject, before: Lookup): Promise<void> {
-  const { destination, arn, version } = task;
-  const found = before === 'absent' || before === 'unknown' ? await inspectIfAllowed(task) : before;
-  if ((typeof found === 'object' || found === 'sealed') && isMts(destination))
-    return copyOntoItself(destination, object);
-  if (tagRemovalNs(version) === undefined || !hasSentTags(version, arn)) return sendProperties(task, object, found);
-  const isRemoved = tagsOf(version) !== '' && (await showsNoTags(task, found));
-  if (isRemoved && !awaitsTagDelivery(version)) return task.adoptTagRemoval();
-  // A version that is pending only for this check has nothing to send.
-  if (unsentChanges(version).length > 0 || !isPendingFor(version, arn)) await sendProperties(task, object, found);
-  if (isRemoved)
-    throw new TransferRefusal('its tags were removed there, which applies here once all targets have received them');
-}
-
-async function sendProperties(task: VersionTask, object: OutgoingObject, found: Lookup): Promise<void> {
-  const { destination, arn, version } = task;
-  const reload = async (): Promise<ObjectVersion> => {
-    const current = await task.confirm();
-    return current.kind === 'object' ? current : object.version;
-  };
-  if (typeof found === 'object') return updateOnMinio({ ...task, object, reload }, found);
-  const unsent = unsentChanges(version).filter((property) => property !== 'tags' || !hasSentTags(version, arn));
-  if (found === 'sealed') return putProperties(destination, object, version.versionId, unsent);
-  // Credentials that may only write.
-  if (found === 'absent' || found === 'unknown')
-    await (object.encryption === undefined
-      ? copyOntoItself(destination, object)
-      : putProperties(destination, object, version.versionId, unsent));
-}
-
-async function showsNoTags({ destination, key, version }: VersionTask, found: Lookup): Promise<boolean> {
-  if (typeof found === 'object')
-    return !found.headers['x-amz-tagging'] && !Number(found.headers['x-amz-tagging-count']);
-  if (found !== 'sealed') return false;
-  return Object.keys(await destination.s3.tagsOf(destination.bucket, key, version.versionId)).length === 0;
+  if (!needsTimes && (head === undefined || differences(object.version, head).length === 0)) return KEPT;
+  const current = found === 'absent' || found === 'unknown' ? await inspectIfAllowed(task) : found;
+  return { ...KEPT, ...(await syncProperties({ ...task, object }, current)) };
 }
 
 async function syncDeletion(task: VersionTask): Promise<SyncOutcome> {

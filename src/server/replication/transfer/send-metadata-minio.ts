@@ -6,7 +6,6 @@ import { pause, type Clock } from '../../../shared/base/index.js';
 import {
   REPLICATED_PROPERTIES,
   changeTimeNs,
-  hasSentTags,
   isReplica,
   lockOf,
   tagsOf,
@@ -28,11 +27,12 @@ const CONFLICT_POLL_MS = 500;
 
 export interface MinioUpdate {
   readonly destination: Destination;
-  readonly arn: string;
   readonly object: OutgoingObject;
   readonly clock: Clock;
   /** The target is a peer site, whose own changes replicate to this server. */
   readonly isSite: boolean;
+  /** The target has received these tags before, so a difference is its own change. */
+  readonly skipsTags: boolean;
   /** The version as it is here now. */
   readonly reload: () => Promise<ObjectVersion>;
   /** Whether a change here has waited long enough for a client to make a later one there. */
@@ -196,16 +196,17 @@ async function settleByTime(
   if (later.length > 0) await adopt(version, merged(version, head, kept).metaUser);
 }
 
-const hasUnsent = ({ headers }: ObjectHead): boolean =>
+export const hasUnsent = ({ headers }: ObjectHead): boolean =>
   /^(PENDING|FAILED)$/.test(String(headers['x-amz-replication-status']));
 
 /** What the replica must take over: the changes that were made here, and whatever protects it more. */
-function outdated({ isSite, arn }: MinioUpdate, version: ObjectVersion, head: ObjectHead): ReplicatedProperty[] {
+function outdated({ isSite, skipsTags }: MinioUpdate, version: ObjectVersion, head: ObjectHead): ReplicatedProperty[] {
   const unsent = unsentChanges(version);
   const hasEnded = (lockOf(version.metaUser).retention?.untilMs ?? Infinity) <= Date.now();
   return differences(version, head).filter((property) => {
     if (property === 'retention' && hasEnded) return false;
-    if (unsent.includes(property)) return property !== 'tags' || !hasSentTags(version, arn);
+    if (property === 'tags' && skipsTags) return false;
+    if (unsent.includes(property)) return true;
     // A resync, which has no unsent changes, also repairs tags. A site's are later than those that never changed here.
     if (property === 'tags') return unsent.length === 0 && (!isSite || wasChanged(version, property));
     return !weakens(version, head, property);

@@ -1,5 +1,5 @@
 /** Tags of objects and of buckets. */
-import { afterLocalChange, parseTagging, taggingDocument } from '../../../shared/bucket/index.js';
+import { afterLocalChange, tagsOf, parseTagging, taggingDocument } from '../../../shared/bucket/index.js';
 import { msToNs } from '../../../shared/format/index.js';
 import type { ObjectInfo } from '../../../engine/store/index.js';
 import { xmlResponse, type Handler, type S3Context, type S3Request, type S3Response } from '../handler.js';
@@ -67,6 +67,8 @@ async function setTags(
       await request.permission.confirm(request.bucket, current, tags && { tags }, action);
       const metaUser = new Map([...current.metaUser].filter(([name]) => name.toLowerCase() !== 'x-amz-tagging'));
       if (text !== '') metaUser.set(TAGGING_KEY, text);
+      // Equal tags are not replicated, so a new time would make this site alone reject a concurrent change.
+      if (text === tagsOf(current)) return { metaUser, metaSys: current.metaSys };
       return { metaUser, metaSys: afterLocalChange(current, 'tags', msToNs(context.clock.now()), text) };
     })
     .catch(asMethodNotAllowed(versionId));

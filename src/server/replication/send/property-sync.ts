@@ -1,0 +1,88 @@
+/** Makes the tags and lock of a version that a target has match their state here. */
+import {
+  deliveriesOf,
+  holdsOwnTags,
+  isPendingFor,
+  isUnchanged,
+  tagDelivery,
+  tagRemovalNs,
+  tagsOf,
+  unsentChanges,
+} from '../../../shared/bucket/index.js';
+import type { Destination } from '../../../shared/client/index.js';
+import type { ObjectVersion, Version } from '../../../shared/format/index.js';
+import { isMts, type Lookup } from '../transfer/inspect.js';
+import type { OutgoingObject } from '../transfer/outgoing.js';
+import { hasUnsent, updateOnMinio, type MinioUpdate } from '../transfer/send-metadata-minio.js';
+import { copyOntoItself, differences, putProperties } from '../transfer/send-metadata.js';
+
+export interface PropertyTask extends Pick<MinioUpdate, 'clock' | 'isSite' | 'isLate' | 'adopt' | 'onTagsReplaced'> {
+  readonly destination: Destination;
+  readonly arn: string;
+  readonly object: OutgoingObject;
+  /**
+   * Throws version-not-found if the version is gone here. A target lacks a version also after deleting it, and by then it
+   * has replicated that deletion; so the version is looked up again before it is sent. Reading its data does the same.
+   */
+  readonly confirm: () => Promise<Version>;
+  /** Removes the tags here too, because a client has removed them on the target. */
+  readonly adoptTagRemoval: () => Promise<void>;
+}
+
+/** `keepsOtherTags`: MinIO has received these tags before and now has others, which may be a client's change. */
+export async function syncProperties(task: PropertyTask, found: Lookup): Promise<{ readonly keepsOtherTags: boolean }> {
+  const { destination, arn, object } = task;
+  if ((typeof found === 'object' || found === 'sealed') && isMts(destination))
+    await copyOntoItself(destination, object);
+  else if (deliveriesOf(object.version).has(arn)) return { keepsOtherTags: await checkAndSend(task, found) };
+  else await send(task, found, false);
+  return { keepsOtherTags: false };
+}
+
+/** For a MinIO target that has received an earlier change. True if it keeps other tags. */
+async function checkAndSend(task: PropertyTask, found: Lookup): Promise<boolean> {
+  const { arn, object } = task;
+  const { version } = object;
+  const delivery = tagDelivery(version, arn);
+  const isReported = delivery !== undefined && tagRemovalNs(version) !== undefined && tagsOf(version) !== '';
+  const isRemoved = isReported && (await showsNoTags(task, found));
+  if (isRemoved && holdsOwnTags(version, arn)) return task.adoptTagRemoval().then(() => true);
+  // A resync repairs every difference.
+  if (!isPendingFor(version, arn)) return send(task, found, false).then(() => false);
+  const unsent = unsentChanges(version);
+  const isCheck = unsent.every((property) => property === 'tags' && delivery !== undefined);
+  const hasOtherTags = typeof found !== 'object' || differences(version, found).includes('tags');
+  // A difference may be a change that MinIO has yet to send, or that has arrived since the version was read.
+  if (isCheck && (typeof found !== 'object' || hasUnsent(found) || !isUnchanged(version, await task.confirm())))
+    return hasOtherTags;
+  const repeatsTags = unsent.length === 0 && delivery?.isConfirmed === false && !isRemoved;
+  const skipsTags = !repeatsTags && (isCheck || delivery !== undefined);
+  await send(task, found, skipsTags);
+  return skipsTags && hasOtherTags;
+}
+
+async function showsNoTags({ destination, object }: PropertyTask, found: Lookup): Promise<boolean> {
+  if (typeof found === 'object')
+    return !found.headers['x-amz-tagging'] && !Number(found.headers['x-amz-tagging-count']);
+  if (found !== 'sealed') return false;
+  return (
+    Object.keys(await destination.s3.tagsOf(destination.bucket, object.key, object.version.versionId)).length === 0
+  );
+}
+
+async function send(task: PropertyTask, found: Lookup, skipsTags: boolean): Promise<void> {
+  const { destination, object } = task;
+  const { version } = object;
+  const reload = async (): Promise<ObjectVersion> => {
+    const current = await task.confirm();
+    return current.kind === 'object' ? current : version;
+  };
+  if (typeof found === 'object') return updateOnMinio({ ...task, reload, skipsTags }, found);
+  const unsent = unsentChanges(version).filter((property) => property !== 'tags' || !skipsTags);
+  if (found === 'sealed') return putProperties(destination, object, version.versionId, unsent);
+  // Credentials that may only write.
+  if (found === 'absent' || found === 'unknown')
+    await (object.encryption === undefined
+      ? copyOntoItself(destination, object)
+      : putProperties(destination, object, version.versionId, unsent));
+}
