@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
 
-import { retentionDocument } from '../../src/shared/bucket/index.js';
+import { legalHoldDocument, retentionDocument } from '../../src/shared/bucket/index.js';
 import { KMS, Member, shortenTimers, skewClocks, UNPROXIED } from '../support/models/sites/member.js';
 import { pendingWork } from '../support/models/sites/progress.js';
 import { keyOf, setPolicy, WAIT } from '../support/sites/site.js';
@@ -188,6 +188,37 @@ it("repeats tags and a retention that another site's earlier, delayed changes ha
   expect(await Promise.all(sites.map(retentionOn))).toEqual([longer, longer, longer]);
   await old.untag('docs', 'job');
   await expectTags(sites, 'job', undefined);
+});
+
+it("keeps MinIO's later tags of an encrypted object, and a legal hold that mts has set again", async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO, env: KMS });
+  await using site = await Member.start('site', { env: KMS });
+  await site.join([old]);
+  await site.makeBucket('docs', true);
+  await settled([old, site]);
+  const versionId = await site.put('docs', 'job', 'x', { 'x-amz-server-side-encryption': 'AES256' });
+  const hold = (one: Member, status: 'ON' | 'OFF'): Promise<void> =>
+    one.putDocument('docs', 'job', { 'legal-hold': '', versionId }, legalHoldDocument(status));
+  const holdOn = async ({ s3 }: Member): Promise<unknown> =>
+    (await s3.head('docs', 'job')).headers['x-amz-object-lock-legal-hold'];
+  await hold(site, 'ON');
+  await settled([old, site]);
+  for (const { gateway } of [old, site]) gateway.refuses = /^(HEAD|PUT) \/docs\/job/;
+  await hold(old, 'OFF');
+  await hold(site, 'ON');
+  await site.tag('docs', 'job', versionId, { state: 'earlier' });
+  await expect.poll(async () => (await site.targets('docs'))[0]?.failing.count, WAIT).toBe(1);
+  await old.tag('docs', 'job', versionId, { state: 'later' });
+
+  old.gateway.refuses = undefined;
+  await expect.poll(() => holdOn(old), WAIT).toBe('ON');
+  await expectTags([old], 'job', 'state=later');
+
+  site.gateway.refuses = undefined;
+  await expectTags([old, site], 'job', 'state=later');
+  await settled([old, site]);
+  expect([await holdOn(old), await holdOn(site)]).toEqual(['ON', 'ON']);
 });
 
 it('applies a removal on MinIO on all sites if a client saves the same tags again meanwhile', async () => {

@@ -92,7 +92,12 @@ export function afterUpdate(
   { before, after }: { readonly before: ObjectVersion; readonly after: ObjectVersion },
   nowNs: bigint,
 ): ObjectVersion {
-  const changed = REPLICATED_PROPERTIES.filter((property) => valueOf(before, property) !== valueOf(after, property));
+  // A legal hold that is set again overrides a concurrent release. Any other repeated value could undo a later change.
+  const isHeldAgain =
+    lockOf(after.metaUser).legalHold === 'ON' && changeTimeNs(before, 'legalHold') !== changeTimeNs(after, 'legalHold');
+  const changed = REPLICATED_PROPERTIES.filter(
+    (property) => valueOf(before, property) !== valueOf(after, property) || (property === 'legalHold' && isHeldAgain),
+  );
   if (changed.length === 0 && before.modTimeNs === after.modTimeNs) return after;
   const rules = decidingRules(settings, key, tagsOf(after)).filter(
     ({ replicaModifications }) => replicaModifications || !isReplica(after),

@@ -15,7 +15,7 @@ import {
   withLock,
   type ReplicatedProperty,
 } from '../../../shared/bucket/index.js';
-import { isS3Error, type Destination, type ObjectHead } from '../../../shared/client/index.js';
+import { isS3Error, TransferRefusal, type Destination, type ObjectHead } from '../../../shared/client/index.js';
 import { msToNs, type ObjectVersion } from '../../../shared/format/index.js';
 import { inspectVersion } from './inspect.js';
 import type { OutgoingObject } from './outgoing.js';
@@ -104,6 +104,18 @@ export async function updateOnMinio(update: MinioUpdate, found: ObjectHead): Pro
   const contested = changed.filter((property) => isContested(update, version, before, property));
   if (hasUnsent(head) && changed.some((one) => !contested.includes(one) && weakens(version, before, one)))
     throw new Error('the target has a change of this version that it has not sent yet; its lock stays until then');
+  if (changed.includes('tags') && awaitsTargetTags(update, version, head)) {
+    await putProperties(
+      destination,
+      { key, version },
+      version.versionId,
+      changed.filter((one) => one !== 'tags'),
+      head,
+    );
+    throw new TransferRefusal(
+      'the target has a change of this version that it has not sent yet; its tags stay until then',
+    );
+  }
   if (contested.length > 0) return settleByTime(update, { version, head, changed, contested }, inspect);
   await setProperties(update, { version, head, changed, contested }, inspect);
   const after = await inspect();
@@ -125,6 +137,12 @@ function isContested(
       : property === 'legalHold' && weakens(version, head, property);
   const mayBeEarlier = unsentChanges(version).includes(property) ? isLate(changeTimeNs(version, property)) : isSite;
   return isComparable && mayBeEarlier && object.encryption === undefined;
+}
+
+/** An encrypted version cannot be copied onto itself, so only MinIO's own request can show whose tags are later. */
+function awaitsTargetTags({ object, isLate, isSite }: MinioUpdate, version: ObjectVersion, head: ObjectHead): boolean {
+  const sendsBack = isSite || isReplica(version);
+  return object.encryption !== undefined && sendsBack && hasUnsent(head) && isLate(changeTimeNs(version, 'tags'));
 }
 
 interface Conflict {
