@@ -208,7 +208,7 @@ it("keeps MinIO's later tags of an encrypted object, and a legal hold that mts h
   await hold(old, 'OFF');
   await hold(site, 'ON');
   await site.tag('docs', 'job', versionId, { state: 'earlier' });
-  await expect.poll(async () => (await site.targets('docs'))[0]?.failing.count, WAIT).toBe(1);
+  await expect.poll(() => site.statusOf('docs', 'job'), WAIT).toBe('FAILED');
   await old.tag('docs', 'job', versionId, { state: 'later' });
 
   old.gateway.refuses = undefined;
