@@ -59,7 +59,7 @@ export function updatedReplica(
   };
   const sent = new Map(isReplacedWrite ? [] : update.metaUser);
   if (update.tags !== undefined && accept('tags')) sent.set('X-Amz-Tagging', update.tags);
-  // This can be a removal of the tags that MinIO got from here. `afterReplicaUpdate` has that checked.
+  // This can be a removal of the tags that MinIO got from here. `afterReplicaUpdate` schedules the check.
   else if (update.tags === '' && update.isFromMts !== true && findName(current.metaUser, 'x-amz-tagging'))
     metaSys = withTagRemoval({ ...current, metaSys }, nowNs);
   const { retention, legalHold } = update.lock;

@@ -73,7 +73,7 @@ export async function refuseExisting(
   origin: Origin | undefined,
 ): Promise<void> {
   if (claim === undefined || origin?.versionId === undefined) return;
-  // MinIO can send this object during the moment in which it exists there.
+  // MinIO can send the placeholder of a null delete marker before mts has deleted it there.
   if (claim.isReplication && origin.versionId === 'null' && claim.modTimeNs === PLACEHOLDER_TIME_NS)
     throw versionExists();
   try {

@@ -1,5 +1,5 @@
 /** Tags of objects and of buckets. */
-import { afterLocalChange, tagsOf, parseTagging, taggingDocument } from '../../../shared/bucket/index.js';
+import { afterLocalChange, parseTagging, taggingDocument, tagsOf } from '../../../shared/bucket/index.js';
 import { msToNs } from '../../../shared/format/index.js';
 import type { ObjectInfo } from '../../../engine/store/index.js';
 import { xmlResponse, type Handler, type S3Context, type S3Request, type S3Response } from '../handler.js';
