@@ -107,8 +107,14 @@ it('keeps tags that a second MinIO site clears with its state from before it rec
   await settled(sites);
   await expectTags([late, site], 'job', 'state=first');
 
+  // The cleared copy spreads among the MinIO sites with their next change, which looks the same as this removal.
+  const report = site.gateway.hold(/^PUT \/docs\/job/);
   await late.untag('docs', 'job');
-  await expectTags(sites, 'job', undefined);
+  const recheck = late.gateway.hold(/^HEAD \/docs\/job[^]*x-mts-sender/i);
+  (await report)();
+  (await recheck)();
+  await settled(sites);
+  await expectTags([site], 'job', 'state=first');
 });
 
 it.each(['MinIO', 'mts'])(

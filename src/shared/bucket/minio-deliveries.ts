@@ -24,11 +24,14 @@ export function tagDelivery(version: Version, arn: string): Delivery | undefined
   return delivery?.tagsNs === changeTimeNs(version, 'tags') ? delivery : undefined;
 }
 
-/** True if tags that are missing on that target can only have been removed by a client. */
+/** True if only a client can have removed the tags on that target. Another MinIO target that lacks them can clear them. */
 export function holdsOwnTags(version: Version, arn: string): boolean {
   const lacksTags = (one: string): boolean => isPendingFor(version, one) && tagDelivery(version, one) === undefined;
   const isUnderWay = unsentChanges(version).includes('tags') && [...targetStatuses(version).keys()].some(lacksTags);
-  return tagDelivery(version, arn)?.isConfirmed === true && !isUnderWay;
+  const isDoubtful = [...targetStatuses(version).keys()].some(
+    (one) => tagDelivery(version, one)?.isConfirmed === false,
+  );
+  return tagDelivery(version, arn) !== undefined && !isDoubtful && !isUnderWay;
 }
 
 /** Pending without a change of its own, so that the transfer only reads the version, and weakens nothing. */
