@@ -133,21 +133,20 @@ it.each(['MinIO', 'mts'])(
     await site.tag('docs', 'job', versionId, { state: 'second' });
     await settled(sites);
     await expectTags(sites, 'job', 'state=second');
+    const { deploymentID } = (await site.sites.sites()).sites!.find(({ name }) => name === 'late')!;
+    const isFailing = async (): Promise<boolean> =>
+      (await site.targets('docs')).some(({ arn, failing }) => arn.includes(deploymentID) && failing.count > 0);
     late.gateway.refuses = /^(HEAD|PUT) \/docs\/job/;
     await (remover === 'mts' ? site : old).untag('docs', 'job');
     await expectTags([old, site], 'job', undefined);
-    await expect
-      .poll(async () => (await site.targets('docs')).some(({ failing }) => failing.count > 0), WAIT)
-      .toBe(true);
+    await expect.poll(isFailing, WAIT).toBe(true);
     old.gateway.isCut = true;
     site.gateway.isCut = true;
     await late.tag('docs', 'job', versionId, { state: 'later' });
 
     // Only mts reaches it, because MinIO's own late removal would clear the tags too.
     late.gateway.refuses = /^(HEAD|PUT) \/docs\/job[^]*user-agent: MinIO/i;
-    await expect
-      .poll(async () => (await site.targets('docs')).some(({ failing }) => failing.count > 0), WAIT)
-      .toBe(false);
+    await expect.poll(isFailing, WAIT).toBe(false);
 
     expect(await tagsOn([late], 'job')).toEqual(['state=later']);
   },
