@@ -13,6 +13,12 @@ const DAY_MS = 86_400_000;
 const settled = (members: readonly Member[]): Promise<void> =>
   expect.poll(() => pendingWork(members), WAIT).toEqual([]);
 
+async function joinWithBucket(first: Member, others: readonly Member[]): Promise<void> {
+  await first.join(others);
+  await first.s3.createBucket('docs');
+  await settled([first, ...others]);
+}
+
 const tagsOn = (sites: readonly Member[], key: string): Promise<unknown[]> => {
   const headers = { ...UNPROXIED, 'x-amz-tagging-directive': 'ACCESS' };
   return Promise.all(sites.map(async ({ s3 }) => (await s3.head('docs', key, { headers })).headers['x-amz-tagging']));
@@ -27,9 +33,7 @@ it("applies MinIO's removal of tags that mts has set, also after a restart or an
   await using near = await Member.start('near', { env: KMS });
   await using far = await Member.start('far', { env: KMS });
   const sites = [old, near, far];
-  await near.join([old, far]);
-  await near.s3.createBucket('docs');
-  await settled(sites);
+  await joinWithBucket(near, [old, far]);
   const versions = new Map([
     ['from-minio', await old.put('docs', 'from-minio', 'x', { 'x-amz-tagging': 'state=first' })],
     ['from-mts', await far.put('docs', 'from-mts', 'x')],
@@ -61,9 +65,7 @@ it('keeps tags if MinIO reports none from before it received them', async () => 
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using site = await Member.start('site');
-  await site.join([old]);
-  await site.s3.createBucket('docs');
-  await settled([old, site]);
+  await joinWithBucket(site, [old]);
   const versionId = await old.put('docs', 'job', 'x', { 'x-amz-tagging': 'state=first' });
   await expect.poll(() => old.statusOf('docs', 'job'), WAIT).toBe('COMPLETED');
 
@@ -87,9 +89,7 @@ it('keeps tags that a second MinIO site clears with its state from before it rec
   await using late = await Member.start('late', { program: MINIO });
   await using site = await Member.start('site');
   const sites = [old, late, site];
-  await site.join([old, late]);
-  await site.s3.createBucket('docs');
-  await settled(sites);
+  await joinWithBucket(site, [old, late]);
   const versionId = await late.put('docs', 'job');
   await expect.poll(() => late.statusOf('docs', 'job'), WAIT).toBe('COMPLETED');
   late.gateway.refuses = /^HEAD \/docs\/job/;
@@ -125,9 +125,7 @@ it.each(['MinIO', 'mts'])(
     await using late = await Member.start('late', { program: MINIO });
     await using site = await Member.start('site');
     const sites = [old, late, site];
-    await site.join([old, late]);
-    await site.s3.createBucket('docs');
-    await settled(sites);
+    await joinWithBucket(site, [old, late]);
     const versionId = await site.put('docs', 'job');
     await site.tag('docs', 'job', versionId, { state: 'first' });
     await site.tag('docs', 'job', versionId, { state: 'second' });
@@ -232,9 +230,7 @@ it('applies a removal on MinIO on all sites if a client saves the same tags agai
   await using near = await Member.start('near');
   await using far = await Member.start('far');
   const sites = [old, near, far];
-  await near.join([old, far]);
-  await near.s3.createBucket('docs');
-  await settled(sites);
+  await joinWithBucket(near, [old, far]);
   const versionId = await near.put('docs', 'job');
   await settled(sites);
   await near.tag('docs', 'job', versionId, { state: 'first' });
