@@ -5,6 +5,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { Outbox } from '../../src/server/sites/outbox.js';
 import { Member, shortenTimers } from '../support/models/sites/member.js';
 import { pendingWork } from '../support/models/sites/progress.js';
+import { ModelUser } from '../support/models/sites/users.js';
 import { keyOf, WAIT } from '../support/sites/site.js';
 import { MINIO } from './servers.js';
 
@@ -42,4 +43,28 @@ it.each(['is slow', 'fails'])('keeps an attachment on MinIO if storing it on a t
   third.gateway.isCut = false;
   await settled();
   for (const site of sites) expect(await site.accepts(keyOf('ada')), site.name).toBe(true);
+});
+
+it.each(['MinIO', 'mts'])('keeps a user who is created again on %s directly after a removal', async (program) => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using third = await Member.start('third');
+  await using other = await Member.start('other');
+  const [sites, author] = [[old, third, other], program === 'MinIO' ? old : other];
+  const settled = (): Promise<void> => expect.poll(() => pendingWork(sites), WAIT).toEqual([]);
+  await other.join([third, old]);
+  const user = new ModelUser('ada');
+  await user.create(author);
+  await settled();
+
+  const { deploymentID } = (await third.sites.sites()).sites!.find(({ name }) => name === 'third')!;
+  const held = old.gateway.hold(new RegExp(`"isDeleteReq":true.*"from":"${deploymentID}"`));
+  await user.change(author, 'remove');
+  const release = await Promise.race([held, sleep(1000)]);
+  await user.create(author);
+  release?.();
+  await settled();
+  for (const site of sites)
+    for (const [key, works] of user.expected)
+      expect(await site.accepts(key), `${key.accessKey} on ${site.name}`).toBe(works);
 });

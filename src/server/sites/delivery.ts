@@ -241,7 +241,7 @@ export class Delivery {
     const pending = await this.#pendingIdentity(peer, listed as IdentityEntry);
     if (pending === undefined) return true;
     if (wasNeverStored(pending)) return this.context.outbox.settle(peer.site, pending.entry, false).then(() => true);
-    if (untimed !== undefined && isInTransit(pending.entry, pending.document)) {
+    if (untimed !== undefined && isInTransit(peer, pending.entry, pending.document)) {
       const isLacking = await untimed.holdsEarlierState(pending.entry, pending.document);
       if (!isLacking) {
         await untimed.noteAgreements(pending.entry, pending.document);

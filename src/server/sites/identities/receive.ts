@@ -202,7 +202,7 @@ export async function applyIdentity(
       // The sender may be offline, or as MinIO forget the removal, before a third site has it.
       if (peers.length > 1)
         await outbox.add(
-          peers.filter((peer) => peer !== source),
+          peers.filter((peer) => senders.length > 1 || !senders.includes(peer)),
           removed,
           lock,
         );

@@ -40,9 +40,13 @@ const ENTITIES = { policy: 'policy', group: 'group', attachedToGroup: 'group' } 
 const names = ({ grantTimes = {} }: Entry, ...keys: readonly string[]): boolean =>
   keys.some((key) => key in grantTimes);
 
-/** True if the entry only records a change that another site is sending to the peer. */
-export const isInTransit = (entry: Entry, document: Document | undefined): boolean =>
-  entry.detail === FORWARDED && document !== undefined && isOnlyInTransit(entry.grantTimes);
+/**
+ * True if the entry only records a change that another site is sending to the peer. MinIO would apply a second removal of
+ * an account to its successor.
+ */
+export const isInTransit = ({ isMts }: Peer, entry: Entry, document: Document | undefined): boolean =>
+  entry.detail === FORWARDED &&
+  (document === undefined ? !isMts && isCredential(entry.kind) : isOnlyInTransit(entry.grantTimes));
 
 /** One peer during one pass over its outbox. */
 export class UntimedPeer {
