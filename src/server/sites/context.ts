@@ -4,6 +4,7 @@ import type { Kms } from '../../engine/content/index.js';
 import type { Changes, IamDocuments, RetiredSecrets, Sources, SourceSettings } from '../iam/index.js';
 import type { Replication } from '../replication/index.js';
 import type { Store, Documents, GuardedChanges } from '../../engine/store/index.js';
+import type { ChangeClock } from './change-clock.js';
 import type { DeletionLog } from './deletion-log.js';
 import type { Epochs } from './epochs.js';
 import type { KnownIdentities } from './identities/known.js';
@@ -38,6 +39,7 @@ export interface SiteOptions {
 
 export interface SiteContext extends SiteOptions {
   readonly outbox: Outbox;
+  readonly changeClock: ChangeClock;
   readonly clients: PeerClients;
   readonly known: KnownIdentities;
   readonly epochs: Epochs;

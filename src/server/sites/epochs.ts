@@ -23,6 +23,8 @@ export interface Epoch {
   readonly returnedMs?: number | undefined;
   /** Of a former peer: whether this site stayed or left when only one of the two was removed. */
   readonly parting?: 'stayed' | 'left' | undefined;
+  /** Of an mts peer while another one runs MinIO: how far its clock is ahead of this site's. */
+  readonly leadMs?: number | undefined;
 }
 
 export const EXCHANGE_STEPS = ['revocations', 'deletions', 'versions'] as const;
@@ -43,6 +45,7 @@ const stored = storedDocument<Epoch>({
       joinedMs: v.optional(v.number()),
       returnedMs: v.optional(v.number()),
       parting: v.optional(v.oneOf(['stayed', 'left'])),
+      leadMs: v.optional(v.number()),
     }),
 });
 

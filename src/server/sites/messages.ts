@@ -269,6 +269,7 @@ export const siteInfoSchema = defineSchema((v) => {
     mtsTombstones: v.optional(v.boolean(), false),
     mtsNamesSender: flag(v),
     mtsGrantTimes: flag(v),
+    mtsNowMs: v.optional(milliseconds(v)),
     mtsHasSender: v.optional(v.boolean()),
     mtsQuarantine: v.optional(v.string()),
     mtsEpochs: each(

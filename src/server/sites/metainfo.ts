@@ -34,6 +34,7 @@ export async function metainfo(context: SiteContext, state: SiteState | undefine
     ...(query['peer-state'] === 'true' && {
       State: { name: self.name, peers: wireSites(sites), updatedAt: wireTime(updatedMs) },
       mtsEpochs: await epochInfo(context, state),
+      mtsNowMs: context.clock.now(),
     }),
     ...(query['mts-accounts'] === 'true' && { mtsAccounts: await accountInfo(context) }),
     mtsHasSender: query['mts-sender'] && (await context.replication.hasSender(query['mts-sender'])),

@@ -148,6 +148,7 @@ export class Outbox {
   constructor(
     private readonly documents: Documents,
     private readonly clock: Pick<Clock, 'now'>,
+    private readonly changeClock: Pick<Clock, 'now'>,
   ) {}
 
   /** Runs work while no other process of the deployment holds the named lock. */
@@ -195,7 +196,7 @@ export class Outbox {
       if (entry !== undefined && entry.id !== sent.id) {
         // The peer may have stamped what it received with its own time, and would then drop the newer change as older.
         if (entry.kind !== 'bucket-removal' && entry.detail !== FORWARDED)
-          await this.#write(peer, redated(entry, sent, this.clock.now() + 1), lock);
+          await this.#write(peer, redated(entry, sent, this.changeClock.now() + 1), lock);
         return;
       }
       if (wasRevocation) await this.noteTombstone({ kind: sent.kind, name: sent.name, atMs: sent.atMs }, lock);

@@ -4,6 +4,7 @@ import { SENDER_HEADER } from '../../shared/bucket/index.js';
 import { loadPolicyWrites, S3 } from '../../shared/client/index.js';
 import { SITE_ACCESS_KEY } from '../iam/index.js';
 import { sealPayload } from '../../shared/encoding/index.js';
+import { NO_OFFSET, type Offset } from './change-clock.js';
 import { isBehind, type Epoch, type Epochs } from './epochs.js';
 import { OutdatedSite, SiteError } from './errors.js';
 import { readMessage, siteInfoSchema, siteListSchema, type SiteInfo } from './messages.js';
@@ -40,7 +41,6 @@ interface Network {
 
 export class PeerClient {
   readonly s3: S3;
-  readonly peerClock = new PeerClock();
   /** MinIO can deadlock if its list of sites changes during a `metainfo`, so these calls take turns. */
   #change: Promise<unknown> = Promise.resolve();
   readonly #reads = new Set<Promise<unknown>>();
@@ -51,6 +51,7 @@ export class PeerClient {
     { authorities, isIsolated, replication }: Network,
     readonly signal: AbortSignal,
     private readonly clock: Clock,
+    readonly peerClock: PeerClock,
   ) {
     if (isIsolated === true) throw isolatedError('contact other sites');
     const url = new URL(endpoint).origin;
@@ -146,6 +147,8 @@ export interface Peer {
   readonly takesGrantTimes: boolean;
   /** Converts the times of MinIO. An mts peer keeps the times that it is sent, so they need no conversion. */
   readonly clock: PeerClock;
+  /** Of its clock during this connection. MinIO and earlier releases of mts do not report their time. */
+  readonly offset: Offset | undefined;
   /** Its view of the membership. */
   readonly state: SiteInfo['State'];
   /** Its epoch for this site. MinIO and earlier releases of mts have none. */
@@ -172,7 +175,7 @@ export class PeerClients {
 
   constructor(
     private readonly deploymentId: string,
-    private readonly recorder: Pick<SiteRecorder, 'secretKey' | 'state'>,
+    private readonly recorder: Pick<SiteRecorder, 'secretKey' | 'state' | 'changeClock'>,
     private readonly epochs: Epochs,
     private readonly network: Network,
     private readonly signal: AbortSignal,
@@ -181,7 +184,7 @@ export class PeerClients {
 
   /** The caller closes it. */
   open(access: Access): PeerClient {
-    return new PeerClient(access, this.network, this.signal, this.clock);
+    return new PeerClient(access, this.network, this.signal, this.clock, new PeerClock(this.recorder.changeClock));
   }
 
   /** Runs work with a client that is closed afterwards. */
@@ -213,14 +216,17 @@ export class PeerClients {
     // A site that holds an older checkpoint than it has confirmed counts as restored from a backup. Checkpoints advance
     // during this call, so the confirmed one is read first; otherwise it could be newer than the held one.
     const own = await this.epochs.of(site);
+    const sentMs = this.clock.now();
     const {
       mtsEpochs,
+      mtsNowMs: peerMs,
       State,
       mts: isMts,
       mtsGrantTimes: takesGrantTimes,
       mtsNamesSender: namesSender,
       mtsTombstones: takesTombstones,
     } = await client.info(site, { 'peer-state': 'true' }, PROBE_TIMEOUT_MS);
+    const offset = peerMs === undefined ? undefined : { leastMs: peerMs - this.clock.now(), mostMs: peerMs - sentMs };
     // Until November 2023, MinIO listed its sites only in another call.
     const state =
       isMts || State.peers.length > 0
@@ -255,13 +261,25 @@ export class PeerClients {
       namesSender,
       takesGrantTimes,
       clock: isMts ? new PeerClock() : client.peerClock,
+      offset,
       state,
       epoch,
       isAhead,
       isSettled,
     };
+    const isFirst = this.last(site) === undefined;
     this.#connected.set(site.deploymentID, peer);
+    if (offset !== undefined || isFirst) await this.#followClocks(peer, isFirst);
     return peer;
+  }
+
+  /** A peer's first connection can show whether there is a MinIO site, so the earlier measurements then apply too. */
+  async #followClocks(measured: Peer, isFirst: boolean): Promise<void> {
+    const peers = (await this.recorder.state())?.peers ?? [];
+    const [hasMinio, connected] = [this.hasMinio(peers), peers.flatMap((site) => this.last(site) ?? [])];
+    if (!hasMinio && connected.length < peers.length) return;
+    for (const { site, offset } of connected.filter((peer) => isFirst || peer === measured))
+      if (offset !== undefined) await this.recorder.changeClock.observe(site, hasMinio ? offset : NO_OFFSET);
   }
 
   /** The peers that respond, optionally except one. */
@@ -305,17 +323,17 @@ export class PeerClients {
     return candidates.length === 1 ? candidates[0] : undefined;
   }
 
-  /** A time in a message from MinIO, by this site's clock. With several MinIO peers, the smallest correction applies. */
+  /** A time in a message from MinIO, by this site's clock for changes. With several MinIO peers, the smallest correction applies. */
   async minioTime(peers: readonly Site[], sentMs: number): Promise<number> {
     const unknown = peers.filter(({ deploymentID }) => !this.#connected.has(deploymentID));
     for (const { deploymentID } of unknown) this.#connected.set(deploymentID, undefined);
     if (unknown.length > 0)
       await withLimit(Promise.allSettled(unknown.map((site) => this.connect(site))), CLOCK_WAIT_MS);
-    const times = peers.flatMap(({ deploymentID }) => {
-      const peer = this.#connected.get(deploymentID);
-      return peer === undefined || peer.isMts ? [] : [peer.clock.latest(sentMs)];
-    });
-    return times.sort((a, b) => Math.abs(a - sentMs) - Math.abs(b - sentMs))[0] ?? sentMs;
+    const clocks = this.knownMinios(peers).flatMap((site) => this.last(site)?.clock ?? []);
+    if (!this.hasSeveralMinios(peers)) clocks[0]?.observeMessage(sentMs, this.clock.now());
+    const ownMs = sentMs > 0 ? sentMs + this.recorder.changeClock.leadMs : sentMs;
+    const times = clocks.map((clock) => clock.latest(sentMs));
+    return times.sort((a, b) => Math.abs(a - ownMs) - Math.abs(b - ownMs))[0] ?? ownMs;
   }
 
   close(): void {

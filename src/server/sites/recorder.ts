@@ -8,8 +8,16 @@ import type { Document, IamDocuments, Identities } from '../iam/index.js';
 import type { ObjectStore, Documents, Store } from '../../engine/store/index.js';
 import { settingDigest } from './buckets/precedence.js';
 import { SETTINGS, sharedDocument } from './buckets/settings.js';
+import { ChangeClock } from './change-clock.js';
+import { Epochs } from './epochs.js';
 import { joinTimes, timesOfEdit } from './identities/grant-times.js';
-import { creationTimeMs, documentTimeMs, isCredential, withCreationTime } from './identities/precedence.js';
+import {
+  creationTimeMs,
+  documentTimeMs,
+  isCredential,
+  withCreationTime,
+  withDocumentTime,
+} from './identities/precedence.js';
 import { Outbox } from './outbox.js';
 import { decodeState, replicatesExpiry, type SiteState } from './state.js';
 
@@ -28,17 +36,21 @@ type BucketChanges = Pick<ObjectStore, 'makeBucket' | 'updateBucket' | 'deleteBu
 
 export class SiteRecorder {
   readonly outbox: Outbox;
+  readonly changeClock: ChangeClock;
 
   constructor(private readonly options: RecorderOptions) {
-    this.outbox = new Outbox(options.documents, options.clock);
+    this.changeClock = new ChangeClock(options.clock, new Epochs(options.documents));
+    this.outbox = new Outbox(options.documents, options.clock, this.changeClock);
   }
 
   /** Undefined unless this site has peers. A deployment that never joined reads nothing from its drives for this. */
   async state(): Promise<SiteState | undefined> {
     const { documents, deploymentId } = this.options;
     if (!this.#hasEverJoined) return undefined;
-    const state = decodeState(await documents.read(SITE_REPLICATION_PATH), deploymentId);
-    return typeof state === 'string' ? undefined : state;
+    const decoded = decodeState(await documents.read(SITE_REPLICATION_PATH), deploymentId);
+    const state = typeof decoded === 'string' ? undefined : decoded;
+    await this.changeClock.follow(state);
+    return state;
   }
 
   /** Also true while the identities are loading. */
@@ -68,7 +80,7 @@ export class SiteRecorder {
       const document = after ?? before;
       if (document === undefined) return apply();
       const account = accountOf(document, subject.name);
-      const nowMs = this.options.clock.now();
+      const [ownMs, { leadMs }] = [this.options.clock.now(), this.changeClock];
       if (subject.kind === 'accessKey' && subject.name === SITE_ACCESS_KEY) {
         if (account?.secretKey !== (await this.secretKey()) || !account.isEnabled) throw siteKeyInUse();
         // With a policy or an expiration, the key would sooner or later stop revocations from arriving.
@@ -76,21 +88,22 @@ export class SiteRecorder {
           throw siteKeyInUse();
         return apply();
       }
-      const hasExpired = subject.kind === 'temporary' && (account?.expiresMs ?? Infinity) <= nowMs;
+      const hasExpired = subject.kind === 'temporary' && (account?.expiresMs ?? Infinity) <= ownMs;
       if (account?.parent === this.options.root || hasExpired) return apply();
       // The previous version may come from a site whose clock is ahead.
       const tombstone = subject.kind === 'temporary' ? undefined : await this.outbox.tombstone(subject);
       const leftMs = subject.kind === 'group' ? await this.#lastRemovalOfAdded(before, after) : 0;
+      const nowMs = ownMs + leadMs;
       const atMs = Math.max(nowMs, documentTimeMs(before) + 1, (tombstone?.atMs ?? 0) + 1, leftMs + 1);
       const isRemoval = bytes === undefined && subject.kind !== 'temporary';
       const detail = subject.kind === 'temporary' ? account?.parent : undefined;
       const grantTimes = joinTimes(await timesOfEdit({ ...subject, before, after }, atMs)) ?? {};
       const recorded = { ...subject, atMs, detail, removedMs: isRemoval ? atMs : undefined, grantTimes };
-      const dated =
-        after && isCredential(subject.kind) && withCreationTime(after, before ? creationTimeMs(before) : atMs);
+      let dated = after && leadMs > 0 ? withDocumentTime(subject.kind, after, nowMs) : after;
+      if (dated && isCredential(subject.kind)) dated = withCreationTime(dated, before ? creationTimeMs(before) : atMs);
       hasRecorded ||= state !== undefined;
       return this.outbox.record(state?.peers ?? [], recorded, outer, async (lock) => {
-        await (dated ? documents.write(path, Buffer.from(JSON.stringify(dated)), lock) : apply(lock));
+        await (dated === after ? apply(lock) : documents.write(path, Buffer.from(JSON.stringify(dated)), lock));
         if (isRemoval || atMs > nowMs) await this.outbox.noteTombstone(recorded, lock);
       });
     };
@@ -157,7 +170,7 @@ export class SiteRecorder {
     const settings = await store.bucketSettings(name);
     // The previous value, or the bucket itself, may come from a site whose clock is ahead.
     const before = changed.map(({ document }) => settings.updatedMs.get(document) ?? 0);
-    const atMs = Math.max(this.options.clock.now(), Math.max(bucketSiteState(name, settings).originMs, ...before) + 1);
+    const atMs = Math.max(this.changeClock.now(), Math.max(bucketSiteState(name, settings).originMs, ...before) + 1);
     let apply = (lock: Guard): Promise<void> => store.under(lock).updateBucket(name, documents, atMs);
     for (const setting of changed) {
       const replaced = [settingDigest(setting, sharedDocument(setting, settings))];

@@ -88,12 +88,13 @@ export class SiteService {
   constructor(options: SiteOptions) {
     const { recorder, documents, deploymentId, clock, log } = options;
     const { signal } = this.#closing;
-    const { outbox } = recorder;
+    const { outbox, changeClock } = recorder;
     setMaxListeners(0, signal);
     const epochs = new Epochs(documents);
     this.context = {
       ...options,
       outbox,
+      changeClock,
       epochs,
       signal,
       clients: new PeerClients(deploymentId, recorder, epochs, options, signal, clock),

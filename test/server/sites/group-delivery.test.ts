@@ -25,7 +25,7 @@ it('completes a change of a group whose delivery was interrupted', async () => {
   };
   const queue = (_: unknown, change: Change) => Promise.resolve(void (entry = { ...entry, ...change }));
   const context = {
-    clock: { now: () => nowMs },
+    changeClock: { now: () => nowMs },
     outbox: { queue, tombstone: () => undefined },
   } as unknown as SiteContext;
   const peer = { isMts: false, client, clock: new PeerClock() } as unknown as Peer;

@@ -60,11 +60,11 @@ export function compareSetting(
     remoteTimeMs(peer, setting, remote, isDelivered),
   ];
   const bytes = remoteDocument(setting, remote);
+  const latestMs = Math.max(shownMs, peer.clock.toOwn(peerMs));
   // It was made for the previous bucket with this name.
-  if (bytes !== undefined && shownMs > 0 && Math.max(shownMs, peerMs) <= bucketSiteState(name, settings).replacedMs)
-    return 'newer';
+  if (bytes !== undefined && shownMs > 0 && latestMs <= bucketSiteState(name, settings).replacedMs) return 'newer';
   // The creation time can be of either clock.
-  const isDefault = shownMs === originMs || Math.max(shownMs, peerMs) <= originMs;
+  const isDefault = shownMs === originMs || latestMs <= originMs;
   return prevails(setting, ownSetting(setting, name, settings), { bytes, atMs: isDefault ? 0 : peerMs })
     ? 'newer'
     : 'older';

@@ -82,7 +82,7 @@ async function isMinio(client: PeerClient): Promise<boolean> {
 }
 
 async function record(
-  { documents, clock }: SiteContext,
+  { documents, changeClock }: SiteContext,
   { s3, signal }: PeerClient,
   bucket: string,
   lock: Held,
@@ -99,7 +99,7 @@ async function record(
     }
   }
   if (Object.keys(settings).length > 0)
-    await documents.write(PREFIX + bucket, stored.encode({ atMs: clock.now(), settings }), lock);
+    await documents.write(PREFIX + bucket, stored.encode({ atMs: changeClock.now(), settings }), lock);
 }
 
 /** The buckets whose settings may still be reset. */
@@ -122,7 +122,7 @@ export async function restoreAfterJoin(
   name: string,
   remote?: BucketInfo,
 ): Promise<boolean> {
-  const { documents, store, outbox, clock } = context;
+  const { documents, store, outbox, changeClock } = context;
   const path = PREFIX + name;
   const before = await documents.load(path, stored);
   if (before === undefined) return false;
@@ -139,7 +139,7 @@ export async function restoreAfterJoin(
       const own = sharedDocument(setting, settings);
       const ownMs = settings.updatedMs.get(setting.document) ?? 0;
       const isChanged = ownMs > Math.max(before.atMs, bucketSiteState(name, settings).originMs);
-      const atMs = Math.max(clock.now(), ownMs + 1);
+      const atMs = Math.max(changeClock.now(), ownMs + 1);
       const replaced = [settingDigest(setting, Buffer.from(RESET_DOCUMENTS[setting.type] ?? ''))];
       await outbox.add(peers, { ...subject, atMs, replaced }, lock);
       // A client's change since the join stays, and is sent instead.

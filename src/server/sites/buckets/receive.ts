@@ -126,7 +126,7 @@ export function applySetting(
   name: string,
   { setting, bytes, sentMs: convertedMs, shownMs = convertedMs, comparedMs, source }: ReceivedSetting,
 ): Promise<void> {
-  const { store, outbox, clock } = context;
+  const { store, outbox, changeClock } = context;
   const subject = { kind: setting.type, name };
   return outbox.locked(subject, async (lock) => {
     const settings = await store.bucketSettings(name);
@@ -136,9 +136,11 @@ export function applySetting(
       throw new SiteError(`This site still has the previous bucket with the name ${name}`);
     // It may be meant for the previous bucket. If it is not, healing fetches it.
     if (source === undefined ? identity.isPartlyLinked : replaces(identity, source)) return;
-    if (convertedMs > 0 && convertedMs <= identity.replacedMs) return;
-    const sentMs = afterCreation(convertedMs, shownMs, identity.originMs);
+    const leadMs = source === undefined ? changeClock.leadMs : 0;
+    if (convertedMs > 0 && convertedMs - leadMs <= identity.replacedMs) return;
     const own = ownSetting(setting, name, settings);
+    const datedMs = afterCreation(convertedMs, shownMs, identity.originMs);
+    const sentMs = source === undefined ? changeClock.following(own.atMs, datedMs) : datedMs;
     const sent = { bytes, atMs: sentMs > (source ?? identity).originMs ? sentMs : 0 };
     const isSame = canonicalSetting(setting, own.bytes) === canonicalSetting(setting, bytes);
     // Its time says nothing about the actions that MinIO does not see.
@@ -164,7 +166,7 @@ export function applySetting(
     const isEcho = pending.some(({ replaced }) => sentMs === 0 || replaced?.includes(settingDigest(setting, bytes)));
     if (source === undefined && isEcho && (sentMs === 0 || weakens(setting, own.bytes, bytes))) return;
     // The time of the change, not of its arrival: otherwise it would override a later change that is still on its way.
-    const nowMs = clock.now();
+    const nowMs = changeClock.now();
     const changedMs = sentMs === 0 ? Math.max(nowMs, own.atMs + 1) : Math.min(sentMs, nowMs + SKEW_MS);
     const atMs = sentMs > 0 && sent.atMs === 0 ? identity.originMs : Math.max(changedMs, identity.originMs + 1);
     const write = async (content: Uint8Array | undefined): Promise<void> => {

@@ -56,7 +56,7 @@ export async function removeDependent(draft: Draft, arrival: Arrival, path: stri
     if (issued !== undefined) {
       const isKey = subject.kind === 'accessKey';
       // A later key with this name must prevail. MinIO compares the removal of temporary credentials with their arrival.
-      const atMs = Math.max(issued.atMs + 1, isKey ? 0 : draft.nowMs);
+      const atMs = Math.max(issued.atMs + 1, isKey ? 0 : arrival.nowMs);
       const removal = {
         ...subject,
         atMs,

@@ -10,6 +10,7 @@ import { namesIn, parseDocument, pathOf, sessionPolicyOf, tokenClaims, type Acco
 import type { SiteContext } from '../context.js';
 import type { SiteInfo } from '../messages.js';
 import { FORWARDED } from '../outbox.js';
+import { CONVERSION_ERROR_MS } from '../peer-clock.js';
 import type { Peer } from '../peer.js';
 import { isIdentity } from '../refusals.js';
 import { timeMs, type SiteState } from '../state.js';
@@ -122,7 +123,7 @@ export function peerIdentity(info: SiteInfo, { kind, name }: IdentitySubject): P
 
 /** False if the peer is not ready to be compared. */
 export async function healIdentities(context: SiteContext, state: SiteState, peer: Peer): Promise<boolean> {
-  const { changes, clients, outbox, known, clock, log, signal } = context;
+  const { changes, clients, outbox, known, clock, changeClock, log, signal } = context;
   const { site, client, isMts } = peer;
   // Both are read before the peer's listing, which therefore covers everything in them.
   const knownBefore = await known.of(site);
@@ -146,6 +147,7 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
   for (const [name, { expiresMs = Infinity }] of isMts ? [] : directory.accessKeys)
     if (expiresMs <= startedMs && knownBefore.has(keyOf({ kind: 'accessKey', name })))
       known.note(site, { kind: 'accessKey', name }, false);
+  const mayHaveMinio = state.peers.some((one) => clients.last(one)?.isMts !== true);
   for (const identity of own) {
     signal.throwIfAborted();
     const { kind, name, atMs, content } = identity;
@@ -162,6 +164,8 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
       const ownMs = Math.max(atMs, tombstone?.atMs ?? 0);
       const peerMs = remote?.atMs === undefined ? undefined : peer.clock.earliest(remote.atMs);
       if (peer.epoch !== undefined) {
+        // MinIO sends only the members that change, so two copies of one state can differ. The comparison with it decides.
+        if (kind === 'group' && mayHaveMinio && Math.abs(ownMs - (peerMs ?? Infinity)) < CONVERSION_ERROR_MS) continue;
         // The peer decides. A removal can prevail there over a later change.
         const removedMs = isCredential(kind) ? tombstone?.removedMs : undefined;
         const isLater = remote === undefined || prevails({ atMs: ownMs, content }, { ...remote, atMs: peerMs ?? 0 });
@@ -171,12 +175,15 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
         if (kind === 'accessKey' && (await hasAccessKey(peer, name))) continue;
         log.info(`${name} was removed on site ${site.name}; it is removed here too`, { kind });
         await applyIdentity(context, state, removal(identity), ownMs + 1, { removedOn: site });
-      } else if (remote === undefined || (peerMs ?? Infinity) < ownMs) {
+      } else if (remote === undefined || peer.clock.isBefore(remote.atMs ?? Infinity, ownMs)) {
         await outbox.queue([site], { kind, name, atMs: ownMs });
       } else if (!isMts) {
         const adoption = remote.adoption();
-        if (adoption !== undefined)
-          await applyIdentity(context, state, adoption, peerMs ?? Math.max(startedMs, ownMs + 1), { listedBy: site });
+        const sentMs =
+          peerMs === undefined
+            ? Math.max(startedMs + changeClock.leadMs, ownMs + 1)
+            : Math.max(peerMs, atMs, (tombstone?.atMs ?? 0) + 1);
+        if (adoption !== undefined) await applyIdentity(context, state, adoption, sentMs, { listedBy: site });
         // MinIO does not repair a guarded account. It drops this disabled status if it has enabled the account since.
         else if (isCredential(kind) && clients.hasSeveralMinios(state.peers))
           await outbox.queue([site], { kind, name, ...revoking([STATUS], ownMs), detail: FORWARDED });

@@ -30,7 +30,7 @@ export async function guardedIdentities({ clients, known }: SiteContext, { peers
  * has never had, it knows no secret key, so only a removal that is recent or still on its way counts.
  */
 export async function repeatsRemoval(
-  { clients, retiredSecrets, outbox, clock }: SiteContext,
+  { clients, retiredSecrets, outbox, changeClock }: SiteContext,
   { peers }: SiteState,
   subject: Subject,
   secretKey: string,
@@ -40,7 +40,7 @@ export async function repeatsRemoval(
     accounts[0] === undefined
       ? unknown.length === 0 && (await outbox.overrides(peers, subject, 0))
       : await wasRetired(accounts[0], secretKey);
-  if (isRemoved) await outbox.queue(clients.possibleMinios(peers), { ...subject, atMs: clock.now() });
+  if (isRemoved) await outbox.queue(clients.possibleMinios(peers), { ...subject, atMs: changeClock.now() });
   return isRemoved;
 }
 
@@ -58,7 +58,7 @@ export async function checkRepair(
   state: SiteState,
   item: IdentityItem,
 ): Promise<{ readonly atMs: number } | 'overruled' | undefined> {
-  const [{ changes, clients, retiredSecrets, outbox, clock }, { peers }] = [context, state];
+  const [{ changes, clients, retiredSecrets, outbox, changeClock }, { peers }] = [context, state];
   const [user, key] = [item.iamUser, item.serviceAccountChange?.crSvcAccCreate];
   const [name, sent] = [(user ?? key)?.accessKey, user?.userReq ?? key];
   if (!clients.hasSeveralMinios(peers) || timeMs(item.updatedAt) > 0 || name === undefined || !sent) return undefined;
@@ -78,7 +78,7 @@ export async function checkRepair(
     sent.secretKey !== own.secretKey && history !== undefined && (await wasRetired(history, sent.secretKey));
   const restrictions = [...(own.isEnabled ? [] : [STATUS]), ...(isFormer ? [SECRET] : []), ...(user ? [] : [POLICY])];
   if (restrictions.length > 0)
-    await outbox.queue(clients.possibleMinios(peers), { ...subject, ...revoking(restrictions, clock.now()) });
+    await outbox.queue(clients.possibleMinios(peers), { ...subject, ...revoking(restrictions, changeClock.now()) });
   return 'overruled';
 }
 

@@ -31,7 +31,7 @@ import {
   type GrantTimes,
 } from './grant-times.js';
 import { disabled, merged, type IdentityState, type Restricts } from './merge.js';
-import { documentTimeMs, isCredential } from './precedence.js';
+import { documentTimeMs, isCredential, withDocumentTime } from './precedence.js';
 
 /** An identity of this site, and the time of the change that concerns it. */
 interface Target {
@@ -53,6 +53,8 @@ export interface Arrival extends Target {
   readonly times: GrantTimes | undefined;
   /** The account has this site's secret key instead of the one that was sent. */
   readonly keepsSecret: boolean;
+  /** By the clock for changes. */
+  readonly nowMs: number;
 }
 
 /**
@@ -281,15 +283,24 @@ async function ownState(draft: Draft, target: Target, peers = target.peers): Pro
   return { document, times: await queuedTimes(outbox, peers, subject) };
 }
 
+/** The latest of the times in an identity's document, tombstone and outbox entries. */
+export async function lastChangeMs(
+  outbox: Outbox,
+  peers: readonly Site[],
+  subject: Target['subject'],
+  document: Document | undefined,
+): Promise<number> {
+  const entries = await Promise.all([outbox.tombstone(subject), ...peers.map((one) => outbox.pending(one, subject))]);
+  return Math.max(documentTimeMs(document), ...entries.map((entry) => entry?.atMs ?? 0));
+}
+
 /** Dates the document after both states, and queues it for every peer. */
 export async function writeForAll(draft: Draft, target: Target, document: Document, times: GrantTimes): Promise<void> {
   const { outbox, peers, subject } = target;
   await outbox.locked(subject, async (lock) => {
-    const entries = await Promise.all([outbox.tombstone(subject), ...peers.map((one) => outbox.pending(one, subject))]);
-    const atMs = Math.max(target.atMs, documentTimeMs(document), ...entries.map((entry) => entry?.atMs ?? 0)) + 1;
+    const atMs = Math.max(target.atMs, await lastChangeMs(outbox, peers, subject, document)) + 1;
     await outbox.add(peers, { ...subject, atMs, grantTimes: joinTimes(times) ?? {} }, lock);
-    const time = { [subject.kind === 'policy' ? 'UpdateDate' : 'updatedAt']: new Date(atMs).toISOString() };
-    await draft.write(pathOf[subject.kind](subject.name), { ...document, ...time });
+    await draft.write(pathOf[subject.kind](subject.name), withDocumentTime(subject.kind, document, atMs));
   });
 }
 

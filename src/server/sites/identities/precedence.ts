@@ -10,6 +10,11 @@ export const isCredential = (kind: string): boolean => kind === 'user' || kind =
 export const documentTimeMs = (document: Document | undefined): number =>
   timeMs([document?.['updatedAt'], document?.['UpdateDate']].find((value) => typeof value === 'string'));
 
+export const withDocumentTime = (kind: string, document: Document, ms: number): Document => ({
+  ...document,
+  [kind === 'policy' ? 'UpdateDate' : 'updatedAt']: new Date(ms).toISOString(),
+});
+
 /** Distinguishes a user or access key from a removed one with the same name. */
 export function creationTimeMs(document: Document): number {
   const { [CREATED]: createdMs, createdAt } = document;

@@ -21,7 +21,7 @@ import {
   type GrantTimes,
 } from './grant-times.js';
 import { checkRepair, notePassedCopy } from './minio-repairs.js';
-import { adoptRevocations, storeKeepingRevocations, withCurrentSecret } from './missed-revocations.js';
+import { adoptRevocations, lastChangeMs, storeKeepingRevocations, withCurrentSecret } from './missed-revocations.js';
 import { creationTimeMs, documentTimeMs, isCredential, revokes, withCreationTime, type Lineage } from './precedence.js';
 
 /** @param isSiteKey the request is signed with the shared service account */
@@ -57,7 +57,12 @@ export async function receiveIdentity(
       if (user === undefined) return change.apply(draft);
       // MinIO does not remove temporary credentials with their user.
       if (change.kind === 'temporary' && sender === undefined)
-        await context.outbox.queue(senders, { kind: 'temporary', name: change.name, atMs: draft.nowMs, detail: user });
+        await context.outbox.queue(senders, {
+          kind: 'temporary',
+          name: change.name,
+          atMs: context.changeClock.now(),
+          detail: user,
+        });
       throw new ForeignIdentity(`The user ${JSON.stringify(user)} was removed, and that removal is still on its way`);
     };
     await applyIdentity(context, state, { ...change, apply: checked }, repair?.atMs ?? sentMs, origin);
@@ -134,7 +139,7 @@ function possibleSenders(
 }
 
 /**
- * The later change wins. `sentMs` is 0 for a change without a time, which applies unless this site has an undelivered
+ * The later change wins. `datedMs` is 0 for a change without a time, which applies unless this site has an undelivered
  * change or a recent removal of the identity. Between mts sites, the removal of a user or access key also wins against
  * every change that was made without knowing of it. Other revocations survive a change that did not name them.
  */
@@ -142,16 +147,19 @@ export async function applyIdentity(
   context: SiteContext,
   state: SiteState,
   { kind, name, apply, isRemoval = false }: IdentityChange,
-  sentMs: number,
+  datedMs: number,
   origin: Origin = {},
 ): Promise<void> {
-  const [{ changes, outbox, known, clients }, { peers }, { sender }] = [context, state, origin];
+  const [{ changes, outbox, known, clients, changeClock }, { peers }, { sender }] = [context, state, origin];
   checkName('identity', name);
   const subject = { kind, name };
   const path = pathOf[kind](name);
   const source = peers.find(({ deploymentID }) => deploymentID === sender?.from);
   await changes.make(async (draft) => {
     const before = await draft.read(path);
+    const sentMs = sender
+      ? datedMs
+      : changeClock.following(await lastChangeMs(outbox, peers, subject, before), datedMs);
     const isTracked = sender !== undefined && source !== undefined && isCredential(kind);
     const removedMs = isTracked ? ((await outbox.tombstone(subject))?.removedMs ?? 0) : 0;
     const own = { removedMs, createdMs: before && creationTimeMs(before) };
@@ -162,11 +170,12 @@ export async function applyIdentity(
       // Earlier releases send no creation time.
       if (sender.createdMs !== undefined) return;
     }
-    const atMs = sentMs || draft.nowMs;
+    const nowMs = draft.nowMs + changeClock.leadMs;
+    const atMs = sentMs || nowMs;
     const senders = possibleSenders(context, state, origin);
     const [times, keepsSecret] = [source && sender?.times, senders.length > 0 && origin.missesSecret === true];
     const [minios, timed] = [clients.knownMinios(peers), clients.timed(peers)];
-    const arrival = { outbox, peers, minios, timed, source, senders, subject, atMs, times, keepsSecret };
+    const arrival = { outbox, peers, minios, timed, source, senders, subject, atMs, nowMs, times, keepsSecret };
     const isEarlier = async (): Promise<boolean> =>
       (sentMs > 0 && documentTimeMs(before) > sentMs) || outbox.overrides(peers, subject, sentMs);
     if (!isUnseenRemoval && (await isEarlier())) return adoptRevocations(draft, arrival, apply);
@@ -206,7 +215,7 @@ export async function applyIdentity(
           removed,
           lock,
         );
-      await outbox.add(unsent, { ...subject, atMs: Math.max(atMs, draft.nowMs) }, lock);
+      await outbox.add(unsent, { ...subject, atMs: Math.max(atMs, nowMs) }, lock);
     });
   });
 }

@@ -92,7 +92,7 @@ export async function sendIdentity(
     return state === undefined ? sent.catch(ignoreMissing) : sent;
   };
   // Release 0.5 drops a change without a time while it has an undelivered one.
-  if (options.isOverride) return deliver(document, peer.isMts ? Math.max(context.clock.now(), entry.atMs) : 0);
+  if (options.isOverride) return deliver(document, peer.isMts ? Math.max(context.changeClock.now(), entry.atMs) : 0);
   // The keys, groups and policies that the peer has for the previous user of this name must not pass to the new one.
   const wasRemoved = entry.removedMs !== undefined && removedMs >= entry.removedMs;
   // MinIO would also remove the new user, which the site that made the change may have sent there already.
@@ -122,7 +122,7 @@ const isCreatedElsewhere = ({ atMs, removedMs = 0 }: Entry, successor: Document)
  * Another MinIO site may have got a removed key from this one's repair, so the removal is queued for all.
  */
 async function removeFormerKeys(context: SiteContext, peer: Peer, entry: Entry, removedMs: number): Promise<void> {
-  const [{ changes, clients, outbox, recorder, clock }, user] = [context, entry.name];
+  const [{ changes, clients, outbox, recorder, changeClock }, user] = [context, entry.name];
   const peers = (await recorder.state())?.peers ?? [];
   // A single MinIO site gets the removal from its author, unless that site was restored from a backup.
   const mayBeRestored = entry.writtenMs < context.replication.startedMs;
@@ -139,7 +139,7 @@ async function removeFormerKeys(context: SiteContext, peer: Peer, entry: Entry, 
   const kept = new Set(before.length > 0 ? await unknownKeys() : []);
   for (const name of before)
     if (!kept.has(name))
-      await outbox.queue(clients.possibleMinios(peers), { kind: 'accessKey', name, atMs: clock.now() });
+      await outbox.queue(clients.possibleMinios(peers), { kind: 'accessKey', name, atMs: changeClock.now() });
 }
 
 function ignoreMissing(error: unknown): void {
@@ -221,8 +221,8 @@ async function outdatedGroups({ context, peer: { client, site, clock }, entry }:
 }
 
 /** MinIO dates a group by the last call that changed it. A call from here must not make a pending change look older. */
-function renewGroup({ context: { outbox, clock }, peer }: Sending, name: string): Promise<void> {
-  return outbox.queue([peer.site], { kind: 'group', name, atMs: clock.now() + 1 });
+function renewGroup({ context: { outbox, changeClock }, peer }: Sending, name: string): Promise<void> {
+  return outbox.queue([peer.site], { kind: 'group', name, atMs: changeClock.now() + 1 });
 }
 
 function sendMapping({ entry, document, send }: Sending, userType: number, isGroup: boolean): Promise<void> {

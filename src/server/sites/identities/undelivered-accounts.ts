@@ -137,7 +137,7 @@ async function reconcile(comparison: Comparison, rule: AspectRule): Promise<bool
   // any change of the account gives it. The order is then unknown, so the restrictions of both sites apply.
   const revoked = mayLack && isRepeated ? await rule.revokedGrants(comparison) : [];
   if (revoked.length > 0) {
-    await context.outbox.queue([peer.site], { ...change, ...revoking(revoked, context.clock.now()) });
+    await context.outbox.queue([peer.site], { ...change, ...revoking(revoked, context.changeClock.now()) });
     return false;
   }
   if (mayLack) await context.outbox.queue([peer.site], { ...change, detail: FORWARDED });

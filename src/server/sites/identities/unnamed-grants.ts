@@ -26,11 +26,11 @@ export async function confirmUnnamedGrants(
   subject: IdentitySubject,
   { document, times }: { readonly document: Document; readonly times: GrantTimes },
 ): Promise<void> {
-  const [{ clients, epochs, replication }, { kind, name }] = [context, subject];
+  const [{ clients, epochs, replication, changeClock }, { kind, name }] = [context, subject];
   // A change of a policy names its whole document.
   const grants = kind === 'policy' ? [] : isCredential(kind) ? [SECRET] : [...itemsOf(kind, document).keys()];
   // The changes from before the start may come from a backup.
-  const sinceMs = (await awaitedWitness(context, state)) === undefined ? 0 : replication.startedMs;
+  const sinceMs = (await awaitedWitness(context, state)) === undefined ? 0 : replication.startedMs + changeClock.leadMs;
   const unnamed = grants.filter((grant) => (grantedMs(times, grant) ?? -1) < sinceMs);
   if (unnamed.length === 0) return;
   const query = { entity: kind === 'group' || kind === 'attachedToGroup' ? 'group' : 'user', entityvalue: name };

@@ -146,7 +146,8 @@ export class UntimedPeer {
     if (peerMs > ownMs)
       return isForwarded ? undefined : applyIdentity(context, state, change, peerMs, { listedBy: peer.site });
     // A state from before the last join may lack the grants of the site that has joined.
-    const isBeforeJoin = atMs > 0 && peerMs <= (await (this.#joinedMs ??= context.epochs.lastJoinMs(state)));
+    const isBeforeJoin =
+      atMs > 0 && peer.clock.toOwn(peerMs) <= (await (this.#joinedMs ??= context.epochs.lastJoinMs(state)));
     if (remote !== 'removed' && (!wasSentAll || isBeforeJoin)) return;
     const target = { outbox: context.outbox, peers: state.peers, subject: change, atMs: ownMs };
     const listed = { peer, apply: change.apply, atMs: atMs > 0 ? peerMs : undefined };

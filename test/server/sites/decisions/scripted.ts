@@ -12,7 +12,9 @@ import {
 } from '../../../../src/shared/bucket/index.js';
 import { Changes, Identities } from '../../../../src/server/iam/index.js';
 import type { BucketReplication } from '../../../../src/server/replication/index.js';
+import { ChangeClock } from '../../../../src/server/sites/change-clock.js';
 import type { SiteContext } from '../../../../src/server/sites/context.js';
+import { Epochs } from '../../../../src/server/sites/epochs.js';
 import { KnownIdentities } from '../../../../src/server/sites/identities/known.js';
 import { readMessage, siteInfoSchema } from '../../../../src/server/sites/messages.js';
 import type { Entry, Subject } from '../../../../src/server/sites/outbox.js';
@@ -174,6 +176,7 @@ export class Scripted {
         store: Object.assign(this.store, { under: () => this.store }),
         log: this.log,
         clock,
+        changeClock: new ChangeClock(clock, new Epochs(documents)),
         outbox,
         documents,
         identityDocuments,
