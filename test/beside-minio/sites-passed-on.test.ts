@@ -5,7 +5,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { Outbox } from '../../src/server/sites/outbox.js';
 import { Member, shortenTimers } from '../support/models/sites/member.js';
 import { pendingWork } from '../support/models/sites/progress.js';
-import { ModelUser } from '../support/models/sites/users.js';
+import { ModelUser, wrongAccess } from '../support/models/sites/users.js';
 import { keyOf, WAIT } from '../support/sites/site.js';
 import { MINIO } from './servers.js';
 
@@ -64,7 +64,27 @@ it.each(['MinIO', 'mts'])('keeps a user who is created again on %s directly afte
   await user.create(author);
   release?.();
   await settled();
-  for (const site of sites)
-    for (const [key, works] of user.expected)
-      expect(await site.accepts(key), `${key.accessKey} on ${site.name}`).toBe(works);
+  expect(await wrongAccess(sites, user)).toEqual([]);
+});
+
+it("keeps the groups of a recreated user when the author follows a third site's delivery to MinIO", async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using third = await Member.start('third');
+  await using author = await Member.start('author');
+  const sites = [old, third, author];
+  await author.join([third, old]);
+  const user = new ModelUser('ada');
+  await user.create(author);
+  await expect.poll(() => pendingWork(sites), WAIT).toEqual([]);
+
+  const { deploymentID } = (await author.sites.sites()).sites!.find(({ name }) => name === 'author')!;
+  old.gateway.refuses = new RegExp(`x-mts-sender: ${deploymentID}`, 'i');
+  await user.change(author, 'recreate');
+  await author.stop();
+  await expect.poll(() => pendingWork([third, old]), WAIT).not.toContainEqual(expect.stringContaining('for old'));
+  old.gateway.refuses = undefined;
+  await author.start();
+  await expect.poll(() => pendingWork(sites), WAIT).toEqual([]);
+  await expect.poll(() => wrongAccess(sites, user), WAIT).toEqual([]);
 });

@@ -204,7 +204,10 @@ async function sendUser(sending: Sending): Promise<void> {
   }
 }
 
-/** The groups of a user on a MinIO peer for which a later change is pending here. */
+/**
+ * The groups of a user on a MinIO peer for which a later change is pending here. One that adds the user always counts,
+ * because MinIO's later time can come from a third site's delivery of it.
+ */
 async function outdatedGroups({ context, peer: { client, site, clock }, entry }: Sending): Promise<string[]> {
   const user = await client.call('GET', 'user-info', { query: { accessKey: entry.name } }).catch((error: unknown) => {
     if (!isS3Error(error) || !isRejectionStatus(error.status)) throw error;
@@ -214,8 +217,9 @@ async function outdatedGroups({ context, peer: { client, site, clock }, entry }:
   for (const name of readMessage(userInfoSchema, user).memberOf) {
     const pending = await context.outbox.pending(site, { kind: 'group', name });
     if (pending === undefined) continue;
+    const isAdded = `+${entry.name}` in (pending.grantTimes ?? {});
     const { GroupDescMap: groups } = await client.info(site, { entity: 'group', entityvalue: name });
-    if (timeMs(groups.get(name)?.updatedAt) <= clock.toPeer(pending.atMs)) names.push(name);
+    if (isAdded || timeMs(groups.get(name)?.updatedAt) <= clock.toPeer(pending.atMs)) names.push(name);
   }
   return names;
 }

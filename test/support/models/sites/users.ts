@@ -4,6 +4,16 @@ import type { Member } from './member.js';
 
 export const USER_CHANGES = ['remove', 'recreate', 'recreate', 'disable', 'rotate', 'detach'] as const;
 
+/** The credentials of a user that a site accepts although they were revoked, or refuses although they are valid. */
+export async function wrongAccess(sites: readonly Member[], { expected }: ModelUser): Promise<string[]> {
+  const found: string[] = [];
+  for (const site of sites)
+    for (const [key, works] of expected)
+      if ((await site.accepts(key)) !== works)
+        found.push(`${site.name} ${works ? 'refuses' : 'accepts'} ${key.accessKey} (${key.secretKey})`);
+  return found;
+}
+
 export class ModelUser {
   /** Undefined while the user does not exist. */
   #current: { user: Key; key: Key; isAllowed: boolean } | undefined;
