@@ -2,12 +2,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, vi } from 'vitest';
 
+import { CONVERSION_ERROR_MS } from '../../src/server/sites/peer-clock.js';
 import { generator } from '../support/fuzzing.js';
 import { COLLECTIONS, ENTRIES, entriesIn, GRANT_LISTS, policyOf } from '../support/models/sites/collections.js';
 import { publicPolicy } from '../support/models/sites/documents.js';
 import { Member, shortenTimers, skewClocks } from '../support/models/sites/member.js';
 import { pendingWork, SETTLED, untilPeersAreSeenOnline } from '../support/models/sites/progress.js';
-import { ModelUser, USER_CHANGES } from '../support/models/sites/users.js';
+import { ModelUser, USER_CHANGES, wrongAccess } from '../support/models/sites/users.js';
 import { keyOf } from '../support/sites/site.js';
 import { scaled } from '../support/soak.js';
 import { MINIO } from './servers.js';
@@ -22,10 +23,13 @@ const SKEWS_MS = [
   [-20_000, -90_000],
 ] as const;
 const LISTS = COLLECTIONS.filter(({ name }) => GRANT_LISTS.includes(name));
+const WAYS = ['removed', 'detached', 'member', 'narrowed'];
+const LIST_BUCKETS = { Effect: 'Allow', Action: 's3:ListAllMyBuckets', Resource: 'arn:aws:s3:::*' };
 /** Clocks that differ by less count as equal. */
 const CLOCK_TOLERANCE_MS = 100;
 
 const settled = (...sites: Member[]): Promise<void> => expect.poll(() => pendingWork(sites), SETTLED).toEqual([]);
+const membersOn = async ({ iam }: Member): Promise<unknown> => (await iam.groups.info('crew')).members?.toSorted();
 
 it.each(SEEDS)('the last change prevails although the clocks differ (seed %i)', { timeout: 600_000 }, async (seed) => {
   skewClocks();
@@ -42,11 +46,8 @@ it.each(SEEDS)('the last change prevails although the clocks differ (seed %i)', 
   const settle = (): Promise<void> =>
     vi.waitFor(
       async () => {
-        const found = await pendingWork(sites);
+        const found = [...(await pendingWork(sites)), ...(await wrongAccess(sites, user))];
         for (const site of sites) {
-          for (const [key, works] of user.expected)
-            if ((await site.accepts(key)) !== works)
-              found.push(`${site.name} ${works ? 'refuses' : 'accepts'} ${key.accessKey} (${key.secretKey})`);
           for (const { name, read } of LISTS) {
             const entries = entriesIn(await read(site)).join();
             if (entries !== expected.get(name)!.join()) found.push(`${site.name} has the ${name} ${entries}`);
@@ -121,7 +122,6 @@ it.each([-90_000, 90_000])(
     await using near = await Member.start('near');
     await using far = await Member.start('far');
     const sites = [old, near, far];
-    const membersOn = async ({ iam }: Member): Promise<unknown> => (await iam.groups.info('crew')).members;
     for (const name of ['joiner', 'late', 'leaver']) await old.putUser(keyOf(name));
     await old.iam.groups.add('crew', ['leaver']);
     far.skewMs = skewMs;
@@ -140,37 +140,126 @@ it.each([-90_000, 90_000])(
   },
 );
 
-it.each(['is set back', 'leaves'])("applies MinIO's next change after the fastest clock %s", async (event) => {
+it("keeps MinIO's undelivered removal of a member soon after a site with a fast clock has joined the others", async () => {
+  skewClocks();
+  await using old = await Member.start('old', { program: MINIO });
+  await using near = await Member.start('near');
+  await using far = await Member.start('far');
+  const sites = [old, near, far];
+  for (const name of ['joiner', 'leaver', 'stayer']) await far.putUser(keyOf(name));
+  await far.iam.groups.add('crew', ['leaver', 'stayer']);
+  far.skewMs = 240_000;
+  await far.join([old, near]);
+  await settled(...sites);
+  await sleep(CONVERSION_ERROR_MS);
+
+  for (const { gateway } of [near, far]) gateway.discards = /iam-item/;
+  await old.iam.groups.remove('crew', ['leaver']);
+  for (const { gateway } of [near, far]) gateway.discards = undefined;
+  await near.iam.groups.add('crew', ['joiner']);
+  await settled(...sites);
+  for (const site of sites) expect(await membersOn(site), site.name).toEqual(['joiner', 'stayer']);
+});
+
+/** Gives access to one user for each of `WAYS`, and makes the bucket with this name public. */
+async function grant(site: Member, name: string): Promise<void> {
+  for (const way of WAYS) await site.putUser(keyOf(`${name}-${way}`));
+  for (const way of ['removed', 'detached']) await site.iam.policies.attach(['readwrite'], { user: `${name}-${way}` });
+  await site.iam.groups.add(name, [`${name}-member`]);
+  await site.iam.policies.attach(['readwrite'], { group: name });
+  await site.iam.policies.create(name, JSON.stringify({ Version: '2012-10-17', Statement: [LIST_BUCKETS] }));
+  await site.iam.policies.attach([name], { user: `${name}-narrowed` });
+  await site.putDocument(name, '', { policy: '' }, publicPolicy(name));
+}
+
+async function revoke(site: Member, name: string): Promise<void> {
+  await site.iam.users.remove(`${name}-removed`);
+  await site.iam.policies.detach(['readwrite'], { user: `${name}-detached` });
+  await site.iam.groups.remove(name, [`${name}-member`]);
+  await site.iam.policies.create(name, policyOf(['other']));
+  await site.call({ method: 'DELETE', bucket: name, query: { policy: '' } });
+}
+
+async function grantsLeft(sites: readonly Member[], name: string): Promise<string[]> {
+  const found: string[] = [];
+  for (const site of sites) {
+    for (const way of WAYS) if (await site.accepts(keyOf(`${name}-${way}`))) found.push(`${site.name}: ${way} user`);
+    if ((await site.setting(name, 'policy')) !== '') found.push(`${site.name}: bucket policy`);
+  }
+  return found;
+}
+
+it.each(['is set back', 'leaves'])('keeps the revocations that are made after the fastest clock %s', async (event) => {
   skewClocks();
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');
   await using far = await Member.start('far');
-  const sites = event === 'leaves' ? [old, near] : [old, near, far];
-  await old.makeBucket('vault');
-  for (const name of ['ada', 'bob']) await old.putUser(keyOf(name));
-  far.skewMs = 600_000;
-  await old.join([near, far]);
-  await settled(old, near, far);
-  await near.iam.policies.attach(['readwrite'], { user: 'ada' });
-  await near.putUser(keyOf('cleo'));
-  await near.iam.groups.add('crew', ['bob', 'cleo']);
-  await near.iam.policies.attach(['readwrite'], { group: 'crew' });
-  await near.putDocument('vault', '', { policy: '' }, publicPolicy('vault'));
-  await settled(old, near, far);
+  await using fast = await Member.start('fast');
+  const sites = [old, near, far, ...(event === 'leaves' ? [] : [fast])];
+  const cases = [
+    { name: 'by-minio', granter: near, revoker: old },
+    { name: 'undelivered', granter: far, revoker: old },
+    { name: 'by-near', granter: old, revoker: near },
+    { name: 'by-far', granter: old, revoker: far },
+  ];
+  for (const { name } of cases) await old.makeBucket(name);
+  [far.skewMs, fast.skewMs] = [-60_000, 400_000];
+  await old.join([near, far, fast]);
+  await settled(old, near, far, fast);
+  for (const { name, granter } of cases) await grant(granter, name);
+  await settled(old, near, far, fast);
 
-  if (event === 'leaves') await near.sites.removeSites(['far'], false);
-  else far.skewMs = 0;
+  if (event === 'leaves') await near.sites.removeSites(['fast'], false);
+  else fast.skewMs = 0;
   // Each delivery measures the clocks.
   for (const site of sites) await site.putUser(keyOf(`user-of-${site.name}`));
   await settled(...sites);
-  await old.iam.policies.detach(['readwrite'], { user: 'ada' });
-  await old.iam.groups.remove('crew', ['bob']);
-  await old.iam.users.remove('cleo');
-  await old.call({ method: 'DELETE', bucket: 'vault', query: { policy: '' } });
-  await settled(...sites);
-  for (const site of sites) {
-    for (const name of ['ada', 'bob', 'cleo']) expect.soft(await site.accepts(keyOf(name)), name).toBe(false);
-    expect.soft(await site.setting('vault', 'policy'), site.name).toBe('');
+  for (const { name, revoker } of cases) {
+    const isDelivered = name !== 'undelivered';
+    for (const { gateway } of sites) gateway.discards = isDelivered ? undefined : /^PUT \S+\/(iam-item|bucket-meta)/;
+    await revoke(revoker, name);
+    for (const { gateway } of sites) gateway.discards = undefined;
+    if (!isDelivered) await expect.poll(() => grantsLeft(sites, name), SETTLED).toEqual([]);
+    await settled(...sites);
+    expect.soft(await grantsLeft(sites, name), name).toEqual([]);
   }
+});
+
+it("keeps MinIO's revocations from while a site was stopped to set its clock back", async () => {
+  skewClocks();
+  await using old = await Member.start('old', { program: MINIO });
+  await using site = await Member.start('site');
+  site.skewMs = 240_000;
+  await site.join([old]);
+  await site.makeBucket('vault');
+  await grant(site, 'vault');
+  await settled(old, site);
+
+  await site.stop();
+  await revoke(old, 'vault');
+  site.skewMs = 0;
+  await site.start();
+  await expect.poll(() => grantsLeft([old, site], 'vault'), SETTLED).toEqual([]);
+});
+
+it("applies MinIO's policy for a bucket that the site with the fastest clock has created again", async () => {
+  skewClocks();
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using near = await Member.start('near');
+  await using fast = await Member.start('fast');
+  const sites = [old, near, fast];
+  fast.skewMs = 240_000;
+  await old.join([near, fast]);
+  await fast.makeBucket('vault');
+  await settled(...sites);
+  await fast.s3.deleteBucket('vault');
+  await fast.s3.createBucket('vault');
+  await fast.putDocument('vault', '', { policy: '' }, publicPolicy('vault', 'earlier'));
+  await settled(...sites);
+
+  await sleep(CLOCK_TOLERANCE_MS);
+  await old.putDocument('vault', '', { policy: '' }, publicPolicy('vault', 'later'));
+  for (const site of sites) expect(await site.setting('vault', 'policy'), site.name).toContain('later');
 });

@@ -3,7 +3,7 @@
  * all mts sites follow the one that is furthest ahead. They would otherwise give one change different times, and drop the next.
  */
 import type { Clock } from '../../shared/base/index.js';
-import type { Epochs } from './epochs.js';
+import type { Epoch, Epochs } from './epochs.js';
 import { CONVERSION_ERROR_MS } from './peer-clock.js';
 import type { Site, SiteState } from './state.js';
 
@@ -25,6 +25,7 @@ export const NO_OFFSET: Offset = { leastMs: 0, mostMs: 0 };
 export class ChangeClock {
   /** By deployment ID. */
   #leadsMs = new Map<string, number>();
+  #mayHaveMinio = false;
   #loaded:
     | { readonly membershipMs: number | undefined; readonly atMs: number; readonly done: Promise<void> }
     | undefined;
@@ -41,6 +42,15 @@ export class ChangeClock {
 
   now(): number {
     return this.clock.now() + this.leadMs;
+  }
+
+  /**
+   * The earliest time for a change that follows a stored one. If that is a conversion of MinIO's time, another site's can be
+   * later. The present time exceeds both, unless this clock was set back.
+   */
+  after(storedMs: number): number {
+    const isInFuture = this.#mayHaveMinio && storedMs > this.now() + CONVERSION_ERROR_MS;
+    return storedMs + (isInFuture ? CONVERSION_ERROR_MS : 1);
   }
 
   /**
@@ -74,11 +84,11 @@ export class ChangeClock {
 
   /** Never rejects: an epoch that cannot be read must not block a revocation, and the delivery reports it. */
   async #load(peers: readonly Site[]): Promise<void> {
-    const leadOf = (site: Site): Promise<readonly [string, number]> =>
-      this.epochs.of(site).then(
-        ({ leadMs = 0 }) => [site.deploymentID, leadMs],
-        () => [site.deploymentID, this.#leadsMs.get(site.deploymentID) ?? 0],
-      );
-    this.#leadsMs = new Map(await Promise.all(peers.map(leadOf)));
+    const read = (site: Site): Promise<Pick<Epoch, 'held' | 'leadMs'>> =>
+      this.epochs.of(site).catch(() => ({ held: 0, leadMs: this.#leadsMs.get(site.deploymentID) }));
+    const all = await Promise.all(peers.map(read));
+    this.#leadsMs = new Map(peers.map(({ deploymentID }, index) => [deploymentID, all[index]?.leadMs ?? 0]));
+    // MinIO stores no checkpoints.
+    this.#mayHaveMinio = all.some(({ held }) => held === 0);
   }
 }

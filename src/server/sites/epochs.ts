@@ -25,6 +25,8 @@ export interface Epoch {
   readonly parting?: 'stayed' | 'left' | undefined;
   /** Of an mts peer while another one runs MinIO: how far its clock is ahead of this site's. */
   readonly leadMs?: number | undefined;
+  /** Of a MinIO peer: the most that the conversion of its times has recently added to them. */
+  readonly shiftMs?: number | undefined;
 }
 
 export const EXCHANGE_STEPS = ['revocations', 'deletions', 'versions'] as const;
@@ -46,6 +48,7 @@ const stored = storedDocument<Epoch>({
       returnedMs: v.optional(v.number()),
       parting: v.optional(v.oneOf(['stayed', 'left'])),
       leadMs: v.optional(v.number()),
+      shiftMs: v.optional(v.number()),
     }),
 });
 

@@ -38,7 +38,7 @@ export class PeerClock {
   }
 
   latest(ms: number): number {
-    return shifted(ms, this.changeClock.leadMs - (this.#differs ? this.#leastMs : 0));
+    return shifted(ms, this.shiftMs);
   }
 
   /** True if a time of this site is later than one of the peer, and cannot be an earlier conversion of it. */
@@ -47,9 +47,21 @@ export class PeerClock {
     return this.latest(peerMs) + (isConverted ? CONVERSION_ERROR_MS : 0) < ms;
   }
 
-  /** A converted time by this site's own clock, which dates joins and the creation and deletion of buckets. */
+  /** A converted time by this site's own clock, which dates the creation and deletion of buckets. */
   toOwn(ms: number): number {
     return shifted(ms, -this.changeClock.leadMs);
+  }
+
+  /** What `latest` adds to a time. */
+  get shiftMs(): number {
+    return this.changeClock.leadMs - (this.#differs ? this.#leastMs : 0);
+  }
+
+  /** A copy that converts as if this site's clock for changes were further ahead. */
+  aheadBy(ms: number): PeerClock {
+    const copy = new PeerClock({ leadMs: this.changeClock.leadMs + ms });
+    [copy.#leastMs, copy.#mostMs] = [this.#leastMs, this.#mostMs];
+    return copy;
   }
 
   /** The two clocks count as equal unless they are known to differ. */

@@ -10,6 +10,7 @@ import { OutdatedSite, SiteError } from './errors.js';
 import { readMessage, siteInfoSchema, siteListSchema, type SiteInfo } from './messages.js';
 import { PeerClock } from './peer-clock.js';
 import type { SiteRecorder } from './recorder.js';
+import { SetBacks } from './set-backs.js';
 import type { Site } from './state.js';
 
 const CALL_TIMEOUT_MS = 30_000;
@@ -172,6 +173,7 @@ export class PeerClients {
   readonly #clients = new Map<string, PeerClient>();
   /** By deployment ID: the last connection to each peer. */
   readonly #connected = new Map<string, Peer | undefined>();
+  readonly setBacks: SetBacks;
 
   constructor(
     private readonly deploymentId: string,
@@ -180,7 +182,9 @@ export class PeerClients {
     private readonly network: Network,
     private readonly signal: AbortSignal,
     private readonly clock: Clock,
-  ) {}
+  ) {
+    this.setBacks = new SetBacks(clock, epochs);
+  }
 
   /** The caller closes it. */
   open(access: Access): PeerClient {
@@ -269,7 +273,7 @@ export class PeerClients {
     };
     const isFirst = this.last(site) === undefined;
     this.#connected.set(site.deploymentID, peer);
-    if (offset !== undefined || isFirst) await this.#followClocks(peer, isFirst);
+    await this.#followClocks(peer, isFirst);
     return peer;
   }
 
@@ -280,6 +284,7 @@ export class PeerClients {
     if (!hasMinio && connected.length < peers.length) return;
     for (const { site, offset } of connected.filter((peer) => isFirst || peer === measured))
       if (offset !== undefined) await this.recorder.changeClock.observe(site, hasMinio ? offset : NO_OFFSET);
+    for (const peer of connected) if (!peer.isMts && (isFirst || peer === measured)) await this.setBacks.observe(peer);
   }
 
   /** The peers that respond, optionally except one. */

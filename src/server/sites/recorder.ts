@@ -94,7 +94,9 @@ export class SiteRecorder {
       const tombstone = subject.kind === 'temporary' ? undefined : await this.outbox.tombstone(subject);
       const leftMs = subject.kind === 'group' ? await this.#lastRemovalOfAdded(before, after) : 0;
       const nowMs = ownMs + leadMs;
-      const atMs = Math.max(nowMs, documentTimeMs(before) + 1, (tombstone?.atMs ?? 0) + 1, leftMs + 1);
+      const lastMs = tombstone?.atMs ?? 0;
+      const followingMs = this.changeClock.after(before ? documentTimeMs(before) : lastMs);
+      const atMs = Math.max(nowMs, followingMs, lastMs + 1, leftMs + 1);
       const isRemoval = bytes === undefined && subject.kind !== 'temporary';
       const detail = subject.kind === 'temporary' ? account?.parent : undefined;
       const grantTimes = joinTimes(await timesOfEdit({ ...subject, before, after }, atMs)) ?? {};
@@ -170,7 +172,11 @@ export class SiteRecorder {
     const settings = await store.bucketSettings(name);
     // The previous value, or the bucket itself, may come from a site whose clock is ahead.
     const before = changed.map(({ document }) => settings.updatedMs.get(document) ?? 0);
-    const atMs = Math.max(this.changeClock.now(), Math.max(bucketSiteState(name, settings).originMs, ...before) + 1);
+    const atMs = Math.max(
+      this.changeClock.now(),
+      bucketSiteState(name, settings).originMs + 1,
+      this.changeClock.after(Math.max(...before)),
+    );
     let apply = (lock: Guard): Promise<void> => store.under(lock).updateBucket(name, documents, atMs);
     for (const setting of changed) {
       const replaced = [settingDigest(setting, sharedDocument(setting, settings))];

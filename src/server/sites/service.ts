@@ -456,10 +456,15 @@ export class SiteService {
     this.#missedPeer ||= !isReady;
     if (!isReady) return;
     try {
-      if (!(await healIdentities(context, state, peer))) this.#missedPeer = true;
       // Until both sites agree on it, one of them refuses expiration rules.
       const agreed = peer.state.peers.some((one) => one['replicate-ilm-expiry']) && replicatesExpiry(state);
-      await healBuckets(context, { ...state, sites: state.sites.map((one) => withExpiry(one, agreed)) }, peer);
+      const sites = state.sites.map((one) => withExpiry(one, agreed));
+      await context.clients.setBacks.comparing(peer, async (clock) => {
+        const isComplete = await healIdentities(context, state, { ...peer, clock });
+        this.#missedPeer ||= !isComplete;
+        await healBuckets(context, { ...state, sites }, { ...peer, clock });
+        return isComplete;
+      });
       if (!peer.isMts)
         this.#findings.set(deploymentID, await healAccounts(context, state, peer, this.#findings.get(deploymentID)));
     } catch (error) {

@@ -59,13 +59,12 @@ export function compareSetting(
     timeMs(String(remote.members[setting.time])),
     remoteTimeMs(peer, setting, remote, isDelivered),
   ];
-  const bytes = remoteDocument(setting, remote);
-  const latestMs = Math.max(shownMs, peer.clock.toOwn(peerMs));
+  const [bytes, own] = [remoteDocument(setting, remote), ownSetting(setting, name, settings)];
+  // A deletion is dated by its site's own clock. If the new bucket has a value, the comparison below is exact.
+  const latestMs = Math.max(shownMs, own.atMs > 0 ? peerMs : peer.clock.toOwn(peerMs));
   // It was made for the previous bucket with this name.
   if (bytes !== undefined && shownMs > 0 && latestMs <= bucketSiteState(name, settings).replacedMs) return 'newer';
   // The creation time can be of either clock.
-  const isDefault = shownMs === originMs || latestMs <= originMs;
-  return prevails(setting, ownSetting(setting, name, settings), { bytes, atMs: isDefault ? 0 : peerMs })
-    ? 'newer'
-    : 'older';
+  const isDefault = shownMs === originMs || Math.max(shownMs, peerMs) <= originMs;
+  return prevails(setting, own, { bytes, atMs: isDefault ? 0 : peerMs }) ? 'newer' : 'older';
 }

@@ -126,7 +126,7 @@ export function applySetting(
   name: string,
   { setting, bytes, sentMs: convertedMs, shownMs = convertedMs, comparedMs, source }: ReceivedSetting,
 ): Promise<void> {
-  const { store, outbox, changeClock } = context;
+  const { store, outbox, clock, changeClock } = context;
   const subject = { kind: setting.type, name };
   return outbox.locked(subject, async (lock) => {
     const settings = await store.bucketSettings(name);
@@ -136,7 +136,8 @@ export function applySetting(
       throw new SiteError(`This site still has the previous bucket with the name ${name}`);
     // It may be meant for the previous bucket. If it is not, healing fetches it.
     if (source === undefined ? identity.isPartlyLinked : replaces(identity, source)) return;
-    const leadMs = source === undefined ? changeClock.leadMs : 0;
+    // The deleting site's own clock has dated the deletion. That was a faster one if the time is in the future.
+    const leadMs = source === undefined && identity.replacedMs <= clock.now() ? changeClock.leadMs : 0;
     if (convertedMs > 0 && convertedMs - leadMs <= identity.replacedMs) return;
     const own = ownSetting(setting, name, settings);
     const datedMs = afterCreation(convertedMs, shownMs, identity.originMs);

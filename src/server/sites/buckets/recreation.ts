@@ -84,10 +84,6 @@ function latestCreationMs({ peer, remote }: ComparedBucket): number {
   return Math.max(originMs, peer.clock.latest(originMs));
 }
 
-/** For comparisons with the times of joins and of this site's bucket. */
-const ownCreationMs = ({ peer: { clock }, remote }: ComparedBucket): number =>
-  clock.toOwn(clock.latest(remoteIdentity(remote).originMs));
-
 async function isUndelivered(
   { outbox, deploymentId }: SiteContext,
   { type }: Setting,
@@ -97,11 +93,10 @@ async function isUndelivered(
 }
 
 /** True if MinIO's bucket was created after this site's, and this site has not applied that yet. */
-function isCreatedLater(compared: ComparedBucket): boolean {
-  const { name, settings, remote } = compared;
+function isCreatedLater({ peer, name, settings, remote }: ComparedBucket): boolean {
   const { originMs, liveMs, minioCreatedMs = 0 } = bucketSiteState(name, settings);
   const { originMs: createdMs } = remoteIdentity(remote);
-  const latestMs = Math.max(createdMs, ownCreationMs(compared));
+  const latestMs = Math.max(createdMs, peer.clock.toOwn(peer.clock.latest(createdMs)));
   if ([originMs, liveMs].includes(createdMs) || createdMs <= minioCreatedMs || latestMs <= liveMs) return false;
   // MinIO dates the initial settings like their bucket. They keep that time if it changes the time of an existing bucket.
   const shown = ['policyTimestamp', 'versioningTimestamp'].map((time) => timeMs(String(remote.members[time])));
@@ -111,11 +106,13 @@ function isCreatedLater(compared: ComparedBucket): boolean {
 async function isCreatedSinceJoin(
   { epochs, deploymentId }: SiteContext,
   state: SiteState,
-  compared: ComparedBucket,
+  { peer, remote }: ComparedBucket,
 ): Promise<boolean> {
-  const joinedMs = (await epochs.of(compared.peer.site)).joinedMs ?? state.updatedMs;
+  const joinedMs = (await epochs.of(peer.site)).joinedMs ?? state.updatedMs;
   // Early releases of MinIO did not date a join, and gave a bucket another creation time on each site.
-  return joinedMs > 0 ? ownCreationMs(compared) > joinedMs : !hasSiteRule(compared.remote, deploymentId);
+  return joinedMs > 0
+    ? peer.clock.latest(remoteIdentity(remote).originMs) > joinedMs
+    : !hasSiteRule(remote, deploymentId);
 }
 
 /** True if MinIO never had this site's bucket, nor any of its settings. A third site could have sent them. */

@@ -146,8 +146,9 @@ export class UntimedPeer {
     if (peerMs > ownMs)
       return isForwarded ? undefined : applyIdentity(context, state, change, peerMs, { listedBy: peer.site });
     // A state from before the last join may lack the grants of the site that has joined.
+    // Any site's clock may have dated that join, so the later of the two times counts.
     const isBeforeJoin =
-      atMs > 0 && peer.clock.toOwn(peerMs) <= (await (this.#joinedMs ??= context.epochs.lastJoinMs(state)));
+      atMs > 0 && Math.max(peerMs, atMs) <= (await (this.#joinedMs ??= context.epochs.lastJoinMs(state)));
     if (remote !== 'removed' && (!wasSentAll || isBeforeJoin)) return;
     const target = { outbox: context.outbox, peers: state.peers, subject: change, atMs: ownMs };
     const listed = { peer, apply: change.apply, atMs: atMs > 0 ? peerMs : undefined };
