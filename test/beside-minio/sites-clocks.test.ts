@@ -263,3 +263,31 @@ it("applies MinIO's policy for a bucket that the site with the fastest clock has
   await old.putDocument('vault', '', { policy: '' }, publicPolicy('vault', 'later'));
   for (const site of sites) expect(await site.setting('vault', 'policy'), site.name).toContain('later');
 });
+
+it("keeps a recreated user's groups when a third site compares them with MinIO before the user arrives", async () => {
+  skewClocks();
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using third = await Member.start('third');
+  await using author = await Member.start('author');
+  const [sites, user] = [[old, third, author], new ModelUser('ada')];
+  author.skewMs = 20_000;
+  await author.join([third, old]);
+  await user.create(author);
+  await settled(...sites);
+
+  third.gateway.refuses = /"isDeleteReq":false|"group-info"/;
+  old.gateway.isCut = true;
+  await user.change(author, 'recreate');
+  await sleep(2 * CONVERSION_ERROR_MS);
+  old.gateway.isCut = false;
+  await expect.poll(() => pendingWork([author, old]), SETTLED).not.toContainEqual(expect.stringContaining('for old'));
+  // The third site's copy of MinIO's group lacks the user, and is later than the author's.
+  const test = vi.fn((_request: string) => false);
+  author.gateway.discards = { test };
+  await vi.waitFor(() => expect(test).toHaveBeenCalledWith(expect.stringContaining('"group-info"')), SETTLED);
+  await sleep(500);
+  third.gateway.refuses = undefined;
+  await settled(...sites);
+  await expect.poll(() => wrongAccess(sites, user), SETTLED).toEqual([]);
+});

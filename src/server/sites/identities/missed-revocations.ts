@@ -9,6 +9,7 @@ import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
 import type { IdentityItem } from '../messages.js';
 import { FORWARDED, type Outbox } from '../outbox.js';
+import { CONVERSION_ERROR_MS } from '../peer-clock.js';
 import { policyFor, type Peer } from '../peer.js';
 import type { Site } from '../state.js';
 import {
@@ -122,11 +123,22 @@ export async function storeKeepingRevocations(
   await outbox.locked(subject, async (lock) => {
     for (const { peer, grantTimes } of forwarded) {
       const { detail } = (await outbox.pending(peer, subject)) ?? { detail: FORWARDED };
-      await outbox.add([peer], { ...subject, atMs, detail, grantTimes }, lock);
+      await outbox.add(
+        [peer],
+        { ...subject, atMs: mayBeCopy(arrival, peer) ? atMs - CONVERSION_ERROR_MS : atMs, detail, grantTimes },
+        lock,
+      );
     }
     await draft.write(path, document);
   });
 }
+
+/**
+ * A group that a comparison has found may be an incomplete copy of MinIO's, which lacks the users that were unknown. It must
+ * not return there only because of a different conversion of its time.
+ */
+const mayBeCopy = ({ subject, source, times, minios }: Arrival, peer: Site): boolean =>
+  subject.kind === 'group' && source !== undefined && !namesAllGrants(times) && minios.includes(peer);
 
 /** What this change gives and revokes, for the peers without grant times. The author sends them a new account. */
 async function timesInTransit(
