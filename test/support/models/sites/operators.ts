@@ -8,7 +8,7 @@ import { compareBuckets, s3Repairs, s3Side } from '../../../../src/shared/client
 import { keyOf, setPolicy } from '../../sites/site.js';
 import { confirmed } from '../../confirmed.js';
 import { publicPolicy, retentionOf } from './documents.js';
-import type { Member } from './member.js';
+import { UNPROXIED, type Member } from './member.js';
 
 /** A user who exists only outside the members, and must never have access to them. */
 export const OUTSIDER = 'outsider';
@@ -126,6 +126,12 @@ export async function planReturn(
         planned(name, effect),
       );
   };
+}
+
+/** True unless MinIO has recorded the delivery of its folder object, or lacks it. */
+export async function isSendingFolder({ s3 }: Member): Promise<boolean> {
+  const head = await s3.head('docs', 'dir/', { headers: UNPROXIED }).catch(() => undefined);
+  return head !== undefined && !/COMPLETED|REPLICA/.test(String(head.headers['x-amz-replication-status']));
 }
 
 /**

@@ -14,6 +14,7 @@ import { KMS, Member, ROOT, shortenTimers, skewClocks, skipArgon2, UNPROXIED } f
 import {
   contentsOf,
   expectNoLoss,
+  isSendingFolder,
   misuse,
   OUTSIDER,
   planReturn,
@@ -233,8 +234,8 @@ class History {
     this.members.splice(this.members.indexOf(site), 1);
     this.#archived.delete(site);
     this.#backups.delete(site);
-    // The sites get a new key.
-    if (this.members.length === 1) this.#backups.clear();
+    // The sites get a new key, or no mts peer keeps a record of the deletions since the backup.
+    if (this.members.filter(({ isMts }) => isMts).length === 1) this.#backups.clear();
     const [inside, outside] = this.#users as [ModelUser, ModelUser];
     const wasThere = inside.exists;
     await this.#changeUser(adder, inside, this.#pick(['remove', 'recreate']));
@@ -557,7 +558,7 @@ class History {
     const register = this.#registers.get(name)!;
     const seen = await register.read(site.name);
     if (seen === value) return 'unchanged';
-    if (!site.isMts && (await this.#minioMayLose(name, seen))) return 'postponed';
+    if (!site.isMts && (await this.#minioMayLose(site, name, seen))) return 'postponed';
     await put(value);
     this.#changedMs.set(name, Math.max(this.#changedMs.get(name) ?? 0, Date.now() + site.skewMs));
     register.write(site.name, value, seen);
@@ -567,9 +568,11 @@ class History {
   /**
    * MinIO dates a change of an object by its own clock, even if that is before the change that it replaces. And when it
    * has tried to send a version, which takes seconds during an outage, it restores the tags from before the attempt.
-   * Reading a version starts such an attempt if MinIO has not recorded its delivery to a site, as after a join.
+   * Reading a version starts such an attempt if MinIO has not recorded its delivery to a site, as after a join. A folder
+   * object that is written during one gets the former time, and is never sent.
    */
-  async #minioMayLose(name: string, seen: string): Promise<boolean> {
+  async #minioMayLose(minio: Member, name: string, seen: string): Promise<boolean> {
+    if (name === 'folder' && (await isSendingFolder(minio))) return true;
     const sinceMs = Date.now() - (this.#changedMs.get(name) ?? 0);
     if (!name.startsWith('tag ')) return /^(folder|hold)\b/.test(name) && sinceMs <= 0;
     if (this.#hadOutage || this.#isResending || sinceMs < 3000) return true;
