@@ -67,7 +67,7 @@ it.each(['MinIO', 'mts'])('keeps a user who is created again on %s directly afte
   expect(await wrongAccess(sites, user)).toEqual([]);
 });
 
-it("keeps the groups of a recreated user when the author follows a third site's delivery to MinIO", async () => {
+it("keeps the groups and keys of a recreated user when the author follows a third site's delivery to MinIO", async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using third = await Member.start('third');
@@ -83,8 +83,14 @@ it("keeps the groups of a recreated user when the author follows a third site's 
   await user.change(author, 'recreate');
   await author.stop();
   await expect.poll(() => pendingWork([third, old]), WAIT).not.toContainEqual(expect.stringContaining('for old'));
+  // The author cannot merge the group until it has this member.
+  await old.putUser(keyOf('bob'));
+  await old.iam.groups.add('ada-team', ['bob']);
   old.gateway.refuses = undefined;
+  author.gateway.refuses = /"accessKey":"bob"/;
   await author.start();
+  await sleep(1000);
+  author.gateway.refuses = undefined;
   await expect.poll(() => pendingWork(sites), WAIT).toEqual([]);
   await expect.poll(() => wrongAccess(sites, user), WAIT).toEqual([]);
 });

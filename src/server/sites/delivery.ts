@@ -7,6 +7,7 @@ import { sendRemoval } from './buckets/send-removal.js';
 import { sendBucketChange } from './buckets/send.js';
 import type { SiteContext } from './context.js';
 import { confirmRevocation } from './identities/confirm.js';
+import { requireRecreatedUsers } from './identities/former-users.js';
 import { asRestored, joinTimes, revoking } from './identities/grant-times.js';
 import { isCredential } from './identities/precedence.js';
 import type { IdentitySubject } from './identities/changes.js';
@@ -275,6 +276,7 @@ export class Delivery {
 
   async #sendIdentity(state: SiteState, peer: Peer, first: PendingIdentity, untimed?: UntimedPeer): Promise<void> {
     const [{ context }, listed] = [this, first.entry];
+    if (!peer.isMts && first.document) await requireRecreatedUsers(context, peer.site, listed, first.document);
     await untimed?.mergeBeforeDelivery(listed, first.document);
     const pending = untimed === undefined ? first : await this.#pendingIdentity(peer, listed);
     if (pending === undefined) return;

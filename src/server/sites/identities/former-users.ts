@@ -2,7 +2,7 @@
  * A site that has missed the removal of a user still issues access keys and temporary credentials to that user. On the other
  * sites, they would serve the next user with that name.
  */
-import { identityAt, parseDocument, pathOf, type Draft } from '../../iam/index.js';
+import { accountOf, groupOf, identityAt, parseDocument, pathOf, type Document, type Draft } from '../../iam/index.js';
 import type { SiteContext } from '../context.js';
 import type { IdentityItem } from '../messages.js';
 import { FORWARDED, type Entry, type Subject } from '../outbox.js';
@@ -41,6 +41,29 @@ export async function formerUser(
   const entries = await Promise.all(senders.map((peer) => context.outbox.pending(peer, { kind: 'user', name })));
   const isQueued = (entry: Entry | undefined): boolean => entry?.removedMs !== undefined && entry.detail !== FORWARDED;
   return entries.length > 0 && entries.every(isQueued) ? name : undefined;
+}
+
+/** Throws while this site has yet to remove a former user on MinIO, which would also remove what this entry gives the new one. */
+export async function requireRecreatedUsers(
+  { outbox }: SiteContext,
+  minio: Site,
+  { kind, name, grantTimes = {} }: Entry,
+  document: Document,
+): Promise<void> {
+  const granted = Object.keys(grantTimes).flatMap((key) => (key.startsWith('+') ? [key.slice(1)] : []));
+  const owner = kind === 'accessKey' && granted.includes(SECRET) ? accountOf(document, name)?.parent : undefined;
+  const members = kind === 'group' ? new Set(groupOf(document).members) : undefined;
+  const users =
+    kind === 'attachedToUser' && granted.length > 0
+      ? [name]
+      : owner
+        ? [owner]
+        : granted.filter((one) => members?.has(one));
+  for (const user of users) {
+    const entry = await outbox.pending(minio, { kind: 'user', name: user });
+    if (entry?.removedMs !== undefined && entry.detail !== FORWARDED)
+      throw new Error(`it waits for the user ${JSON.stringify(user)}, who was created again`);
+  }
 }
 
 /**
