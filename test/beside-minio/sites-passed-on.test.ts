@@ -3,7 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { Outbox } from '../../src/server/sites/outbox.js';
-import { Member, shortenTimers } from '../support/models/sites/member.js';
+import { publicPolicy } from '../support/models/sites/documents.js';
+import { Member, shortenTimers, skewClocks } from '../support/models/sites/member.js';
 import { pendingWork } from '../support/models/sites/progress.js';
 import { ModelUser, wrongAccess } from '../support/models/sites/users.js';
 import { keyOf, WAIT } from '../support/sites/site.js';
@@ -94,3 +95,35 @@ it("keeps the groups and keys of a recreated user when the author follows a thir
   await expect.poll(() => pendingWork(sites), WAIT).toEqual([]);
   await expect.poll(() => wrongAccess(sites, user), WAIT).toEqual([]);
 });
+
+it.each([0, -60_000])(
+  'drops the policy of a former bucket that a third site has restored on MinIO (%i ms)',
+  async (skewMs) => {
+    skewClocks();
+    shortenTimers();
+    await using old = await Member.start('old', { program: MINIO });
+    await using keeper = await Member.start('keeper');
+    await using author = await Member.start('author');
+    const sites = [old, keeper, author];
+    const policies = (): Promise<string[]> => Promise.all(sites.map((site) => site.setting('share', 'policy')));
+    keeper.skewMs = author.skewMs = skewMs;
+    await author.join([keeper, old]);
+    await author.makeBucket('share');
+    await author.putDocument('share', '', { policy: '' }, publicPolicy('share'));
+    await expect.poll(() => pendingWork(sites), WAIT).toEqual([]);
+
+    old.gateway.refuses = /^PUT \/share\//;
+    author.gateway.refuses = /^PUT \/share\/|bucket-ops|bucket-meta/;
+    await keeper.put('share', 'unsent');
+    keeper.gateway.refuses = /bucket-ops/;
+    await author.s3.deleteBucket('share', { force: true });
+    await expect.poll(() => old.s3.listBuckets(), WAIT).toEqual([]);
+    keeper.gateway.refuses = undefined;
+    await expect.poll(() => old.setting('share', 'policy'), WAIT).not.toBe('');
+    await author.s3.createBucket('share');
+    old.gateway.refuses = author.gateway.refuses = undefined;
+    await expect.poll(() => pendingWork(sites), WAIT).toEqual([]);
+    await expect.poll(policies, WAIT).toEqual(['', '', '']);
+    await expect.poll(async () => (await old.versions('share')).map(({ key }) => key), WAIT).toEqual(['unsent']);
+  },
+);

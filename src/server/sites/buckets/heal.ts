@@ -8,7 +8,7 @@ import type { Refusal } from '../problems.js';
 import { settingItem, skippingRefusal } from '../refusals.js';
 import { timeMs, type SiteState } from '../state.js';
 import { compareSetting, remoteDocument, remoteTimeMs } from './compare.js';
-import { bucketOn, findBucket, isLive, remoteIdentity } from './identity.js';
+import { bucketOn, findBucket, isLive, isRestoredPredecessor, remoteIdentity } from './identity.js';
 import { recordedBuckets, restoreAfterJoin } from './join-record.js';
 import { weakens } from './precedence.js';
 import { applySetting, receiveBucket } from './receive.js';
@@ -83,6 +83,9 @@ async function healBucket(context: SiteContext, state: SiteState, peer: Peer, co
   }
   // The listing may show the previous bucket with this name.
   if (settings.createdMs >= startedMs && settings.createdMs <= context.clock.now()) return;
+  const own = bucketSiteState(name, settings);
+  if (isRestoredPredecessor(state, own, { peer, remote }))
+    return outbox.queue([peer.site], { ...subject, atMs: own.liveMs });
   if (!(await reconcileIdentity(context, peer, name, remote))) return;
   await removeFormerSettings(context, state, peer, { name, remote });
   await linkBucket(context, name);

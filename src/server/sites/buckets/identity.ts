@@ -6,7 +6,7 @@ import type { ObjectStore } from '../../../engine/store/index.js';
 import type { SiteContext } from '../context.js';
 import type { BucketInfo } from '../messages.js';
 import type { Peer } from '../peer.js';
-import { timeMs } from '../state.js';
+import { timeMs, type SiteState } from '../state.js';
 
 export async function findBucket(
   store: Pick<ObjectStore, 'bucketSettings'>,
@@ -34,6 +34,24 @@ export function sentIdentity({ originMs, replacedMs, liveMs, minioCreatedMs = 0 
 /** MinIO and earlier releases of mts show only a creation time. */
 export const remoteIdentity = ({ mts, bucketTimestamp }: BucketInfo): PeerBucket =>
   mts ?? { originMs: timeMs(bucketTimestamp), replacedMs: 0 };
+
+/**
+ * True if MinIO's bucket was created between the deletion of this one's predecessor and this one. A third site that has kept
+ * the predecessor restores it there with such a time, and with the former settings.
+ * @param isDelivery MinIO's own clock can have dated that too. Only a delivery allows for this, because a third site can
+ * give the new bucket such a time as well, and their comparisons would never agree.
+ */
+export function isRestoredPredecessor(
+  { peers }: SiteState,
+  { originMs, replacedMs, liveMs }: BucketSiteState,
+  { peer: { isMts, clock }, remote }: { readonly peer: Peer; readonly remote: BucketInfo },
+  isDelivery = false,
+): boolean {
+  const createdMs = timeMs(remote.bucketTimestamp);
+  if (isMts || peers.length < 2 || replacedMs === 0 || [originMs, liveMs].includes(createdMs)) return false;
+  const ownMs = isDelivery ? clock.toOwn(clock.latest(createdMs)) : createdMs;
+  return createdMs > replacedMs && Math.min(createdMs, ownMs) < originMs;
+}
 
 export function changeSiteState(
   { store, outbox }: Pick<SiteContext, 'store' | 'outbox'>,

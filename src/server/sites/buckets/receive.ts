@@ -1,6 +1,6 @@
 /** Applies the bucket changes that a peer sends. */
 import { isDeepStrictEqual } from 'node:util';
-import { isRecord, isStorageError } from '../../../shared/base/index.js';
+import { isRecord, isStorageError, withLimit } from '../../../shared/base/index.js';
 import {
   bucketLifecycle,
   bucketQuota,
@@ -22,11 +22,14 @@ import { SiteError } from '../errors.js';
 import type { BucketItem } from '../messages.js';
 import { SKEW_MS, timeMs, type Site, type SiteState } from '../state.js';
 import { afterCreation, ownSetting } from './compare.js';
-import { findBucket, type PeerBucket } from './identity.js';
+import { bucketOn, findBucket, isLive, isRestoredPredecessor, type PeerBucket } from './identity.js';
 import { grantsOrDeletes, prevails, settingDigest, weakens, type DatedSetting } from './precedence.js';
 import { linkBucket } from './rules.js';
 import { canonicalSetting, decodeMember, expiryRules, sharedSettings, wireType, type Setting } from './settings.js';
 import { unshared } from '../../../engine/cluster/index.js';
+
+/** MinIO waits for the response while this site asks it. */
+const CHECK_MS = 5000;
 
 interface NewBucket {
   readonly liveMs: number;
@@ -96,13 +99,43 @@ export async function receiveSetting(context: SiteContext, state: SiteState, ite
   const value = item.members[member] ?? (type === 'object-lock-config' ? item.members['tags'] : undefined);
   const shownMs = timeMs(item.updatedAt);
   const sentMs = item.mts === undefined ? await context.clients.minioTime(state.peers, shownMs) : shownMs;
+  const bytes = decodeMember(member, value);
+  if (
+    item.mts === undefined &&
+    grantsOrDeletes(setting, undefined, bytes) &&
+    (await isOfPredecessor(context, state, setting, item.bucket))
+  )
+    return;
   await applySetting(context, state, item.bucket, {
     setting,
-    bytes: decodeMember(member, value),
+    bytes,
     sentMs,
     shownMs,
     source: item.mts,
   });
+}
+
+/** True if MinIO's first value for a recreated bucket belongs to the former one, which its healing sends as well. */
+async function isOfPredecessor(
+  { store, clients }: SiteContext,
+  state: SiteState,
+  setting: Setting,
+  name: string,
+): Promise<boolean> {
+  const settings = state.peers.length > 1 ? await findBucket(store, name) : undefined;
+  const own = settings && bucketSiteState(name, settings);
+  if (settings === undefined || !own?.replacedMs || ownSetting(setting, name, settings).atMs > 0) return false;
+  const checks = clients.knownMinios(state.peers).map(async (site) => {
+    const peer = clients.last(site);
+    const remote = peer && (await bucketOn(peer, name).catch(() => undefined));
+    return peer !== undefined && isLive(remote) && isRestoredPredecessor(state, own, { peer, remote });
+  });
+  let isFound = false;
+  await withLimit(
+    Promise.all(checks).then((all) => (isFound = all.includes(true))),
+    CHECK_MS,
+  );
+  return isFound;
 }
 
 interface ReceivedSetting {

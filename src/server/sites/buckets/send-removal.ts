@@ -18,9 +18,8 @@ import { timeMs, type SiteState } from '../state.js';
 import { remoteDocument } from './compare.js';
 import { bucketOn, isLive, remoteIdentity } from './identity.js';
 import { receiveBucket } from './receive.js';
-import { NOT_INHERITED } from './removal.js';
-import { makeOnPeer, putSetting } from './send.js';
-import { SETTINGS, sharedSettings } from './settings.js';
+import { makeOnPeer, putSetting, replaceKeptBucket } from './send.js';
+import { SETTINGS } from './settings.js';
 
 const CONCURRENT_REQUESTS = 16;
 
@@ -102,11 +101,8 @@ async function restoreFromMinio(context: SiteContext, state: SiteState, peer: Pe
   const objectLock = remote.members['objectLockConfig'] !== undefined;
   await receiveBucket(context, state, name, { ...identity, liveMs: deletedMs + 1, objectLock });
   const isReplaced = replaces(bucketSiteState(name, await store.bucketSettings(name)), identity);
-  for (const setting of sharedSettings(state, false))
-    if (isReplaced && NOT_INHERITED.includes(setting) && remoteDocument(setting, remote) !== undefined)
-      await putSetting(peer, name, setting, undefined);
   // The later creation time keeps other sites from deleting it again. MinIO resets the versioning settings with it.
-  await makeOnPeer(context, peer, name, false);
+  await (isReplaced ? replaceKeptBucket(context, state, peer, kept) : makeOnPeer(context, peer, name, false));
   const [versioning] = SETTINGS;
   if (!isReplaced) await putSetting(peer, name, versioning, remoteDocument(versioning, remote));
   const change = { kind: 'bucket', name, atMs: clock.now() } as const;

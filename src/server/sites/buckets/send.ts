@@ -6,10 +6,18 @@ import { RESTORED, type Entry } from '../outbox.js';
 import { policyFor, type Peer } from '../peer.js';
 import { timeMs, wireTime, type SiteState } from '../state.js';
 import { compareSetting, differs, ownSetting, remoteDocument, type ComparedBucket } from './compare.js';
-import { bucketOn, changeSiteState, findBucket, isLive, remoteIdentity, sentIdentity } from './identity.js';
+import {
+  bucketOn,
+  changeSiteState,
+  findBucket,
+  isLive,
+  isRestoredPredecessor,
+  remoteIdentity,
+  sentIdentity,
+} from './identity.js';
 import { settingDigest, weakens } from './precedence.js';
 import { removeFormerSettings } from './recreation.js';
-import { reconcileIdentity, resyncBucket } from './removal.js';
+import { NOT_INHERITED, reconcileIdentity, resyncBucket } from './removal.js';
 import { defaultArn, linkBucket } from './rules.js';
 import { canonicalSetting, encodeMember, sharedDocument, sharedSettings, wireType, type Setting } from './settings.js';
 
@@ -22,10 +30,15 @@ export async function sendBucketChange(
   entry: Entry,
 ): Promise<void> {
   const { kind, name } = entry;
-  if ((await findBucket(context.store, name)) === undefined) return;
+  const own = await findBucket(context.store, name);
+  if (own === undefined) return;
   if ((await context.outbox.pending(peer.site, { kind: 'bucket-removal', name })) !== undefined)
     throw new Error('the deletion of an earlier bucket with this name is still pending');
-  const remote = await bucketOn(peer, name);
+  let remote = await bucketOn(peer, name);
+  if (isLive(remote) && isRestoredPredecessor(state, bucketSiteState(name, own), { peer, remote }, kind === 'bucket')) {
+    await replaceKeptBucket(context, state, peer, { name, remote });
+    remote = await bucketOn(peer, name);
+  }
   if (isLive(remote) && !(await reconcileIdentity(context, peer, name, remote)))
     throw new Error('it was deleted and created again, and one of the two sites still has the old bucket');
   if (isLive(remote)) await removeFormerSettings(context, state, peer, { name, remote });
@@ -95,6 +108,20 @@ async function resyncFromMinio(context: SiteContext, { sites }: SiteState, minio
       );
     }
   }
+}
+
+/** Makes a former bucket that MinIO has kept the successor here. Its versions stay, and it gets the successor's settings. */
+export async function replaceKeptBucket(
+  context: SiteContext,
+  state: SiteState,
+  minio: Peer,
+  { name, remote }: Pick<ComparedBucket, 'name' | 'remote'>,
+): Promise<void> {
+  const settings = await context.store.bucketSettings(name);
+  for (const setting of sharedSettings(state, false))
+    if (NOT_INHERITED.includes(setting) && differs(setting, settings, remote))
+      await putSetting(minio, name, setting, sharedDocument(setting, settings));
+  await makeOnPeer(context, minio, name, false);
 }
 
 export async function makeOnPeer(
