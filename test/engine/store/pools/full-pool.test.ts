@@ -51,6 +51,7 @@ async function stalled<T>(pools: TwoPools, pool: number, start: () => Promise<T>
   let release = (): void => undefined;
   const released = new Promise<void>((resolve) => (release = resolve));
   let [held, answered, running] = [0, 0, 0];
+  let isListing = false;
   const spies = pools.faulty.flatMap((drives, index) =>
     drives.flatMap((drive) => {
       const [readXlMeta, walk] = [drive.readXlMeta.bind(drive), drive.walk.bind(drive)];
@@ -63,6 +64,7 @@ async function stalled<T>(pools: TwoPools, pool: number, start: () => Promise<T>
           return readXlMeta(...request).finally(passed);
         }),
         vi.spyOn(drive, 'walk').mockImplementation(async function* (...request) {
+          isListing = true;
           await pass();
           const batches = [];
           for await (const batch of walk(...request)) batches.push(batch);
@@ -73,7 +75,9 @@ async function stalled<T>(pools: TwoPools, pool: number, start: () => Promise<T>
     }),
   );
   const result = start();
-  await until(() => held > 0 && answered > 0 && running === 0);
+  // A lookup turns to the remaining drives when the first ones are slow, and would then complete.
+  const needed = (): number => (isListing ? 1 : pools.faulty[pool]!.length);
+  await until(() => held >= needed() && answered > 0 && running === 0);
   for (const spy of spies) spy.mockRestore();
   return { result, release };
 }
