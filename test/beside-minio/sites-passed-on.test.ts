@@ -112,7 +112,8 @@ it.each([0, -60_000])(
     await author.putDocument('share', '', { policy: '' }, publicPolicy('share'));
     await expect.poll(() => pendingWork(sites), WAIT).toEqual([]);
 
-    old.gateway.refuses = /^PUT \/share\//;
+    // A comparison with MinIO would give the author the restored bucket.
+    old.gateway.refuses = /^PUT \/share\/|metainfo\?[^ ]*buckets=true/;
     author.gateway.refuses = /^PUT \/share\/|bucket-ops|bucket-meta/;
     await keeper.put('share', 'unsent');
     keeper.gateway.refuses = /bucket-ops/;
@@ -127,3 +128,23 @@ it.each([0, -60_000])(
     await expect.poll(async () => (await old.versions('share')).map(({ key }) => key), WAIT).toEqual(['unsent']);
   },
 );
+
+it("takes MinIO's first policy for a recreated bucket only once MinIO has shown its bucket", async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using third = await Member.start('third');
+  await using author = await Member.start('author');
+  const sites = [old, third, author];
+  await author.join([third, old]);
+  await author.makeBucket('share');
+  await expect.poll(() => pendingWork(sites), WAIT).toEqual([]);
+  await author.s3.deleteBucket('share');
+  await author.s3.createBucket('share');
+  await expect.poll(() => pendingWork(sites), WAIT).toEqual([]);
+
+  old.gateway.isCut = third.gateway.isCut = true;
+  await old.putDocument('share', '', { policy: '' }, publicPolicy('share'));
+  expect(await author.setting('share', 'policy')).toBe('');
+  old.gateway.isCut = third.gateway.isCut = false;
+  for (const site of sites) await expect.poll(() => site.setting('share', 'policy'), WAIT).toContain('share/*');
+});

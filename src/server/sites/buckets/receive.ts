@@ -103,7 +103,7 @@ export async function receiveSetting(context: SiteContext, state: SiteState, ite
   if (
     item.mts === undefined &&
     grantsOrDeletes(setting, undefined, bytes) &&
-    (await isOfPredecessor(context, state, setting, item.bucket))
+    (await mayBeOfPredecessor(context, state, setting, item.bucket))
   )
     return;
   await applySetting(context, state, item.bucket, {
@@ -115,8 +115,11 @@ export async function receiveSetting(context: SiteContext, state: SiteState, ite
   });
 }
 
-/** True if MinIO's first value for a recreated bucket belongs to the former one, which its healing sends as well. */
-async function isOfPredecessor(
+/**
+ * True if MinIO's first value for a recreated bucket may belong to the former one, which its healing sends as well. That
+ * includes a missing response; the comparison then fetches the value.
+ */
+async function mayBeOfPredecessor(
   { store, clients }: SiteContext,
   state: SiteState,
   setting: Setting,
@@ -127,15 +130,16 @@ async function isOfPredecessor(
   if (settings === undefined || !own?.replacedMs || ownSetting(setting, name, settings).atMs > 0) return false;
   const checks = clients.knownMinios(state.peers).map(async (site) => {
     const peer = clients.last(site);
-    const remote = peer && (await bucketOn(peer, name).catch(() => undefined));
+    const remote = peer && (await bucketOn(peer, name));
     return peer !== undefined && isLive(remote) && isRestoredPredecessor(state, own, { peer, remote });
   });
-  let isFound = false;
+  let isPossible = true;
+  const checked = Promise.all(checks).then((all) => (isPossible = all.includes(true)));
   await withLimit(
-    Promise.all(checks).then((all) => (isFound = all.includes(true))),
+    checked.catch(() => true),
     CHECK_MS,
   );
-  return isFound;
+  return isPossible;
 }
 
 interface ReceivedSetting {
