@@ -43,23 +43,26 @@ export async function formerUser(
   return entries.length > 0 && entries.every(isQueued) ? name : undefined;
 }
 
+/** The users to whom the queued changes give a new access key, a policy or a membership. */
+function granteesOf({ kind, name, grantTimes = {} }: Entry, document: Document): string[] {
+  const granted = Object.keys(grantTimes).flatMap((key) => (key.startsWith('+') ? [key.slice(1)] : []));
+  if (kind === 'attachedToUser') return granted.length > 0 ? [name] : [];
+  if (kind === 'group') {
+    const members = new Set(groupOf(document).members);
+    return granted.filter((one) => members.has(one));
+  }
+  const owner = kind === 'accessKey' && granted.includes(SECRET) ? accountOf(document, name)?.parent : undefined;
+  return owner ? [owner] : [];
+}
+
 /** Throws while this site has yet to remove a former user on MinIO, which would also remove what this entry gives the new one. */
 export async function requireRecreatedUsers(
   { outbox }: SiteContext,
   minio: Site,
-  { kind, name, grantTimes = {} }: Entry,
+  change: Entry,
   document: Document,
 ): Promise<void> {
-  const granted = Object.keys(grantTimes).flatMap((key) => (key.startsWith('+') ? [key.slice(1)] : []));
-  const owner = kind === 'accessKey' && granted.includes(SECRET) ? accountOf(document, name)?.parent : undefined;
-  const members = kind === 'group' ? new Set(groupOf(document).members) : undefined;
-  const users =
-    kind === 'attachedToUser' && granted.length > 0
-      ? [name]
-      : owner
-        ? [owner]
-        : granted.filter((one) => members?.has(one));
-  for (const user of users) {
+  for (const user of granteesOf(change, document)) {
     const entry = await outbox.pending(minio, { kind: 'user', name: user });
     if (entry?.removedMs !== undefined && entry.detail !== FORWARDED)
       throw new Error(`it waits for the user ${JSON.stringify(user)}, who was created again`);
