@@ -7,6 +7,8 @@ export class Gateway {
   refuses: Pick<RegExp, 'test'> | undefined;
   /** Requests that match this get a 200 and never arrive. MinIO of 2023 would retry a lost connection for half a minute. */
   discards: Pick<RegExp, 'test'> | undefined;
+  /** Gets the first bytes of each request that is passed on at once, and those of its body. */
+  onRequest: ((start: string) => void) | undefined;
   #held: { readonly pattern: RegExp; readonly onHeld: (release: () => void) => void } | undefined;
   #isCut = false;
   readonly #sockets = new Set<Socket>();
@@ -28,7 +30,10 @@ export class Gateway {
       else if (this.#held?.pattern.test(start) === true) {
         this.#held.onHeld(() => void outgoing.write(chunk));
         this.#held = undefined;
-      } else outgoing.write(chunk);
+      } else {
+        this.onRequest?.(start);
+        outgoing.write(chunk);
+      }
     });
     outgoing.pipe(incoming);
   });

@@ -7,9 +7,11 @@ import { isS3Error } from '../../../../src/shared/client/index.js';
 import { generator } from '../../fuzzing.js';
 import { keyOf } from '../../sites/site.js';
 import { scaled } from '../../soak.js';
+import { ACTIONS, EVENTS, type Action, type Event } from './choices.js';
 import { COLLECTIONS, entriesIn, ENTRIES, EXPIRY, GRANT_LISTS, policyOf, type Collection } from './collections.js';
 import { EXPIRE_MARKERS, EXPIRE_NONCURRENT, oddPolicy, publicPolicy, retentionOf } from './documents.js';
 import { NONE, Register, versionViolations, type Written } from './expected.js';
+import { LateCopies } from './late-copies.js';
 import { KMS, Member, ROOT, shortenTimers, skewClocks, skipArgon2, UNPROXIED } from './member.js';
 import {
   contentsOf,
@@ -30,10 +32,6 @@ const KEYS = ['one', 'two', 'deep/three'];
 const SKEWS_MS = [0, 0, -20_000, 20_000];
 const STEPS_PER_ROUND = process.env['MTS_TEST_SEED'] || process.env['MTS_TEST_MINUTES'] ? 12 : scaled(6, 12);
 
-/** Each is one round of a history. */
-const EVENTS = ['add', 'restore', 'rejoin', 'rejoinEmpty', 'drill'] as const;
-type Event = (typeof EVENTS)[number];
-
 interface HistoryOptions {
   readonly seed: number;
   /** The default is all of them. The seed decides their order. */
@@ -50,7 +48,7 @@ export async function runHistory({ seed, events = EVENTS, minio }: HistoryOption
   await using a = await Member.start('a', minio === undefined ? { env } : { program: minio, env: KMS });
   await using b = await Member.start('b', { env: { ...env, MINIO_SCANNER_CYCLE: '3s' } });
   await using c = await Member.start('c', { env });
-  const history = new History(seed, [a, b]);
+  const history = new History(seed, [a, b], new LateCopies([a, b, c]));
   await history.run(c, events);
 }
 
@@ -84,6 +82,7 @@ class History {
   constructor(
     private readonly seed: number,
     private readonly members: Member[],
+    private readonly lateCopies: LateCopies,
   ) {
     this.#random = generator(seed);
   }
@@ -608,6 +607,7 @@ class History {
     await vi
       .waitFor(async () => {
         this.#log.push(...(await repairFolder(this.#owners.get('folder'), this.members)), ...(await repeatResyncs()));
+        this.#log.push(...(await this.lateCopies.deleteAgain(this.members, this.#written)));
         for (const check of checks) expect(await check()).toEqual([]);
       }, SETTLED)
       .catch(async () => {
@@ -675,11 +675,3 @@ class History {
     return items[Math.floor(this.#random() * items.length)]!;
   }
 }
-
-/** Repeated for their weight. */
-const ACTIONS = [
-  ...(['put', 'put', 'put', 'hide', 'hide', 'delete', 'delete', 'recreate', 'policy', 'policy'] as const),
-  ...(['retention', 'hold', 'tag', 'lifecycle', 'resync', 'grant', 'grant', 'revoke', 'revoke'] as const),
-  ...(['putDocs', 'user', 'user', 'user', 'folder', 'folder', 'nullTag', 'nullTag', 'backUp'] as const),
-];
-type Action = (typeof ACTIONS)[number];
