@@ -1,4 +1,5 @@
 /** Leaves a joining site with only such versions as can be added to the members' without deleting or hiding one. */
+import { clientEtag, clientSize } from '../../engine/content/index.js';
 import type { VersionInfo } from '../../engine/store/index.js';
 import { mapInOrder, mergeByKey } from '../../shared/base/index.js';
 import { isBelowAny, isLocked, isReplica, lockOf, lockText, targetStatuses } from '../../shared/bucket/index.js';
@@ -121,6 +122,19 @@ function wasShared({ joiner, members }: Alignment, version: Version): boolean {
   return joiner.isReturning && (wasSent || isReplica(version));
 }
 
+/** Two sites can give different null versions the same time, and replication would then exchange them. */
+async function hasOtherContent(
+  alignment: Alignment,
+  { bucket, key }: ComparedKey,
+  own: Version | undefined,
+  copy: ListedVersion | undefined,
+): Promise<boolean> {
+  if (own?.kind !== 'object' || copy?.modifiedMs !== nsToMs(own.modTimeNs) || wasShared(alignment, own)) return false;
+  if (copy.size !== clientSize(own)) return true;
+  // MinIO shows a random ETag for an encrypted folder object.
+  return copy.size > 0 && copy.etag !== (await clientEtag(own, { bucket, key }, { kms: alignment.context.kms }));
+}
+
 /** True if a version stays. */
 async function alignKey(alignment: Alignment, compared: ComparedKey): Promise<boolean> {
   const {
@@ -133,8 +147,11 @@ async function alignKey(alignment: Alignment, compared: ComparedKey): Promise<bo
   const name = `${bucket}/${key}`;
   const own = compared.own.filter(({ metaSys }) => !isPurged(metaSys));
   const listed = new Map(theirs.map((one) => [one.versionId, one]));
+  const ownNull = own.find(({ versionId }) => versionId === NULL_VERSION_ID);
+  const isOtherNull = await hasOtherContent(alignment, compared, ownNull, listed.get(NULL_VERSION_ID));
   const isCommon = ({ versionId, kind, modTimeNs }: Version): boolean => {
     const copy = listed.get(versionId);
+    if (versionId === NULL_VERSION_ID && isOtherNull) return false;
     if (copy?.isDeleteMarker !== (kind !== 'object')) return false;
     return copy.modifiedMs === nsToMs(modTimeNs) || (copy.isDeleteMarker && versionId !== NULL_VERSION_ID);
   };

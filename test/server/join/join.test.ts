@@ -5,7 +5,7 @@ import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { forEachParallel } from '../../../src/shared/base/index.js';
 import { runMts } from '../../support/clients/mts.js';
 import { EXPIRE_NONCURRENT, publicPolicy } from '../../support/models/sites/documents.js';
-import { Member, shortenTimers, skipArgon2 } from '../../support/models/sites/member.js';
+import { KMS, Member, shortenTimers, skipArgon2 } from '../../support/models/sites/member.js';
 import { planReturn } from '../../support/models/sites/operators.js';
 import { pendingWork, reportedLosses } from '../../support/models/sites/progress.js';
 import { Site } from '../../support/servers/replication-site.js';
@@ -67,6 +67,22 @@ it('shows the plan, needs its own confirmation, and restores what it has quarant
     [],
   ]);
   expect(await a.call({ method: 'GET', bucket: 'old', key: 'archive' })).toHaveLength(300_000);
+});
+
+it("quarantines a null version that has the time of the members' one but other content", async () => {
+  await using a = await Member.start('a', { env: KMS });
+  await using b = await Member.start('b', { env: KMS });
+  const time = { 'x-minio-source-mtime': '2025-01-01T00:00:00Z' };
+  for (const site of [a, b]) {
+    await site.s3.createBucket('docs');
+    await site.put('docs', 'differs', `of ${site.name}`, time);
+    await site.put('docs', 'equal', 'text', time);
+    await site.put('docs', 'encrypted', 'text', { ...time, 'x-amz-server-side-encryption': 'AES256' });
+  }
+  expect(await commandOf(a, b)('admin replicate add a b --force --yes')).toMatchObject({ code: 0 });
+  expect(await b.quarantined()).toEqual(['docs/differs null']);
+  await settled(a, b);
+  for (const site of [a, b]) expect(await site.call({ method: 'GET', bucket: 'docs', key: 'differs' })).toBe('of a');
 });
 
 it('takes over the revocations of a returning site, but not the removal of a Deny statement', async () => {

@@ -36,6 +36,6 @@ export function s3Side(s3: S3, bucket: string, verifyOptions: VerifyOptions): Si
   };
 }
 
-function listed({ versionId, isDeleteMarker, sizeBytes, modifiedAt }: VersionEntry): ListedVersion {
-  return { versionId, isDeleteMarker, size: sizeBytes, modifiedMs: modifiedAt.getTime() };
+function listed({ versionId, isDeleteMarker, sizeBytes, modifiedAt, etag }: VersionEntry): ListedVersion {
+  return { versionId, isDeleteMarker, size: sizeBytes, modifiedMs: modifiedAt.getTime(), etag };
 }

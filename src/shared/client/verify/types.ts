@@ -5,6 +5,8 @@ export interface ListedVersion {
   readonly isDeleteMarker: boolean;
   readonly size: number;
   readonly modifiedMs: number;
+  /** Only from an S3 listing. */
+  readonly etag?: string;
   /** The version's ID on a target that assigns its own; empty if the version was never sent there. */
   readonly targetVersionId?: string;
   /** No rule requires the target to have it. */
