@@ -245,6 +245,7 @@ export class Delivery {
     if (untimed !== undefined && isInTransit(peer, pending.entry, pending.document)) {
       const isLacking = await untimed.holdsEarlierState(pending.entry, pending.document);
       if (!isLacking) {
+        if (mayWait && (await untimed.awaitsEnabling(pending.entry, pending.document))) return false;
         await untimed.noteAgreements(pending.entry, pending.document);
         return this.context.outbox.settle(peer.site, pending.entry, false).then(() => true);
       }

@@ -23,6 +23,8 @@ export interface PeerAccount extends Limits {
 export const policyOf = ({ sessionPolicy }: Limits): Document | undefined =>
   isRecord(sessionPolicy) && sessionPolicy['Version'] ? sessionPolicy : undefined;
 
+export const isDisabledOn = ({ status }: PeerAccount): boolean => status === 'off' || status === 'disabled';
+
 export const seconds = (ms = 0): number => (ms > 0 ? Math.floor(ms / 1000) : Infinity);
 
 export const expiresLater = (remote: Limits, own: Account): boolean =>

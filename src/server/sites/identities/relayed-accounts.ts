@@ -6,7 +6,7 @@ import type { Account } from '../../iam/index.js';
 import type { SiteContext } from '../context.js';
 import { FORWARDED, type Entry } from '../outbox.js';
 import { EXPIRATION, grantedMs, isRevokedInTransit, POLICY, SECRET, STATUS } from './grant-times.js';
-import { expiresLater, hasFormerSecret, hasWiderPolicy, type MinioExport } from './minio-export.js';
+import { expiresLater, hasFormerSecret, hasWiderPolicy, isDisabledOn, type MinioExport } from './minio-export.js';
 
 /** The grants that another site has revoked. A recreation replaces the secret key. */
 export function relayedRevocations({ grantTimes = {}, removedMs, detail }: Entry): string[] {
@@ -38,7 +38,7 @@ export async function grantsLeft(
   if (revoked.includes(EXPIRATION)) await exported.complete(name);
   const remote = exported[kind].get(name) ?? {};
   const tests: Readonly<Record<string, () => boolean | Promise<boolean>>> = {
-    [STATUS]: () => !own.isEnabled && remote.status !== 'off' && remote.status !== 'disabled',
+    [STATUS]: () => !own.isEnabled && !isDisabledOn(remote),
     // An unknown secret key is MinIO's own later change, which the comparison takes over.
     [SECRET]: async () =>
       remote.secretKey !== own.secretKey && (await hasFormerSecret({ context, own, remote })) !== false,

@@ -11,10 +11,21 @@ import { FORWARDED, type Entry } from '../outbox.js';
 import type { Peer } from '../peer.js';
 import type { SiteState } from '../state.js';
 import { noteAgreement } from './agreements.js';
-import { EXPIRATION, isOnlyInTransit, namesAllGrants, POLICY, SECRET, STATUS } from './grant-times.js';
+import {
+  EXPIRATION,
+  grantedMs,
+  isAttachment,
+  isDisabled,
+  isOnlyInTransit,
+  itemsOf,
+  namesAllGrants,
+  POLICY,
+  SECRET,
+  STATUS,
+} from './grant-times.js';
 import { hasLoadedIdentities, IDENTITY_QUERY, peerIdentity } from './heal.js';
 import { isUnconfirmed, keyOf } from './known.js';
-import { MinioExport, type Limits } from './minio-export.js';
+import { isDisabledOn, MinioExport, type Limits } from './minio-export.js';
 import { adoptUnnamedRevocations } from './missed-revocations.js';
 import { documentTimeMs, isCredential } from './precedence.js';
 import { accessKeyChange, removal, type IdentityChange, type IdentitySubject } from './changes.js';
@@ -67,11 +78,13 @@ export class UntimedPeer {
     return this.#merge(entry, document, this.peer.isSettled && namesAllGrants(entry.grantTimes));
   }
 
-  /** False if the peer's state is at least as recent, or if it has none, which healing decides on. */
+  /** False if the peer's state is at least as recent, or if it has none and healing can decide on that. */
   async holdsEarlierState(entry: IdentityEntry, document: Document | undefined): Promise<boolean> {
     if (isCredential(entry.kind) && entry.removedMs === undefined && !this.peer.isMts)
       return (await this.missedRevocations(entry, document)).length > 0;
     const remote = await this.#read(entry);
+    // Healing would remove all attached policies, also one with a Deny that the peer has never had.
+    if (remote === 'removed') return isAttachment(entry.kind) && itemsOf(entry.kind, document).size > 0;
     return typeof remote === 'object' && this.peer.clock.earliest(remote.atMs ?? 0) < entry.atMs;
   }
 
@@ -81,10 +94,23 @@ export class UntimedPeer {
     if (peer.isMts || (kind !== 'user' && kind !== 'accessKey')) return [];
     const [account, revoked] = [document && accountOf(document, name), relayedRevocations(entry)];
     if (account === undefined || revoked.length === 0) return [];
-    // An export from before this entry may predate the change that it follows.
-    if (this.#export === undefined || this.#export.atMs <= entry.writtenMs)
-      this.#export = { atMs: context.clock.now(), accounts: await MinioExport.read(peer) };
-    return grantsLeft(context, this.#export.accounts, kind, account, revoked);
+    return grantsLeft(context, await this.#exportAfter(entry), kind, account, revoked);
+  }
+
+  /** True if another site has enabled an account that is still disabled on MinIO. Healing would disable it again. */
+  async awaitsEnabling(entry: IdentityEntry, document: Document | undefined): Promise<boolean> {
+    const { kind, name, grantTimes = {} } = entry;
+    if (this.peer.isMts || (kind !== 'user' && kind !== 'accessKey')) return false;
+    if (document === undefined || isDisabled(kind, document) || grantedMs(grantTimes, STATUS) === undefined)
+      return false;
+    return isDisabledOn((await this.#exportAfter(entry))[kind].get(name) ?? {});
+  }
+
+  /** An export from before this entry may predate the change that it follows. */
+  async #exportAfter({ writtenMs }: Entry): Promise<MinioExport> {
+    if (this.#export === undefined || this.#export.atMs <= writtenMs)
+      this.#export = { atMs: this.context.clock.now(), accounts: await MinioExport.read(this.peer) };
+    return this.#export.accounts;
   }
 
   /** Before an entry for MinIO ends, records which values of a user or access key it now has. */
