@@ -7,6 +7,7 @@ import { publicPolicy } from '../support/models/sites/documents.js';
 import { Member, shortenTimers, skewClocks } from '../support/models/sites/member.js';
 import { pendingWork } from '../support/models/sites/progress.js';
 import { ModelUser, wrongAccess } from '../support/models/sites/users.js';
+import { FROM_MINIO } from '../support/sites/concurrent-revocations.js';
 import { keyOf, WAIT } from '../support/sites/site.js';
 import { MINIO } from './servers.js';
 
@@ -94,6 +95,106 @@ it("keeps the groups and keys of a recreated user when the author follows a thir
   author.gateway.refuses = undefined;
   await expect.poll(() => pendingWork(sites), WAIT).toEqual([]);
   await expect.poll(() => wrongAccess(sites, user), WAIT).toEqual([]);
+});
+
+const DENY_ALL = JSON.stringify({
+  Version: '2012-10-17',
+  Statement: [{ Effect: 'Deny', Action: ['s3:*'], Resource: ['arn:aws:s3:::*'] }],
+});
+
+/** Keeps the author from MinIO until the third site has compared its identities with MinIO's. */
+async function letThirdCompareFirst(old: Member, author: Member, change: () => Promise<void>): Promise<void> {
+  const { deploymentID } = (await author.sites.sites()).sites!.find(({ name }) => name === author.name)!;
+  old.gateway.isCut = true;
+  await change();
+  old.gateway.refuses = new RegExp(`x-mts-sender: ${deploymentID}`, 'i');
+  // A comparison ends with the export.
+  const held = old.gateway.hold(/^GET [^ ]*export-iam/);
+  old.gateway.isCut = false;
+  (await held)();
+  old.gateway.refuses = undefined;
+}
+
+it('keeps the Deny and the key of a recreated user if a third site reaches MinIO before the author', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using third = await Member.start('third');
+  await using author = await Member.start('author');
+  const sites = [old, third, author];
+  await author.join([third, old]);
+  await old.iam.policies.create('nothing', DENY_ALL);
+  for (const name of ['ada', 'bob']) await old.putUser(keyOf(name));
+  await old.iam.policies.attach(['nothing'], { user: 'ada' });
+  await old.addKey('ada', keyOf('ada-key'));
+  await old.iam.groups.add('team', ['bob']);
+  await old.iam.policies.attach(['readwrite'], { group: 'team' });
+  await old.iam.users.remove('ada');
+  await expect.poll(() => pendingWork(sites), WAIT).toEqual([]);
+
+  await letThirdCompareFirst(old, author, async () => {
+    await author.putUser(keyOf('ada'));
+    await author.iam.policies.attach(['nothing'], { user: 'ada' });
+    await author.iam.groups.add('team', ['ada']);
+    await author.addKey('ada', keyOf('ada-key'));
+  });
+  await expect.poll(() => pendingWork(sites), WAIT).toEqual([]);
+  for (const site of sites) {
+    expect(await site.accepts(keyOf('ada')), site.name).toBe(false);
+    expect(await site.iam.users.info('ada'), site.name).toMatchObject({ policyName: 'nothing', memberOf: ['team'] });
+    expect(await site.iam.accessKeys.serviceAccount('ada-key'), site.name).toMatchObject({ parentUser: 'ada' });
+  }
+});
+
+it.each(['returns', 'is lost'])(
+  'keeps a Deny that MinIO lacks after its own detachment if the author %s',
+  async (fate) => {
+    shortenTimers();
+    await using old = await Member.start('old', { program: MINIO });
+    await using third = await Member.start('third');
+    await using author = await Member.start('author');
+    await author.join([third, old]);
+    await old.iam.policies.create('nothing', DENY_ALL);
+    await old.putUser(keyOf('ada'));
+    await old.iam.policies.attach(['readwrite'], { user: 'ada' });
+    await expect.poll(() => pendingWork([old, third, author]), WAIT).toEqual([]);
+
+    await letThirdCompareFirst(old, author, async () => {
+      third.gateway.refuses = author.gateway.refuses = FROM_MINIO;
+      await old.iam.policies.detach(['readwrite'], { user: 'ada' });
+      await author.iam.policies.attach(['nothing'], { user: 'ada' });
+      if (fate === 'is lost') await author.stop();
+    });
+    for (const site of [old, third, author].filter(({ isOnline }) => isOnline))
+      await expect.poll(() => site.iam.users.info('ada'), WAIT).toMatchObject({ policyName: 'nothing' });
+  },
+);
+
+it('keeps accounts that were enabled in an outage of MinIO if a third site reaches it before the author', async () => {
+  await using old = await Member.start('old', { program: MINIO });
+  await using third = await Member.start('third');
+  await using author = await Member.start('author');
+  const sites = [old, third, author];
+  await author.join([third, old]);
+  for (const name of ['ada', 'bob']) {
+    await author.putUser(keyOf(name));
+    await author.iam.policies.attach(['readwrite'], { user: name });
+  }
+  await author.addKey('bob', keyOf('bob-key'));
+  await author.iam.users.setStatus('ada', 'disabled');
+  await author.iam.accessKeys.edit('bob-key', { newStatus: 'off' });
+  await expect.poll(() => pendingWork(sites), WAIT).toEqual([]);
+
+  await letThirdCompareFirst(old, author, async () => {
+    await author.iam.users.setStatus('ada', 'enabled');
+    await author.iam.accessKeys.edit('bob-key', { newStatus: 'on' });
+    // A site that has missed a comparison repeats it as soon as the peer returns.
+    await third.stop();
+    await third.start();
+  });
+  await expect.poll(() => pendingWork(sites), WAIT).toEqual([]);
+  for (const site of sites)
+    for (const name of ['ada', 'bob-key'])
+      expect(await site.accepts(keyOf(name)), `${name} on ${site.name}`).toBe(true);
 });
 
 it.each([0, -60_000])(

@@ -63,6 +63,10 @@ export interface Entry extends Change {
   readonly writtenMs: number;
 }
 
+/** True if the change stands for the removal of a user and the creation of the next one with that name. */
+export const isRecreation = ({ kind, atMs, removedMs = Infinity }: Change): boolean =>
+  kind === 'user' && atMs > removedMs;
+
 /** Delivered independently, so that a slow bucket operation never delays a revocation. */
 export const CATEGORIES = ['identities', 'buckets'] as const;
 export type Category = (typeof CATEGORIES)[number];
@@ -243,9 +247,8 @@ export class Outbox {
    */
   markOutdated(peer: Site, beforeMs: number): Promise<void> {
     return this.#rewriteIdentities(peer, (entry) => {
-      const isRecreation = entry.kind === 'user' && entry.atMs > (entry.removedMs ?? Infinity);
-      if (entry.writtenMs >= beforeMs || (entry.grantTimes === undefined && !isRecreation)) return undefined;
-      const detail = isRecreation || entry.kind === 'group' ? FORWARDED : entry.detail;
+      if (entry.writtenMs >= beforeMs || (entry.grantTimes === undefined && !isRecreation(entry))) return undefined;
+      const detail = isRecreation(entry) || entry.kind === 'group' ? FORWARDED : entry.detail;
       return { ...entry, detail, grantTimes: undefined };
     });
   }

@@ -25,7 +25,9 @@ import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
 import type { IdentityItem } from '../messages.js';
 import { timeMs } from '../state.js';
-import { REVOKED_CLAIM } from './send.js';
+
+/** Marks the unusable credentials that replace revoked ones: the protocol cannot remove temporary credentials. */
+export const REVOKED_CLAIM = 'mtsRevoked';
 
 export interface IdentitySubject {
   readonly kind: IdentityKind;
@@ -39,6 +41,9 @@ export interface IdentityChange extends IdentitySubject {
 
 /** A change that cannot apply here, because its user or group is missing or is this site's root user. */
 export class ForeignIdentity extends SiteError {}
+
+export const removedUser = (name: string): ForeignIdentity =>
+  new ForeignIdentity(`The user ${JSON.stringify(name)} was removed, and that removal is still on its way`);
 
 function present<Value>(value: Value | null | undefined, member: string): Value {
   if (value === undefined || value === null)
@@ -129,19 +134,23 @@ function userChange(
   return { kind: 'user', name, apply };
 }
 
+/** @param former the members that are users whom this site has removed */
 export function groupChange(
   { group: name, members, groupStatus, isRemove }: NonNullable<IdentityItem['groupInfo']>['updateReq'],
   isComplete: boolean,
+  former: ReadonlySet<string> = new Set(),
 ): IdentityChange {
   if (isRemove && (isComplete || members.length === 0)) return removal({ kind: 'group', name });
   const apply = async (draft: Draft): Promise<void> => {
     if (isRemove) return draft.directory.groups.has(name) ? leaveGroup(draft, name, members) : undefined;
     const before = groupOf((await draft.read(pathOf.group(name))) ?? {});
     // An unknown user is left out instead of refusing the change, which may also remove members or disable the group.
-    const users = members.filter((member) => draft.directory.users.has(member));
+    const users = members.filter((member) => draft.directory.users.has(member) && !former.has(member));
     const all = isComplete ? users : [...new Set([...before.members, ...users])];
     await replaceGroup(draft, name, { isEnabled: groupStatus ?? before.isEnabled, members: all });
     for (const member of members) requireUser(draft, member);
+    const [removed] = former;
+    if (removed !== undefined) throw removedUser(removed);
   };
   return { kind: 'group', name, apply };
 }

@@ -1,21 +1,32 @@
 /**
- * A site that has missed the removal of a user still issues access keys and temporary credentials to that user. On the other
+ * A site that has missed the removal of a user still gives that user credentials, policies and memberships. On the other
  * sites, they would serve the next user with that name.
  */
-import { accountOf, groupOf, identityAt, parseDocument, pathOf, type Document, type Draft } from '../../iam/index.js';
+import { accountOf, groupOf, identityAt, parseDocument, pathOf } from '../../iam/index.js';
+import type { Directory, Document, Draft } from '../../iam/index.js';
 import type { SiteContext } from '../context.js';
 import type { IdentityItem } from '../messages.js';
-import { FORWARDED, type Entry, type Subject } from '../outbox.js';
+import { FORWARDED, isRecreation, type Entry, type Subject } from '../outbox.js';
 import type { Site } from '../state.js';
-import { SECRET } from './grant-times.js';
+import { mappingKind } from './changes.js';
+import { readGrantTimes, SECRET } from './grant-times.js';
 import type { Arrival } from './missed-revocations.js';
 import { creationTimeMs, revokes, type Lineage } from './precedence.js';
 
-/** Undefined unless this site has a built-in user with that name. */
-export async function userLineage(context: SiteContext, name: string): Promise<Lineage | undefined> {
-  const bytes = await context.identityDocuments.read(pathOf.user(name));
-  const document = bytes && parseDocument(bytes);
-  return document && { removedMs: await removalMs(context, name), createdMs: creationTimeMs(document) };
+/** For more new members of a group, one listing of the outbox replaces a read for each. */
+const READS_MAX = 50;
+
+/** Undefined unless these credentials or attachments belong to a built-in user of this site. */
+export async function ownerLineage(
+  context: SiteContext,
+  { kind, name }: Subject,
+  document: Document,
+): Promise<Lineage | undefined> {
+  const owner = kind === 'attachedToUser' ? name : kind === 'user' ? undefined : accountOf(document, name)?.parent;
+  if (!owner) return undefined;
+  const bytes = await context.identityDocuments.read(pathOf.user(owner));
+  const user = bytes && parseDocument(bytes);
+  return user && { removedMs: await removalMs(context, owner), createdMs: creationTimeMs(user) };
 }
 
 async function removalMs({ outbox }: SiteContext, name: string): Promise<number> {
@@ -23,7 +34,7 @@ async function removalMs({ outbox }: SiteContext, name: string): Promise<number>
 }
 
 /**
- * The user of the credentials in this item, if their sender has missed that user's removal. An mts sender keeps refused
+ * The user of the credentials or attachments in this item, if their sender has missed that user's removal. An mts sender keeps refused
  * credentials in its outbox, where `removeDependent` finds them.
  * @param senders each peer from which the item may come
  */
@@ -32,15 +43,48 @@ export async function formerUser(
   item: IdentityItem,
   senders: readonly Site[],
 ): Promise<string | undefined> {
-  const name = item.serviceAccountChange?.crSvcAccCreate?.parent ?? item.stsCredential?.parentUser;
-  const { owner } = item.mts;
+  const [{ serviceAccountChange: key, stsCredential, policyMapping: mapping }, { owner }] = [item, item.mts];
+  const attachedTo = mapping && mappingKind(mapping) === 'attachedToUser' ? mapping.userOrGroup : undefined;
+  const name = key?.crSvcAccCreate?.parent ?? stsCredential?.parentUser ?? attachedTo;
   if (name === undefined) return undefined;
   if (owner !== undefined)
     return revokes({ removedMs: await removalMs(context, name), createdMs: undefined }, owner) ? name : undefined;
   // MinIO and release 0.5 send no times. They may have got a forwarded removal from its author.
-  const entries = await Promise.all(senders.map((peer) => context.outbox.pending(peer, { kind: 'user', name })));
-  const isQueued = (entry: Entry | undefined): boolean => entry?.removedMs !== undefined && entry.detail !== FORWARDED;
-  return entries.length > 0 && entries.every(isQueued) ? name : undefined;
+  const isQueued = (entry: Entry): boolean =>
+    entry.detail !== FORWARDED && (attachedTo === undefined ? entry.removedMs !== undefined : isRecreation(entry));
+  return (await isQueuedForAll(context, senders, name, isQueued)) ? name : undefined;
+}
+
+/** The members that this item adds to a group, if its sender has missed that they were removed and created again. */
+export async function formerMembers(
+  context: SiteContext,
+  { groupInfo, mts: { grantTimes } }: IdentityItem,
+  senders: readonly Site[],
+  { groups }: Directory,
+): Promise<ReadonlySet<string>> {
+  const [update, sender, former] = [groupInfo?.updateReq, senders[0], new Set<string>()];
+  if (update === undefined || update.isRemove || sender === undefined) return former;
+  const members = new Set(groups.get(update.group)?.members);
+  const times = grantTimes === undefined ? undefined : readGrantTimes(grantTimes);
+  // An mts sender repeats an addition that it has named, in case it has got the new user from a third site.
+  const added = update.members.filter((name) => !members.has(name) && (times === undefined || `+${name}` in times));
+  const isQueued = (entry: Entry): boolean =>
+    isRecreation(entry) && (times !== undefined || entry.detail !== FORWARDED);
+  const mayBeQueued = added.length > READS_MAX ? await context.outbox.pendingTest(sender, 'identities') : () => true;
+  for (const name of added)
+    if (mayBeQueued({ kind: 'user', name }) && (await isQueuedForAll(context, senders, name, isQueued)))
+      former.add(name);
+  return former;
+}
+
+async function isQueuedForAll(
+  { outbox }: SiteContext,
+  peers: readonly Site[],
+  user: string,
+  matches: (entry: Entry) => boolean,
+): Promise<boolean> {
+  const entries = await Promise.all(peers.map((peer) => outbox.pending(peer, { kind: 'user', name: user })));
+  return entries.length > 0 && entries.every((entry) => entry !== undefined && matches(entry));
 }
 
 /** The users to whom the queued changes give a new access key, a policy or a membership. */

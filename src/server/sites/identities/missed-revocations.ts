@@ -188,7 +188,8 @@ export async function adoptRevocations(
   const sent = await resultOf(draft, arrival, apply);
   if (sent === undefined) return;
   const own = await ownState(draft, arrival);
-  const result = await merged(subject.kind, own, { ...sent, times }, restrictions(draft, arrival));
+  const restricts = restrictions(draft, arrival, { site: source, atMs: arrival.atMs });
+  const result = await merged(subject.kind, own, { ...sent, times }, restricts);
   if (result.document !== undefined && result.document !== own.document)
     await writeForAll(draft, arrival, result.document, result.times);
 }
@@ -212,20 +213,20 @@ export async function adoptUnnamedRevocations(draft: Draft, target: Target, remo
   const [own, listed] = [await ownState(draft, target, [peer.site]), await resultOf(draft, target, remote.apply)];
   if (listed === undefined || own.document === undefined) return;
   const { document } = listed;
-  const restricts = restrictions(draft, target);
   const sentPolicy = (policy: Document | undefined): Promise<unknown> =>
     policyFor(peer, policy).catch((error: unknown) => {
       if (error instanceof PolicyError) return {};
       throw error;
     });
-  const keys = await impliedChanges(kind, { before: own.document, after: document }, restricts, sentPolicy);
+  const states = { before: own.document, after: document };
+  const keys = await impliedChanges(kind, states, restrictions(draft, target), sentPolicy);
   // The earliest time yields to every change that this site has named. A third site may have delivered such a change.
   const atMs = target.peers.length > 1 ? (peerMs ?? 1) : 1;
   // MinIO dates neither users nor access keys.
   const sinceMs = isCredential(kind) ? 1 : peerMs;
   const made = keys.filter((key) => sinceMs === undefined || !isOppositeInTransit(own.times, key, sinceMs));
   const earlier = { document, times: Object.fromEntries(made.map((key) => [key, atMs])) };
-  const result = await merged(kind, own, earlier, restricts);
+  const result = await merged(kind, own, earlier, restrictions(draft, target, { site: peer.site, atMs: peerMs }));
   if (result.document === undefined || result.document === own.document) return;
   // A change that has arrived since may have granted the same again.
   if (documentTimeMs(own.document) > target.atMs) throw new Error('it changed while it was compared with that site');
@@ -260,7 +261,8 @@ async function withDelivered(draft: Draft, target: Target, own: IdentityState, s
   const { outbox, subject } = target;
   const atMs = Math.max(documentTimeMs(own.document), (await outbox.tombstone(subject))?.atMs ?? 0);
   if (atMs === 0) return own;
-  const keys = await impliedChanges(subject.kind, { before: sent, after: own.document }, restrictions(draft, target));
+  const restricts = restrictions(draft, target, {});
+  const keys = await impliedChanges(subject.kind, { before: sent, after: own.document }, restricts);
   return { ...own, times: { ...Object.fromEntries(keys.map((key) => [key, atMs])), ...own.times } };
 }
 
@@ -316,17 +318,29 @@ export async function writeForAll(draft: Draft, target: Target, document: Docume
   });
 }
 
-/** Attaching a policy with a Deny takes permissions away, as does joining a group that has one or is disabled. */
-function restrictions({ directory }: Draft, { outbox, subject: { kind, name } }: Target): Restricts {
+/**
+ * Attaching a policy with a Deny takes permissions away, as does joining a group that has one or is disabled.
+ * @param remote the state that has the member or policy, unless it is this site's. One from a backup has no site or time.
+ */
+function restrictions(
+  { directory }: Draft,
+  { outbox, subject: { kind, name } }: Target,
+  remote?: { readonly site?: Site; readonly atMs?: number | undefined },
+): Restricts {
   const documentOf = (policy: string): unknown => directory.storedPolicies.get(policy)?.document;
   return async (item, isGroupDisabled) => {
     if (kind === 'user' || (kind === 'group' && !directory.users.has(item))) return false;
     const names = kind === 'group' ? (directory.groupAttachments.get(name)?.policies ?? []) : [item];
     if (!isGroupDisabled && !names.some((policy) => grantsMore({}, documentOf(policy)))) return false;
+    if (remote === undefined) return true;
     // The grants of a removed user or group must not pass to the next one with that name.
-    const holder = kind === 'group' ? item : name;
-    const removal = await outbox.tombstone({ kind: kind === 'attachedToGroup' ? 'group' : 'user', name: holder });
-    return removal?.removedMs === undefined;
+    const holder = {
+      kind: kind === 'attachedToGroup' ? 'group' : 'user',
+      name: kind === 'group' ? item : name,
+    } as const;
+    const [{ site, atMs = 0 }, { removedMs } = {}] = [remote, await outbox.tombstone(holder)];
+    if (removedMs === undefined) return true;
+    return site !== undefined && atMs > removedMs && (await outbox.pending(site, holder))?.removedMs === undefined;
   };
 }
 

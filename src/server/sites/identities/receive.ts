@@ -9,8 +9,8 @@ import { skippingRefusal, type RefusableItem } from '../refusals.js';
 import { SKEW_MS, timeMs, type Site, type SiteState } from '../state.js';
 import { requireNoWaitingIdentities } from '../witnesses.js';
 import { noteAgreement } from './agreements.js';
-import { type IdentityChange, ForeignIdentity, changeIn, mappingKind } from './changes.js';
-import { formerUser, removeDependent } from './former-users.js';
+import { type IdentityChange, ForeignIdentity, changeIn, groupChange, mappingKind, removedUser } from './changes.js';
+import { formerMembers, formerUser, removeDependent } from './former-users.js';
 import {
   isAttachment,
   isRestored,
@@ -20,6 +20,7 @@ import {
   STATUS,
   type GrantTimes,
 } from './grant-times.js';
+import { keyOf } from './known.js';
 import { checkRepair, notePassedCopy } from './minio-repairs.js';
 import { adoptRevocations, lastChangeMs, storeKeepingRevocations, withCurrentSecret } from './missed-revocations.js';
 import { creationTimeMs, documentTimeMs, isCredential, revokes, withCreationTime, type Lineage } from './precedence.js';
@@ -31,7 +32,7 @@ export async function receiveIdentity(
   item: IdentityItem,
   isSiteKey: boolean,
 ): Promise<void> {
-  const { from, removedMs, createdMs, grantTimes } = item.mts;
+  const { from, removedMs, createdMs, grantTimes, owner } = item.mts;
   const times = grantTimes === undefined ? undefined : readGrantTimes(grantTimes);
   const shownMs = timeMs(item.updatedAt);
   // A later time would override every change until then.
@@ -41,7 +42,7 @@ export async function receiveIdentity(
   // A user's temporary credentials are removed too, and other processes do not announce those that they issue.
   if (item.iamUser?.isDeleteReq === true) await context.changes.prepareRemoval(item.iamUser.accessKey);
   const named = { times: times && withoutRestored(times), isRestored: isRestored(times) };
-  const sender = from === '' ? undefined : { from, removedMs, createdMs, ...named };
+  const sender = from === '' ? undefined : { from, removedMs, createdMs, ...named, hasOwner: owner !== undefined };
   const repair = sender === undefined && isSiteKey ? await checkRepair(context, state, item) : undefined;
   if (repair === 'overruled') return;
   if (sender !== undefined) await notePassedCopy(context, state, item);
@@ -53,6 +54,9 @@ export async function receiveIdentity(
     if (sender === undefined && change.kind === 'group') await requireNoWaitingIdentities(context, change);
     const checked = async (draft: Draft): Promise<unknown> => {
       const senders = possibleSenders(context, state, origin);
+      const former = await formerMembers(context, item, senders, draft.directory);
+      if (item.groupInfo && former.size > 0)
+        return groupChange(item.groupInfo.updateReq, item.mts.isComplete, former).apply(draft);
       const user = change.isRemoval === true ? undefined : await formerUser(context, item, senders);
       if (user === undefined) return change.apply(draft);
       // MinIO does not remove temporary credentials with their user.
@@ -63,7 +67,7 @@ export async function receiveIdentity(
           atMs: context.changeClock.now(),
           detail: user,
         });
-      throw new ForeignIdentity(`The user ${JSON.stringify(user)} was removed, and that removal is still on its way`);
+      throw removedUser(user);
     };
     await applyIdentity(context, state, { ...change, apply: checked }, repair?.atMs ?? sentMs, origin);
   };
@@ -114,6 +118,8 @@ interface Sender extends Lineage {
   readonly from: string;
   readonly times?: GrantTimes | undefined;
   readonly isRestored?: boolean;
+  /** It has shown to which user of that name the identity belongs. */
+  readonly hasOwner?: boolean;
 }
 
 /** Where a change comes from. Without a sender or a listing, that is one of the MinIO peers. */
@@ -190,6 +196,9 @@ export async function applyIdentity(
     const isPresent = (await draft.read(path)) !== undefined;
     const holder = source ?? clients.soleMinio(peers);
     for (const peer of peers) if (!isPresent || peer === holder) known.note(peer, subject, isPresent);
+    // The other peers may have had only a former user's key or attachment, so its absence there would be no removal.
+    if (isPresent && before === undefined && sender?.hasOwner === true)
+      for (const peer of peers) if (peer !== holder) known.noteKey(peer, keyOf(subject), false);
     // MinIO has not sent a change that this site had to find, and another MinIO site would drop it as a forwarded one.
     const author = origin.removedOn ?? (isCredential(kind) ? origin.listedBy : undefined);
     const unsent = author

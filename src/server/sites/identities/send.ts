@@ -22,14 +22,13 @@ import { FORWARDED, type Entry } from '../outbox.js';
 import { policyFor, type Peer } from '../peer.js';
 import { timeMs, wireTime } from '../state.js';
 import { hasAgreement } from './agreements.js';
+import { REVOKED_CLAIM } from './changes.js';
 import { hasAccessKey } from './confirm.js';
-import { userLineage } from './former-users.js';
+import { ownerLineage } from './former-users.js';
 import { EXPIRATION, namesAllGrants, POLICY, SECRET, UNKNOWN_TIMES } from './grant-times.js';
 import { MinioExport } from './minio-export.js';
 import { creationTimeMs, isCredential } from './precedence.js';
 
-/** Marks the unusable credentials that replace revoked ones: the protocol cannot remove temporary credentials. */
-export const REVOKED_CLAIM = 'mtsRevoked';
 /** Longer than the clock skew that signatures allow, because MinIO refuses expired credentials. */
 const REVOKED_LIFETIME_MS = 20 * 60_000;
 const NEVER = '1970-01-01T00:00:00Z';
@@ -71,8 +70,7 @@ export async function sendIdentity(
   const hasSecret = peer.isMts && isCredential(kind) && document !== undefined;
   const history = hasSecret ? await context.retiredSecrets.of([name]) : undefined;
   const retired = history?.unknown.length === 0 ? history.accounts : undefined;
-  const parent = peer.isMts && kind !== 'user' && document ? accountOf(document, name)?.parent : undefined;
-  const owner = parent ? await userLineage(context, parent) : undefined;
+  const owner = peer.isMts && document ? await ownerLineage(context, entry, document) : undefined;
   const deliver = (state: Document | undefined, atMs: number): Promise<void> => {
     const send: Sending['send'] = (item, isFollowUp = false) =>
       peer.client.put('peer/iam-item', {
