@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { Outbox } from '../../src/server/sites/outbox.js';
-import { publicPolicy } from '../support/models/sites/documents.js';
+import { DENY_ALL, publicPolicy } from '../support/models/sites/documents.js';
 import { Member, shortenTimers, skewClocks } from '../support/models/sites/member.js';
 import { pendingWork } from '../support/models/sites/progress.js';
 import { ModelUser, wrongAccess } from '../support/models/sites/users.js';
@@ -95,11 +95,6 @@ it("keeps the groups and keys of a recreated user when the author follows a thir
   author.gateway.refuses = undefined;
   await expect.poll(() => pendingWork(sites), WAIT).toEqual([]);
   await expect.poll(() => wrongAccess(sites, user), WAIT).toEqual([]);
-});
-
-const DENY_ALL = JSON.stringify({
-  Version: '2012-10-17',
-  Statement: [{ Effect: 'Deny', Action: ['s3:*'], Resource: ['arn:aws:s3:::*'] }],
 });
 
 /** Keeps the author from MinIO until the third site has compared its identities with MinIO's. */

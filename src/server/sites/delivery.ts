@@ -9,9 +9,11 @@ import type { SiteContext } from './context.js';
 import { confirmRevocation } from './identities/confirm.js';
 import { requireRecreatedUsers } from './identities/former-users.js';
 import { asRestored, joinTimes, revoking } from './identities/grant-times.js';
+import { enforceForOfflineAuthor } from './identities/offline-author.js';
 import { isCredential } from './identities/precedence.js';
 import type { IdentitySubject } from './identities/changes.js';
 import { sendIdentity } from './identities/send.js';
+import { disableUnconfirmed } from './identities/unconfirmed.js';
 import { isInTransit, UntimedPeer, type IdentityEntry } from './identities/untimed-peer.js';
 import { FORWARDED, CATEGORIES, type Entry, type Category } from './outbox.js';
 import type { Peer } from './peer.js';
@@ -58,6 +60,8 @@ class Channel {
   readonly refusals = new Map<string, Refusal>();
   /** By the path of the entry: since when it has waited for the site that made the change. */
   readonly waits = new Map<string, { readonly tag: string; readonly sinceMs: number }>();
+  /** By path: the tags of the entries that were examined for an offline author during this outage. */
+  readonly examined = new Map<string, string>();
   #running: Promise<void> | undefined;
   #next: Promise<void> | undefined;
 
@@ -158,11 +162,14 @@ export class Delivery {
           const state = await recorder.state();
           site = state?.peers.find(({ deploymentID }) => deploymentID === id);
           if (state === undefined || site === undefined) return;
+          if (category === 'identities' && channel.outage !== undefined && !isRetry)
+            await enforceForOfflineAuthor(this.context, state, site, channel.examined);
           isDue = await this.#sweep(state, site, { category, channel, isRetry });
         }
       });
       if (channel.outage !== undefined && site !== undefined) log.info(`site ${site.name} receives changes again`);
       channel.outage = undefined;
+      channel.examined.clear();
     } catch (error) {
       // A timeout of the lock: another node is sending.
       if (signal.aborted || isStorageError(error, 'timed-out')) return;
@@ -255,6 +262,11 @@ export class Delivery {
         (await untimed.missedRevocations(pending.entry, pending.document)).length > 0;
       if (mayWait && !isUrgent) return false;
     }
+    const replaced = (await untimed?.replacedUsers(pending.entry)) ?? [];
+    // A third site may be about to send the removal, which ends this change.
+    for (const name of mayWait && state.peers.length > 1 ? [] : replaced)
+      await disableUnconfirmed(this.context, state, peer.site, { kind: 'user', name });
+    if (replaced.length > 0) return false;
     await this.#sendIdentity(state, peer, pending, untimed);
     return true;
   }
@@ -296,7 +308,8 @@ export class Delivery {
     const isRestored = peer.isAhead && peer.takesGrantTimes && context.replication.startedMs > state.updatedMs;
     const sent = isRestored ? { ...entry, grantTimes: asRestored(entry.grantTimes) } : entry;
     const missed = (await untimed?.missedRevocations(entry, document)) ?? [];
-    await sendIdentity(context, peer, sent, document, { mergeGroup });
+    const holdsFormerUser = await untimed?.holdsFormerUser(entry, document);
+    await sendIdentity(context, peer, sent, document, { mergeGroup, holdsFormerUser });
     if ((await untimed?.prepareOverride(entry, document)) === true || missed.length > 0) {
       const current = await this.#pendingIdentity(peer, listed);
       if (current?.document !== undefined) {
@@ -306,7 +319,7 @@ export class Delivery {
       }
     }
     // The peer may have a later state than what another site has passed on.
-    if (entry.detail !== FORWARDED) await confirmRevocation(peer, entry, document);
+    if (entry.detail !== FORWARDED) await confirmRevocation(context, peer, entry, document);
     if (!peer.isMts) context.known.note(peer.site, entry, document !== undefined);
     await untimed?.noteAgreements(entry, document);
     const isRevoked = document === undefined || accountOf(document, entry.name)?.isEnabled === false;

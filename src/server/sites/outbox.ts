@@ -148,6 +148,9 @@ function fileOf({ kind, name }: Subject): string {
 
 const prefixOf = (peer: Site): string => `${OWN_PREFIX}outbox/${peer.deploymentID}/`;
 
+/** Returns undefined for an entry that stays as it is. */
+type Rewrite = (entry: Entry) => Entry | undefined;
+
 export class Outbox {
   constructor(
     private readonly documents: Documents,
@@ -262,17 +265,22 @@ export class Outbox {
     );
   }
 
-  /** @param change returns undefined for an entry that stays as it is */
-  async #rewriteIdentities(peer: Site, change: (entry: Entry) => Entry | undefined): Promise<void> {
-    for await (const { path } of this.list(peer, 'identities')) {
-      const listed = await this.read(path);
-      if (listed !== undefined && change(listed) !== undefined)
-        await this.locked(listed, async (lock) => {
-          const entry = await this.read(path);
-          const changed = entry && change(entry);
-          if (changed !== undefined) await this.#write(peer, changed, lock);
-        });
-    }
+  async #rewriteIdentities(peer: Site, change: Rewrite): Promise<void> {
+    for await (const { path } of this.list(peer, 'identities')) await this.#rewrite(peer, path, change);
+  }
+
+  rewrite(peer: Site, subject: Subject, change: Rewrite): Promise<void> {
+    return this.#rewrite(peer, prefixOf(peer) + fileOf(subject), change);
+  }
+
+  async #rewrite(peer: Site, path: string, change: Rewrite): Promise<void> {
+    const listed = await this.read(path);
+    if (listed === undefined || change(listed) === undefined) return;
+    await this.locked(listed, async (lock) => {
+      const entry = await this.read(path);
+      const changed = entry && change(entry);
+      if (changed !== undefined) await this.#write(peer, changed, lock);
+    });
   }
 
   /** Drops the changes of a subject that a peer's change has made obsolete. */

@@ -3,20 +3,43 @@ import { isS3Error } from '../../../shared/client/index.js';
 import { canonicalPolicy } from '../../../shared/policy/index.js';
 import { accountOf, attachmentOf, groupOf, namesIn, policyDocumentOf, type Document } from '../../iam/index.js';
 import { exceeds } from '../buckets/precedence.js';
+import type { SiteContext } from '../context.js';
 import type { SiteInfo } from '../messages.js';
 import type { Entry, Subject } from '../outbox.js';
 import type { Peer } from '../peer.js';
 import { timeMs } from '../state.js';
-import { POLICY } from './grant-times.js';
+import { isRestricting, POLICY } from './grant-times.js';
 
 type Change = Subject & Pick<Entry, 'grantTimes'>;
 
-/** Throws if the peer still grants what the document does not. @param document undefined for a removal */
-export async function confirmRevocation(peer: Peer, change: Change, document: Document | undefined): Promise<void> {
-  if (await grantsMore(peer, change, document)) throw new Error('the site accepted the change, but did not apply it');
+/** A user who has not arrived here yet stays in MinIO's copy of a group that takes permissions away. */
+export async function removableMembers(
+  { changes }: SiteContext,
+  { name: group, grantTimes = {} }: Change,
+  document: Document | undefined,
+): Promise<(member: string) => boolean> {
+  const directory = await changes.directory();
+  if (document === undefined || !isRestricting(directory, group)) return () => true;
+  return (member) => directory.users.has(member) || `-${member}` in grantTimes;
 }
 
-async function grantsMore(peer: Peer, change: Change, document: Document | undefined): Promise<boolean> {
+/** Throws if the peer still grants what the document does not. @param document undefined for a removal */
+export async function confirmRevocation(
+  context: SiteContext,
+  peer: Peer,
+  change: Change,
+  document: Document | undefined,
+): Promise<void> {
+  if (await grantsMore(context, peer, change, document))
+    throw new Error('the site accepted the change, but did not apply it');
+}
+
+async function grantsMore(
+  context: SiteContext,
+  peer: Peer,
+  change: Change,
+  document: Document | undefined,
+): Promise<boolean> {
   const { kind, name } = change;
   const isNarrowed = kind === 'policy' && `-${POLICY}` in (change.grantTimes ?? {});
   const read = (entity: string): Promise<SiteInfo> => peer.client.info(peer.site, { entity, entityvalue: name });
@@ -39,7 +62,8 @@ async function grantsMore(peer: Peer, change: Change, document: Document | undef
   if (kind === 'group') {
     const [own, remote] = [document && groupOf(document), (await read('group')).GroupDescMap.get(name)];
     if (remote?.status === undefined) return false;
-    return own === undefined || exceeds(remote.members, own.members) || (remote.status && !own.isEnabled);
+    const members = remote.members.filter(await removableMembers(context, change, document));
+    return own === undefined || exceeds(members, own.members) || (remote.status && !own.isEnabled);
   }
   if (kind !== 'attachedToUser' && kind !== 'attachedToGroup') return false;
   const mappings = kind === 'attachedToUser' ? (await read('user')).UserPolicies : (await read('group')).GroupPolicies;

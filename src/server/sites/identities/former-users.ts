@@ -9,7 +9,7 @@ import type { IdentityItem } from '../messages.js';
 import { FORWARDED, isRecreation, type Entry, type Subject } from '../outbox.js';
 import type { Site } from '../state.js';
 import { mappingKind } from './changes.js';
-import { readGrantTimes, SECRET } from './grant-times.js';
+import { hasDeny, isRestricting, isRevocation, readGrantTimes, SECRET } from './grant-times.js';
 import type { Arrival } from './missed-revocations.js';
 import { creationTimeMs, revokes, type Lineage } from './precedence.js';
 
@@ -141,6 +141,24 @@ export async function removeDependent(draft: Draft, arrival: Arrival, path: stri
     if (issued === undefined && exists && arrival.source !== undefined) await outbox.discard(peers, subject, lock);
     await draft.remove(path);
   });
+}
+
+/** This site's undelivered changes that have lifted a restriction of a removed user must not lift that of the next one. */
+export async function forgetLiftedRestrictions(
+  { directory }: Draft,
+  { outbox, peers, subject }: Arrival,
+): Promise<void> {
+  const forget = async (of: Subject, isLifted: (item: string) => boolean): Promise<void> => {
+    const change = (entry: Entry): Entry | undefined => {
+      const times = Object.entries(entry.grantTimes ?? {});
+      const kept = times.filter(([key]) => !(isRevocation(key) && isLifted(key.slice(1))));
+      return kept.length < times.length ? { ...entry, grantTimes: Object.fromEntries(kept) } : undefined;
+    };
+    for (const peer of peers) await outbox.rewrite(peer, of, change);
+  };
+  await forget({ kind: 'attachedToUser', name: subject.name }, (policy) => hasDeny(directory, policy));
+  for (const name of directory.groups.keys())
+    if (isRestricting(directory, name)) await forget({ kind: 'group', name }, (member) => member === subject.name);
 }
 
 /** The entry of credentials that this site has issued without knowing that their user was removed. */

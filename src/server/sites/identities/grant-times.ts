@@ -11,6 +11,7 @@ import {
   groupOf,
   policyDocumentOf,
   sessionPolicyOf,
+  type Directory,
   type Document,
   type IdentityKind,
 } from '../../iam/index.js';
@@ -67,6 +68,18 @@ export function itemsOf(kind: IdentityKind, document: Document = {}): Map<string
 
 export const isDisabled = (kind: IdentityKind, document: Document = {}): boolean =>
   (kind === 'group' ? groupOf(document) : accountOf(document, ''))?.isEnabled === false;
+
+export const hasDeny = ({ storedPolicies }: Directory, policy: string): boolean =>
+  grantsMore({}, storedPolicies.get(policy)?.document);
+
+/** Joining a group takes permissions away if it has a policy with a Deny, or is disabled. */
+export const isRestricting = (
+  directory: Directory,
+  group: string,
+  isGroupDisabled = directory.groups.get(group)?.isEnabled === false,
+): boolean =>
+  isGroupDisabled ||
+  (directory.groupAttachments.get(group)?.policies ?? []).some((policy) => hasDeny(directory, policy));
 
 export const expiryOf = (document: Document = {}): number => accountOf(document, '')?.expiresMs ?? Infinity;
 
@@ -151,6 +164,14 @@ export function inTransit(times: GrantTimes, atMs?: number): GrantTimes {
   const named = Object.entries(withoutUnknown(times));
   return Object.fromEntries(named.map(([key, ms]) => [isInTransit(key) ? key : IN_TRANSIT + key, atMs ?? ms]));
 }
+
+/** The inverse of `inTransit`. */
+export const namedInTransit = (times: GrantTimes): GrantTimes =>
+  Object.fromEntries(Object.entries(times).flatMap(([key, ms]) => (isInTransit(key) ? [[key.slice(1), ms]] : [])));
+
+/** True if this site enforces a change that is in transit (`offline-author.ts`). */
+export const isEnforced = (times: GrantTimes = {}): boolean =>
+  Object.keys(namedInTransit(times)).some((key) => key in times);
 
 /** True if the opposite of this grant or revocation cannot have reached a peer whose state has that time. */
 export const isOppositeInTransit = (times: GrantTimes, key: string, peerMs: number): boolean =>

@@ -3,7 +3,7 @@
  * of it, or replaced its secret key, would therefore undo that revocation.
  */
 import { isStorageError } from '../../../shared/base/index.js';
-import { grantsMore, PolicyError } from '../../../shared/policy/index.js';
+import { PolicyError } from '../../../shared/policy/index.js';
 import { accountOf, pathOf, wasRetired, type Document, type Draft, type IdentityKind } from '../../iam/index.js';
 import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
@@ -14,11 +14,13 @@ import { policyFor, type Peer } from '../peer.js';
 import type { Site } from '../state.js';
 import {
   EXPIRATION,
+  hasDeny,
   inTransit,
   isAttachment,
   isDisabled,
   isNarrower,
   isOppositeInTransit,
+  isRestricting,
   isRevocation,
   itemsOf,
   joinTimes,
@@ -211,14 +213,14 @@ interface UntimedState {
 export async function adoptUnnamedRevocations(draft: Draft, target: Target, remote: UntimedState): Promise<void> {
   const [{ kind }, { peer, atMs: peerMs }] = [target.subject, remote];
   const [own, listed] = [await ownState(draft, target, [peer.site]), await resultOf(draft, target, remote.apply)];
-  if (listed === undefined || own.document === undefined) return;
+  if (listed === undefined || (own.document === undefined && !isAttachment(kind))) return;
   const { document } = listed;
   const sentPolicy = (policy: Document | undefined): Promise<unknown> =>
     policyFor(peer, policy).catch((error: unknown) => {
       if (error instanceof PolicyError) return {};
       throw error;
     });
-  const states = { before: own.document, after: document };
+  const states = { before: own.document ?? {}, after: document };
   const keys = await impliedChanges(kind, states, restrictions(draft, target), sentPolicy);
   // The earliest time yields to every change that this site has named. A third site may have delivered such a change.
   const atMs = target.peers.length > 1 ? (peerMs ?? 1) : 1;
@@ -318,20 +320,15 @@ export async function writeForAll(draft: Draft, target: Target, document: Docume
   });
 }
 
-/**
- * Attaching a policy with a Deny takes permissions away, as does joining a group that has one or is disabled.
- * @param remote the state that has the member or policy, unless it is this site's. One from a backup has no site or time.
- */
+/** @param remote the state that has the member or policy, unless it is this site's. One from a backup has no site or time. */
 function restrictions(
   { directory }: Draft,
   { outbox, subject: { kind, name } }: Target,
   remote?: { readonly site?: Site; readonly atMs?: number | undefined },
 ): Restricts {
-  const documentOf = (policy: string): unknown => directory.storedPolicies.get(policy)?.document;
   return async (item, isGroupDisabled) => {
     if (kind === 'user' || (kind === 'group' && !directory.users.has(item))) return false;
-    const names = kind === 'group' ? (directory.groupAttachments.get(name)?.policies ?? []) : [item];
-    if (!isGroupDisabled && !names.some((policy) => grantsMore({}, documentOf(policy)))) return false;
+    if (!(kind === 'group' ? isRestricting(directory, name, isGroupDisabled) : hasDeny(directory, item))) return false;
     if (remote === undefined) return true;
     // The grants of a removed user or group must not pass to the next one with that name.
     const holder = {

@@ -10,7 +10,7 @@ import { SKEW_MS, timeMs, type Site, type SiteState } from '../state.js';
 import { requireNoWaitingIdentities } from '../witnesses.js';
 import { noteAgreement } from './agreements.js';
 import { type IdentityChange, ForeignIdentity, changeIn, groupChange, mappingKind, removedUser } from './changes.js';
-import { formerMembers, formerUser, removeDependent } from './former-users.js';
+import { forgetLiftedRestrictions, formerMembers, formerUser, removeDependent } from './former-users.js';
 import {
   isAttachment,
   isRestored,
@@ -24,6 +24,8 @@ import { keyOf } from './known.js';
 import { checkRepair, notePassedCopy } from './minio-repairs.js';
 import { adoptRevocations, lastChangeMs, storeKeepingRevocations, withCurrentSecret } from './missed-revocations.js';
 import { creationTimeMs, documentTimeMs, isCredential, revokes, withCreationTime, type Lineage } from './precedence.js';
+import { hasLateGrants } from './replaced-users.js';
+import { disableUnconfirmed } from './unconfirmed.js';
 
 /** @param isSiteKey the request is signed with the shared service account */
 export async function receiveIdentity(
@@ -72,6 +74,7 @@ export async function receiveIdentity(
     await applyIdentity(context, state, { ...change, apply: checked }, repair?.atMs ?? sentMs, origin);
   };
   if (sender !== undefined || !isSiteKey) return apply();
+  const doubtful = await replacedGrantee(context, state, amended ?? item);
   await skippingRefusal(context, context.clients.possibleMinios(state.peers), refusableItem(item), () =>
     apply().catch((error: unknown) => {
       if (!(error instanceof ForeignIdentity)) throw error;
@@ -84,7 +87,21 @@ export async function receiveIdentity(
       );
     }),
   );
+  if (doubtful) await disableUnconfirmed(context, state, doubtful.site, { kind: 'user', name: doubtful.name });
   await noteSentAccount(context, context.clients.soleMinio(state.peers), item);
+}
+
+/** The user whose secret key this item of MinIO replaces, if MinIO lacks a late change of that user's permissions. */
+async function replacedGrantee(
+  context: SiteContext,
+  { peers }: SiteState,
+  { iamUser }: IdentityItem,
+): Promise<{ readonly site: Site; readonly name: string } | undefined> {
+  const [name, secretKey] = [iamUser?.accessKey ?? '', iamUser?.userReq?.secretKey];
+  const own = secretKey ? (await context.changes.directory()).users.get(name) : undefined;
+  if (own === undefined || own.secretKey === secretKey) return undefined;
+  const minios = context.clients.possibleMinios(peers);
+  return (await hasLateGrants(context, minios, name)) ? minios[0] && { site: minios[0], name } : undefined;
 }
 
 async function noteSentAccount(context: SiteContext, minio: Site | undefined, item: IdentityItem): Promise<void> {
@@ -192,6 +209,7 @@ export async function applyIdentity(
       const dated = document && isCredential(kind) ? withCreationTime(document, createdMs) : document;
       await storeKeepingRevocations(draft, arrival, dated, sender?.isRestored);
     };
+    if (kind === 'user' && isRemoval && before !== undefined) await forgetLiftedRestrictions(draft, arrival);
     await apply({ ...draft, write: store, remove: store, updatedAt: new Date(atMs).toISOString() });
     const isPresent = (await draft.read(path)) !== undefined;
     const holder = source ?? clients.soleMinio(peers);

@@ -23,7 +23,7 @@ import { policyFor, type Peer } from '../peer.js';
 import { timeMs, wireTime } from '../state.js';
 import { hasAgreement } from './agreements.js';
 import { REVOKED_CLAIM } from './changes.js';
-import { hasAccessKey } from './confirm.js';
+import { hasAccessKey, removableMembers } from './confirm.js';
 import { ownerLineage } from './former-users.js';
 import { EXPIRATION, namesAllGrants, POLICY, SECRET, UNKNOWN_TIMES } from './grant-times.js';
 import { MinioExport } from './minio-export.js';
@@ -41,6 +41,8 @@ const USER_TYPES = { user: 0, external: 1 };
 interface SendOptions {
   /** The peer has been sent this user or access key, and must apply it even if it holds a later change. */
   readonly isOverride?: boolean;
+  /** MinIO has another user with this name. It would drop a dated removal after a later change of that user's policies. */
+  readonly holdsFormerUser?: boolean | undefined;
   /** Adopts MinIO's revocations in a group with a pending change. The removal of a member's account would hide them. */
   readonly mergeGroup?: (name: string) => Promise<void>;
 }
@@ -97,7 +99,7 @@ export async function sendIdentity(
   const isRecreated = document !== undefined && wasRemoved;
   const isPassedOn = detail === FORWARDED || (isRecreated && isCreatedElsewhere(entry, document));
   const mayRemove = peer.epoch === undefined ? kind === 'user' && !isPassedOn : isCredential(kind);
-  if (isRecreated && mayRemove) await deliver(undefined, removedMs);
+  if (isRecreated && mayRemove) await deliver(undefined, options.holdsFormerUser ? 0 : removedMs);
   const isRevocation = isCredential(kind) && (document === undefined || accountOf(document, name)?.isEnabled === false);
   // A narrowed policy has just been merged with that of the peer.
   const isNarrowed = kind === 'policy' && `-${POLICY}` in (entry.grantTimes ?? {});
@@ -247,7 +249,8 @@ async function sendGroup(sending: Sending): Promise<void> {
   // MinIO only adds or removes members, so the difference is sent.
   const remote = (await peer.client.info(peer.site, { entity: 'group', entityvalue: name })).GroupDescMap.get(name);
   const kept = new Set(members);
-  const extra = remote?.members.filter((member) => !kept.has(member)) ?? [];
+  const mayRemove = await removableMembers(sending.context, entry, document);
+  const extra = remote?.members.filter((member) => !kept.has(member) && mayRemove(member)) ?? [];
   const revokes =
     group === undefined ? remote !== undefined : extra.length > 0 || (!group.isEnabled && remote?.status === true);
   const leadMs = timeMs(remote?.updatedAt) - peer.clock.toPeer(atMs);

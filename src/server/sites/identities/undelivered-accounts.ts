@@ -36,6 +36,8 @@ import {
 import { copyMissingKeys } from './missing-keys.js';
 import { adoptUnnamedRevocations, resultOf, writeForAll } from './missed-revocations.js';
 import { creationTimeMs, withCreationTime } from './precedence.js';
+import { hasLateGrants } from './replaced-users.js';
+import { disableUnconfirmed } from './unconfirmed.js';
 import { accessKeyChange } from './changes.js';
 
 /** From an older MinIO, each comparison reads this many expirations, because each costs a key derivation. */
@@ -232,6 +234,9 @@ function replaceSecret(draft: Draft, { kind, own }: Comparison, secretKey: strin
 async function adoptSecret(comparison: Comparison): Promise<void> {
   const { context, state, peer, kind, own, remote } = comparison;
   const [name, conflict] = [own.accessKey, await conflictOf(comparison)];
+  if (conflict === undefined && kind === 'user' && (await hasLateGrants(context, [peer.site], name)))
+    // The delivery of those changes usually decides first. The next comparison takes over the secret key.
+    return comparison.isRepeated ? disableUnconfirmed(context, state, peer.site, { kind, name }) : undefined;
   // Either secret key may be the revoked one, so enabling the account must restore neither.
   const revokesBoth = conflict === UNKNOWN_ORDER;
   if (conflict !== undefined && (!(own.isEnabled || revokesBoth) || (await mayBeOnItsWay(comparison)))) return;

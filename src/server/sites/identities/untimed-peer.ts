@@ -7,15 +7,17 @@ import { isS3Error, loadIdentities } from '../../../shared/client/index.js';
 import { accountOf, type Document } from '../../iam/index.js';
 import type { SiteContext } from '../context.js';
 import type { SiteInfo } from '../messages.js';
-import { FORWARDED, type Entry } from '../outbox.js';
+import { FORWARDED, isRecreation, type Entry } from '../outbox.js';
 import type { Peer } from '../peer.js';
 import type { SiteState } from '../state.js';
-import { noteAgreement } from './agreements.js';
+import { hasAgreement, noteAgreement } from './agreements.js';
 import {
   EXPIRATION,
   grantedMs,
+  hasDeny,
   isAttachment,
   isDisabled,
+  isEnforced,
   isOnlyInTransit,
   itemsOf,
   namesAllGrants,
@@ -25,12 +27,13 @@ import {
 } from './grant-times.js';
 import { hasLoadedIdentities, IDENTITY_QUERY, peerIdentity } from './heal.js';
 import { isUnconfirmed, keyOf } from './known.js';
-import { isDisabledOn, MinioExport, type Limits } from './minio-export.js';
+import { hasFormerSecret, isDisabledOn, MinioExport, type Limits } from './minio-export.js';
 import { adoptUnnamedRevocations } from './missed-revocations.js';
 import { documentTimeMs, isCredential } from './precedence.js';
 import { accessKeyChange, removal, type IdentityChange, type IdentitySubject } from './changes.js';
 import { applyIdentity } from './receive.js';
 import { grantsLeft, relayedRevocations, relaysOnlyNarrowing } from './relayed-accounts.js';
+import { lateGrantees } from './replaced-users.js';
 import { disableUnconfirmed } from './unconfirmed.js';
 import { isNarrowedOn } from './undelivered-accounts.js';
 import { confirmUnnamedGrants } from './unnamed-grants.js';
@@ -85,7 +88,50 @@ export class UntimedPeer {
     const remote = await this.#read(entry);
     // Healing would remove all attached policies, also one with a Deny that the peer has never had.
     if (remote === 'removed') return isAttachment(entry.kind) && itemsOf(entry.kind, document).size > 0;
+    if (remote === 'missing') return this.#lacksDeny(entry, document);
     return typeof remote === 'object' && this.peer.clock.earliest(remote.atMs ?? 0) < entry.atMs;
+  }
+
+  /** Of an attachment that MinIO lacks: true if it has a Deny, and MinIO has its user or group. */
+  async #lacksDeny({ kind, name }: IdentityEntry, document: Document | undefined): Promise<boolean> {
+    if (this.peer.isMts || (kind !== 'attachedToUser' && kind !== 'attachedToGroup')) return false;
+    const directory = await this.context.changes.directory();
+    if (![...itemsOf(kind, document).keys()].some((policy) => hasDeny(directory, policy))) return false;
+    return typeof (await this.#read({ kind: kind === 'attachedToUser' ? 'user' : 'group', name })) === 'object';
+  }
+
+  /** The users who would get more access by this entry, and whose secret key MinIO has replaced without delivering that. */
+  async replacedUsers(entry: IdentityEntry): Promise<string[]> {
+    const { context, peer } = this;
+    const directory = await context.changes.directory();
+    const names = peer.isMts ? [] : lateGrantees(context, directory, entry);
+    if (names.length === 0) return [];
+    const differing = async ({ user: remote }: MinioExport, some: readonly string[]): Promise<string[]> => {
+      const found: string[] = [];
+      for (const name of some) {
+        const [own, secretKey] = [directory.users.get(name), remote.get(name)?.secretKey];
+        if (own && secretKey && secretKey !== own.secretKey && (await hasAgreement(context, peer.site, own, 'secret')))
+          found.push(name);
+      }
+      return found;
+    };
+    const suspected = await differing(await this.#exportAfter(entry), names);
+    if (suspected.length === 0) return [];
+    // This pass may have delivered those secret keys since it read the export.
+    this.#export = undefined;
+    return differing(await this.#exportAfter(entry), suspected);
+  }
+
+  /** True if MinIO still has the predecessor of this recreated user. */
+  async holdsFormerUser(entry: IdentityEntry, document: Document | undefined): Promise<boolean> {
+    const [{ context, peer }, own] = [this, document && accountOf(document, entry.name)];
+    if (peer.isMts || own === undefined || !isRecreation(entry) || entry.detail === FORWARDED) return false;
+    const remote = (await this.#exportAfter(entry)).user.get(entry.name);
+    if (remote === undefined || remote.secretKey === own.secretKey) return false;
+    // An entry from before the start may come from a backup, and MinIO may have had it and replaced the secret key since.
+    return (
+      entry.writtenMs >= context.replication.startedMs || (await hasFormerSecret({ context, own, remote })) === true
+    );
   }
 
   /** The grants of a user or access key that another site has revoked, and that MinIO still has. */
@@ -148,7 +194,9 @@ export class UntimedPeer {
     if (!this.#mayConflict(entry, document)) return;
     const { context, state, peer } = this;
     const [ownMs, isForwarded] = [Math.max(entry.atMs, documentTimeMs(document)), entry.detail === FORWARDED];
-    const remote = await this.#read(entry);
+    const read = await this.#read(entry);
+    // MinIO may have got this attachment from its author and removed it, so only the policies with a Deny are sent.
+    const remote = read === 'missing' && isForwarded && (await this.#lacksDeny(entry, document)) ? 'removed' : read;
     if (remote === 'missing') {
       const times = entry.grantTimes;
       if (document === undefined || isForwarded || !namesAllGrants(times)) return;
@@ -169,8 +217,8 @@ export class UntimedPeer {
     if (change === undefined) return;
     const peerMs = peer.clock.earliest(atMs);
     // The peer drops a forwarded state that is older than its own, which the author may not have sent completely yet.
-    if (peerMs > ownMs)
-      return isForwarded ? undefined : applyIdentity(context, state, change, peerMs, { listedBy: peer.site });
+    if (peerMs > ownMs && isForwarded && (peer.isMts || !isEnforced(entry.grantTimes))) return;
+    if (peerMs > ownMs) return applyIdentity(context, state, change, peerMs, { listedBy: peer.site });
     // A state from before the last join may lack the grants of the site that has joined.
     // Any site's clock may have dated that join, so the later of the two times counts.
     const isBeforeJoin =
@@ -183,14 +231,15 @@ export class UntimedPeer {
 
   #mayConflict(entry: IdentityEntry, document: Document | undefined): boolean {
     if (entry.kind === 'temporary') return false;
-    if (entry.detail === FORWARDED && (document === undefined || entry.grantTimes === undefined)) return false;
+    const isRemoval = document === undefined && !isAttachment(entry.kind);
+    if (entry.detail === FORWARDED && (isRemoval || entry.grantTimes === undefined)) return false;
     // An entry without times comes from a comparison or a join, which has decided already.
     if (!isCredential(entry.kind)) return entry.grantTimes !== undefined;
     const account = document && accountOf(document, entry.name);
     if (account === undefined || (account.expiresMs ?? Infinity) <= this.context.clock.now()) return false;
     // A disabled account can be enabled again, so its delivery must not restore it or its former limits either.
-    const isEnforced = entry.detail !== FORWARDED || relayedRevocations(entry).length > 0;
-    return (account.isEnabled || (isEnforced && namesAllGrants(entry.grantTimes))) && entry.removedMs === undefined;
+    const mustHold = entry.detail !== FORWARDED || relayedRevocations(entry).length > 0;
+    return (account.isEnabled || (mustHold && namesAllGrants(entry.grantTimes))) && entry.removedMs === undefined;
   }
 
   async #read(subject: IdentitySubject): Promise<PeerState | 'missing' | 'removed' | 'unconfirmed'> {

@@ -175,7 +175,7 @@ it('keeps a narrowed policy queued until a peer of release 0.5 shows it', async 
   const change = { kind: 'policy', name: 'reads', grantTimes: { [`-${DOCUMENT}`]: 2000 } } as const;
   const confirm = (policy: object): Promise<string> => {
     site.info = { Policies: { reads: { policy } } };
-    return failureOf(confirmRevocation(site.peer, change, documentOf(site, 'policy', 'reads')));
+    return failureOf(confirmRevocation(site.context, site.peer, change, documentOf(site, 'policy', 'reads')));
   };
   expect(await confirm(allowing('s3:*'))).toContain('did not apply it');
   expect(await confirm(POLICY)).toBe('');

@@ -178,9 +178,9 @@ it.each<[Kind, string, Message, boolean]>([
     await receive(site, item);
   site.info = info;
   const [kind, name] = id.split('/') as [IdentityKind, string];
-  expect(await failureOf(confirmRevocation(site.peer, { kind, name }, documentOf(site, kind, name)))).toMatch(
-    grantsMore ? /did not apply/ : /^$/,
-  );
+  expect(
+    await failureOf(confirmRevocation(site.context, site.peer, { kind, name }, documentOf(site, kind, name))),
+  ).toMatch(grantsMore ? /did not apply/ : /^$/);
   const isListed = peerKind === 'minio' && id === 'accessKey/key';
   expect(site.client.info.mock.calls.some(([, query]) => 'users' in query!)).toBe(isListed);
 });

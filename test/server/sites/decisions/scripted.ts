@@ -147,6 +147,10 @@ export class Scripted {
       add,
       queue: add,
       overrides: this.overrides,
+      rewrite: (site: Site, subject: Subject, change: (entry: unknown) => Entry | undefined) => {
+        const changed = pending(site, subject) && change(pending(site, subject));
+        return changed ? add([site], changed as Entry) : done();
+      },
       pending: (site: Site, subject: Subject) => done(pending(site, subject)),
       pendingTest: (site: Site) => done((subject: Subject) => pending(site, subject) !== undefined),
       discard: (to: readonly Site[], subject: Subject) =>

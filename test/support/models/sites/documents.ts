@@ -28,3 +28,8 @@ export const oddPolicy = (bucket: string, more: object = {}): object => ({
     },
   ],
 });
+
+export const DENY_ALL = JSON.stringify({
+  Version: '2012-10-17',
+  Statement: [{ Effect: 'Deny', Action: ['s3:*'], Resource: ['arn:aws:s3:::*'] }],
+});
