@@ -26,6 +26,7 @@ it('completes a change of a group whose delivery was interrupted', async () => {
   const queue = (_: unknown, change: Change) => Promise.resolve(void (entry = { ...entry, ...change }));
   const context = {
     changeClock: { now: () => nowMs },
+    changes: { directory: () => ({ groups: new Map(), groupAttachments: new Map() }) },
     outbox: { queue, tombstone: () => undefined },
   } as unknown as SiteContext;
   const peer = { isMts: false, client, clock: new PeerClock() } as unknown as Peer;
