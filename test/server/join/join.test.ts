@@ -69,7 +69,7 @@ it('shows the plan, needs its own confirmation, and restores what it has quarant
   expect(await a.call({ method: 'GET', bucket: 'old', key: 'archive' })).toHaveLength(300_000);
 });
 
-it("quarantines a null version that has the time of the members' one but other content", async () => {
+it("quarantines a null version that has the time of the members' one but other content, and restores it", async () => {
   await using a = await Member.start('a', { env: KMS });
   await using b = await Member.start('b', { env: KMS });
   const time = { 'x-minio-source-mtime': '2025-01-01T00:00:00Z' };
@@ -83,6 +83,16 @@ it("quarantines a null version that has the time of the members' one but other c
   expect(await b.quarantined()).toEqual(['docs/differs null']);
   await settled(a, b);
   for (const site of [a, b]) expect(await site.call({ method: 'GET', bucket: 'docs', key: 'differs' })).toBe('of a');
+
+  expect(await commandOf(a, b)('admin quarantine restore b --from-sites')).toMatchObject({ code: 0 });
+  await settled(a, b);
+  for (const site of [a, b]) {
+    const versions = (await site.versions('docs')).filter(({ key }) => key === 'differs');
+    const read = versions.map(({ key, versionId }) =>
+      site.call({ method: 'GET', bucket: 'docs', key, query: { versionId } }),
+    );
+    expect((await Promise.all(read)).sort()).toEqual(['of a', 'of b']);
+  }
 });
 
 it('takes over the revocations of a returning site, but not the removal of a Deny statement', async () => {

@@ -30,6 +30,7 @@ import { outcomeOf } from '../outcomes.js';
 import { changeDrive, type LockedObject } from './change-drive.js';
 import type { Remnant, DanglingVersion } from '../repair/heal-options.js';
 import {
+  contentOf,
   DIRECTORY,
   DROPPED_PREFIX,
   entryInfoDocument,
@@ -274,7 +275,7 @@ export class DriveQuarantine implements Quarantine {
       const find = (versionId: string): ReturnType<typeof locate> =>
         locate(context, { ...ref, versionId }, { inline: false, queryAll: true });
       const holder = await find(info.versionId);
-      const isTaken = holder !== undefined && DROPPED_PREFIX + idOf({ subject, entry: holder.entry }) !== id;
+      const isTaken = holder !== undefined && !(await isVersionOf(drives, id, holder.entry));
       const versionId = isTaken ? newId : info.versionId;
       // An earlier attempt may have moved the version to another pool, and its entry then has no data.
       const { poolIndex } = (isTaken ? await find(versionId) : holder)?.set ?? set;
@@ -317,6 +318,15 @@ export class DriveQuarantine implements Quarantine {
       ...(hasParts && { dataFrom: `${DIRECTORY}/${id}/${dataDir}` }),
     });
   }
+}
+
+/** True if this is the version in the quarantine entry, which an earlier attempt has restored. */
+async function isVersionOf(drives: readonly Drive[], id: string, current: XlVersionEntry): Promise<boolean> {
+  const read = (drive: Drive): Promise<Uint8Array> => drive.readFile(SYSTEM_VOLUME, `${DIRECTORY}/${id}/xl.meta`);
+  const records = await Promise.all(drives.map(read));
+  return records
+    .flatMap((bytes) => parseXlMeta(bytes).versions)
+    .some((entry) => entry.header.modTimeNs === current.header.modTimeNs && contentOf(entry) === contentOf(current));
 }
 
 function withVersionId(entry: XlVersionEntry, versionId: string): XlVersionEntry {

@@ -3,7 +3,10 @@ import { createHash } from 'node:crypto';
 import { errorMessage, StorageError } from '../../../shared/base/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
 import {
+  decodeVersion,
   entryDataDir,
+  findName,
+  NULL_VERSION_ID,
   parseXlMeta,
   serializeXlMeta,
   SYSTEM_VOLUME,
@@ -52,6 +55,12 @@ export function idOf({ subject, entry }: { subject: { volume: string; path: stri
   return hashOf(`${subject.volume}/${subject.path}\0${versionId}\0${modTimeNs}`);
 }
 
+/** Null versions from different sites can have the same time, so only their content distinguishes them. */
+export function contentOf(entry: XlVersionEntry): string {
+  const version = decodeVersion(entry);
+  return version.kind === 'object' ? `${version.size} ${findName(version.metaUser, 'etag')}` : '';
+}
+
 export function hashOf(name: string): string {
   return createHash('sha256').update(name).digest('hex').slice(0, 32);
 }
@@ -80,7 +89,8 @@ export async function quarantineShards(
   if (version.kind !== 'object') return;
   const { bucket, key, path } = ref;
   const { versionId, size, erasure } = version;
-  const id = DROPPED_PREFIX + idOf({ subject: { volume: bucket, path }, entry: found.entry });
+  const digest = idOf({ subject: { volume: bucket, path }, entry: found.entry });
+  const id = DROPPED_PREFIX + (versionId === NULL_VERSION_ID ? hashOf(digest + contentOf(found.entry)) : digest);
   const onQuorum = async <T>(work: readonly Promise<T>[]): Promise<T[]> => {
     const outcomes = await Promise.all(work.map(outcomeOf));
     const values = outcomes.flatMap((one) => (one.ok ? [one.value] : []));
