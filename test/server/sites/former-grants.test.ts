@@ -102,3 +102,30 @@ it.each([1, 60])(
     for (const site of [a, b]) expect(await grantsOn(site), site.name).toEqual([]);
   },
 );
+
+it('accepts the membership of the new user from its author while a third site passes the recreation back', async () => {
+  shortenTimers();
+  skipArgon2();
+  await using a = await Member.start('a');
+  await using b = await Member.start('b');
+  await using c = await Member.start('c');
+  await a.join([b, c]);
+  await a.putUser(keyOf('ada'));
+  await a.iam.groups.add('team', ['ada']);
+  await settled([a, b, c]);
+
+  a.gateway.refuses = /peer\/iam-item/;
+  c.gateway.isCut = true;
+  await recreate(a);
+  await a.iam.groups.add('team', ['ada']);
+  await a.putUser(keyOf('last'));
+  await expect.poll(() => b.iam.users.info('last'), WAIT).toBeDefined();
+  await a.stop();
+  c.gateway.refuses = /group-info/;
+  c.gateway.isCut = false;
+  await expect.poll(() => grantsOn(c), WAIT).toEqual([]);
+  await b.stop();
+  c.gateway.refuses = undefined;
+  await a.start();
+  await expect.poll(() => grantsOn(c), WAIT).toEqual(['team']);
+});

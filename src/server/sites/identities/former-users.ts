@@ -68,8 +68,10 @@ export async function formerMembers(
   const times = grantTimes === undefined ? undefined : readGrantTimes(grantTimes);
   // An mts sender repeats an addition that it has named, in case it has got the new user from a third site.
   const added = update.members.filter((name) => !members.has(name) && (times === undefined || `+${name}` in times));
+  // A recreation is also passed on to its author, whose later addition concerns the new user.
   const isQueued = (entry: Entry): boolean =>
-    isRecreation(entry) && (times !== undefined || entry.detail !== FORWARDED);
+    isRecreation(entry) &&
+    (entry.detail !== FORWARDED || (times?.[`+${entry.name}`] ?? Infinity) <= (entry.removedMs ?? 0));
   const mayBeQueued = added.length > READS_MAX ? await context.outbox.pendingTest(sender, 'identities') : () => true;
   for (const name of added)
     if (mayBeQueued({ kind: 'user', name }) && (await isQueuedForAll(context, senders, name, isQueued)))
