@@ -6,7 +6,7 @@ import { DENY_ALL } from '../support/models/sites/documents.js';
 import { Member, shortenTimers } from '../support/models/sites/member.js';
 import { pendingWork } from '../support/models/sites/progress.js';
 import { FROM_MINIO, IDENTITY_CALLS, rotated } from '../support/sites/concurrent-revocations.js';
-import { keyOf, WAIT, type Key } from '../support/sites/site.js';
+import { allowing, assumeRole, keyOf, WAIT, type Key } from '../support/sites/site.js';
 import { MINIO } from './servers.js';
 
 beforeEach(shortenTimers);
@@ -75,6 +75,81 @@ it('disables a user whom MinIO may have created again if a queued change gives t
   await site.iam.users.setStatus('attached', 'enabled');
   await expectAccess([old, site], rotated('attached'), true);
   await expectAccess([old, site], keyOf('attached'), false);
+});
+
+/** Allows everything but deletions. */
+async function createGuarded(site: Member): Promise<void> {
+  const { Version, Statement } = allowing('*');
+  const denial = { Effect: 'Deny', Action: 's3:DeleteObject', Resource: 'arn:aws:s3:::*' };
+  await site.iam.policies.create('guarded', JSON.stringify({ Version, Statement: [...Statement, denial] }));
+}
+
+async function expectDisabled(sites: readonly Member[], names: readonly string[]): Promise<void> {
+  for (const name of names)
+    for (const site of sites)
+      await expect
+        .poll(() => site.iam.users.info(name), { ...WAIT, message: `${name} on ${site.name}` })
+        .toMatchObject({ status: 'disabled' });
+}
+
+it('disables such a user who was disabled before, has got an access key, or would keep an Allow with a Deny', async () => {
+  await using old = await Member.start('old', { program: MINIO });
+  await using site = await Member.start('site');
+  const users = ['off', 'issued', 'narrowed', 'member'];
+  await prepare(old, [site], [...users, 'other', 'session']);
+  await createGuarded(old);
+  await old.iam.users.setStatus('off', 'disabled');
+  await old.iam.policies.attach(['guarded', 'diagnostics'], { user: 'narrowed' });
+  await old.iam.groups.add('team', ['founder', 'member']);
+  await old.iam.policies.attach(['guarded'], { group: 'team' });
+  await old.iam.groups.add('allowed', ['session']);
+  await expectAccess([site], keyOf('session'), true);
+  const session = await assumeRole(site.address.url, keyOf('session'));
+
+  await inOutage(old, [site], async () => {
+    await site.iam.policies.attach(['readwrite'], { user: 'off' });
+    await site.addKey('issued', keyOf('former-key'));
+    await site.iam.policies.detach(['diagnostics'], { user: 'narrowed' });
+    for (const name of [...users, 'session']) await recreate(old, name);
+    for (const user of ['issued', 'session']) await old.iam.policies.attach(['readwrite'], { user });
+    await site.iam.groups.add('team', ['other']);
+  });
+  await settled([old, site]);
+  await expectDisabled([old, site], users);
+  await expectAccess([old, site], rotated('session'), true);
+  for (const key of [keyOf('former-key'), session]) await expectAccess([old, site], key, false);
+  for (const name of users) await site.iam.users.setStatus(name, 'enabled');
+  await expectAccess([old, site], rotated('off'), true);
+});
+
+it.each(['online', 'offline', 'lost'])('disables such a user on three sites if the author is %s', async (state) => {
+  await using old = await Member.start('old', { program: MINIO });
+  await using third = await Member.start('third');
+  await using author = await Member.start('author');
+  const users = ['attached', 'added', 'issued'];
+  await prepare(old, [author, third], [...users, 'rotated']);
+  await createGuarded(old);
+  await inOutage(old, [author, third], async () => {
+    third.gateway.isCut = state === 'offline';
+    await author.iam.policies.attach(['guarded'], { user: 'attached' });
+    await author.iam.groups.add('allowed', ['added', 'rotated']);
+    await author.addKey('issued', keyOf('former-key'));
+    if (state !== 'online') await author.stop();
+    third.gateway.isCut = false;
+    for (const name of users) await recreate(old, name);
+    if (state !== 'lost') await third.putUser(rotated('rotated'));
+  });
+  if (state === 'offline') {
+    await old.iam.groups.add('allowed', ['issued']);
+    await expectAccess([third], rotated('issued'), true);
+    await author.start();
+  }
+  await expectDisabled([old, third], users);
+  if (state === 'lost') return;
+  await settled([old, third, author]);
+  await expectDisabled([old, third, author], users);
+  for (const site of [old, third, author])
+    expect(await site.iam.users.info('rotated'), site.name).toMatchObject({ status: 'enabled' });
 });
 
 it('disables such a user if only the new secret key arrives, and keeps restrictions if the removal does too', async () => {

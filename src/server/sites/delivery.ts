@@ -12,8 +12,8 @@ import { asRestored, joinTimes, revoking } from './identities/grant-times.js';
 import { enforceForOfflineAuthor } from './identities/offline-author.js';
 import { isCredential } from './identities/precedence.js';
 import type { IdentitySubject } from './identities/changes.js';
+import { disableReplaced } from './identities/replaced-users.js';
 import { sendIdentity } from './identities/send.js';
-import { disableUnconfirmed } from './identities/unconfirmed.js';
 import { isInTransit, UntimedPeer, type IdentityEntry } from './identities/untimed-peer.js';
 import { FORWARDED, CATEGORIES, type Entry, type Category } from './outbox.js';
 import type { Peer } from './peer.js';
@@ -265,7 +265,7 @@ export class Delivery {
     const replaced = (await untimed?.replacedUsers(pending.entry)) ?? [];
     // A third site may be about to send the removal, which ends this change.
     for (const name of mayWait && state.peers.length > 1 ? [] : replaced)
-      await disableUnconfirmed(this.context, state, peer.site, { kind: 'user', name });
+      await disableReplaced(this.context, state, peer.site, name);
     if (replaced.length > 0) return false;
     await this.#sendIdentity(state, peer, pending, untimed);
     return true;

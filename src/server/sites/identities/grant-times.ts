@@ -35,6 +35,9 @@ export const isRestored = (times: GrantTimes | undefined): boolean => times !== 
 export const withoutRestored = (times: GrantTimes): GrantTimes =>
   Object.fromEntries(Object.entries(times).filter(([key]) => key !== RESTORED));
 
+/** Marks a secret key that a comparison has found on MinIO. It may be that of another user with the same name. */
+export const FOUND_SECRET = '-,found';
+
 /** The times of a change that a comparison or a join has found. */
 export const UNKNOWN_TIMES: GrantTimes = { [UNNAMED]: 1 };
 

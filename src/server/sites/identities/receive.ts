@@ -12,11 +12,13 @@ import { noteAgreement } from './agreements.js';
 import { type IdentityChange, ForeignIdentity, changeIn, groupChange, mappingKind, removedUser } from './changes.js';
 import { forgetLiftedRestrictions, formerMembers, formerUser, removeDependent } from './former-users.js';
 import {
+  FOUND_SECRET,
   isAttachment,
   isRestored,
   readGrantTimes,
   withoutRestored,
   revoking,
+  SECRET,
   STATUS,
   type GrantTimes,
 } from './grant-times.js';
@@ -24,8 +26,10 @@ import { keyOf } from './known.js';
 import { checkRepair, notePassedCopy } from './minio-repairs.js';
 import { adoptRevocations, lastChangeMs, storeKeepingRevocations, withCurrentSecret } from './missed-revocations.js';
 import { creationTimeMs, documentTimeMs, isCredential, revokes, withCreationTime, type Lineage } from './precedence.js';
-import { hasLateGrants } from './replaced-users.js';
-import { disableUnconfirmed } from './unconfirmed.js';
+import { disableReplaced, hasLateGrants, revokeSessions } from './replaced-users.js';
+
+/** A change in transit stays queued for a moment after MinIO has got it from its author. */
+const TRANSIT_MS = 10_000;
 
 /** @param isSiteKey the request is signed with the shared service account */
 export async function receiveIdentity(
@@ -73,10 +77,11 @@ export async function receiveIdentity(
     };
     await applyIdentity(context, state, { ...change, apply: checked }, repair?.atMs ?? sentMs, origin);
   };
-  if (sender !== undefined || !isSiteKey) return apply();
-  const doubtful = await replacedGrantee(context, state, amended ?? item);
+  if (sender === undefined && !isSiteKey) return apply();
+  const applyChecked = (): Promise<void> => checkingReplacement(context, state, amended ?? item, sender, apply);
+  if (sender !== undefined) return applyChecked();
   await skippingRefusal(context, context.clients.possibleMinios(state.peers), refusableItem(item), () =>
-    apply().catch((error: unknown) => {
+    applyChecked().catch((error: unknown) => {
       if (!(error instanceof ForeignIdentity)) throw error;
       context.log.warn(
         'an identity change from MinIO was skipped; `mts replicate verify` shows whether it is still missing',
@@ -87,21 +92,35 @@ export async function receiveIdentity(
       );
     }),
   );
-  if (doubtful) await disableUnconfirmed(context, state, doubtful.site, { kind: 'user', name: doubtful.name });
   await noteSentAccount(context, context.clients.soleMinio(state.peers), item);
 }
 
-/** The user whose secret key this item of MinIO replaces, if MinIO lacks a late change of that user's permissions. */
-async function replacedGrantee(
+/** False if an mts site has set the secret key. Otherwise MinIO has, and the sender may only pass it on. */
+const mayComeFromMinio = (sender: Sender | undefined): boolean =>
+  sender === undefined ||
+  (sender.times !== undefined &&
+    (FOUND_SECRET in sender.times || !(`-${SECRET}` in sender.times || `+${SECRET}` in sender.times)));
+
+/** Applies an item. If it brings a user's new secret key from MinIO, the rules of `replaced-users.ts` follow. */
+async function checkingReplacement(
   context: SiteContext,
-  { peers }: SiteState,
+  state: SiteState,
   { iamUser }: IdentityItem,
-): Promise<{ readonly site: Site; readonly name: string } | undefined> {
-  const [name, secretKey] = [iamUser?.accessKey ?? '', iamUser?.userReq?.secretKey];
-  const own = secretKey ? (await context.changes.directory()).users.get(name) : undefined;
-  if (own === undefined || own.secretKey === secretKey) return undefined;
-  const minios = context.clients.possibleMinios(peers);
-  return (await hasLateGrants(context, minios, name)) ? minios[0] && { site: minios[0], name } : undefined;
+  sender: Sender | undefined,
+  apply: () => Promise<void>,
+): Promise<void> {
+  const [{ changes, clients }, name, secretKey] = [context, iamUser?.accessKey ?? '', iamUser?.userReq?.secretKey];
+  const ownSecret = async (): Promise<string | undefined> => (await changes.directory()).users.get(name)?.secretKey;
+  if (!secretKey || !mayComeFromMinio(sender) || ((await ownSecret()) ?? secretKey) === secretKey) return apply();
+  const minios = clients.possibleMinios(state.peers).filter(({ deploymentID }) => deploymentID !== sender?.from);
+  // The new secret key lets those changes be delivered, so they are read first.
+  const minio = (await hasLateGrants(context, minios, name, TRANSIT_MS)) ? minios[0] : undefined;
+  await apply();
+  if ((await ownSecret()) !== secretKey) return;
+  if (minio !== undefined) await disableReplaced(context, state, minio, name);
+  if (!(FOUND_SECRET in (sender?.times ?? {}))) return;
+  await changes.prepareRemoval(name);
+  await changes.make((draft) => revokeSessions(context, state, draft, name));
 }
 
 async function noteSentAccount(context: SiteContext, minio: Site | undefined, item: IdentityItem): Promise<void> {

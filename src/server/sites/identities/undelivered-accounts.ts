@@ -20,7 +20,7 @@ import { FORWARDED } from '../outbox.js';
 import { policyFor, type Peer } from '../peer.js';
 import { timeMs, type SiteState } from '../state.js';
 import { agreementOf, isAgreement, type Aspect } from './agreements.js';
-import { EXPIRATION, isNarrower, POLICY, revoking, SECRET, STATUS } from './grant-times.js';
+import { EXPIRATION, FOUND_SECRET, isNarrower, POLICY, revoking, SECRET, STATUS } from './grant-times.js';
 import { accountContent, IDENTITY_QUERY, peerIdentity } from './heal.js';
 import { disabled } from './merge.js';
 import {
@@ -36,8 +36,7 @@ import {
 import { copyMissingKeys } from './missing-keys.js';
 import { adoptUnnamedRevocations, resultOf, writeForAll } from './missed-revocations.js';
 import { creationTimeMs, withCreationTime } from './precedence.js';
-import { hasLateGrants } from './replaced-users.js';
-import { disableUnconfirmed } from './unconfirmed.js';
+import { disableReplaced, hasLateGrants, hasUnsentKey, isEnabledOnEither, revokeSessions } from './replaced-users.js';
 import { accessKeyChange } from './changes.js';
 
 /** From an older MinIO, each comparison reads this many expirations, because each costs a key derivation. */
@@ -50,6 +49,7 @@ interface Comparison {
   readonly kind: 'user' | 'accessKey';
   readonly own: Account;
   readonly remote: PeerAccount;
+  readonly exported: MinioExport;
   /** The peer has had this site's value, so the difference is its change. */
   readonly isAgreed: boolean;
   /** The previous comparison found a difference too, and the account has not changed here since. */
@@ -96,7 +96,7 @@ export async function healAccounts(
         if (!remote?.secretKey) continue;
         const finding = key + own.updatedAt;
         const isRepeated = previous?.has(finding) === true;
-        const comparison = { context, state, peer, kind, own, remote, isAgreed: agreed.has(key), isRepeated };
+        const comparison = { context, state, peer, kind, own, remote, exported, isAgreed: agreed.has(key), isRepeated };
         try {
           const isEqual = await reconcile(comparison, ASPECTS[aspect]);
           if (!isEqual) findings.add(finding);
@@ -230,13 +230,20 @@ function replaceSecret(draft: Draft, { kind, own }: Comparison, secretKey: strin
   return accessKeyChange({ crSvcAccUpdate: fields }).apply(draft);
 }
 
+async function hasUndeliveredGrants({ context, peer: { site }, own, remote, exported }: Comparison): Promise<boolean> {
+  if (!isEnabledOnEither(own, remote)) return false;
+  return (await hasLateGrants(context, [site], own.accessKey)) || hasUnsentKey(context, site, exported, own.accessKey);
+}
+
 /** Takes over the peer's secret key, or disables the account in a conflict. */
 async function adoptSecret(comparison: Comparison): Promise<void> {
   const { context, state, peer, kind, own, remote } = comparison;
   const [name, conflict] = [own.accessKey, await conflictOf(comparison)];
-  if (conflict === undefined && kind === 'user' && (await hasLateGrants(context, [peer.site], name)))
-    // The delivery of those changes usually decides first. The next comparison takes over the secret key.
-    return comparison.isRepeated ? disableUnconfirmed(context, state, peer.site, { kind, name }) : undefined;
+  const mayBeAnotherUser = conflict === undefined && kind === 'user';
+  // The delivery of those changes usually decides first. The next comparison takes over the secret key.
+  if (mayBeAnotherUser && (await hasUndeliveredGrants(comparison)))
+    return comparison.isRepeated ? disableReplaced(context, state, peer.site, name) : undefined;
+  if (mayBeAnotherUser) await context.changes.prepareRemoval(name);
   // Either secret key may be the revoked one, so enabling the account must restore neither.
   const revokesBoth = conflict === UNKNOWN_ORDER;
   if (conflict !== undefined && (!(own.isEnabled || revokesBoth) || (await mayBeOnItsWay(comparison)))) return;
@@ -263,6 +270,7 @@ async function adoptSecret(comparison: Comparison): Promise<void> {
     const document = await withSecret(remote.secretKey ?? '');
     if (document === undefined) return;
     context.log.info(`the secret key of ${name} was replaced on site ${peer.site.name}; it is replaced here too`);
-    await writeForAll(draft, target, document, replaced);
+    if (mayBeAnotherUser) await revokeSessions(context, state, draft, name);
+    await writeForAll(draft, target, document, { ...replaced, ...(mayBeAnotherUser && { [FOUND_SECRET]: atMs + 1 }) });
   });
 }

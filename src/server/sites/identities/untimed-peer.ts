@@ -33,7 +33,7 @@ import { documentTimeMs, isCredential } from './precedence.js';
 import { accessKeyChange, removal, type IdentityChange, type IdentitySubject } from './changes.js';
 import { applyIdentity } from './receive.js';
 import { grantsLeft, relayedRevocations, relaysOnlyNarrowing } from './relayed-accounts.js';
-import { lateGrantees } from './replaced-users.js';
+import { isEnabledOnEither, lateGrantees } from './replaced-users.js';
 import { disableUnconfirmed } from './unconfirmed.js';
 import { isNarrowedOn } from './undelivered-accounts.js';
 import { confirmUnnamedGrants } from './unnamed-grants.js';
@@ -109,9 +109,9 @@ export class UntimedPeer {
     const differing = async ({ user: remote }: MinioExport, some: readonly string[]): Promise<string[]> => {
       const found: string[] = [];
       for (const name of some) {
-        const [own, secretKey] = [directory.users.get(name), remote.get(name)?.secretKey];
-        if (own && secretKey && secretKey !== own.secretKey && (await hasAgreement(context, peer.site, own, 'secret')))
-          found.push(name);
+        const [own, theirs] = [directory.users.get(name), remote.get(name)];
+        if (!own || !theirs?.secretKey || theirs.secretKey === own.secretKey) continue;
+        if (isEnabledOnEither(own, theirs) && (await hasAgreement(context, peer.site, own, 'secret'))) found.push(name);
       }
       return found;
     };
