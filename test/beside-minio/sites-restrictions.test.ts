@@ -92,16 +92,12 @@ async function expectDisabled(sites: readonly Member[], names: readonly string[]
         .toMatchObject({ status: 'disabled' });
 }
 
-it('disables such a user who was disabled before, has got an access key, or would keep an Allow with a Deny', async () => {
+it('disables such a user who was disabled before, or has got an access key or a secret key', async () => {
   await using old = await Member.start('old', { program: MINIO });
   await using site = await Member.start('site');
-  const users = ['off', 'issued', 'narrowed', 'member'];
-  await prepare(old, [site], [...users, 'other', 'session']);
-  await createGuarded(old);
+  const users = ['off', 'issued', 'rotated'];
+  await prepare(old, [site], [...users, 'session']);
   await old.iam.users.setStatus('off', 'disabled');
-  await old.iam.policies.attach(['guarded', 'diagnostics'], { user: 'narrowed' });
-  await old.iam.groups.add('team', ['founder', 'member']);
-  await old.iam.policies.attach(['guarded'], { group: 'team' });
   await old.iam.groups.add('allowed', ['session']);
   await expectAccess([site], keyOf('session'), true);
   const session = await assumeRole(site.address.url, keyOf('session'));
@@ -109,10 +105,9 @@ it('disables such a user who was disabled before, has got an access key, or woul
   await inOutage(old, [site], async () => {
     await site.iam.policies.attach(['readwrite'], { user: 'off' });
     await site.addKey('issued', keyOf('former-key'));
-    await site.iam.policies.detach(['diagnostics'], { user: 'narrowed' });
+    await site.putUser({ accessKey: 'rotated', secretKey: 'of-the-former-user' });
     for (const name of [...users, 'session']) await recreate(old, name);
-    for (const user of ['issued', 'session']) await old.iam.policies.attach(['readwrite'], { user });
-    await site.iam.groups.add('team', ['other']);
+    for (const user of ['issued', 'rotated', 'session']) await old.iam.policies.attach(['readwrite'], { user });
   });
   await settled([old, site]);
   await expectDisabled([old, site], users);
@@ -122,17 +117,48 @@ it('disables such a user who was disabled before, has got an access key, or woul
   await expectAccess([old, site], rotated('off'), true);
 });
 
+it.each([1, 2])('does not restore an Allow that MinIO has revoked with a Deny, with %i mts sites', async (count) => {
+  await using old = await Member.start('old', { program: MINIO });
+  await using site = await Member.start('site');
+  await using third = count > 1 ? await Member.start('third') : undefined;
+  const sites = third ? [site, third] : [site];
+  const [attached, members] = [
+    ['detached', 'recreated'],
+    ['left', 'replaced'],
+  ];
+  await prepare(old, sites, [...attached, ...members, 'other']);
+  await createGuarded(old);
+  for (const user of attached) await old.iam.policies.attach(['guarded', 'diagnostics'], { user });
+  await old.iam.groups.add('team', ['founder', ...members]);
+  await old.iam.policies.attach(['guarded'], { group: 'team' });
+
+  await inOutage(old, sites, async () => {
+    await old.iam.policies.detach(['guarded'], { user: 'detached' });
+    await old.iam.groups.remove('team', ['left']);
+    for (const name of ['recreated', 'replaced']) await recreate(old, name);
+    for (const user of attached) await site.iam.policies.detach(['diagnostics'], { user });
+    await site.iam.groups.add('team', ['other']);
+  });
+  await settled([old, ...sites]);
+  for (const one of [old, ...sites]) {
+    expect((await one.iam.groups.info('team')).members?.toSorted(), one.name).toEqual(['founder', 'other']);
+    for (const user of attached) expect((await one.iam.users.info(user)).policyName ?? '', user).toBe('');
+  }
+});
+
 it.each(['online', 'offline', 'lost'])('disables such a user on three sites if the author is %s', async (state) => {
   await using old = await Member.start('old', { program: MINIO });
   await using third = await Member.start('third');
   await using author = await Member.start('author');
-  const users = ['attached', 'added', 'issued'];
+  const users = ['attached', 'plain', 'added', 'founding', 'issued'];
   await prepare(old, [author, third], [...users, 'rotated']);
   await createGuarded(old);
   await inOutage(old, [author, third], async () => {
     third.gateway.isCut = state === 'offline';
     await author.iam.policies.attach(['guarded'], { user: 'attached' });
+    await author.iam.policies.attach(['readwrite'], { user: 'plain' });
     await author.iam.groups.add('allowed', ['added', 'rotated']);
+    await author.iam.groups.add('new', ['founding']);
     await author.addKey('issued', keyOf('former-key'));
     if (state !== 'online') await author.stop();
     third.gateway.isCut = false;

@@ -75,6 +75,14 @@ export const isDisabled = (kind: IdentityKind, document: Document = {}): boolean
 export const hasDeny = ({ storedPolicies }: Directory, policy: string): boolean =>
   grantsMore({}, storedPolicies.get(policy)?.document);
 
+/** True if this policy of an attachment allows something, or if the group of this member has such a policy. */
+export function givesAccess(directory: Directory, kind: IdentityKind, name: string, item: string): boolean {
+  const policies = kind === 'group' ? (directory.groupAttachments.get(name)?.policies ?? []) : [item];
+  return policies.some(
+    (one) => !hasDeny(directory, one) || grantsMore(directory.storedPolicies.get(one)?.document, {}),
+  );
+}
+
 /** Joining a group takes permissions away if it has a policy with a Deny, or is disabled. */
 export const isRestricting = (
   directory: Directory,

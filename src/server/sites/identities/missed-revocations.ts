@@ -14,6 +14,8 @@ import { policyFor, type Peer } from '../peer.js';
 import type { Site } from '../state.js';
 import {
   EXPIRATION,
+  givesAccess,
+  grantedMs,
   hasDeny,
   inTransit,
   isAttachment,
@@ -221,7 +223,7 @@ export async function adoptUnnamedRevocations(draft: Draft, target: Target, remo
       throw error;
     });
   const states = { before: own.document ?? {}, after: document };
-  const keys = await impliedChanges(kind, states, restrictions(draft, target), sentPolicy);
+  const keys = await impliedChanges(kind, states, keptRestrictions(draft, target, own.times), sentPolicy);
   // The earliest time yields to every change that this site has named. A third site may have delivered such a change.
   const atMs = target.peers.length > 1 ? (peerMs ?? 1) : 1;
   // MinIO dates neither users nor access keys.
@@ -259,11 +261,16 @@ async function impliedChanges(
 }
 
 /** Adds the revocations that a restored site has forgotten. They are at most as late as this site's last change. */
-async function withDelivered(draft: Draft, target: Target, own: IdentityState, sent: Document): Promise<IdentityState> {
+async function withDelivered(
+  draft: Draft,
+  target: Arrival,
+  own: IdentityState,
+  sent: Document,
+): Promise<IdentityState> {
   const { outbox, subject } = target;
   const atMs = Math.max(documentTimeMs(own.document), (await outbox.tombstone(subject))?.atMs ?? 0);
   if (atMs === 0) return own;
-  const restricts = restrictions(draft, target, {});
+  const restricts = keptRestrictions(draft, target, target.times ?? {}, {});
   const keys = await impliedChanges(subject.kind, { before: sent, after: own.document }, restricts);
   return { ...own, times: { ...Object.fromEntries(keys.map((key) => [key, atMs])), ...own.times } };
 }
@@ -339,6 +346,17 @@ function restrictions(
     if (removedMs === undefined) return true;
     return site !== undefined && atMs > removedMs && (await outbox.pending(site, holder))?.removedMs === undefined;
   };
+}
+
+/**
+ * The restrictions that stay although the other state lacks them. The absence of one that also gives access is a revocation,
+ * unless an undelivered change in `times` has added it.
+ */
+function keptRestrictions(draft: Draft, target: Target, times: GrantTimes, remote?: object): Restricts {
+  const [restricts, { kind, name }] = [restrictions(draft, target, remote), target.subject];
+  return async (item, isGroupDisabled) =>
+    (grantedMs(times, item) !== undefined || !givesAccess(draft.directory, kind, name, item)) &&
+    restricts(item, isGroupDisabled);
 }
 
 /** The outbox entry of a disabled account stays until the peer has shown that status. This also covers release 0.5. */

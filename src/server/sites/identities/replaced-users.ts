@@ -2,7 +2,6 @@
  * If MinIO could not deliver that it has removed a user and created another with that name, only the secret key shows it.
  * What mts has given to that name meanwhile may be meant for the former user, so the account is disabled.
  */
-import { grantsMore } from '../../../shared/policy/index.js';
 import { pathOf, type Account, type Directory, type Draft } from '../../iam/index.js';
 import type { SiteContext } from '../context.js';
 import { FORWARDED, type Entry, type Subject } from '../outbox.js';
@@ -18,9 +17,6 @@ const LATE_MS = 2000;
 /** False once both sites have disabled the user. MinIO enables a user that it creates again. */
 export const isEnabledOnEither = (own: Account, remote: PeerAccount): boolean => own.isEnabled || !isDisabledOn(remote);
 
-const hasAllow = (directory: Directory, policy: string): boolean =>
-  !hasDeny(directory, policy) || grantsMore(directory.storedPolicies.get(policy)?.document, {});
-
 /** The keys of the late changes in an entry, including those that another site has made. */
 function lateKeys({ detail, grantTimes = {} }: Entry, nowMs: number, transitMs: number): string[] {
   const own = detail === FORWARDED ? [] : Object.entries(grantTimes).filter(([key]) => /^[+-]/.test(key));
@@ -33,24 +29,22 @@ function lateKeys({ detail, grantTimes = {} }: Entry, nowMs: number, transitMs: 
 }
 
 function grantees(directory: Directory, { kind, name }: Subject, keys: readonly string[]): readonly string[] {
+  // The holder of this secret key would get the policies of MinIO's new user.
+  if (kind === 'user') return keys.includes(`-${SECRET}`) ? [name] : [];
   const parent = kind === 'accessKey' ? directory.accessKeys.get(name)?.parent : undefined;
   if (parent !== undefined) return keys.includes(`+${SECRET}`) ? [parent] : [];
-  if (keys.length === 0 || (kind !== 'attachedToUser' && kind !== 'group')) return [];
+  if (kind !== 'attachedToUser' && kind !== 'group') return [];
   const restricts = (item: string): boolean =>
     kind === 'group' ? isRestricting(directory, name) : hasDeny(directory, item);
   // Other keys than members and policies have a comma.
   const widened = keys
     .filter((key) => !key.includes(',') && (!isRevocation(key) || restricts(key.slice(1))))
     .map((key) => key.slice(1));
-  // A merge keeps a restriction that MinIO has dropped, and with it what the same policy or group allows.
-  const { policies = [] } = (kind === 'group' ? directory.groupAttachments : directory.userAttachments).get(name) ?? {};
-  const keepsAllow = policies.some((policy) => restricts(policy) && hasAllow(directory, policy));
-  if (kind === 'attachedToUser') return keepsAllow || widened.length > 0 ? [name] : [];
-  return [...new Set([...widened, ...((keepsAllow && directory.groups.get(name)?.members) || [])])];
+  return kind === 'group' ? widened : widened.slice(0, 1).map(() => name);
 }
 
 /**
- * The users who may get more access by the late changes of an attachment, a group or an access key.
+ * The users who may get more access by the late changes in this entry.
  * @param transitMs the age from which another site's change counts
  */
 export function lateGrantees(
@@ -89,20 +83,22 @@ export async function hasLateGrants(
 const keysOf = (directory: Directory, user: string): Subject[] =>
   directory.derivedFrom(user).flatMap((name) => (directory.accessKeys.has(name) ? { kind: 'accessKey', name } : []));
 
-/** True if the user has a valid access key that MinIO has never had. Only the site that has issued it queues it. */
-export async function hasUnsentKey(
+/** True if the user has an access key, an attachment or a group that MinIO has never had. Only its author queues it. */
+export async function hasUnsentIdentity(
   { changes, known, clock }: SiteContext,
   minio: Site,
   exported: MinioExport,
   user: string,
 ): Promise<boolean> {
   const directory = await changes.directory();
-  const missing = keysOf(directory, user).filter(
-    ({ name }) =>
-      !exported.accessKey.has(name) && (directory.accessKeys.get(name)?.expiresMs ?? Infinity) > clock.now(),
-  );
-  const had = missing.length > 0 ? await known.of(minio) : undefined;
-  return missing.some((subject) => had?.has(keyOf(subject)) !== true);
+  const isValid = (name: string): boolean => (directory.accessKeys.get(name)?.expiresMs ?? Infinity) > clock.now();
+  const subjects = [
+    ...keysOf(directory, user).filter(({ name }) => !exported.accessKey.has(name) && isValid(name)),
+    ...directory.groupsOf(user).map((name) => ({ kind: 'group', name }) as const),
+    ...(directory.userAttachments.get(user)?.policies.length ? [{ kind: 'attachedToUser', name: user } as const] : []),
+  ];
+  const had = await known.of(minio);
+  return subjects.some((subject) => !had.has(keyOf(subject)));
 }
 
 /** Disables the user on all sites, also on a MinIO site that has created a disabled user again. */

@@ -36,7 +36,13 @@ import {
 import { copyMissingKeys } from './missing-keys.js';
 import { adoptUnnamedRevocations, resultOf, writeForAll } from './missed-revocations.js';
 import { creationTimeMs, withCreationTime } from './precedence.js';
-import { disableReplaced, hasLateGrants, hasUnsentKey, isEnabledOnEither, revokeSessions } from './replaced-users.js';
+import {
+  disableReplaced,
+  hasLateGrants,
+  hasUnsentIdentity,
+  isEnabledOnEither,
+  revokeSessions,
+} from './replaced-users.js';
 import { accessKeyChange } from './changes.js';
 
 /** From an older MinIO, each comparison reads this many expirations, because each costs a key derivation. */
@@ -232,7 +238,9 @@ function replaceSecret(draft: Draft, { kind, own }: Comparison, secretKey: strin
 
 async function hasUndeliveredGrants({ context, peer: { site }, own, remote, exported }: Comparison): Promise<boolean> {
   if (!isEnabledOnEither(own, remote)) return false;
-  return (await hasLateGrants(context, [site], own.accessKey)) || hasUnsentKey(context, site, exported, own.accessKey);
+  return (
+    (await hasLateGrants(context, [site], own.accessKey)) || hasUnsentIdentity(context, site, exported, own.accessKey)
+  );
 }
 
 /** Takes over the peer's secret key, or disables the account in a conflict. */

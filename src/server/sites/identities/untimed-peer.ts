@@ -4,7 +4,7 @@
  */
 import { isRejectionStatus } from '../../../shared/base/index.js';
 import { isS3Error, loadIdentities } from '../../../shared/client/index.js';
-import { accountOf, type Document } from '../../iam/index.js';
+import { accountOf, type Account, type Document } from '../../iam/index.js';
 import type { SiteContext } from '../context.js';
 import type { SiteInfo } from '../messages.js';
 import { FORWARDED, isRecreation, type Entry } from '../outbox.js';
@@ -27,7 +27,7 @@ import {
 } from './grant-times.js';
 import { hasLoadedIdentities, IDENTITY_QUERY, peerIdentity } from './heal.js';
 import { isUnconfirmed, keyOf } from './known.js';
-import { hasFormerSecret, isDisabledOn, MinioExport, type Limits } from './minio-export.js';
+import { hasFormerSecret, isDisabledOn, MinioExport, type Limits, type PeerAccount } from './minio-export.js';
 import { adoptUnnamedRevocations } from './missed-revocations.js';
 import { documentTimeMs, isCredential } from './precedence.js';
 import { accessKeyChange, removal, type IdentityChange, type IdentitySubject } from './changes.js';
@@ -106,12 +106,17 @@ export class UntimedPeer {
     const directory = await context.changes.directory();
     const names = peer.isMts ? [] : lateGrantees(context, directory, entry);
     if (names.length === 0) return [];
+    // The entry of the user itself carries the disabled status, and MinIO has not had its secret key.
+    const isReplaced = async (own: Account, remote: PeerAccount): Promise<boolean> =>
+      entry.kind === 'user'
+        ? own.isEnabled && entry.removedMs === undefined && (await hasFormerSecret({ context, own, remote })) === false
+        : isEnabledOnEither(own, remote) && hasAgreement(context, peer.site, own, 'secret');
     const differing = async ({ user: remote }: MinioExport, some: readonly string[]): Promise<string[]> => {
       const found: string[] = [];
       for (const name of some) {
         const [own, theirs] = [directory.users.get(name), remote.get(name)];
         if (!own || !theirs?.secretKey || theirs.secretKey === own.secretKey) continue;
-        if (isEnabledOnEither(own, theirs) && (await hasAgreement(context, peer.site, own, 'secret'))) found.push(name);
+        if (await isReplaced(own, theirs)) found.push(name);
       }
       return found;
     };
