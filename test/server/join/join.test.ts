@@ -69,6 +69,12 @@ it('shows the plan, needs its own confirmation, and restores what it has quarant
   expect(await a.call({ method: 'GET', bucket: 'old', key: 'archive' })).toHaveLength(300_000);
 });
 
+async function contentsOf(site: Member, key: string): Promise<string[]> {
+  const versions = (await site.versions('docs')).filter((one) => one.key === key);
+  const read = versions.map(({ versionId }) => site.call({ method: 'GET', bucket: 'docs', key, query: { versionId } }));
+  return (await Promise.all(read)).sort();
+}
+
 it("quarantines a null version that has the time of the members' one but other content, and restores it", async () => {
   await using a = await Member.start('a', { env: KMS });
   await using b = await Member.start('b', { env: KMS });
@@ -86,13 +92,22 @@ it("quarantines a null version that has the time of the members' one but other c
 
   expect(await commandOf(a, b)('admin quarantine restore b --from-sites')).toMatchObject({ code: 0 });
   await settled(a, b);
+  for (const site of [a, b]) expect(await contentsOf(site, 'differs'), site.name).toEqual(['of a', 'of b']);
+});
+
+it("restores a null version without replacing the members' one that has not arrived yet", async () => {
+  await using a = await Member.start('a');
+  await using b = await Member.start('b');
   for (const site of [a, b]) {
-    const versions = (await site.versions('docs')).filter(({ key }) => key === 'differs');
-    const read = versions.map(({ key, versionId }) =>
-      site.call({ method: 'GET', bucket: 'docs', key, query: { versionId } }),
-    );
-    expect((await Promise.all(read)).sort()).toEqual(['of a', 'of b']);
+    await site.s3.createBucket('docs');
+    await site.put('docs', 'key', `of ${site.name}`);
   }
+  b.gateway.refuses = /^PUT \/docs\/key/;
+  await a.join([b], true);
+  expect(await commandOf(a, b)('admin quarantine restore b --from-sites')).toMatchObject({ code: 0 });
+  b.gateway.refuses = undefined;
+  await settled(a, b);
+  for (const site of [a, b]) expect(await contentsOf(site, 'key'), site.name).toEqual(['of a', 'of b']);
 });
 
 it('takes over the revocations of a returning site, but not the removal of a Deny statement', async () => {

@@ -21,6 +21,7 @@ import {
   encodeVersion,
   entryDataDir,
   entryShardIndex,
+  NULL_VERSION_ID,
   parseXlMeta,
   SYSTEM_VOLUME,
   type XlVersionEntry,
@@ -258,7 +259,7 @@ export class DriveQuarantine implements Quarantine {
     await lock.on(drive).remove(volume, `${path}/xl.meta`);
   }
 
-  /** Replaces nothing: if another version has its ID by now, it gets a new one. The entry stays until all is done. */
+  /** Replaces nothing: if another version has its ID or may get it, it gets a new one. The entry stays until all is done. */
   async #restoreDropped(
     { set, drives }: { readonly set: ErasureSet; readonly drives: readonly Drive[] },
     id: string,
@@ -275,7 +276,10 @@ export class DriveQuarantine implements Quarantine {
       const find = (versionId: string): ReturnType<typeof locate> =>
         locate(context, { ...ref, versionId }, { inline: false, queryAll: true });
       const holder = await find(info.versionId);
-      const isTaken = holder !== undefined && !(await isVersionOf(drives, id, holder.entry));
+      const records = await recordsOf(drives, id);
+      const isTaken = holder
+        ? !records.some((record) => isSameVersion(record, holder.entry))
+        : await mayBeTakenElsewhere(records, info, hooks);
       const versionId = isTaken ? newId : info.versionId;
       // An earlier attempt may have moved the version to another pool, and its entry then has no data.
       const { poolIndex } = (isTaken ? await find(versionId) : holder)?.set ?? set;
@@ -320,13 +324,27 @@ export class DriveQuarantine implements Quarantine {
   }
 }
 
-/** True if this is the version in the quarantine entry, which an earlier attempt has restored. */
-async function isVersionOf(drives: readonly Drive[], id: string, current: XlVersionEntry): Promise<boolean> {
+async function recordsOf(drives: readonly Drive[], id: string): Promise<XlVersionEntry[]> {
   const read = (drive: Drive): Promise<Uint8Array> => drive.readFile(SYSTEM_VOLUME, `${DIRECTORY}/${id}/xl.meta`);
-  const records = await Promise.all(drives.map(read));
-  return records
-    .flatMap((bytes) => parseXlMeta(bytes).versions)
-    .some((entry) => entry.header.modTimeNs === current.header.modTimeNs && contentOf(entry) === contentOf(current));
+  return (await Promise.all(drives.map(read))).flatMap((bytes) => parseXlMeta(bytes).versions);
+}
+
+const isSameVersion = (one: XlVersionEntry, other: XlVersionEntry): boolean =>
+  one.header.modTimeNs === other.header.modTimeNs && contentOf(one) === contentOf(other);
+
+/** Another site's null version may still be on its way, and one of the two would then replace the other. */
+async function mayBeTakenElsewhere(
+  records: readonly XlVersionEntry[],
+  { bucket, object: key, versionId }: EntryInfo,
+  hooks: RestoreHooks,
+): Promise<boolean> {
+  if (versionId !== NULL_VERSION_ID) return false;
+  if (!records.some(({ header }) => header.type === 'legacy')) return true;
+  if ((await hooks.isCatchingUp?.(bucket)) !== true) return false;
+  const message =
+    `${bucket}/${key} has the format before 2020 and can only be the null version, which another site may still send: ` +
+    'retry when "mts admin replicate status" no longer shows the bucket as catching up';
+  throw new StorageError('precondition-failed', message, { bucket, key });
 }
 
 function withVersionId(entry: XlVersionEntry, versionId: string): XlVersionEntry {

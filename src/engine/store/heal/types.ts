@@ -110,6 +110,7 @@ export interface QuarantinedObject extends HealFailure {
 /** They are called only for a version that site replication has dropped. */
 export interface RestoreHooks {
   readonly before?: (bucket: string) => Promise<void>;
+  readonly isCatchingUp?: (bucket: string) => Promise<boolean>;
   readonly after?: (bucket: string, key: string, versionId: string) => Promise<void>;
 }
 

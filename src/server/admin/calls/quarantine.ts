@@ -1,5 +1,6 @@
 /** `mts/quarantine`: lists, restores and deletes quarantined versions. */
 import { isStorageError, orUndefined } from '../../../shared/base/index.js';
+import { isCatchingUp } from '../../../shared/bucket/index.js';
 import type { RestoreHooks } from '../../../engine/store/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { wireTime } from '../drive-json.js';
@@ -29,6 +30,7 @@ async function restore(context: AdminContext, request: AdminRequest): Promise<Ad
       if ((await orUndefined(store.bucketSettings(bucket), 'bucket-not-found')) === undefined)
         await orUndefined(store.makeBucket(bucket, { versioning: 'enabled', objectLock: false }), 'bucket-exists');
     },
+    isCatchingUp: async (bucket) => isCatchingUp(await store.bucketSettings(bucket)),
     after: (...version) => replication.sendAsNew(...version),
   };
   await healing.quarantine.restore(id, hooks).catch((error: unknown) => {

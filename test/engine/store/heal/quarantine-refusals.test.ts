@@ -1,9 +1,10 @@
 /** A move to or from the quarantine that cannot be completed leaves every shard where it can be found. */
 import { randomUUID } from 'node:crypto';
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
+import { entryInfoDocument } from '../../../../src/engine/store/repair/quarantine-entry.js';
 import {
   decodeVersion,
   encodeVersion,
@@ -75,4 +76,18 @@ it('lists an entry without a record, so that it can be deleted by its ID', async
   const { quarantine } = storeOver(testSet.context).healing;
   expect(await quarantine.list()).toMatchObject([{ id: 'abc', reason: 'the entry has no record of its object' }]);
   expect([await quarantine.empty({ ids: new Set(['abc']) }), await quarantine.list()]).toEqual([1, []]);
+});
+
+it('keeps a version in the format before 2020 while another site may still send its null version', async () => {
+  await using testSet = await TestSet.begin(1);
+  const entry = join(testSet.paths[0]!, '.minio.sys/mts/quarantine/site-abc');
+  mkdirSync(entry, { recursive: true });
+  const record = new URL('../../../support/fixtures/single-files/legacy-slot-1.xl.meta', import.meta.url);
+  copyFileSync(record, join(entry, 'xl.meta'));
+  const about = { bucket: BUCKET, object: 'key', versionId: 'null', size: 1, quarantinedMs: 1, reason: 'a test' };
+  writeFileSync(join(entry, 'about.json'), entryInfoDocument.encode(about));
+  const { quarantine } = storeOver(testSet.context).healing;
+  const restoring = quarantine.restore('site-abc', { isCatchingUp: () => Promise.resolve(true) });
+  await expect(restoring).rejects.toThrow('another site may still send');
+  expect(await quarantine.list()).toMatchObject([about]);
 });
