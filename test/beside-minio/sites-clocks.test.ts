@@ -226,6 +226,33 @@ it.each(['is set back', 'leaves'])('keeps the revocations that are made after th
   }
 });
 
+it("does not let MinIO's healing restore a bucket policy by the time of a faster clock", async () => {
+  skewClocks();
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using site = await Member.start('site');
+  site.skewMs = 240_000;
+  await old.makeBucket('vault');
+  await old.join([site]);
+  await site.makeBucket('fresh');
+  const buckets = ['vault', 'fresh'];
+  for (const bucket of buckets) await site.putDocument(bucket, '', { policy: '' }, publicPolicy(bucket));
+  await settled(old, site);
+  await sleep(CONVERSION_ERROR_MS);
+
+  // Only MinIO can compare the buckets.
+  old.gateway.refuses = /metainfo\S*buckets=true/;
+  site.gateway.discards = /^PUT \S+\/bucket-meta/;
+  for (const bucket of buckets) await old.call({ method: 'DELETE', bucket, query: { policy: '' } });
+  const compared = new Set<string | undefined>();
+  site.gateway.onRequest = (start) => void compared.add(/entityvalue=(\w+)/.exec(start)?.[1]);
+  await expect.poll(() => [...compared], SETTLED).toEqual(expect.arrayContaining(buckets));
+  await sleep(2000);
+  old.gateway.refuses = site.gateway.discards = undefined;
+  for (const bucket of buckets)
+    for (const one of [old, site]) await expect.poll(() => one.setting(bucket, 'policy'), SETTLED).toBe('');
+});
+
 it("keeps MinIO's revocations from while a site was stopped to set its clock back", async () => {
   skewClocks();
   await using old = await Member.start('old', { program: MINIO });

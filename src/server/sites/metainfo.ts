@@ -59,6 +59,17 @@ async function accountInfo({ changes, clock, recorder }: SiteContext): Promise<o
   return Object.fromEntries(all.filter(({ kind }) => isCredential(kind)).map(({ name, ...info }) => [name, info]));
 }
 
+/**
+ * How far this site's stored times can be ahead of MinIO's clock. Settings are listed that much earlier, because MinIO's
+ * healing would otherwise take them over in spite of its own later change. It takes over no identities.
+ */
+async function aheadOfMinio({ clients, epochs }: SiteContext, { peers }: SiteState): Promise<number> {
+  const shifts = clients
+    .possibleMinios(peers)
+    .map(async (site) => [(await epochs.of(site)).shiftMs ?? 0, clients.last(site)?.clock.shiftMs ?? 0]);
+  return Math.max(0, ...(await Promise.all(shifts)).flat());
+}
+
 async function bucketInfo(context: SiteContext, state: SiteState, query: InfoQuery): Promise<object> {
   const { store } = context;
   const isForMinio = query['minio-view'] === 'true';
@@ -67,12 +78,14 @@ async function bucketInfo(context: SiteContext, state: SiteState, query: InfoQue
   const wantsRule = replicatesExpiry(state) ? selection(query, 'ilm-expiry-rules', 'ilm-expiry-rule') : undefined;
   if (wantsBucket === undefined && wantsRule === undefined) return {};
   const names = isOne ? [query['entityvalue'] ?? ''] : (await store.listBuckets()).map(({ name }) => name);
+  const aheadMs = isForMinio ? await aheadOfMinio(context, state) : 0;
   const buckets = new Map<string, object>();
   const rules = new Map<string, object>();
   for (const bucket of names) {
     const settings = await findBucket(store, bucket);
     if (settings === undefined) continue;
-    if (wantsBucket !== undefined) buckets.set(bucket, wireBucket(context, state, { bucket, settings, isForMinio }));
+    if (wantsBucket !== undefined)
+      buckets.set(bucket, wireBucket(context, state, { bucket, settings, isForMinio, aheadMs }));
     for (const rule of wantsRule === undefined ? [] : expiryRules(bucketLifecycle(settings)?.rules ?? [], isForMinio)) {
       const text = /<Rule>.*<\/Rule>/s.exec(storedLifecycle({ rules: [rule] }))?.[0];
       const updatedAt = wireTime(settings.updatedMs.get('LifecycleConfigXML'));
@@ -86,12 +99,13 @@ interface ListedBucket {
   readonly bucket: string;
   readonly settings: BucketSettings;
   readonly isForMinio: boolean;
+  readonly aheadMs: number;
 }
 
 function wireBucket(
   { problems }: SiteContext,
   state: SiteState,
-  { bucket, settings, isForMinio }: ListedBucket,
+  { bucket, settings, isForMinio, aheadMs }: ListedBucket,
 ): object {
   const siteState = bucketSiteState(bucket, settings);
   const { originMs, liveMs, awaited } = siteState;
@@ -101,7 +115,7 @@ function wireBucket(
     const isUnset = bytes === undefined && updatedMs <= originMs;
     return [
       [setting.listed, encodeMember(setting.listed, bytes)],
-      [setting.time, wireTime(isUnset ? 0 : Math.max(updatedMs, originMs))],
+      [setting.time, wireTime(isUnset ? 0 : updatedMs > originMs ? updatedMs - aheadMs : originMs)],
     ];
   });
   const waits = awaited
