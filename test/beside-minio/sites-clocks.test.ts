@@ -253,6 +253,36 @@ it("does not let MinIO's healing restore a bucket policy by the time of a faster
     for (const one of [old, site]) await expect.poll(() => one.setting(bucket, 'policy'), SETTLED).toBe('');
 });
 
+it.each(['old', 'site'])("orders the policies of a new bucket of %s while MinIO's clock is ahead", async (name) => {
+  skewClocks();
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using site = await Member.start('site');
+  const sites = [old, site];
+  site.skewMs = -240_000;
+  await old.join([site]);
+  await sites.find((one) => one.name === name)!.makeBucket('vault');
+  await settled(...sites);
+  const put = (author: Member, statement: string): Promise<unknown> =>
+    author.putDocument('vault', '', { policy: '' }, publicPolicy('vault', statement));
+
+  await put(old, 'first');
+  for (const statement of ['second', 'third']) await put(site, statement);
+  await settled(...sites);
+  await sleep(CLOCK_TOLERANCE_MS);
+  site.gateway.discards = /^PUT \S+\/bucket-meta/;
+  await old.call({ method: 'DELETE', bucket: 'vault', query: { policy: '' } });
+  const policies = (): Promise<string[]> => Promise.all(sites.map((one) => one.setting('vault', 'policy')));
+  await expect.poll(async () => new Set(await policies()).size, SETTLED).toBe(1);
+  expect(await policies()).toEqual(['', '']);
+
+  await put(old, 'undelivered');
+  await sleep(CONVERSION_ERROR_MS);
+  await put(site, 'last');
+  await settled(...sites);
+  for (const policy of await policies()) expect(policy).toContain('"last"');
+});
+
 it("keeps MinIO's revocations from while a site was stopped to set its clock back", async () => {
   skewClocks();
   await using old = await Member.start('old', { program: MINIO });

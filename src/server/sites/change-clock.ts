@@ -4,7 +4,7 @@
  */
 import type { Clock } from '../../shared/base/index.js';
 import type { Epoch, Epochs } from './epochs.js';
-import { CONVERSION_ERROR_MS } from './peer-clock.js';
+import { afterCreation, CONVERSION_ERROR_MS } from './peer-clock.js';
 import type { Site, SiteState } from './state.js';
 
 /** A smaller change of a peer's lead is not stored. */
@@ -25,6 +25,8 @@ export const NO_OFFSET: Offset = { leastMs: 0, mostMs: 0 };
 export class ChangeClock {
   /** By deployment ID. */
   #leadsMs = new Map<string, number>();
+  /** By deployment ID: this clock's time minus that of a MinIO peer, at most. */
+  #minioShiftsMs = new Map<string, number>();
   #mayHaveMinio = false;
   #loaded:
     | { readonly membershipMs: number | undefined; readonly atMs: number; readonly done: Promise<void> }
@@ -44,12 +46,19 @@ export class ChangeClock {
     return this.clock.now() + this.leadMs;
   }
 
+  /** The present time for a setting of a bucket that was created at `originMs`, on the scale of MinIO's changes of it. */
+  nowInBucket(originMs: number): number {
+    const [nowMs, shiftsMs] = [this.now(), [...this.#minioShiftsMs.values()]];
+    const minioMs = shiftsMs.length === 0 ? nowMs : nowMs - Math.max(...shiftsMs);
+    return Math.max(afterCreation(nowMs, minioMs, originMs), originMs + 1);
+  }
+
   /**
    * The earliest time for a change that follows a stored one. If that is a conversion of MinIO's time, another site's can be
    * later. The present time exceeds both, unless this clock was set back.
    */
-  after(storedMs: number): number {
-    const isInFuture = this.#mayHaveMinio && storedMs > this.now() + CONVERSION_ERROR_MS;
+  after(storedMs: number, nowMs = this.now()): number {
+    const isInFuture = this.#mayHaveMinio && storedMs > nowMs + CONVERSION_ERROR_MS;
     return storedMs + (isInFuture ? CONVERSION_ERROR_MS : 1);
   }
 
@@ -82,13 +91,22 @@ export class ChangeClock {
     this.#leadsMs.set(site.deploymentID, leadMs);
   }
 
+  observeMinio({ deploymentID }: Site, shiftMs: number): void {
+    this.#minioShiftsMs.set(deploymentID, shiftMs);
+  }
+
   /** Never rejects: an epoch that cannot be read must not block a revocation, and the delivery reports it. */
   async #load(peers: readonly Site[]): Promise<void> {
-    const read = (site: Site): Promise<Pick<Epoch, 'held' | 'leadMs'>> =>
+    const read = (site: Site): Promise<Pick<Epoch, 'held' | 'leadMs' | 'shiftMs'>> =>
       this.epochs.of(site).catch(() => ({ held: 0, leadMs: this.#leadsMs.get(site.deploymentID) }));
     const all = await Promise.all(peers.map(read));
     this.#leadsMs = new Map(peers.map(({ deploymentID }, index) => [deploymentID, all[index]?.leadMs ?? 0]));
     // MinIO stores no checkpoints.
     this.#mayHaveMinio = all.some(({ held }) => held === 0);
+    const shiftsMs = peers.flatMap(({ deploymentID }, index): [string, number][] => {
+      const { held, shiftMs } = all[index] ?? {};
+      return held === 0 && shiftMs !== undefined ? [[deploymentID, shiftMs + CONVERSION_ERROR_MS]] : [];
+    });
+    this.#minioShiftsMs = new Map(shiftsMs);
   }
 }

@@ -70,5 +70,14 @@ export class PeerClock {
   }
 }
 
+const COMPRESSION = 10;
+
+/**
+ * The time of MinIO's change by this site's clock, which can be behind MinIO's creation time of the bucket. The changes
+ * until it has caught up are dated closely after the creation, in their order. They would otherwise all count as undated.
+ */
+export const afterCreation = (convertedMs: number, shownMs: number, originMs: number): number =>
+  shownMs > originMs ? Math.max(convertedMs, originMs + Math.ceil((shownMs - originMs) / COMPRESSION)) : convertedMs;
+
 /** 0 stands for no time. */
 const shifted = (ms: number, byMs: number): number => (ms <= 0 ? ms : Math.max(ms + byMs, 1));

@@ -285,6 +285,8 @@ export class PeerClients {
     for (const { site, offset } of connected.filter((peer) => isFirst || peer === measured))
       if (offset !== undefined) await this.recorder.changeClock.observe(site, hasMinio ? offset : NO_OFFSET);
     for (const peer of connected) if (!peer.isMts && (isFirst || peer === measured)) await this.setBacks.observe(peer);
+    for (const { isMts, site, clock } of connected)
+      if (!isMts) this.recorder.changeClock.observeMinio(site, clock.shiftMs);
   }
 
   /** The peers that respond, optionally except one. */

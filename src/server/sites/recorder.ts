@@ -172,11 +172,8 @@ export class SiteRecorder {
     const settings = await store.bucketSettings(name);
     // The previous value, or the bucket itself, may come from a site whose clock is ahead.
     const before = changed.map(({ document }) => settings.updatedMs.get(document) ?? 0);
-    const atMs = Math.max(
-      this.changeClock.now(),
-      bucketSiteState(name, settings).originMs + 1,
-      this.changeClock.after(Math.max(...before)),
-    );
+    const nowMs = this.changeClock.nowInBucket(bucketSiteState(name, settings).originMs);
+    const atMs = Math.max(nowMs, this.changeClock.after(Math.max(...before), nowMs));
     let apply = (lock: Guard): Promise<void> => store.under(lock).updateBucket(name, documents, atMs);
     for (const setting of changed) {
       const replaced = [settingDigest(setting, sharedDocument(setting, settings))];

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { ChangeClock, NO_OFFSET } from '../../../src/server/sites/change-clock.js';
 import { Epochs } from '../../../src/server/sites/epochs.js';
-import { PeerClock } from '../../../src/server/sites/peer-clock.js';
+import { afterCreation, PeerClock } from '../../../src/server/sites/peer-clock.js';
 import type { Site, SiteState } from '../../../src/server/sites/state.js';
 import { memoryDocuments } from '../../support/doubles/memory-documents.js';
 
@@ -60,6 +60,19 @@ it("dates only MinIO's recent changes after one in the future", async () => {
     0,
   ]);
   expect(clock.following(NOW_MS, NOW_MS - 5)).toBe(NOW_MS - 5);
+});
+
+it("dates a setting of a new bucket before MinIO's next change of it, also after a restart", async () => {
+  const files = new Map<string, Uint8Array>();
+  const [originMs, shiftMs] = [NOW_MS + 40_000, -60_000];
+  const clock = await start(files);
+  expect(clock.nowInBucket(originMs)).toBe(originMs + 1);
+  clock.observeMinio(FAR, shiftMs);
+  expect(clock.nowInBucket(originMs)).toBe(afterCreation(NOW_MS, NOW_MS - shiftMs, originMs));
+  expect(clock.nowInBucket(NOW_MS - 30_000)).toBe(NOW_MS);
+
+  await new Epochs(memoryDocuments(files, { nowMs: NOW_MS })).update(FAR, () => ({ shiftMs }));
+  expect((await start(files)).nowInBucket(originMs)).toBe(originMs + 1900);
 });
 
 it("does not date MinIO's message after its arrival", () => {

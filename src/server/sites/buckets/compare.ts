@@ -1,6 +1,7 @@
 /** A setting of a bucket here against the same on a peer. */
 import { bucketSiteState, type BucketSettings } from '../../../shared/bucket/index.js';
 import type { BucketInfo } from '../messages.js';
+import { afterCreation } from '../peer-clock.js';
 import type { Peer } from '../peer.js';
 import { timeMs } from '../state.js';
 import { remoteIdentity } from './identity.js';
@@ -9,15 +10,6 @@ import { canonicalSetting, decodeMember, sharedDocument, type Setting } from './
 
 export const remoteDocument = ({ listed }: Setting, { members }: BucketInfo): Uint8Array | undefined =>
   decodeMember(listed, members[listed]);
-
-const COMPRESSION = 10;
-
-/**
- * The time of MinIO's change by this site's clock, which can be behind MinIO's creation time of the bucket. The changes
- * until it has caught up are dated closely after the creation, in their order. They would otherwise all count as undated.
- */
-export const afterCreation = (convertedMs: number, shownMs: number, originMs: number): number =>
-  shownMs > originMs ? Math.max(convertedMs, originMs + Math.ceil((shownMs - originMs) / COMPRESSION)) : convertedMs;
 
 /**
  * By this site's clock. The difference of the clocks is known only to a second, and the doubt favors this site's change.
