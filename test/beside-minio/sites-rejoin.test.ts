@@ -1,5 +1,8 @@
-import { expect, it } from 'vitest';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, it, onTestFinished } from 'vitest';
 
+import { ReplicationConfiguration } from '../../src/server/replication/configuration.js';
+import { BucketSender } from '../../src/server/replication/send/bucket-sender.js';
 import { compareSites } from '../../src/shared/client/verify/site.js';
 import { runMts } from '../support/clients/mts.js';
 import { publicPolicy } from '../support/models/sites/documents.js';
@@ -36,6 +39,41 @@ it('brings no revoked access and no delete marker to MinIO in a second migration
     expect([await site.accepts(keyOf('anna')), await site.accepts(keyOf('bert'))]).toEqual([true, false]);
     expect([(await site.s3.head('docs', 'a/b')).versionId, await site.setting('docs', 'policy')]).toEqual([ids[2], '']);
   }
+});
+
+/** Delays each call of a method by several retries of the backlog, until the test ends. */
+function delay<Name extends string>(prototype: Record<Name, (...args: never[]) => Promise<unknown>>, name: Name): void {
+  const original = prototype[name];
+  prototype[name] = async function (this: unknown, ...args) {
+    await sleep(4000);
+    return original.apply(this, args);
+  };
+  onTestFinished(() => void (prototype[name] = original));
+}
+
+it.each([
+  ['its rules', () => delay(ReplicationConfiguration.prototype, 'editUnder')],
+  ['its senders', () => delay(BucketSender.prototype, 'close')],
+])('sends MinIO no deletion from a removed site while that site removes %s', async (_, slowDown) => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using next = await Member.start('new');
+  await old.s3.createBucket('docs');
+  await old.join([next]);
+  const versionId = await next.put('docs', 'kept');
+  await expect.poll(() => old.keys('docs'), WAIT).toEqual(['kept']);
+  await using third = await Member.start('third');
+  await next.join([old, third]);
+  await expect.poll(() => pendingWork([old, next, third]), WAIT).toEqual([]);
+  await next.stop();
+  await third.sites.removeSites(['new'], false);
+  await next.start();
+  await next.s3.delete('docs', 'kept', { versionId });
+  await expect.poll(async () => JSON.stringify(await next.targets('docs')), WAIT).toContain('It has removed this site');
+
+  slowDown();
+  await next.sites.removeSites([], true);
+  expect([await old.keys('docs'), await third.keys('docs')]).toEqual([['kept'], ['kept']]);
 });
 
 it('sends nothing from a copy of the mts site to MinIO, also while the original is stopped', async () => {

@@ -46,7 +46,7 @@ export class SiteRecorder {
   /** Undefined unless this site has peers. A deployment that never joined reads nothing from its drives for this. */
   async state(): Promise<SiteState | undefined> {
     const { documents, deploymentId } = this.options;
-    if (!this.#hasEverJoined) return undefined;
+    if (!this.hasEverJoined) return undefined;
     const decoded = decodeState(await documents.read(SITE_REPLICATION_PATH), deploymentId);
     const state = typeof decoded === 'string' ? undefined : decoded;
     await this.changeClock.follow(state);
@@ -54,7 +54,7 @@ export class SiteRecorder {
   }
 
   /** Also true while the identities are loading. */
-  get #hasEverJoined(): boolean {
+  get hasEverJoined(): boolean {
     return !this.options.identities().lacks(SITE_ACCESS_KEY);
   }
 
@@ -74,7 +74,7 @@ export class SiteRecorder {
       if (subject === undefined) return apply();
       // A former member still records its revocations, because it may join again.
       const isShared = subject.name !== SITE_ACCESS_KEY && subject.kind !== 'temporary';
-      if (state === undefined && !(isShared && this.#hasEverJoined)) return apply();
+      if (state === undefined && !(isShared && this.hasEverJoined)) return apply();
       if (subject.kind === 'accessKey' && subject.name === SITE_ACCESS_KEY && bytes === undefined) throw siteKeyInUse();
       const [before, after] = [await documents.read(path), bytes].map((some) => some && parseDocument(some));
       const document = after ?? before;
@@ -144,7 +144,7 @@ export class SiteRecorder {
     const removal = { kind: 'bucket-removal', name } as const;
     if (state === undefined) {
       // The deletion of its predecessor, which a faster clock may have dated, must not cover it after a join.
-      const { atMs = 0 } = (this.#hasEverJoined && (await this.outbox.tombstone(removal))) || {};
+      const { atMs = 0 } = (this.hasEverJoined && (await this.outbox.tombstone(removal))) || {};
       return store.makeBucket(name, atMs < this.options.clock.now() ? options : { ...options, createdMs: atMs + 1 });
     }
     // Recorded afterwards: a refused creation must not make an existing bucket look new, and healing finds a missed one.
@@ -168,7 +168,7 @@ export class SiteRecorder {
       ({ document, type }) =>
         documents.has(document) && (type !== 'lc-config' || state === undefined || replicatesExpiry(state)),
     );
-    if (!this.#hasEverJoined || changed.length === 0) return store.updateBucket(name, documents);
+    if (!this.hasEverJoined || changed.length === 0) return store.updateBucket(name, documents);
     const settings = await store.bucketSettings(name);
     // The previous value, or the bucket itself, may come from a site whose clock is ahead.
     const before = changed.map(({ document }) => settings.updatedMs.get(document) ?? 0);

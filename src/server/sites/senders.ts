@@ -61,6 +61,9 @@ export class SenderChecks {
     const check = async (): Promise<void> => {
       const state = await recorder.state();
       const site = state?.peers.find(({ deploymentID }) => deploymentID === deploymentId);
+      // A bucket keeps its rule for a moment after the removal of a site. Elsewhere, a user has chosen that rule's ID.
+      if (site === undefined && recorder.hasEverJoined)
+        throw new SiteError('The target is no longer a peer site; if its rule stays, run "mts replicate remove"');
       if (site === undefined || clients.last(site)?.namesSender === true) return;
       if ((await clients.connect(site)).namesSender) return;
       const refusal = await this.refusalOf(replication.sender);

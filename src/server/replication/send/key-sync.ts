@@ -181,10 +181,13 @@ export class KeySync {
     const hasOldTags = [...pending.values()].some(
       ({ version }) => unsentChanges(version).includes('tags') && nsToMs(changeTimeNs(version, 'tags')) < startedMs,
     );
-    if (site !== undefined && all.length > 0)
-      await this.options.requireCurrent(site, isNew, hasOldTags).catch((error: unknown) => {
-        this.#failure = { message: errorMessage(error), isRejection: false, isPostponed: true };
-      });
+    const postpone = (reason: unknown): void => {
+      this.#failure = { message: errorMessage(reason), isRejection: false, isPostponed: true };
+    };
+    // A sender outlives its rule for a moment, and only the rule shows that the target is a site.
+    if (!replicationRules(settings).some((rule) => rule.arn === arn)) postpone('The target has no replication rule');
+    else if (site !== undefined && all.length > 0)
+      await this.options.requireCurrent(site, isNew, hasOldTags).catch(postpone);
     let isStopped = this.#failure !== undefined;
     for (const version of all) {
       // A site that holds the hidden version applies its own lifecycle rules to it.
