@@ -76,6 +76,43 @@ it.each([
   expect([await old.keys('docs'), await third.keys('docs')]).toEqual([['kept'], ['kept']]);
 });
 
+it.each(['removed site', 'copy of a site'])("neither reads nor tags MinIO's objects for a %s", async (kind) => {
+  await using old = await Member.start('old', { program: MINIO });
+  await using next = await Member.start('new');
+  await using third = await Member.start('third');
+  await old.s3.createBucket('docs');
+  await old.join([next, third]);
+  await expect.poll(() => pendingWork([old, next, third]), WAIT).toEqual([]);
+  await using copy = await next.startCopy();
+  if (kind === 'removed site') {
+    await next.stop();
+    await third.sites.removeSites(['new'], false);
+    await next.start();
+  }
+  const outsider = kind === 'removed site' ? next : copy;
+  third.gateway.refuses = next.gateway.refuses = /^PUT \/docs\/private/;
+  const versionId = await old.put('docs', 'private', 'secret', { 'x-amz-tagging': 'public=no' });
+
+  await expect(outsider.tag('docs', 'private', versionId, { public: 'yes' })).rejects.toMatchObject({ status: 404 });
+  await expect(outsider.s3.head('docs', 'private')).rejects.toMatchObject({ status: 404 });
+  expect(await old.call({ method: 'GET', bucket: 'docs', key: 'private', query: { tagging: '' } })).toContain('>no<');
+  expect((await third.s3.head('docs', 'private')).versionId).toBe(versionId);
+});
+
+it('refuses to remove an offline site while a remaining site is offline too', async () => {
+  await using old = await Member.start('old', { program: MINIO });
+  await using near = await Member.start('near');
+  await using far = await Member.start('far');
+  await near.join([old, far]);
+  await expect.poll(() => pendingWork([old, near, far]), WAIT).toEqual([]);
+  old.gateway.isCut = far.gateway.isCut = true;
+  await near.stop().then(() => near.start());
+  await expect(near.sites.removeSites(['far'], false)).rejects.toThrow(/old would go on accepting changes from far/);
+  expect((await near.sites.sites()).sites).toHaveLength(3);
+  expect((await near.sites.removeSites(['far', 'old'], false)).errorDetail).toContain('was not notified');
+  expect((await near.sites.sites()).enabled).toBe(false);
+});
+
 it('sends nothing from a copy of the mts site to MinIO, also while the original is stopped', async () => {
   await using old = await Member.start('old', { program: MINIO });
   await using next = await Member.start('new');

@@ -1,10 +1,11 @@
 /** Passes a request for an object that this server lacks to the bucket's targets, which may have it already. */
-import { isOverload, rethrowShortage, type Clock } from '../../shared/base/index.js';
+import { isOverload, rethrowShortage, withLimit, type Clock } from '../../shared/base/index.js';
 import {
   bucketIdentityHeaders,
   bucketSiteState,
   decidingRules,
   siteArns,
+  siteOfArn,
   type BucketSettings,
   type ReplicationRule,
 } from '../../shared/bucket/index.js';
@@ -47,6 +48,8 @@ export interface ProxyOptions {
   readonly kms: Kms | undefined;
   readonly clock: Clock;
   readonly onProxied: (bucket: string, operation: string, isFailed: boolean) => void;
+  /** False while this site may not send to that one, as after its removal. Never rejects. */
+  readonly mayAskSite: (deploymentId: string) => Promise<boolean>;
 }
 
 /** A version on a target. Nothing is known of one that a site may have, but that it could not show. */
@@ -158,10 +161,25 @@ export class TargetProxy {
     );
   }
 
+  /** MinIO would also serve a removed site or a copy of one. */
+  async #mayAsk(settings: BucketSettings, { arn, endpoint }: RemoteTarget): Promise<boolean> {
+    const { clock, mayAskSite } = this.options;
+    if (clock.monotonicMs() < (this.#skipUntilMs.get(endpoint) ?? 0)) return false;
+    const site = siteOfArn(settings, arn);
+    if (site === undefined) return true;
+    let isAllowed: boolean | undefined;
+    await withLimit(
+      mayAskSite(site).then((result) => (isAllowed = result)),
+      RESPONSE_MS,
+    );
+    if (isAllowed === undefined) this.#skipUntilMs.set(endpoint, clock.monotonicMs() + SKIP_MS);
+    return isAllowed === true;
+  }
+
   async #ask(settings: BucketSettings, target: RemoteTarget, request: ProxiedRequest): Promise<TargetResponse> {
     const { operation, bucket, key, query, headers, body } = request;
     const { clients, clock } = this.options;
-    if (clock.monotonicMs() < (this.#skipUntilMs.get(target.endpoint) ?? 0)) return undefined;
+    if (!(await this.#mayAsk(settings, target))) return undefined;
     const { isS3Error, md5Header } = await import('../../shared/client/index.js');
     const deadline = new AbortController();
     const timer = setTimeout(() => deadline.abort(), RESPONSE_MS);

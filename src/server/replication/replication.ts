@@ -48,6 +48,8 @@ export interface SiteHooks {
   recorded(change: RecordedChange): void;
   /** Throws while this site may not send to that one. A new change need not wait for that site's deletions. */
   requireCurrent(deploymentId: string, isNew: boolean, hasOldTags: boolean): Promise<void>;
+  /** Whether a client's request may be proxied to that site. Never rejects. */
+  mayAsk(deploymentId: string): Promise<boolean>;
 }
 
 interface Counts {
@@ -78,7 +80,12 @@ export class Replication {
     });
     const onChange = (bucket: string): Promise<void> => senders.configured(bucket);
     this.clients = clients;
-    this.proxy = new TargetProxy({ ...options, clients, onProxied: (...counted) => this.proxied(...counted) });
+    this.proxy = new TargetProxy({
+      ...options,
+      clients,
+      onProxied: (...counted) => this.proxied(...counted),
+      mayAskSite: async (id) => (await this.sites?.mayAsk(id)) === true,
+    });
     this.startedMs = options.clock.now();
     this.#senders = senders;
     this.configuration = new ReplicationConfiguration({ ...options, clients, onChange });

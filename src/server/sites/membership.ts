@@ -291,7 +291,24 @@ export function removedSites(
   return sites.filter(({ name }) => all || names.includes(name));
 }
 
-/** Removes the sites here whether or not the others respond. Gives the sites that were not notified, with the reasons. */
+/** A site that misses its removal keeps sending, and only a site that has been notified refuses that. */
+async function refuseUnenforcedRemoval(
+  { clients }: SiteContext,
+  { self, peers }: SiteState,
+  removed: readonly Site[],
+): Promise<void> {
+  const kept = peers.filter((site) => !removed.includes(site));
+  if (removed.includes(self) || kept.length === 0) return;
+  const online = (await clients.others(peers)).map(({ site }) => site);
+  const [member, leaving] = [kept, removed].map((sites) => sites.find((site) => !online.includes(site))?.name);
+  if (member !== undefined && leaving !== undefined)
+    throw new SiteError(
+      `The sites ${member} and ${leaving} are offline, so ${member} would go on accepting changes from ${leaving}. ` +
+        'Retry when one of them is online, or remove both',
+    );
+}
+
+/** Removes the sites here even if the others do not respond. Gives the sites that were not notified, with the reasons. */
 export async function removeSites(
   context: Membership,
   state: SiteState,
@@ -300,6 +317,7 @@ export async function removeSites(
 ): Promise<{ readonly site: Site; readonly isRemoved: boolean; readonly reason: string }[]> {
   const { clients, outbox, clock, deploymentId } = context;
   const removed = removedSites(state, removal);
+  await refuseUnenforcedRemoval(context, state, removed);
   const kept = state.sites.filter((site) => !removed.includes(site));
   const failures = await Promise.all(
     state.peers.map(async (site) => {

@@ -15,6 +15,7 @@ const RELEASE_WAIT_MS = 2000;
 
 export class Sites {
   #service: Promise<SiteService> | undefined;
+  #isStarted = false;
   #isClosed = false;
   readonly #watching: PeriodicTask;
 
@@ -32,10 +33,20 @@ export class Sites {
           service.recorded(change),
         ),
       requireCurrent: async (...of) => (await this.service()).requireCurrent(...of),
+      // A read-only server runs no site service, so it cannot check its membership.
+      mayAsk: async (deploymentId) =>
+        this.#isStarted &&
+        this.service()
+          .then(({ senders }) => senders.requireAcceptable(deploymentId))
+          .then(
+            () => true,
+            () => false,
+          ),
     };
   }
 
   start(): void {
+    this.#isStarted = true;
     this.#watching.start();
   }
 

@@ -49,6 +49,7 @@ export function serveWorkers(
   );
   service.handle('sites.deliver', ({ payload }) => sites.deliver((payload as string) || undefined));
   service.handle('sites.policy', ({ payload }) => sites.checkPolicy(...(payload as [unknown, string])));
+  service.handle('sites.may-ask', ({ payload }) => replication.sites?.mayAsk(payload as string));
   service.handle('sites.sender', ({ payload }) => sites.refusalOf(payload as string));
   serveNotices(service, opened, store.reported);
 }

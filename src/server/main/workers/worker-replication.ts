@@ -20,6 +20,7 @@ export function workerProxy(node: Peer, authorities: readonly string[], tools: P
     ...tools,
     clients: new TargetClients(authorities, senderName(tools)),
     onProxied: (...counted) => void node.call('replication.proxied', counted).catch(() => undefined),
+    mayAskSite: async (id) => (await node.call('sites.may-ask', id).catch(() => false)) === true,
   });
 }
 
