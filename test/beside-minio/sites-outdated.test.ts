@@ -103,8 +103,11 @@ it("keeps MinIO's undelivered revocation when a third site is removed", async ()
     .toEqual(['ada', 'bob', 'cleo', 'dora']);
   await lost.stop();
   await site.iam.users.remove('cleo');
-  await site.sites.removeSites(['lost'], false);
+  // MinIO responds only to the probe, without which the removal is refused.
+  old.gateway.refuses = /^(?!.*peer-state=true)/;
   old.gateway.isCut = false;
+  await site.sites.removeSites(['lost'], false);
+  old.gateway.refuses = undefined;
   await settled([old, site]);
 
   for (const one of [old, site]) expect((await one.iam.groups.info('team')).members, one.name).toEqual(['ada', 'dora']);
