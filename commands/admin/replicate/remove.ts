@@ -1,5 +1,6 @@
 import { Flags } from '@oclif/core';
 import { plural, sanitize, UsageError } from '../../../src/shared/base/index.js';
+import { siteRemovalRefusal } from '../../../src/shared/client/index.js';
 import {
   argument,
   EXIT_HELP,
@@ -35,6 +36,9 @@ export default class AdminReplicateRemove extends ReplicationCommand<typeof Admi
     if (all === names.length > 0) throw new UsageError('Specify the names of the sites to remove, or --all.');
     confirmByFlag(force, 'Removing sites requires --force.');
     const admin = await this.site(alias);
+    // An mts server makes this check itself.
+    const refusal = all ? undefined : siteRemovalRefusal(names, await admin.offlinePeersOfMinio(this.signal));
+    if (refusal !== undefined) throw new UsageError(sanitize(`${refusal}.`));
     const status = await admin.sitesBacklog(AbortSignal.timeout(STATUS_LIMIT_MS)).catch(() => undefined);
     this.signal.throwIfAborted();
     const unfinished = status === undefined ? [] : (await loadReplicationView()).unfinishedChanges(status, names);

@@ -1,6 +1,6 @@
 /** Adding, changing and removing sites. */
 import { errorMessage, orUndefined } from '../../shared/base/index.js';
-import { isS3Error, requireJoinable } from '../../shared/client/index.js';
+import { isS3Error, requireJoinable, siteRemovalRefusal } from '../../shared/client/index.js';
 import { SITE_REPLICATION_PATH } from '../../shared/format/index.js';
 import { importAccessKey, newSecretKey, SITE_ACCESS_KEY, updateAccessKey, type Requester } from '../iam/index.js';
 import type { SchemaOutput } from '../../shared/encoding/index.js';
@@ -291,21 +291,16 @@ export function removedSites(
   return sites.filter(({ name }) => all || names.includes(name));
 }
 
-/** A site that misses its removal keeps sending, and only a site that has been notified refuses that. */
 async function refuseUnenforcedRemoval(
   { clients }: SiteContext,
-  { self, peers }: SiteState,
+  { peers }: SiteState,
   removed: readonly Site[],
 ): Promise<void> {
-  const kept = peers.filter((site) => !removed.includes(site));
-  if (removed.includes(self) || kept.length === 0) return;
+  if (new Set(peers.map((site) => removed.includes(site))).size < 2) return;
   const online = (await clients.others(peers)).map(({ site }) => site);
-  const [member, leaving] = [kept, removed].map((sites) => sites.find((site) => !online.includes(site))?.name);
-  if (member !== undefined && leaving !== undefined)
-    throw new SiteError(
-      `The sites ${member} and ${leaving} are offline, so ${member} would go on accepting changes from ${leaving}. ` +
-        'Retry when one of them is online, or remove both',
-    );
+  const names = (sites: readonly Site[]): string[] => sites.map(({ name }) => name);
+  const refusal = siteRemovalRefusal(names(removed), names(peers.filter((site) => !online.includes(site))));
+  if (refusal !== undefined) throw new SiteError(refusal);
 }
 
 /** Removes the sites here even if the others do not respond. Gives the sites that were not notified, with the reasons. */

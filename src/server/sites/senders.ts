@@ -2,7 +2,7 @@
  * A removed site and a server on a copy of a site's drives both know the shared key. So each sender names its running
  * node, and the site that responds at the member's endpoint must confirm that the node is its own.
  */
-import { errorMessage } from '../../shared/base/index.js';
+import { errorMessage, withLimit } from '../../shared/base/index.js';
 import type { SenderRefusal } from '../s3/index.js';
 import type { SiteContext } from './context.js';
 import { OutdatedSite, SiteError } from './errors.js';
@@ -14,6 +14,8 @@ import { unshared } from '../../engine/cluster/index.js';
 const VERDICT_MS = 2000;
 /** A confirmed node is asked for again this often. It stays confirmed while its site does not respond. */
 const CONFIRMATION_MS = 30_000;
+/** A third site that does not respond delays a sender's first change by this much. */
+const THIRD_SITE_MS = 1000;
 const SENDERS_MAX = 4096;
 
 /** It has this site's endpoint if the site has ever reached itself there, which some networks prevent. */
@@ -137,6 +139,13 @@ export class SenderChecks {
         this.#confirmedMs.delete(sender);
         return { isCertain: true, reason: `The sender is a second copy of ${where}. ${remedy}` };
       }
+      const remover = isOwn ? undefined : await this.#removerOf(site);
+      if (remover !== undefined) {
+        this.#confirmedMs.delete(sender);
+        const reason = `Site ${remover.name} has removed the site ${site.name}; run "mts admin replicate remove" on the other sites too`;
+        // During a join, that peer may be about to add the site.
+        return { isCertain: false, isLeaving: true, reason };
+      }
       if (!isOwn) await this.onContact(site);
     } catch (error) {
       if (error instanceof OutdatedSite) return { isCertain: true, reason: error.message };
@@ -148,6 +157,21 @@ export class SenderChecks {
     }
     this.#confirmedMs.set(sender, nowMs);
     return undefined;
+  }
+
+  /** A peer whose later list lacks the site. MinIO does not repeat a removal that this site has missed. */
+  async #removerOf(site: Site): Promise<Site | undefined> {
+    const { clients, recorder } = this.context;
+    const { peers = [], updatedMs = Infinity } = (await recorder.state()) ?? {};
+    const isOther = ({ deploymentID }: Site): boolean => deploymentID !== site.deploymentID;
+    let remover: Site | undefined;
+    const ask = async (peer: Site): Promise<void> => {
+      const { state } = await clients.connect(peer);
+      // MinIO's list has no time after a removal.
+      if ((timeMs(state.updatedAt) || Infinity) > updatedMs && state.peers.every(isOther)) remover = peer;
+    };
+    await withLimit(Promise.allSettled(peers.filter(isOther).map(ask)), THIRD_SITE_MS);
+    return remover;
   }
 
   /** A peer is asked before its requests are refused, because it may have gone back to MinIO. */

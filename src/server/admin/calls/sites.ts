@@ -126,7 +126,10 @@ function row(method: string, path: string, name: string, action: string, siteCal
     if (context.isIsolated && !['info', 'status'].includes(path)) throw isolatedError('take part in site replication');
     // A site that has moved announces its endpoint while nothing responds at the old one.
     if (request.who.accessKey === SITE_ACCESS_KEY)
-      await requireMemberSite(context.sites, request.message, { mayBeUnreachable: path === 'peer/edit' });
+      await requireMemberSite(context.sites, request.message, {
+        mayBeUnreachable: path === 'peer/edit',
+        mayBeLeaving: path === 'peer/remove',
+      });
     const json = await siteCall(await context.sites.service(), request);
     return json === undefined ? { empty: 200 } : { json };
   };

@@ -7,6 +7,8 @@ export interface SenderRefusal {
   readonly reason: string;
   /** False if the sender could not be checked. */
   readonly isCertain: boolean;
+  /** Only another site has removed the sender so far, so its own notification of that is still accepted. */
+  readonly isLeaving?: boolean;
 }
 
 export interface SiteChecks {
@@ -22,10 +24,11 @@ export interface SiteChecks {
 export async function requireMemberSite(
   sites: SiteChecks | undefined,
   { method, headers }: Pick<IncomingMessage, 'method' | 'headers'>,
-  { mayBeUnreachable = false } = {},
+  { mayBeUnreachable = false, mayBeLeaving = false } = {},
 ): Promise<void> {
   if (method === 'GET' || method === 'HEAD') return;
   const refusal = await sites?.refusalOf(String(headers[SENDER_HEADER] ?? ''));
+  if (mayBeLeaving && refusal?.isLeaving === true) return;
   if (refusal !== undefined && (refusal.isCertain || !mayBeUnreachable))
     throw new S3Error(refusal.isCertain ? 'AccessDenied' : 'ServiceUnavailable', refusal.reason);
 }

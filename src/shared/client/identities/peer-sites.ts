@@ -16,6 +16,8 @@ const PROBED_POLICY = 'consoleAdmin';
 export interface PeerReach {
   /** The names of the other sites. Empty for mts, which repeats each change until its peers have it. */
   readonly peers: readonly string[];
+  /** Those of them that MinIO cannot reach, if that is known. */
+  readonly offline?: readonly string[];
   /** Why a change may not reach all of them now. */
   readonly obstacle?: string | undefined;
 }
@@ -102,7 +104,11 @@ export class PeerSites {
       if (status.mts !== undefined) return { peers: [] };
       const silent = sites.filter(({ deploymentID }) => !status.PolicyStats?.[PROBED_POLICY]?.[deploymentID]);
       const names = silent.map(({ name }) => name).sort();
-      return { peers, obstacle: names.length > 0 ? `MinIO cannot reach ${siteNames(names)}` : undefined };
+      return {
+        peers,
+        offline: names,
+        obstacle: names.length > 0 ? `MinIO cannot reach ${siteNames(names)}` : undefined,
+      };
     } catch (error) {
       outer?.throwIfAborted();
       // Nothing else tells this caller whether the server has peers, so a failure would also affect every single server.

@@ -2,6 +2,7 @@
 import type { Confirmed } from '../../base/index.js';
 import { responseBytes } from '../admin/response.js';
 import { IdentityCalls } from '../identities/calls.js';
+import { PeerSites } from '../identities/peer-sites.js';
 import type { S3 } from '../s3.js';
 import type { Query } from '../sign.js';
 import type {
@@ -127,6 +128,11 @@ export class ReplicationAdmin {
       disableILMExpiryReplication: String(expiry === false),
     };
     return this.#site('PUT', 'edit', query, await this.#calls.seal(site));
+  }
+
+  /** The names of the peers that a MinIO site cannot reach. Empty for mts, and if MinIO does not show that in time. */
+  async offlinePeersOfMinio(signal: AbortSignal): Promise<readonly string[]> {
+    return (await new PeerSites(this.#calls).reach({ signal })).offline ?? [];
   }
 
   removeSites(sites: readonly string[], all: boolean): Promise<SitesResult> {
