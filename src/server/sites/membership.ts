@@ -296,7 +296,8 @@ async function refuseUnenforcedRemoval(
   { peers }: SiteState,
   removed: readonly Site[],
 ): Promise<void> {
-  if (new Set(peers.map((site) => removed.includes(site))).size < 2) return;
+  const isRemoved = (site: Site): boolean => removed.includes(site);
+  if (peers.every(isRemoved) || !peers.some(isRemoved)) return;
   const online = (await clients.others(peers)).map(({ site }) => site);
   const names = (sites: readonly Site[]): string[] => sites.map(({ name }) => name);
   const refusal = siteRemovalRefusal(names(removed), names(peers.filter((site) => !online.includes(site))));
