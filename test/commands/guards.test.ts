@@ -116,14 +116,12 @@ describe('admin replicate remove', () => {
   const withStatus = (
     reply: Reply,
     use: (environment: Record<string, string>, removals: () => number) => Promise<void>,
+    info = answer(200, '{"enabled":true}'),
   ) =>
     withServer(
       [
         (asked, response) =>
-          (asked.method === 'PUT' ? removed : asked.url.includes('/status') ? reply : answer(200, '{"enabled":true}'))(
-            asked,
-            response,
-          ),
+          (asked.method === 'PUT' ? removed : asked.url.includes('/status') ? reply : info)(asked, response),
       ],
       (client, asked) =>
         use({ MC_HOST_a: hostOf(client.alias) }, () => asked.filter(({ method }) => method === 'PUT').length),
@@ -138,6 +136,20 @@ describe('admin replicate remove', () => {
       expect(await typed(line, 'y\r', environment)).toMatchObject({ code: 0 });
       expect(removals()).toBe(1);
     }));
+
+  it('asks on a terminal if MinIO does not show whether a remaining site is online', () => {
+    const sites = ['a', 'b', 'c'].map((name) => ({ name, deploymentID: name }));
+    return withStatus(
+      answer(403),
+      async (environment, removals) => {
+        const screen = containing('the state of sites b, c is unknown');
+        expect(await typed('admin replicate remove a b --force', '\r', environment)).toEqual({ code: 1, screen });
+        expect(removals()).toBe(0);
+        expect(await typed('admin replicate remove a b c --force', '\r', environment)).toMatchObject({ code: 0 });
+      },
+      answer(200, JSON.stringify({ enabled: true, name: 'a', sites })),
+    );
+  });
 
   it.each([
     ['settings that a site lacks', '--all', status([lagging, peer('c')]), 'b lacks 2 changes'],

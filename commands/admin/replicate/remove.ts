@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { plural, sanitize, UsageError } from '../../../src/shared/base/index.js';
-import { siteRemovalRefusal } from '../../../src/shared/client/index.js';
+import { siteRemovalRefusal, type PeerReach } from '../../../src/shared/client/index.js';
 import {
   argument,
   EXIT_HELP,
@@ -36,9 +36,7 @@ export default class AdminReplicateRemove extends ReplicationCommand<typeof Admi
     if (all === names.length > 0) throw new UsageError('Specify the names of the sites to remove, or --all.');
     confirmByFlag(force, 'Removing sites requires --force.');
     const admin = await this.site(alias);
-    // An mts server makes this check itself.
-    const refusal = all ? undefined : siteRemovalRefusal(names, await admin.offlinePeersOfMinio(this.signal));
-    if (refusal !== undefined) throw new UsageError(sanitize(`${refusal}.`));
+    if (!all) await this.#checkPeersOfMinio(await admin.peersOfMinio(this.signal), names);
     const status = await admin.sitesBacklog(AbortSignal.timeout(STATUS_LIMIT_MS)).catch(() => undefined);
     this.signal.throwIfAborted();
     const unfinished = status === undefined ? [] : (await loadReplicationView()).unfinishedChanges(status, names);
@@ -52,5 +50,17 @@ export default class AdminReplicateRemove extends ReplicationCommand<typeof Admi
       );
     const result = await admin.removeSites(names, all).catch(failWith('Unable to remove sites from replication.'));
     this.sayResult(result, result.status.endsWith('successfully.'));
+  }
+
+  /** An mts server makes this check itself. A lost site can stall MinIO's response, and must still be removable. */
+  async #checkPeersOfMinio({ peers, offline, obstacle }: PeerReach, names: readonly string[]): Promise<void> {
+    const refusal = siteRemovalRefusal(names, offline ?? peers);
+    if (refusal === undefined) return;
+    if (offline !== undefined) throw new UsageError(sanitize(`${refusal}.`));
+    await this.warnOrAsk(
+      sanitize(`MinIO does not repeat the removal for a remaining site that is offline, and ${obstacle}.`),
+      'Are the remaining sites online?',
+      'Nothing was removed.',
+    );
   }
 }

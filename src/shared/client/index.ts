@@ -63,3 +63,4 @@ export type * from './join/index.js';
 /** The checks of policies for MinIO, which need the policy module. */
 export const loadPolicyWrites = () => import('./policy-writes.js');
 export * from './site-removal.js';
+export type { PeerReach } from './identities/peer-sites.js';

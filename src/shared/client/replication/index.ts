@@ -2,7 +2,7 @@
 import type { Confirmed } from '../../base/index.js';
 import { responseBytes } from '../admin/response.js';
 import { IdentityCalls } from '../identities/calls.js';
-import { PeerSites } from '../identities/peer-sites.js';
+import { PeerSites, type PeerReach } from '../identities/peer-sites.js';
 import type { S3 } from '../s3.js';
 import type { Query } from '../sign.js';
 import type {
@@ -130,9 +130,9 @@ export class ReplicationAdmin {
     return this.#site('PUT', 'edit', query, await this.#calls.seal(site));
   }
 
-  /** The names of the peers that a MinIO site cannot reach. Empty for mts, and if MinIO does not show that in time. */
-  async offlinePeersOfMinio(signal: AbortSignal): Promise<readonly string[]> {
-    return (await new PeerSites(this.#calls).reach({ signal })).offline ?? [];
+  /** The peers of a MinIO site, and whether it reaches them. An mts site shows none. */
+  peersOfMinio(signal: AbortSignal): Promise<PeerReach> {
+    return new PeerSites(this.#calls).reach({ signal });
   }
 
   removeSites(sites: readonly string[], all: boolean): Promise<SitesResult> {
