@@ -99,48 +99,6 @@ it.each(['removed site', 'copy of a site'])("neither reads nor tags MinIO's obje
   expect((await third.s3.head('docs', 'private')).versionId).toBe(versionId);
 });
 
-it('refuses to remove an offline site while a remaining site is offline too', async () => {
-  await using old = await Member.start('old', { program: MINIO });
-  await using near = await Member.start('near');
-  await using far = await Member.start('far');
-  await near.join([old, far]);
-  await expect.poll(() => pendingWork([old, near, far]), WAIT).toEqual([]);
-  old.gateway.isCut = far.gateway.isCut = true;
-  await near.stop().then(() => near.start());
-  await expect(near.sites.removeSites(['far'], false)).rejects.toThrow(/old would go on accepting changes from far/);
-  await expect(near.sites.removeSites(['far', 'near'], false)).rejects.toThrow('are offline');
-  expect((await near.sites.sites()).sites).toHaveLength(3);
-  expect((await near.sites.removeSites(['far', 'old'], false)).errorDetail).toContain('was not notified');
-  expect((await near.sites.sites()).enabled).toBe(false);
-});
-
-it('protects an mts site that is offline while MinIO removes another offline site', async () => {
-  shortenTimers();
-  await using old = await Member.start('old', { program: MINIO });
-  await using near = await Member.start('near');
-  await using far = await Member.start('far');
-  await near.join([old, far]);
-  await near.s3.createBucket('docs');
-  const versionId = await far.put('docs', 'kept');
-  await expect.poll(() => pendingWork([old, near, far]), WAIT).toEqual([]);
-  await Promise.all([near.stop(), far.stop()]);
-  const refused = await runMts(['admin', 'replicate', 'remove', 'old', 'far', '--force'], old.alias);
-  expect(refused.stderr).toContain('The sites near and far are offline');
-  expect((await old.sites.sites()).sites).toHaveLength(3);
-
-  // mc makes this call without a check.
-  await old.sites.removeSites(['far'], false);
-  await far.start();
-  await far.s3.delete('docs', 'kept', { versionId });
-  await near.start();
-  const errors = async (): Promise<string> =>
-    JSON.stringify([await far.targets('docs'), await far.sites.sitesStatus({})]);
-  await expect.poll(errors, WAIT).toContain('Site old has removed the site far');
-  expect([await old.keys('docs'), await near.keys('docs')]).toEqual([['kept'], ['kept']]);
-  await near.sites.removeSites(['far'], false);
-  await expect.poll(() => pendingWork([old, near]), WAIT).toEqual([]);
-});
-
 it('sends nothing from a copy of the mts site to MinIO, also while the original is stopped', async () => {
   await using old = await Member.start('old', { program: MINIO });
   await using next = await Member.start('new');

@@ -207,6 +207,7 @@ export class Delivery {
       if (!peer.takesGrantTimes) untimed ??= new UntimedPeer(this.context, state, peer);
       channel.responses++;
       if (category === 'buckets' && !peer.isSettled) throw new Error('the sites are exchanging their deletions');
+      await clients.removals.requireMembers(state, site);
       // MinIO cannot recognize the outdated changes of a restored site, nor those of a second copy.
       if (!peer.isMts) await this.requireCurrent(site.deploymentID);
       let entry: Entry | undefined;

@@ -26,3 +26,16 @@ export class OutdatedSite extends SiteError {
     );
   }
 }
+
+/** A third site has removed a site that this one still lists. */
+export class RemovedSite extends SiteError {
+  constructor(
+    readonly site: string,
+    remover: string,
+  ) {
+    super(
+      `Site ${remover} has removed the site ${site}; remove it on the other sites too, ` +
+        'and run "mts admin replicate remove --all --force" on it',
+    );
+  }
+}

@@ -159,7 +159,9 @@ export class Exchange {
     for (;;) {
       const [epoch, state] = [await epochs.of(site), await recorder.state()];
       if (epoch.steps.length === 0 || state === undefined) return true;
-      if (!(await this.#runStep(state, await clients.connect(site), epoch))) return false;
+      const current = await clients.connect(site);
+      await clients.removals.requireMembers(state, site);
+      if (!(await this.#runStep(state, current, epoch))) return false;
       this.onProgress();
     }
   }

@@ -9,7 +9,7 @@ import { protectMarkerRules, recordBeforeJoin } from './buckets/join-record.js';
 import { linkBucket, replaceBandwidth } from './buckets/rules.js';
 import type { SiteContext } from './context.js';
 import type { ExchangeStep } from './epochs.js';
-import { SiteError } from './errors.js';
+import { RemovedSite, SiteError } from './errors.js';
 import type { editSchema, joinSchema, NewSite, removeSchema } from './messages.js';
 import type { Peer } from './peer.js';
 import type { SenderChecks } from './senders.js';
@@ -277,10 +277,7 @@ export async function editSite(
 export const withExpiry = (site: Site, expiry: boolean | undefined): Site =>
   expiry === undefined ? site : { ...site, 'replicate-ilm-expiry': expiry };
 
-export function removedSites(
-  { sites }: SiteState,
-  { all, sites: names }: SchemaOutput<typeof removeSchema>,
-): readonly Site[] {
+function removedSites({ sites }: SiteState, { all, sites: names }: SchemaOutput<typeof removeSchema>): readonly Site[] {
   const unknown = names.find((name) => !sites.some((site) => site.name === name));
   if (unknown !== undefined)
     throw new SiteError(
@@ -289,6 +286,22 @@ export function removedSites(
     );
   if (!all && names.length === 0) throw new SiteError('Specify the sites to remove, or all');
   return sites.filter(({ name }) => all || names.includes(name));
+}
+
+/** The sites that a peer's notification removes here. A peer that was removed itself cannot remove a member. */
+export function notifiedRemovals(
+  { clients: { removals } }: SiteContext,
+  state: SiteState,
+  removal: SchemaOutput<typeof removeSchema>,
+): readonly Site[] {
+  const sender = state.peers.find(hasId(removal.requestingDepID));
+  if (sender === undefined && removal.requestingDepID !== '')
+    throw new SiteError('The requesting site is not a peer of this one');
+  const named = removedSites(state, removal);
+  if (sender === undefined || !removals.isRemoved(state, sender)) return named;
+  const confirmed = named.filter((site) => removals.isRemoved(state, site));
+  if (confirmed.length === 0) throw new SiteError('Another site has removed the requesting site');
+  return confirmed;
 }
 
 async function refuseUnenforcedRemoval(
@@ -315,11 +328,21 @@ export async function removeSites(
   const removed = removedSites(state, removal);
   await refuseUnenforcedRemoval(context, state, removed);
   const kept = state.sites.filter((site) => !removed.includes(site));
+  const check = async (site: Site): Promise<Peer> => {
+    const peer = await clients.connect(site);
+    await senders.requireAcceptable(site.deploymentID).catch((error: unknown) => {
+      // A peer that has missed its own removal still has to learn of it.
+      if (!(error instanceof RemovedSite && error.site === site.name)) throw error;
+    });
+    return peer;
+  };
+  // All checks precede the first notification, after which a site that removes itself would fail them.
+  const checks = state.peers.map((site) => ({ site, checked: check(site) }));
+  await Promise.allSettled(checks.map(({ checked }) => checked));
   const failures = await Promise.all(
-    state.peers.map(async (site) => {
+    checks.map(async ({ site, checked }) => {
       try {
-        const { client, isMts } = await clients.connect(site);
-        await senders.requireAcceptable(site.deploymentID);
+        const { client, isMts } = await checked;
         // MinIO would remain a group of one site.
         await client.put('peer/remove', {
           ...removal,

@@ -8,6 +8,7 @@ import { NO_OFFSET, type Offset } from './change-clock.js';
 import { isBehind, type Epoch, type Epochs } from './epochs.js';
 import { OutdatedSite, SiteError } from './errors.js';
 import { readMessage, siteInfoSchema, siteListSchema, type SiteInfo } from './messages.js';
+import { MissedRemovals } from './missed-removals.js';
 import { PeerClock } from './peer-clock.js';
 import type { SiteRecorder } from './recorder.js';
 import { SetBacks } from './set-backs.js';
@@ -174,6 +175,7 @@ export class PeerClients {
   /** By deployment ID: the last connection to each peer. */
   readonly #connected = new Map<string, Peer | undefined>();
   readonly setBacks: SetBacks;
+  readonly removals: MissedRemovals;
 
   constructor(
     private readonly deploymentId: string,
@@ -184,6 +186,8 @@ export class PeerClients {
     private readonly clock: Clock,
   ) {
     this.setBacks = new SetBacks(clock, epochs);
+    const isMts = async (site: Site): Promise<boolean> => this.last(site)?.isMts ?? (await epochs.of(site)).held > 0;
+    this.removals = new MissedRemovals({ connect: (site) => this.connect(site), isMts }, clock);
   }
 
   /** The caller closes it. */
@@ -220,22 +224,16 @@ export class PeerClients {
     // A site that holds an older checkpoint than it has confirmed counts as restored from a backup. Checkpoints advance
     // during this call, so the confirmed one is read first; otherwise it could be newer than the held one.
     const own = await this.epochs.of(site);
-    const sentMs = this.clock.now();
+    const { info, state, offset } = await this.removals.observe(site, await this.recorder.state(), () =>
+      this.#readState(site, client),
+    );
     const {
       mtsEpochs,
-      mtsNowMs: peerMs,
-      State,
       mts: isMts,
       mtsGrantTimes: takesGrantTimes,
       mtsNamesSender: namesSender,
       mtsTombstones: takesTombstones,
-    } = await client.info(site, { 'peer-state': 'true' }, PROBE_TIMEOUT_MS);
-    const offset = peerMs === undefined ? undefined : { leastMs: peerMs - this.clock.now(), mostMs: peerMs - sentMs };
-    // Until November 2023, MinIO listed its sites only in another call.
-    const state =
-      isMts || State.peers.length > 0
-        ? State
-        : { ...State, peers: readMessage(siteListSchema, await client.call('GET', 'site-replication/info')).sites };
+    } = info;
     const self = state.peers.find(({ deploymentID }) => deploymentID === this.deploymentId);
     if (self === undefined)
       throw new SiteError('It has removed this site; run "mts admin replicate remove --all --force" here');
@@ -277,6 +275,17 @@ export class PeerClients {
     return peer;
   }
 
+  async #readState(site: Site, client: PeerClient): Promise<Pick<Peer, 'state' | 'offset'> & { info: SiteInfo }> {
+    const sentMs = this.clock.now();
+    const info = await client.info(site, { 'peer-state': 'true' }, PROBE_TIMEOUT_MS);
+    const { State, mtsNowMs: peerMs } = info;
+    const offset = peerMs === undefined ? undefined : { leastMs: peerMs - this.clock.now(), mostMs: peerMs - sentMs };
+    if (info.mts || State.peers.length > 0) return { info, offset, state: State };
+    // Until November 2023, MinIO listed its sites only in another call.
+    const { sites } = readMessage(siteListSchema, await client.call('GET', 'site-replication/info'));
+    return { info, offset, state: { ...State, peers: sites } };
+  }
+
   /** A peer's first connection can show whether there is a MinIO site, so the earlier measurements then apply too. */
   async #followClocks(measured: Peer, isFirst: boolean): Promise<void> {
     const peers = (await this.recorder.state())?.peers ?? [];
@@ -289,11 +298,14 @@ export class PeerClients {
       if (!isMts) this.recorder.changeClock.observeMinio(site, clock.shiftMs);
   }
 
-  /** The peers that respond, optionally except one. */
+  /** The peers that respond, optionally except one. A peer that another one has removed counts as offline. */
   async others(peers: readonly Site[], except?: Site): Promise<Peer[]> {
     const sites = peers.filter(({ deploymentID }) => deploymentID !== except?.deploymentID);
     const results = await Promise.allSettled(sites.map((site) => this.connect(site)));
-    return results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
+    const state = await this.recorder.state();
+    return results
+      .flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
+      .filter(({ site }) => state === undefined || !this.removals.isRemoved(state, site));
   }
 
   last({ deploymentID }: Site): Peer | undefined {

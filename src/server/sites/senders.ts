@@ -2,10 +2,10 @@
  * A removed site and a server on a copy of a site's drives both know the shared key. So each sender names its running
  * node, and the site that responds at the member's endpoint must confirm that the node is its own.
  */
-import { errorMessage, withLimit } from '../../shared/base/index.js';
+import { errorMessage } from '../../shared/base/index.js';
 import type { SenderRefusal } from '../s3/index.js';
 import type { SiteContext } from './context.js';
-import { OutdatedSite, SiteError } from './errors.js';
+import { OutdatedSite, RemovedSite, SiteError } from './errors.js';
 import { PROBE_TIMEOUT_MS } from './peer.js';
 import { OWN_PREFIX, timeMs, type Site, type SiteState } from './state.js';
 import { unshared } from '../../engine/cluster/index.js';
@@ -14,8 +14,6 @@ import { unshared } from '../../engine/cluster/index.js';
 const VERDICT_MS = 2000;
 /** A confirmed node is asked for again this often. It stays confirmed while its site does not respond. */
 const CONFIRMATION_MS = 30_000;
-/** A third site that does not respond delays a sender's first change by this much. */
-const THIRD_SITE_MS = 1000;
 const SENDERS_MAX = 4096;
 
 /** It has this site's endpoint if the site has ever reached itself there, which some networks prevent. */
@@ -31,6 +29,9 @@ function recent<T>(memory: Recent<T>, key: string, atMs: number, compute: () => 
   memory.set(key, { atMs, value });
   return value;
 }
+
+const siteOf = ({ sites }: SiteState, sender: string): Site | undefined =>
+  sites.find(({ deploymentID }) => sender.startsWith(`${deploymentID}/`));
 
 export class SenderChecks {
   readonly #verdicts: Recent<Promise<SenderRefusal | undefined>> = new Map();
@@ -57,7 +58,7 @@ export class SenderChecks {
     if (refusal?.isCertain === true) throw new SiteError(refusal.reason);
   }
 
-  /** MinIO checks no sender, so this site does that in its place. Throws if it is a copy, removed or outdated. */
+  /** Throws if one of the two sites was removed. MinIO checks no sender, so for it, a copy or outdated drives throw too. */
   async requireAcceptable(deploymentId: string): Promise<void> {
     const { clients, recorder, replication, clock } = this.context;
     const check = async (): Promise<void> => {
@@ -66,11 +67,15 @@ export class SenderChecks {
       // A bucket keeps its rule for a moment after the removal of a site. Elsewhere, a user has chosen that rule's ID.
       if (site === undefined && recorder.hasEverJoined)
         throw new SiteError('The target is no longer a peer site; if its rule stays, run "mts replicate remove"');
-      if (site === undefined || clients.last(site)?.namesSender === true) return;
-      if ((await clients.connect(site)).namesSender) return;
-      const refusal = await this.refusalOf(replication.sender);
-      if (refusal !== undefined) throw new SiteError(refusal.reason);
-      await this.requireCurrentDrives();
+      if (state === undefined || site === undefined) return;
+      // An mts receiver knows of each removal, unless MinIO has made it.
+      if (clients.last(site)?.namesSender === true && !(await clients.removals.hasThirdMinio(state, site))) return;
+      if (!(await clients.connect(site)).namesSender) {
+        const refusal = await this.refusalOf(replication.sender);
+        if (refusal !== undefined) throw new SiteError(refusal.reason);
+        await this.requireCurrentDrives();
+      }
+      await clients.removals.requireMembers(state, site);
     };
     return recent(this.#ownChecks, deploymentId, clock.monotonicMs(), check);
   }
@@ -79,6 +84,12 @@ export class SenderChecks {
     const nowMs = this.context.clock.monotonicMs();
     if (this.#confirmedMs.size >= SENDERS_MAX) this.#confirmedMs.clear();
     return recent(this.#verdicts, sender, nowMs, () => this.#decide(sender, nowMs));
+  }
+
+  /** A peer's healing takes over what it lists here, so it must not do that if one of the two sites was removed. */
+  async requireMembers(reader: string): Promise<void> {
+    const state = await this.context.recorder.state();
+    if (state !== undefined) await this.context.clients.removals.requireMembers(state, siteOf(state, reader));
   }
 
   /** Throws while these drives may predate the site's last join. MinIO can only show that they have missed no join. */
@@ -103,13 +114,31 @@ export class SenderChecks {
 
   async #decide(sender: string, nowMs: number): Promise<SenderRefusal | undefined> {
     const state = await this.context.recorder.state();
-    if (state === undefined || (sender === '' && (await this.#hasUnnamedPeer(state)))) return undefined;
-    const site = state.sites.find(({ deploymentID }) => sender.startsWith(`${deploymentID}/`));
+    if (state === undefined) return undefined;
+    if (sender === '' && (await this.#hasUnnamedPeer(state))) return this.#removalRefusal(state, undefined, sender);
+    const site = siteOf(state, sender);
     if (site === undefined)
       return {
         isCertain: true,
         reason: `The sender was removed from site replication; run "mts admin replicate remove --all --force" on it`,
       };
+    const refusal = await this.#nodeRefusal(site, sender, nowMs);
+    return refusal !== undefined || site === state.self ? refusal : this.#removalRefusal(state, site, sender);
+  }
+
+  async #removalRefusal(state: SiteState, site: Site | undefined, sender: string): Promise<SenderRefusal | undefined> {
+    try {
+      await this.context.clients.removals.requireMembers(state, site);
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof RemovedSite)) throw error;
+      // During a join, the third site may be about to add the missing one.
+      this.#verdicts.delete(sender);
+      return { isCertain: false, isLeaving: true, reason: error.message };
+    }
+  }
+
+  async #nodeRefusal(site: Site, sender: string, nowMs: number): Promise<SenderRefusal | undefined> {
     const confirmedMs = this.#confirmedMs.get(sender);
     if (confirmedMs === undefined) return this.#confirm(site, sender, nowMs);
     if (nowMs - confirmedMs < CONFIRMATION_MS) return undefined;
@@ -139,13 +168,6 @@ export class SenderChecks {
         this.#confirmedMs.delete(sender);
         return { isCertain: true, reason: `The sender is a second copy of ${where}. ${remedy}` };
       }
-      const remover = isOwn ? undefined : await this.#removerOf(site);
-      if (remover !== undefined) {
-        this.#confirmedMs.delete(sender);
-        const reason = `Site ${remover.name} has removed the site ${site.name}; run "mts admin replicate remove" on the other sites too`;
-        // During a join, that peer may be about to add the site.
-        return { isCertain: false, isLeaving: true, reason };
-      }
       if (!isOwn) await this.onContact(site);
     } catch (error) {
       if (error instanceof OutdatedSite) return { isCertain: true, reason: error.message };
@@ -157,21 +179,6 @@ export class SenderChecks {
     }
     this.#confirmedMs.set(sender, nowMs);
     return undefined;
-  }
-
-  /** A peer whose later list lacks the site. MinIO does not repeat a removal that this site has missed. */
-  async #removerOf(site: Site): Promise<Site | undefined> {
-    const { clients, recorder } = this.context;
-    const { peers = [], updatedMs = Infinity } = (await recorder.state()) ?? {};
-    const isOther = ({ deploymentID }: Site): boolean => deploymentID !== site.deploymentID;
-    let remover: Site | undefined;
-    const ask = async (peer: Site): Promise<void> => {
-      const { state } = await clients.connect(peer);
-      // MinIO's list has no time after a removal.
-      if ((timeMs(state.updatedAt) || Infinity) > updatedMs && state.peers.every(isOther)) remover = peer;
-    };
-    await withLimit(Promise.allSettled(peers.filter(isOther).map(ask)), THIRD_SITE_MS);
-    return remover;
   }
 
   /** A peer is asked before its requests are refused, because it may have gone back to MinIO. */

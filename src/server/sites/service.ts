@@ -29,7 +29,7 @@ import {
   addSites,
   editSite,
   joinSites,
-  removedSites,
+  notifiedRemovals,
   removeSites,
   saveSites,
   withExpiry,
@@ -335,11 +335,7 @@ export class SiteService {
 
   receiveRemoval(who: Requester, body: Body): Promise<void> {
     return this.#changeSites(who, (state) => {
-      const removal = readMessage(removeSchema, body);
-      const { requestingDepID: sender } = removal;
-      if (sender !== '' && !state.peers.some(({ deploymentID }) => deploymentID === sender))
-        throw new SiteError('The requesting site is not a peer of this one');
-      const removed = removedSites(state, removal);
+      const removed = notifiedRemovals(this.context, state, readMessage(removeSchema, body));
       return state.sites.filter((site) => !removed.includes(site));
     });
   }

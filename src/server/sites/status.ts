@@ -173,7 +173,7 @@ export async function siteStatus(
     'minio-view': String(context.clients.hasMinio(state.peers)),
   };
   const own = readMessage(siteInfoSchema, JSON.stringify(await metainfo(context, state, query)));
-  const peers = await Promise.all(state.peers.map((site) => peerStatus(context, delivery, site, query)));
+  const peers = await Promise.all(state.peers.map((site) => peerStatus(context, state, delivery, site, query)));
   const exchanges = await Promise.all(state.peers.map((site) => exchangeWait(context, state, site)));
   const objects = await context.replication.status();
   const backlogs = state.peers.map((site) => backlogWait(state, site, targetsOf(objects, site)));
@@ -260,10 +260,17 @@ interface PeerStatus {
   readonly errors: readonly string[];
 }
 
-async function peerStatus(context: SiteContext, delivery: Delivery, site: Site, query: InfoQuery): Promise<PeerStatus> {
+async function peerStatus(
+  context: SiteContext,
+  state: SiteState,
+  delivery: Delivery,
+  site: Site,
+  query: InfoQuery,
+): Promise<PeerStatus> {
   const backlog = await context.outbox.backlog(site);
   try {
     const { client } = await context.clients.connect(site);
+    await context.clients.removals.requireMembers(state, site);
     return { site, info: await client.info(site, query), online: true, ...backlog, errors: delivery.errorsOf(site) };
   } catch (error) {
     const hints = isS3Error(error, 'SignatureDoesNotMatch', 'InvalidAccessKeyId')

@@ -1,5 +1,6 @@
 /** Site replication: the calls of `admin replicate`, and those that peer sites make. */
 import { isolatedError } from '../../../shared/base/index.js';
+import { SENDER_HEADER } from '../../../shared/bucket/index.js';
 import { SITE_ACCESS_KEY } from '../../iam/index.js';
 import { loadJoinCalls } from '../../join/index.js';
 import { requireMemberSite } from '../../s3/index.js';
@@ -82,6 +83,10 @@ const edit: SiteCall = async (sites, request) => {
 const metainfo: SiteCall = async (sites, request) => {
   if (isSet(request, 'mts-history')) return { mtsHistory: await (await loadJoinCalls()).siteHistory(sites.context) };
   const isMinio = request.message.headers['user-agent']?.startsWith('MinIO') === true;
+  // The checks of membership use these queries themselves.
+  const isProbe = !isMinio && (isSet(request, 'peer-state') || request.query.has('mts-sender'));
+  if (request.who.accessKey === SITE_ACCESS_KEY && !isProbe)
+    await sites.senders.requireMembers(String(request.message.headers[SENDER_HEADER] ?? ''));
   if (isMinio) await sites.requireComparable(queryOf(request));
   return sites.metainfo({ 'minio-view': String(isMinio), ...queryOf(request) });
 };

@@ -7,7 +7,7 @@ export interface SenderRefusal {
   readonly reason: string;
   /** False if the sender could not be checked. */
   readonly isCertain: boolean;
-  /** Only another site has removed the sender so far, so its own notification of that is still accepted. */
+  /** A third site has removed the sender or this site, so a notification of that removal is still accepted. */
   readonly isLeaving?: boolean;
 }
 
@@ -28,7 +28,6 @@ export async function requireMemberSite(
 ): Promise<void> {
   if (method === 'GET' || method === 'HEAD') return;
   const refusal = await sites?.refusalOf(String(headers[SENDER_HEADER] ?? ''));
-  if (mayBeLeaving && refusal?.isLeaving === true) return;
-  if (refusal !== undefined && (refusal.isCertain || !mayBeUnreachable))
-    throw new S3Error(refusal.isCertain ? 'AccessDenied' : 'ServiceUnavailable', refusal.reason);
+  if (refusal === undefined || (!refusal.isCertain && (refusal.isLeaving ? mayBeLeaving : mayBeUnreachable))) return;
+  throw new S3Error(refusal.isCertain ? 'AccessDenied' : 'ServiceUnavailable', refusal.reason);
 }

@@ -9,6 +9,8 @@ export class Gateway {
   discards: Pick<RegExp, 'test'> | undefined;
   /** Gets the first bytes of each request that is passed on at once, and those of its body. */
   onRequest: ((start: string) => void) | undefined;
+  /** Each request is passed on this much later. */
+  delayMs = 0;
   #held: { readonly pattern: RegExp; readonly onHeld: (release: () => void) => void } | undefined;
   #isCut = false;
   readonly #sockets = new Set<Socket>();
@@ -32,7 +34,8 @@ export class Gateway {
         this.#held = undefined;
       } else {
         this.onRequest?.(start);
-        outgoing.write(chunk);
+        if (this.delayMs === 0) outgoing.write(chunk);
+        else setTimeout(() => outgoing.write(chunk), this.delayMs).unref();
       }
     });
     outgoing.pipe(incoming);

@@ -1,0 +1,149 @@
+/**
+ * MinIO does not repeat the removal of a site to the peers that were offline. If the removed site and a remaining one have
+ * both missed it, only the list of a third site shows that they must no longer exchange changes.
+ */
+import { withLimit, type Clock } from '../../shared/base/index.js';
+import { RemovedSite } from './errors.js';
+import type { SiteInfo } from './messages.js';
+import { timeMs, type Site, type SiteState } from './state.js';
+
+/** MinIO's list is requested again after this time. An mts site repeats a removal, so its list needs no polling. */
+const FRESH_MS = 2000;
+/** A third site delays a change by at most this much, except for MinIO after a start or an outage of the other party. */
+const WAIT_MS = 1000;
+
+type SiteList = SiteInfo['State'];
+
+interface Probe {
+  readonly askedMs: number;
+  /** The time of this site's own list at that moment. */
+  readonly membershipMs: number;
+  readonly outcome: 'responded' | 'failed' | 'silent';
+  /** The deployment IDs of the members that the peer has removed. */
+  readonly removed: readonly string[];
+}
+
+interface Peers {
+  /** Must pass the request to `observe`. */
+  connect(site: Site): Promise<unknown>;
+  isMts(site: Site): Promise<boolean>;
+}
+
+function removedIn({ peers, updatedAt }: SiteList, own: SiteState): string[] {
+  // MinIO's list has no time after a removal. An older list is that of a restored site, or of one that is about to join.
+  if ((timeMs(updatedAt) || Infinity) < own.updatedMs) return [];
+  return own.sites
+    .map(({ deploymentID }) => deploymentID)
+    .filter((id) => peers.every((one) => one.deploymentID !== id));
+}
+
+const thirdSites = ({ peers }: SiteState, other: Site): Site[] =>
+  peers.filter(({ deploymentID }) => deploymentID !== other.deploymentID);
+
+export class MissedRemovals {
+  /** All three by deployment ID. */
+  readonly #last = new Map<string, Probe>();
+  readonly #running = new Map<string, { readonly askedMs: number; readonly done: Promise<unknown> }>();
+  /** When the last outage of a peer has ended; Infinity while it lasts. */
+  readonly #returnedMs = new Map<string, number>();
+
+  constructor(
+    private readonly peers: Peers,
+    private readonly clock: Pick<Clock, 'monotonicMs'>,
+  ) {}
+
+  /** Records the result of a request for a peer's list. A removal stays known while that peer is offline. */
+  async observe<T extends { readonly state: SiteList }>(
+    site: Site,
+    own: SiteState | undefined,
+    request: () => Promise<T>,
+  ): Promise<T> {
+    if (own === undefined) return request();
+    const id = site.deploymentID;
+    const [askedMs, membershipMs] = [this.clock.monotonicMs(), own.updatedMs];
+    const record = (list: SiteList | undefined): void => {
+      const [before, nowMs] = [this.#last.get(id), this.clock.monotonicMs()];
+      if (before !== undefined && before.askedMs > askedMs) return;
+      const wasOnline = (before?.outcome ?? 'responded') === 'responded';
+      if (wasOnline !== (list !== undefined)) this.#returnedMs.set(id, wasOnline ? Infinity : nowMs);
+      const outcome = list !== undefined ? 'responded' : nowMs - askedMs < WAIT_MS ? 'failed' : 'silent';
+      const kept = this.#current(site, own)?.removed ?? [];
+      this.#last.set(id, { askedMs, membershipMs, outcome, removed: list === undefined ? kept : removedIn(list, own) });
+    };
+    let response: T | undefined;
+    try {
+      return (response = await request());
+    } finally {
+      record(response?.state);
+    }
+  }
+
+  /** Whether a site other than these two may have made a removal that it does not repeat. */
+  async hasThirdMinio(state: SiteState, other: Site): Promise<boolean> {
+    return (await this.#minios(thirdSites(state, other))).length > 0;
+  }
+
+  /** Goes by the last responses, without a request. */
+  isRemoved(state: SiteState, member: Site): boolean {
+    return this.#removalOf(member, state, state.peers) !== undefined;
+  }
+
+  /**
+   * Throws RemovedSite if a third site has removed one of the parties to a change.
+   * @param other the peer that has just responded or sent a request; undefined for MinIO's requests, which name no site
+   */
+  async requireMembers(state: SiteState, other: Site | undefined): Promise<void> {
+    if (state.peers.length < 2) return;
+    const parties = other === undefined ? await this.#minios(state.peers) : [other];
+    const sinceMs = Math.max(...parties.map(({ deploymentID }) => this.#noteReturn(deploymentID)));
+    const sites = other === undefined ? state.peers : thirdSites(state, other);
+    await Promise.all(sites.map((site) => this.#refresh(site, state, sinceMs)));
+    const removal = this.#removalOf(state.self, state, sites) ?? (other && this.#removalOf(other, state, sites));
+    if (removal !== undefined) throw removal;
+  }
+
+  #removalOf(member: Site, state: SiteState, sites: readonly Site[]): RemovedSite | undefined {
+    const remover = sites.find((site) => this.#current(site, state)?.removed.includes(member.deploymentID));
+    return remover && new RemovedSite(member.name, remover.name);
+  }
+
+  async #minios(sites: readonly Site[]): Promise<Site[]> {
+    const areMts = await Promise.all(sites.map((site) => this.peers.isMts(site)));
+    return sites.filter((_, index) => !areMts[index]);
+  }
+
+  #noteReturn(id: string): number {
+    if (this.#returnedMs.get(id) === Infinity) this.#returnedMs.set(id, this.clock.monotonicMs());
+    return this.#returnedMs.get(id) ?? -Infinity;
+  }
+
+  /** A site that was removed may have joined again since an earlier request. */
+  #current({ deploymentID }: Site, { updatedMs }: SiteState): Probe | undefined {
+    const probe = this.#last.get(deploymentID);
+    return probe !== undefined && probe.membershipMs >= updatedMs ? probe : undefined;
+  }
+
+  /** @param sinceMs an earlier request may have failed only because this site was disconnected */
+  async #refresh(site: Site, state: SiteState, sinceMs: number): Promise<void> {
+    const isMts = await this.peers.isMts(site);
+    const [last, nowMs] = [this.#current(site, state), this.clock.monotonicMs()];
+    const isKnown = last !== undefined && last.askedMs >= sinceMs;
+    // During a join, a list lacks the new site for a moment.
+    if (isKnown && last.removed.length === 0 && (isMts || nowMs - last.askedMs < FRESH_MS)) return;
+    const { askedMs, done } = this.#ask(site, sinceMs);
+    if (!isKnown && !isMts) await done;
+    else if (last?.outcome !== 'silent') await withLimit(done, Math.max(askedMs + WAIT_MS - nowMs, 0));
+  }
+
+  #ask(site: Site, sinceMs: number): { readonly askedMs: number; readonly done: Promise<unknown> } {
+    const id = site.deploymentID;
+    const running = this.#running.get(id);
+    if (running !== undefined && running.askedMs >= sinceMs) return running;
+    const askedMs = this.clock.monotonicMs();
+    const done: Promise<unknown> = Promise.allSettled([this.peers.connect(site)]).then(
+      () => this.#running.get(id)?.done === done && this.#running.delete(id),
+    );
+    this.#running.set(id, { askedMs, done });
+    return { askedMs, done };
+  }
+}

@@ -1,0 +1,165 @@
+import { expect, it, onTestFinished } from 'vitest';
+
+import { runMts } from '../support/clients/mts.js';
+import { publicPolicy } from '../support/models/sites/documents.js';
+import { Member, shortenTimers } from '../support/models/sites/member.js';
+import { pendingWork } from '../support/models/sites/progress.js';
+import { Site } from '../support/servers/replication-site.js';
+import { keyOf, setPolicy, WAIT } from '../support/sites/site.js';
+import { MINIO } from './servers.js';
+
+const REMOVED = 'Site old has removed the site far';
+
+/** Joins the sites, and gives the ID of a version that all of them have. */
+async function joinWithVersion(old: Member, near: Member, far: Member): Promise<string> {
+  await far.join([old, near]);
+  await far.s3.createBucket('docs');
+  const versionId = await far.put('docs', 'kept');
+  await expect.poll(() => pendingWork([old, near, far]), WAIT).toEqual([]);
+  return versionId;
+}
+
+/** Deletes that version, and grants access by a user and by a bucket policy. */
+async function changeOn(site: Member, versionId: string): Promise<void> {
+  await site.s3.delete('docs', 'kept', { versionId });
+  await site.putUser(keyOf('anna')).then(() => setPolicy(site.s3, 'anna', 'readwrite'));
+  await site.putDocument('docs', '', { policy: '' }, publicPolicy('docs'));
+}
+
+async function expectUnchanged(...sites: Member[]): Promise<void> {
+  for (const site of sites) {
+    const state = [await site.keys('docs'), await site.accepts(keyOf('anna')), await site.setting('docs', 'policy')];
+    expect(state).toEqual([['kept'], false, '']);
+  }
+}
+
+/** Waits until the site has tried to send both its versions and its other changes. */
+async function expectRefusals(site: Member): Promise<void> {
+  await expect.poll(async () => JSON.stringify(await site.targets('docs')), WAIT).toContain(REMOVED);
+  await expect.poll(async () => JSON.stringify(await site.sites.sitesStatus({})), WAIT).toContain(REMOVED);
+}
+
+/** Matches the requests of one mts site. */
+async function requestsOf(site: Member): Promise<RegExp> {
+  const { deploymentID } = (await site.sites.sites()).sites!.find(({ name }) => name === site.name)!;
+  return new RegExp(`x-mts-sender: ${deploymentID}/`);
+}
+
+it('refuses to remove an offline site while a remaining site is offline too', async () => {
+  await using old = await Member.start('old', { program: MINIO });
+  await using near = await Member.start('near');
+  await using far = await Member.start('far');
+  await near.join([old, far]);
+  await expect.poll(() => pendingWork([old, near, far]), WAIT).toEqual([]);
+  old.gateway.isCut = far.gateway.isCut = true;
+  await near.stop().then(() => near.start());
+  await expect(near.sites.removeSites(['far'], false)).rejects.toThrow(/old would go on accepting changes from far/);
+  await expect(near.sites.removeSites(['far', 'near'], false)).rejects.toThrow('are offline');
+  expect((await near.sites.sites()).sites).toHaveLength(3);
+  expect((await near.sites.removeSites(['far', 'old'], false)).errorDetail).toContain('was not notified');
+  expect((await near.sites.sites()).enabled).toBe(false);
+});
+
+it('protects an mts site that is offline while MinIO removes another offline site', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using near = await Member.start('near');
+  await using far = await Member.start('far');
+  await near.join([old, far]);
+  await near.s3.createBucket('docs');
+  const versionId = await far.put('docs', 'kept');
+  await expect.poll(() => pendingWork([old, near, far]), WAIT).toEqual([]);
+  await Promise.all([near.stop(), far.stop()]);
+  const refused = await runMts(['admin', 'replicate', 'remove', 'old', 'far', '--force'], old.alias);
+  expect(refused.stderr).toContain('The sites near and far are offline');
+  expect((await old.sites.sites()).sites).toHaveLength(3);
+
+  // mc makes this call without a check.
+  await old.sites.removeSites(['far'], false);
+  await far.start();
+  await far.s3.delete('docs', 'kept', { versionId });
+  await near.start();
+  const errors = async (): Promise<string> =>
+    JSON.stringify([await far.targets('docs'), await far.sites.sitesStatus({})]);
+  await expect.poll(errors, WAIT).toContain('Site old has removed the site far');
+  expect([await old.keys('docs'), await near.keys('docs')]).toEqual([['kept'], ['kept']]);
+  await near.sites.removeSites(['far'], false);
+  expect((await far.sites.sites()).enabled).toBe(false);
+  await expect.poll(() => pendingWork([old, near]), WAIT).toEqual([]);
+});
+
+it('sends nothing to a second MinIO site that has missed the removal of the sender', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using near = await Member.start('near', { program: MINIO });
+  await using far = await Member.start('far');
+  const versionId = await joinWithVersion(old, near, far);
+  await Promise.all([near.stop(), far.stop()]);
+  await old.sites.removeSites(['far'], false);
+  await near.start();
+  // The response of the site that knows of the removal is the last to arrive.
+  old.gateway.delayMs = 3000;
+  await far.start();
+  await changeOn(far, versionId);
+  await expectRefusals(far);
+  old.gateway.delayMs = 0;
+  await expectUnchanged(old, near);
+  // MinIO's healing would copy the bucket policy from this listing.
+  const peer = new Site({ url: far.address.url, ...far.siteKey });
+  onTestFinished(() => peer.close());
+  const plainPath = '/minio/admin/v3/site-replication/metainfo';
+  const query = { buckets: 'true', 'peer-state': 'true' };
+  await expect(peer.call({ method: 'GET', plainPath, query, headers: { 'user-agent': 'MinIO' } })).rejects.toThrow(
+    REMOVED,
+  );
+  await expect(peer.s3.deleteBucket('docs', { force: true })).rejects.toThrow(REMOVED);
+
+  await old.stop();
+  await far.sites.removeSites([], true);
+  expect((await near.sites.sites()).sites).toHaveLength(3);
+  await expectUnchanged(near);
+});
+
+it.each(['near', 'far'])(
+  'protects an mts site that missed a removal in a partition, if only the site %s reaches MinIO again',
+  async (name) => {
+    shortenTimers();
+    await using old = await Member.start('old', { program: MINIO });
+    await using near = await Member.start('near');
+    await using far = await Member.start('far');
+    const versionId = await joinWithVersion(old, near, far);
+    const unanswered = await requestsOf(name === 'near' ? far : near);
+    const sharedId = await near.put('docs', 'shared');
+    await expect.poll(() => pendingWork([old, near, far]), WAIT).toEqual([]);
+    old.gateway.isCut = near.gateway.isCut = far.gateway.isCut = true;
+    await old.sites.removeSites(['far'], false);
+    await changeOn(far, versionId);
+    await near.s3.delete('docs', 'shared', { versionId: sharedId });
+    old.gateway.refuses = unanswered;
+    old.gateway.delayMs = 3000;
+    old.gateway.isCut = near.gateway.isCut = far.gateway.isCut = false;
+    for (const site of [far, near]) await expectRefusals(site);
+    expect(await far.keys('docs')).toEqual(['shared']);
+    await expectUnchanged(near);
+
+    await far.sites.removeSites([], true);
+    const names = (await near.sites.sites()).sites?.map((site) => site.name);
+    expect(names).toEqual(name === 'near' ? ['near', 'old'] : ['far', 'near', 'old']);
+    await expectUnchanged(near);
+  },
+);
+
+it('replicates between mts sites while MinIO does not respond', async () => {
+  await using old = await Member.start('old', { program: MINIO });
+  await using near = await Member.start('near');
+  await using far = await Member.start('far');
+  const versionId = await joinWithVersion(old, near, far);
+  old.gateway.delayMs = 600_000;
+  await far.stop().then(() => far.start());
+  await changeOn(far, versionId);
+  for (let index = 0; index < 200; index++) await far.put('docs', `log/${index}`);
+  await expect.poll(() => near.keys('docs'), WAIT).toEqual(await far.keys('docs'));
+  await expect.poll(() => near.accepts(keyOf('anna')), WAIT).toBe(true);
+  await far.iam.users.remove('anna');
+  await expect.poll(() => near.accepts(keyOf('anna')), WAIT).toBe(false);
+});

@@ -1,0 +1,119 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+
+import { errorMessage } from '../../../src/shared/base/index.js';
+import { MissedRemovals } from '../../../src/server/sites/missed-removals.js';
+import { stateOf, wireTime, type Site } from '../../../src/server/sites/state.js';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+const JOINED_MS = 5000;
+const TIMEOUT_MS = 10_000;
+const sites = ['self', 'other', 'third'].map((name) => ({ name, deploymentID: name }) as Site);
+const [, other, third] = sites as [Site, Site, Site];
+const REMOVED = expect.stringContaining('Site third has removed the site self') as string;
+
+/** This site, the other party of a change, and a third site whose responses the test sets. */
+class Group {
+  state = stateOf(sites, 'self', JOINED_MS)!;
+  /** Undefined while the third site is offline. */
+  list: { peers: Site[]; updatedAt: string } | undefined = { peers: sites, updatedAt: wireTime(JOINED_MS) };
+  delayMs = 0;
+  requests = 0;
+  readonly #removals: MissedRemovals;
+
+  constructor(isMts = false) {
+    const peers = { connect: () => this.#askThird(), isMts: () => Promise.resolve(isMts) };
+    this.#removals = new MissedRemovals(peers, { monotonicMs: () => Date.now() });
+  }
+
+  #askThird(): Promise<unknown> {
+    return this.#removals.observe(third, this.state, async () => {
+      const { list, delayMs } = this;
+      this.requests++;
+      if (delayMs > 0) await new Promise((resolve) => setTimeout(resolve, delayMs));
+      if (list === undefined) throw new Error('offline');
+      return { state: list };
+    });
+  }
+
+  removeSelf(atMs = 0): void {
+    this.list = { peers: [other, third], updatedAt: wireTime(atMs) };
+  }
+
+  silenceThird(): void {
+    [this.list, this.delayMs] = [undefined, TIMEOUT_MS];
+  }
+
+  async missOther(): Promise<void> {
+    await this.#removals.observe(other, this.state, () => Promise.reject(new Error('offline'))).catch(() => undefined);
+  }
+
+  /** Checks a change that is made after a pause. Gives the refusal and the time for which the change waited. */
+  async check(pauseMs = 3000): Promise<[string | undefined, number]> {
+    await vi.advanceTimersByTimeAsync(pauseMs);
+    const startedMs = Date.now();
+    let result: [string | undefined, number] | undefined;
+    const refusal = this.#removals.requireMembers(this.state, other).then(() => undefined, errorMessage);
+    void refusal.then((reason) => (result = [reason, Date.now() - startedMs]));
+    await vi.advanceTimersByTimeAsync(0);
+    while (result === undefined) await vi.advanceTimersByTimeAsync(100);
+    return result;
+  }
+}
+
+it('waits for a slow MinIO after a start, and after an outage of the other party', async () => {
+  const group = new Group();
+  group.silenceThird();
+  expect(await group.check()).toEqual([undefined, TIMEOUT_MS]);
+  await group.missOther();
+  group.removeSelf();
+  group.delayMs = 8000;
+  expect(await group.check(100)).toEqual([REMOVED, 8000]);
+});
+
+it('delays changes only once when MinIO stops responding', async () => {
+  const group = new Group();
+  await group.check();
+  group.silenceThird();
+  let waitedMs = 0;
+  for (let index = 0; index < 600; index++) waitedMs += (await group.check(100))[1];
+  expect(waitedMs).toBe(1000);
+  expect(group.requests).toBeLessThan(10);
+});
+
+it('asks a third mts site once, and waits at most a second for it', async () => {
+  const group = new Group(true);
+  group.silenceThird();
+  expect(await group.check()).toEqual([undefined, 1000]);
+  for (let index = 0; index < 20; index++) expect(await group.check()).toEqual([undefined, 0]);
+  expect(group.requests).toBe(1);
+});
+
+it('notices a removal when MinIO returns, and keeps it while MinIO is offline again', async () => {
+  const group = new Group();
+  group.list = undefined;
+  expect(await group.check()).toEqual([undefined, 0]);
+  group.removeSelf();
+  expect(await group.check()).toEqual([REMOVED, 0]);
+  group.silenceThird();
+  for (const pauseMs of [3000, 60_000]) expect((await group.check(pauseMs))[0]).toEqual(REMOVED);
+});
+
+it.each([false, true])('accepts a site again once the third site lists it (mts: %s)', async (isMts) => {
+  const group = new Group(isMts);
+  group.removeSelf(JOINED_MS + 1);
+  expect(await group.check()).toEqual([REMOVED, 0]);
+  group.list = { peers: sites, updatedAt: wireTime(JOINED_MS) };
+  expect(await group.check()).toEqual([undefined, 0]);
+});
+
+it('ignores a list that is older than its own, and one that it got before its last join', async () => {
+  const group = new Group();
+  group.removeSelf(JOINED_MS - 1);
+  expect(await group.check()).toEqual([undefined, 0]);
+  group.removeSelf();
+  expect(await group.check()).toEqual([REMOVED, 0]);
+  [group.state, group.list] = [stateOf(sites, 'self', JOINED_MS + 1)!, undefined];
+  expect(await group.check()).toEqual([undefined, 0]);
+});
