@@ -83,7 +83,8 @@ it('protects an mts site that is offline while MinIO removes another offline sit
     JSON.stringify([await far.targets('docs'), await far.sites.sitesStatus({})]);
   await expect.poll(errors, WAIT).toContain('Site old has removed the site far');
   expect([await old.keys('docs'), await near.keys('docs')]).toEqual([['kept'], ['kept']]);
-  await near.sites.removeSites(['far'], false);
+  for (const name of ['old', 'near']) await expect(far.sites.removeSites([name], false)).rejects.toThrow(REMOVED);
+  expect((await near.sites.removeSites(['far'], false)).errorDetail).toBeUndefined();
   expect((await far.sites.sites()).enabled).toBe(false);
   await expect.poll(() => pendingWork([old, near]), WAIT).toEqual([]);
 });
@@ -135,6 +136,8 @@ it.each(['near', 'far'])(
     await old.sites.removeSites(['far'], false);
     await changeOn(far, versionId);
     await near.s3.delete('docs', 'shared', { versionId: sharedId });
+    // A site waits longer than a second for MinIO only after an outage that it has noticed.
+    for (const site of [near, far]) await site.sites.sitesStatus({});
     old.gateway.refuses = unanswered;
     old.gateway.delayMs = 3000;
     old.gateway.isCut = near.gateway.isCut = far.gateway.isCut = false;
@@ -148,6 +151,46 @@ it.each(['near', 'far'])(
     await expectUnchanged(near);
   },
 );
+
+it('keeps MinIO as a member if a removed site that cannot reach it removes it', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using near = await Member.start('near');
+  await using far = await Member.start('far');
+  const versionId = await joinWithVersion(old, near, far);
+  old.gateway.refuses = await requestsOf(far);
+  await Promise.all([near.stop(), far.stop()]);
+  await old.sites.removeSites(['far'], false);
+  await Promise.all([near.start(), far.start()]);
+  await changeOn(far, versionId);
+  expect((await far.sites.removeSites(['old'], false)).errorDetail).toContain('has removed the requesting site');
+  await expectRefusals(far);
+  await near.sites.removeSites(['far'], false);
+  await expect.poll(() => pendingWork([old, near]), WAIT).toEqual([]);
+  expect((await near.sites.sites()).sites?.map(({ name }) => name)).toEqual(['near', 'old']);
+  await expectUnchanged(old, near);
+});
+
+it('exchanges nothing with a MinIO site that has removed itself while the others were offline', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using near = await Member.start('near');
+  await using far = await Member.start('far');
+  const versionId = await joinWithVersion(old, near, far);
+  await Promise.all([near.stop(), far.stop()]);
+  await old.sites.removeSites(['old'], false);
+  await Promise.all([near.start(), far.start()]);
+  await changeOn(far, versionId);
+  await expect.poll(async () => [await near.keys('docs'), await near.accepts(keyOf('anna'))], WAIT).toEqual([[], true]);
+  const removed = 'Site old has removed the site old';
+  await expect.poll(async () => JSON.stringify(await far.targets('docs')), WAIT).toContain(removed);
+  const peer = new Site({ url: far.address.url, ...far.siteKey });
+  onTestFinished(() => peer.close());
+  await expect(peer.s3.deleteBucket('docs', { force: true })).rejects.toThrow(removed);
+  expect((await near.sites.removeSites(['old'], false)).errorDetail).toBeUndefined();
+  await expect.poll(() => pendingWork([near, far]), WAIT).toEqual([]);
+  await expectUnchanged(old);
+});
 
 it('replicates between mts sites while MinIO does not respond', async () => {
   await using old = await Member.start('old', { program: MINIO });

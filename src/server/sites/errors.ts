@@ -27,15 +27,15 @@ export class OutdatedSite extends SiteError {
   }
 }
 
-/** A third site has removed a site that this one still lists. */
+/** A peer has removed a site that this one still lists. */
 export class RemovedSite extends SiteError {
   constructor(
     readonly site: string,
     remover: string,
   ) {
     super(
-      `Site ${remover} has removed the site ${site}; remove it on the other sites too, ` +
-        'and run "mts admin replicate remove --all --force" on it',
+      `Site ${remover} has removed the site ${site}. Run "mts admin replicate remove ALIAS ${site} --force" for each other ` +
+        `site that lists it, and "mts admin replicate remove ALIAS --all --force" for ${site}`,
     );
   }
 }

@@ -298,22 +298,27 @@ export function notifiedRemovals(
   if (sender === undefined && removal.requestingDepID !== '')
     throw new SiteError('The requesting site is not a peer of this one');
   const named = removedSites(state, removal);
-  if (sender === undefined || !removals.isRemoved(state, sender)) return named;
-  const confirmed = named.filter((site) => removals.isRemoved(state, site));
+  if (sender === undefined || removals.removalOf(state, sender) === undefined) return named;
+  const confirmed = named.filter((site) => site === sender || removals.removalOf(state, site, sender) !== undefined);
   if (confirmed.length === 0) throw new SiteError('Another site has removed the requesting site');
   return confirmed;
 }
 
 async function refuseUnenforcedRemoval(
   { clients }: SiteContext,
-  { peers }: SiteState,
+  state: SiteState,
   removed: readonly Site[],
 ): Promise<void> {
+  const { self, peers } = state;
   const isRemoved = (site: Site): boolean => removed.includes(site);
   if (peers.every(isRemoved) || !peers.some(isRemoved)) return;
-  const online = (await clients.others(peers)).map(({ site }) => site);
+  const responses = await Promise.allSettled(peers.map((site) => clients.connect(site)));
+  const offline = peers.filter((_, index) => responses[index]?.status === 'rejected');
+  // A removed site would forget its removal with the site that shows it, and send its changes to the others.
+  const ownRemoval = clients.removals.removalOf(state, self);
+  if (ownRemoval !== undefined && !isRemoved(self)) throw ownRemoval;
   const names = (sites: readonly Site[]): string[] => sites.map(({ name }) => name);
-  const refusal = siteRemovalRefusal(names(removed), names(peers.filter((site) => !online.includes(site))));
+  const refusal = siteRemovalRefusal(names(removed), names(offline));
   if (refusal !== undefined) throw new SiteError(refusal);
 }
 
@@ -342,13 +347,11 @@ export async function removeSites(
   const failures = await Promise.all(
     checks.map(async ({ site, checked }) => {
       try {
-        const { client, isMts } = await checked;
+        const { client, isMts, state: listed } = await checked;
+        const sites = removal.sites.filter((name) => listed.peers.some((one) => one.name === name));
         // MinIO would remain a group of one site.
-        await client.put('peer/remove', {
-          ...removal,
-          all: removal.all || (kept.length < 2 && !isMts),
-          requestingDepID: deploymentId,
-        });
+        const all = removal.all || (kept.length < 2 && !isMts);
+        if (all || sites.length > 0) await client.put('peer/remove', { sites, all, requestingDepID: deploymentId });
         return [];
       } catch (error) {
         return [{ site, isRemoved: removed.includes(site), reason: errorMessage(error) }];

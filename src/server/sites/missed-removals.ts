@@ -9,8 +9,10 @@ import { timeMs, type Site, type SiteState } from './state.js';
 
 /** MinIO's list is requested again after this time. An mts site repeats a removal, so its list needs no polling. */
 const FRESH_MS = 2000;
-/** A third site delays a change by at most this much, except for MinIO after a start or an outage of the other party. */
+/** The usual limit for a list. After a start, an outage of the other party or a failure, MinIO's may take until it times out. */
 const WAIT_MS = 1000;
+/** A site that has stopped responding delays only the first change after a pause of this length. */
+const PAUSE_MS = 4000;
 
 type SiteList = SiteInfo['State'];
 
@@ -37,15 +39,15 @@ function removedIn({ peers, updatedAt }: SiteList, own: SiteState): string[] {
     .filter((id) => peers.every((one) => one.deploymentID !== id));
 }
 
-const thirdSites = ({ peers }: SiteState, other: Site): Site[] =>
-  peers.filter(({ deploymentID }) => deploymentID !== other.deploymentID);
-
 export class MissedRemovals {
   /** All three by deployment ID. */
   readonly #last = new Map<string, Probe>();
   readonly #running = new Map<string, { readonly askedMs: number; readonly done: Promise<unknown> }>();
   /** When the last outage of a peer has ended; Infinity while it lasts. */
   readonly #returnedMs = new Map<string, number>();
+  #checkedMs = -Infinity;
+  /** When the last pause between two checks has ended. */
+  #resumedMs = -Infinity;
 
   constructor(
     private readonly peers: Peers,
@@ -80,31 +82,45 @@ export class MissedRemovals {
 
   /** Whether a site other than these two may have made a removal that it does not repeat. */
   async hasThirdMinio(state: SiteState, other: Site): Promise<boolean> {
-    return (await this.#minios(thirdSites(state, other))).length > 0;
-  }
-
-  /** Goes by the last responses, without a request. */
-  isRemoved(state: SiteState, member: Site): boolean {
-    return this.#removalOf(member, state, state.peers) !== undefined;
+    return (await this.#minios(state.peers)).some(({ deploymentID }) => deploymentID !== other.deploymentID);
   }
 
   /**
-   * Throws RemovedSite if a third site has removed one of the parties to a change.
+   * Goes by the last responses, without a request. The list of a removed site counts only against the site that has
+   * removed it, because only an administrator knows which of those two is right.
+   * @param except a peer whose list is ignored
+   */
+  removalOf(state: SiteState, member: Site, except?: Site): RemovedSite | undefined {
+    const removersOf = ({ deploymentID }: Site): Site[] =>
+      state.peers.filter((site) => this.#current(site, state)?.removed.includes(deploymentID));
+    const remover = removersOf(member).find(
+      (site) =>
+        site !== except && removersOf(site).every((one) => one === site || one.deploymentID === member.deploymentID),
+    );
+    return remover && new RemovedSite(member.name, remover.name);
+  }
+
+  /**
+   * Throws RemovedSite if one of the parties to a change was removed.
    * @param other the peer that has just responded or sent a request; undefined for MinIO's requests, which name no site
    */
   async requireMembers(state: SiteState, other: Site | undefined): Promise<void> {
-    if (state.peers.length < 2) return;
     const parties = other === undefined ? await this.#minios(state.peers) : [other];
     const sinceMs = Math.max(...parties.map(({ deploymentID }) => this.#noteReturn(deploymentID)));
-    const sites = other === undefined ? state.peers : thirdSites(state, other);
-    await Promise.all(sites.map((site) => this.#refresh(site, state, sinceMs)));
-    const removal = this.#removalOf(state.self, state, sites) ?? (other && this.#removalOf(other, state, sites));
+    const nowMs = this.clock.monotonicMs();
+    if (nowMs - this.#checkedMs > PAUSE_MS) this.#resumedMs = nowMs;
+    this.#checkedMs = nowMs;
+    const isThird = (site: Site): boolean => state.peers.length > 1 && site.deploymentID !== other?.deploymentID;
+    const asked = state.peers.filter((site) => isThird(site) || this.#showsRemoval(site, state));
+    await Promise.all(asked.map((site) => this.#refresh(site, state, sinceMs)));
+    const removals = parties.map((site) => this.removalOf(state, site));
+    const removal = this.removalOf(state, state.self) ?? (removals.includes(undefined) ? undefined : removals[0]);
     if (removal !== undefined) throw removal;
   }
 
-  #removalOf(member: Site, state: SiteState, sites: readonly Site[]): RemovedSite | undefined {
-    const remover = sites.find((site) => this.#current(site, state)?.removed.includes(member.deploymentID));
-    return remover && new RemovedSite(member.name, remover.name);
+  /** Such a list is requested for each check, because during a join it lacks the new site only for a moment. */
+  #showsRemoval(site: Site, state: SiteState): boolean {
+    return (this.#current(site, state)?.removed.length ?? 0) > 0;
   }
 
   async #minios(sites: readonly Site[]): Promise<Site[]> {
@@ -128,11 +144,11 @@ export class MissedRemovals {
     const isMts = await this.peers.isMts(site);
     const [last, nowMs] = [this.#current(site, state), this.clock.monotonicMs()];
     const isKnown = last !== undefined && last.askedMs >= sinceMs;
-    // During a join, a list lacks the new site for a moment.
-    if (isKnown && last.removed.length === 0 && (isMts || nowMs - last.askedMs < FRESH_MS)) return;
-    const { askedMs, done } = this.#ask(site, sinceMs);
-    if (!isKnown && !isMts) await done;
-    else if (last?.outcome !== 'silent') await withLimit(done, Math.max(askedMs + WAIT_MS - nowMs, 0));
+    if (isKnown && !this.#showsRemoval(site, state) && (isMts || nowMs - last.askedMs < FRESH_MS)) return;
+    const { askedMs, done } = this.#ask(site, Math.max(sinceMs, this.#resumedMs));
+    if (!isMts && (!isKnown || last.outcome === 'failed')) return void (await done);
+    const fromMs = last?.outcome === 'silent' ? this.#resumedMs : askedMs;
+    await withLimit(done, Math.max(fromMs + WAIT_MS - nowMs, 0));
   }
 
   #ask(site: Site, sinceMs: number): { readonly askedMs: number; readonly done: Promise<unknown> } {

@@ -305,7 +305,7 @@ export class PeerClients {
     const state = await this.recorder.state();
     return results
       .flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
-      .filter(({ site }) => state === undefined || !this.removals.isRemoved(state, site));
+      .filter(({ site }) => state === undefined || this.removals.removalOf(state, site) === undefined);
   }
 
   last({ deploymentID }: Site): Peer | undefined {

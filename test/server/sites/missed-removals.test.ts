@@ -10,7 +10,7 @@ afterEach(() => void vi.useRealTimers());
 const JOINED_MS = 5000;
 const TIMEOUT_MS = 10_000;
 const sites = ['self', 'other', 'third'].map((name) => ({ name, deploymentID: name }) as Site);
-const [, other, third] = sites as [Site, Site, Site];
+const [self, other, third] = sites as [Site, Site, Site];
 const REMOVED = expect.stringContaining('Site third has removed the site self') as string;
 
 /** This site, the other party of a change, and a third site whose responses the test sets. */
@@ -20,15 +20,15 @@ class Group {
   list: { peers: Site[]; updatedAt: string } | undefined = { peers: sites, updatedAt: wireTime(JOINED_MS) };
   delayMs = 0;
   requests = 0;
-  readonly #removals: MissedRemovals;
+  readonly removals: MissedRemovals;
 
   constructor(isMts = false) {
     const peers = { connect: () => this.#askThird(), isMts: () => Promise.resolve(isMts) };
-    this.#removals = new MissedRemovals(peers, { monotonicMs: () => Date.now() });
+    this.removals = new MissedRemovals(peers, { monotonicMs: () => Date.now() });
   }
 
   #askThird(): Promise<unknown> {
-    return this.#removals.observe(third, this.state, async () => {
+    return this.removals.observe(third, this.state, async () => {
       const { list, delayMs } = this;
       this.requests++;
       if (delayMs > 0) await new Promise((resolve) => setTimeout(resolve, delayMs));
@@ -45,8 +45,13 @@ class Group {
     [this.list, this.delayMs] = [undefined, TIMEOUT_MS];
   }
 
+  async readOther(peers: Site[]): Promise<void> {
+    const state = { peers, updatedAt: wireTime(JOINED_MS + 1) };
+    await this.removals.observe(other, this.state, () => Promise.resolve({ state }));
+  }
+
   async missOther(): Promise<void> {
-    await this.#removals.observe(other, this.state, () => Promise.reject(new Error('offline'))).catch(() => undefined);
+    await this.removals.observe(other, this.state, () => Promise.reject(new Error('offline'))).catch(() => undefined);
   }
 
   /** Checks a change that is made after a pause. Gives the refusal and the time for which the change waited. */
@@ -54,7 +59,7 @@ class Group {
     await vi.advanceTimersByTimeAsync(pauseMs);
     const startedMs = Date.now();
     let result: [string | undefined, number] | undefined;
-    const refusal = this.#removals.requireMembers(this.state, other).then(() => undefined, errorMessage);
+    const refusal = this.removals.requireMembers(this.state, other).then(() => undefined, errorMessage);
     void refusal.then((reason) => (result = [reason, Date.now() - startedMs]));
     await vi.advanceTimersByTimeAsync(0);
     while (result === undefined) await vi.advanceTimersByTimeAsync(100);
@@ -82,6 +87,16 @@ it('delays changes only once when MinIO stops responding', async () => {
   expect(group.requests).toBeLessThan(10);
 });
 
+it('asks a silent MinIO again for the first change after a pause, while an earlier request still hangs', async () => {
+  const group = new Group();
+  group.silenceThird();
+  await group.check();
+  expect(await group.check(5000)).toEqual([undefined, 1000]);
+  group.removeSelf();
+  group.delayMs = 500;
+  expect(await group.check(5000)).toEqual([REMOVED, 500]);
+});
+
 it('asks a third mts site once, and waits at most a second for it', async () => {
   const group = new Group(true);
   group.silenceThird();
@@ -95,7 +110,8 @@ it('notices a removal when MinIO returns, and keeps it while MinIO is offline ag
   group.list = undefined;
   expect(await group.check()).toEqual([undefined, 0]);
   group.removeSelf();
-  expect(await group.check()).toEqual([REMOVED, 0]);
+  group.delayMs = 3000;
+  expect(await group.check()).toEqual([REMOVED, 3000]);
   group.silenceThird();
   for (const pauseMs of [3000, 60_000]) expect((await group.check(pauseMs))[0]).toEqual(REMOVED);
 });
@@ -116,4 +132,16 @@ it('ignores a list that is older than its own, and one that it got before its la
   expect(await group.check()).toEqual([REMOVED, 0]);
   [group.state, group.list] = [stateOf(sites, 'self', JOINED_MS + 1)!, undefined];
   expect(await group.check()).toEqual([undefined, 0]);
+});
+
+it('counts the list of a removed site only against the site that has removed it', async () => {
+  const group = new Group();
+  const removed = (): string[] => sites.flatMap((site) => group.removals.removalOf(group.state, site)?.site ?? []);
+  group.list = { peers: [self, third], updatedAt: wireTime(0) };
+  await group.check();
+  await group.readOther([other, third]);
+  expect(removed()).toEqual(['other']);
+  await group.readOther([self, other]);
+  expect(removed()).toEqual(['other', 'third']);
+  expect(group.removals.removalOf(group.state, third, other)).toBeUndefined();
 });
