@@ -1,6 +1,6 @@
 /** One seeded history of three sites. Whenever the faults end, all work must end too, in a state of `expected.ts`. */
 import { createHash } from 'node:crypto';
-import { expect, vi } from 'vitest';
+import { expect, onTestFailed, vi } from 'vitest';
 
 import { Admin } from '../../../../src/shared/client/admin/admin.js';
 import { isS3Error } from '../../../../src/shared/client/index.js';
@@ -92,6 +92,10 @@ class History {
     const order = events.map((event) => ({ event, rank: this.#random() })).sort((x, y) => x.rank - y.rank);
     if (process.env['MTS_TEST_WARNINGS'] === '1')
       for (const site of [a, b, third]) site.onWarning = (text) => this.#log.push(`    ${site.name} warns: ${text}`);
+    // A timeout would otherwise not show which step has stalled.
+    onTestFailed(({ signal, task }) => {
+      if (signal.aborted) task.result?.errors?.push({ name: 'History', message: this.#log.join('\n') });
+    });
     try {
       await this.begin(a, b, third);
       await this.#steps();
