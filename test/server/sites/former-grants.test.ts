@@ -96,8 +96,8 @@ it.each([1, 60])(
     await b.iam.groups.add('team', ['ada', ...others]);
     await b.iam.groups.remove('team', ['bob']);
     await reconnect(a, b, async () => {
+      await expect.poll(() => a.iam.groups.info('team'), WAIT).toMatchObject({ members: others });
       expect(await grantsOn(a)).toEqual([]);
-      expect(await a.iam.groups.info('team')).toMatchObject({ members: others });
     });
     for (const site of [a, b]) expect(await grantsOn(site), site.name).toEqual([]);
   },
