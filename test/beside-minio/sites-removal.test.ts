@@ -84,6 +84,7 @@ it('protects an mts site that is offline while MinIO removes another offline sit
   await expect.poll(errors, WAIT).toContain('Site old has removed the site far');
   expect([await old.keys('docs'), await near.keys('docs')]).toEqual([['kept'], ['kept']]);
   for (const name of ['old', 'near']) await expect(far.sites.removeSites([name], false)).rejects.toThrow(REMOVED);
+  await expect(near.sites.removeSites(['old'], false)).rejects.toThrow(REMOVED);
   expect((await near.sites.removeSites(['far'], false)).errorDetail).toBeUndefined();
   expect((await far.sites.sites()).enabled).toBe(false);
   await expect.poll(() => pendingWork([old, near]), WAIT).toEqual([]);
@@ -171,6 +172,32 @@ it('keeps MinIO as a member if a removed site that cannot reach it removes it', 
   await expectUnchanged(old, near);
 });
 
+it('keeps refusing a removed site after updates, and when MinIO leaves', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using near = await Member.start('near');
+  await using far = await Member.start('far');
+  const versionId = await joinWithVersion(old, near, far);
+  await Promise.all([near.stop(), far.stop()]);
+  await old.sites.removeSites(['far'], false);
+  await Promise.all([near.start(), far.start()]);
+  await changeOn(far, versionId);
+  // An update gives the list of each site a later time.
+  for (const [site, peer] of [
+    [old, near],
+    [far, near],
+    [near, old],
+  ] as const) {
+    const { deploymentID, endpoint } = (await site.sites.sites()).sites!.find(({ name }) => name === peer.name)!;
+    await site.sites.editSite({ deploymentID, sync: 'enable', ...(!site.isMts && { endpoint }) }, undefined);
+  }
+  const status = async (site: Member): Promise<string> => JSON.stringify(await site.sites.sitesStatus({}));
+  for (const site of [near, far]) expect(await status(site)).toContain(REMOVED);
+  expect((await old.sites.removeSites(['old'], false)).errorDetail).toBeDefined();
+  expect(await status(near)).toContain(REMOVED);
+  await expectUnchanged(old, near);
+});
+
 it('exchanges nothing with a MinIO site that has removed itself while the others were offline', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
@@ -182,7 +209,7 @@ it('exchanges nothing with a MinIO site that has removed itself while the others
   await Promise.all([near.start(), far.start()]);
   await changeOn(far, versionId);
   await expect.poll(async () => [await near.keys('docs'), await near.accepts(keyOf('anna'))], WAIT).toEqual([[], true]);
-  const removed = 'Site old has removed the site old';
+  const removed = 'Site old has removed itself';
   await expect.poll(async () => JSON.stringify(await far.targets('docs')), WAIT).toContain(removed);
   const peer = new Site({ url: far.address.url, ...far.siteKey });
   onTestFinished(() => peer.close());

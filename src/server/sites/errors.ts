@@ -31,11 +31,13 @@ export class OutdatedSite extends SiteError {
 export class RemovedSite extends SiteError {
   constructor(
     readonly site: string,
-    remover: string,
+    readonly remover: string,
   ) {
     super(
-      `Site ${remover} has removed the site ${site}. Run "mts admin replicate remove ALIAS ${site} --force" for each other ` +
-        `site that lists it, and "mts admin replicate remove ALIAS --all --force" for ${site}`,
+      `Site ${remover} has removed ${site === remover ? 'itself' : `the site ${site}`}. ` +
+        `Run "mts admin replicate remove ALIAS ${site} --force" for each other site that lists it, and ` +
+        `"mts admin replicate remove ALIAS --all --force" for ${site}. ` +
+        `If ${remover} was restored from a backup instead, stop it, restart the other sites, and then remove it`,
     );
   }
 }

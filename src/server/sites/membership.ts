@@ -177,6 +177,7 @@ export async function saveSites(
   }
   // A removed site may have sent a version to only some of the others.
   if (removed.length > 0) for (const site of after?.peers ?? []) await epochs.begin(site, ['versions']);
+  if (added.length > 0 && !isAdopted) context.clients.removals.forget();
   if (added.length > 0) await eachBucket(context, (bucket) => forgetPredecessor(context, before, bucket));
   if (after === undefined) {
     await documents.remove(SITE_REPLICATION_PATH, lock);
@@ -290,33 +291,48 @@ function removedSites({ sites }: SiteState, { all, sites: names }: SchemaOutput<
 
 /** The sites that a peer's notification removes here. A peer that was removed itself cannot remove a member. */
 export function notifiedRemovals(
-  { clients: { removals } }: SiteContext,
+  context: SiteContext,
   state: SiteState,
   removal: SchemaOutput<typeof removeSchema>,
 ): readonly Site[] {
+  const { removals } = context.clients;
   const sender = state.peers.find(hasId(removal.requestingDepID));
   if (sender === undefined && removal.requestingDepID !== '')
     throw new SiteError('The requesting site is not a peer of this one');
   const named = removedSites(state, removal);
-  if (sender === undefined || removals.removalOf(state, sender) === undefined) return named;
-  const confirmed = named.filter((site) => site === sender || removals.removalOf(state, site, sender) !== undefined);
-  if (confirmed.length === 0) throw new SiteError('Another site has removed the requesting site');
-  return confirmed;
+  const isFromMember = sender === undefined || removals.removalOf(state, sender) === undefined;
+  const removed = named.filter(
+    (site) => isFromMember || site === sender || removals.removalOf(state, site, sender) !== undefined,
+  );
+  if (removed.length === 0) throw new SiteError('Another site has removed the requesting site');
+  refuseForgottenRemoval(context, state, removed);
+  return removed;
+}
+
+/** Without the peer that shows a missed removal, the removed site would exchange changes with the others again. */
+function refuseForgottenRemoval({ clients }: SiteContext, state: SiteState, removed: readonly Site[]): void {
+  const kept = state.sites.filter((site) => !removed.includes(site));
+  if (kept.length < 2 || !kept.includes(state.self)) return;
+  for (const site of kept) {
+    const missed = clients.removals.removalOf(state, site);
+    const remover = removed.find(({ name }) => name === missed?.remover);
+    // If two sites have removed each other, the administrator chooses one.
+    const isForgotten = remover !== undefined && clients.removals.removalOf(state, remover, remover) === undefined;
+    if (missed !== undefined && (site === state.self || isForgotten)) throw missed;
+  }
 }
 
 async function refuseUnenforcedRemoval(
-  { clients }: SiteContext,
+  context: SiteContext,
   state: SiteState,
   removed: readonly Site[],
 ): Promise<void> {
-  const { self, peers } = state;
+  const [{ clients }, { peers }] = [context, state];
   const isRemoved = (site: Site): boolean => removed.includes(site);
   if (peers.every(isRemoved) || !peers.some(isRemoved)) return;
   const responses = await Promise.allSettled(peers.map((site) => clients.connect(site)));
   const offline = peers.filter((_, index) => responses[index]?.status === 'rejected');
-  // A removed site would forget its removal with the site that shows it, and send its changes to the others.
-  const ownRemoval = clients.removals.removalOf(state, self);
-  if (ownRemoval !== undefined && !isRemoved(self)) throw ownRemoval;
+  refuseForgottenRemoval(context, state, removed);
   const names = (sites: readonly Site[]): string[] => sites.map(({ name }) => name);
   const refusal = siteRemovalRefusal(names(removed), names(offline));
   if (refusal !== undefined) throw new SiteError(refusal);

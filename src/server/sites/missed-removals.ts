@@ -18,8 +18,6 @@ type SiteList = SiteInfo['State'];
 
 interface Probe {
   readonly askedMs: number;
-  /** The time of this site's own list at that moment. */
-  readonly membershipMs: number;
   readonly outcome: 'responded' | 'failed' | 'silent';
   /** The deployment IDs of the members that the peer has removed. */
   readonly removed: readonly string[];
@@ -29,14 +27,8 @@ interface Peers {
   /** Must pass the request to `observe`. */
   connect(site: Site): Promise<unknown>;
   isMts(site: Site): Promise<boolean>;
-}
-
-function removedIn({ peers, updatedAt }: SiteList, own: SiteState): string[] {
-  // MinIO's list has no time after a removal. An older list is that of a restored site, or of one that is about to join.
-  if ((timeMs(updatedAt) || Infinity) < own.updatedMs) return [];
-  return own.sites
-    .map(({ deploymentID }) => deploymentID)
-    .filter((id) => peers.every((one) => one.deploymentID !== id));
+  /** When the site has become a peer of this one, if that is recorded. */
+  joinedMs(site: Site): Promise<number | undefined>;
 }
 
 export class MissedRemovals {
@@ -61,23 +53,42 @@ export class MissedRemovals {
     request: () => Promise<T>,
   ): Promise<T> {
     if (own === undefined) return request();
-    const id = site.deploymentID;
-    const [askedMs, membershipMs] = [this.clock.monotonicMs(), own.updatedMs];
-    const record = (list: SiteList | undefined): void => {
-      const [before, nowMs] = [this.#last.get(id), this.clock.monotonicMs()];
-      if (before !== undefined && before.askedMs > askedMs) return;
-      const wasOnline = (before?.outcome ?? 'responded') === 'responded';
-      if (wasOnline !== (list !== undefined)) this.#returnedMs.set(id, wasOnline ? Infinity : nowMs);
-      const outcome = list !== undefined ? 'responded' : nowMs - askedMs < WAIT_MS ? 'failed' : 'silent';
-      const kept = this.#current(site, own)?.removed ?? [];
-      this.#last.set(id, { askedMs, membershipMs, outcome, removed: list === undefined ? kept : removedIn(list, own) });
-    };
-    let response: T | undefined;
+    const askedMs = this.clock.monotonicMs();
+    let removed: readonly string[] | undefined;
     try {
-      return (response = await request());
+      const response = await request();
+      removed = await this.#removedIn(response.state, site, own);
+      return response;
     } finally {
-      record(response?.state);
+      this.#record(site, askedMs, removed);
     }
+  }
+
+  /** A list from before a site has joined is that of a restored peer, or of one that is about to add the site. */
+  async #removedIn({ peers, updatedAt }: SiteList, peer: Site, own: SiteState): Promise<string[]> {
+    // MinIO's list has no time after a removal.
+    const listMs = timeMs(updatedAt) || Infinity;
+    const hadJoined = async (site: Site): Promise<boolean> =>
+      site === own.self || ((await this.peers.joinedMs(site)) ?? own.updatedMs) <= listMs;
+    const removed: string[] = [];
+    for (const site of own.sites.filter((one) => peers.every(({ deploymentID }) => deploymentID !== one.deploymentID)))
+      if ((await hadJoined(site)) && (await hadJoined(peer))) removed.push(site.deploymentID);
+    return removed;
+  }
+
+  /** @param removed undefined if the request has failed */
+  #record({ deploymentID: id }: Site, askedMs: number, removed: readonly string[] | undefined): void {
+    const [before, nowMs] = [this.#last.get(id), this.clock.monotonicMs()];
+    if (before !== undefined && before.askedMs > askedMs) return;
+    const wasOnline = (before?.outcome ?? 'responded') === 'responded';
+    if (wasOnline !== (removed !== undefined)) this.#returnedMs.set(id, wasOnline ? Infinity : nowMs);
+    const outcome = removed !== undefined ? 'responded' : nowMs - askedMs < WAIT_MS ? 'failed' : 'silent';
+    this.#last.set(id, { askedMs, outcome, removed: removed ?? before?.removed ?? [] });
+  }
+
+  /** Called after a join, which has given all sites the same list. */
+  forget(): void {
+    this.#last.clear();
   }
 
   /** Whether a site other than these two may have made a removal that it does not repeat. */
@@ -92,7 +103,7 @@ export class MissedRemovals {
    */
   removalOf(state: SiteState, member: Site, except?: Site): RemovedSite | undefined {
     const removersOf = ({ deploymentID }: Site): Site[] =>
-      state.peers.filter((site) => this.#current(site, state)?.removed.includes(deploymentID));
+      state.peers.filter((site) => this.#last.get(site.deploymentID)?.removed.includes(deploymentID));
     const remover = removersOf(member).find(
       (site) =>
         site !== except && removersOf(site).every((one) => one === site || one.deploymentID === member.deploymentID),
@@ -111,16 +122,16 @@ export class MissedRemovals {
     if (nowMs - this.#checkedMs > PAUSE_MS) this.#resumedMs = nowMs;
     this.#checkedMs = nowMs;
     const isThird = (site: Site): boolean => state.peers.length > 1 && site.deploymentID !== other?.deploymentID;
-    const asked = state.peers.filter((site) => isThird(site) || this.#showsRemoval(site, state));
-    await Promise.all(asked.map((site) => this.#refresh(site, state, sinceMs)));
+    const asked = state.peers.filter((site) => isThird(site) || this.#showsRemoval(site));
+    await Promise.all(asked.map((site) => this.#refresh(site, sinceMs)));
     const removals = parties.map((site) => this.removalOf(state, site));
     const removal = this.removalOf(state, state.self) ?? (removals.includes(undefined) ? undefined : removals[0]);
     if (removal !== undefined) throw removal;
   }
 
   /** Such a list is requested for each check, because during a join it lacks the new site only for a moment. */
-  #showsRemoval(site: Site, state: SiteState): boolean {
-    return (this.#current(site, state)?.removed.length ?? 0) > 0;
+  #showsRemoval({ deploymentID }: Site): boolean {
+    return (this.#last.get(deploymentID)?.removed.length ?? 0) > 0;
   }
 
   async #minios(sites: readonly Site[]): Promise<Site[]> {
@@ -133,18 +144,12 @@ export class MissedRemovals {
     return this.#returnedMs.get(id) ?? -Infinity;
   }
 
-  /** A site that was removed may have joined again since an earlier request. */
-  #current({ deploymentID }: Site, { updatedMs }: SiteState): Probe | undefined {
-    const probe = this.#last.get(deploymentID);
-    return probe !== undefined && probe.membershipMs >= updatedMs ? probe : undefined;
-  }
-
   /** @param sinceMs an earlier request may have failed only because this site was disconnected */
-  async #refresh(site: Site, state: SiteState, sinceMs: number): Promise<void> {
+  async #refresh(site: Site, sinceMs: number): Promise<void> {
     const isMts = await this.peers.isMts(site);
-    const [last, nowMs] = [this.#current(site, state), this.clock.monotonicMs()];
+    const [last, nowMs] = [this.#last.get(site.deploymentID), this.clock.monotonicMs()];
     const isKnown = last !== undefined && last.askedMs >= sinceMs;
-    if (isKnown && !this.#showsRemoval(site, state) && (isMts || nowMs - last.askedMs < FRESH_MS)) return;
+    if (isKnown && !this.#showsRemoval(site) && (isMts || nowMs - last.askedMs < FRESH_MS)) return;
     const { askedMs, done } = this.#ask(site, Math.max(sinceMs, this.#resumedMs));
     if (!isMts && (!isKnown || last.outcome === 'failed')) return void (await done);
     const fromMs = last?.outcome === 'silent' ? this.#resumedMs : askedMs;

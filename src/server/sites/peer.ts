@@ -187,7 +187,8 @@ export class PeerClients {
   ) {
     this.setBacks = new SetBacks(clock, epochs);
     const isMts = async (site: Site): Promise<boolean> => this.last(site)?.isMts ?? (await epochs.of(site)).held > 0;
-    this.removals = new MissedRemovals({ connect: (site) => this.connect(site), isMts }, clock);
+    const joinedMs = async (site: Site): Promise<number | undefined> => (await epochs.of(site)).joinedMs;
+    this.removals = new MissedRemovals({ connect: (site) => this.connect(site), isMts, joinedMs }, clock);
   }
 
   /** The caller closes it. */

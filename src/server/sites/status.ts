@@ -10,7 +10,6 @@ import { isLive } from './buckets/identity.js';
 import { canonicalSetting, SETTINGS, type SettingType } from './buckets/settings.js';
 import type { SiteContext } from './context.js';
 import type { Delivery } from './delivery.js';
-import { RemovedSite } from './errors.js';
 import { readMessage, siteInfoSchema, type BucketInfo, type SiteInfo } from './messages.js';
 import { metainfo, type InfoQuery } from './metainfo.js';
 import { refusalWaits } from './refusals.js';
@@ -253,7 +252,7 @@ function compare(
 interface PeerStatus {
   readonly site: Site;
   readonly info: SiteInfo | undefined;
-  /** Overload, here or there, and a missed removal prevent the comparison, but are no outage. */
+  /** Overload, here or there, prevents the comparison but is no outage. */
   readonly online: boolean;
   /** Changes of identities, buckets and their settings that the peer has not accepted yet. */
   readonly pendingChanges: number;
@@ -277,8 +276,7 @@ async function peerStatus(
     const hints = isS3Error(error, 'SignatureDoesNotMatch', 'InvalidAccessKeyId')
       ? ['If one of the two sites was removed, or restored from before a join, remove it on both and add it again']
       : [];
-    const online = isOverload(error) || error instanceof RemovedSite;
-    return { site, info: undefined, online, ...backlog, errors: [errorMessage(error), ...hints] };
+    return { site, info: undefined, online: isOverload(error), ...backlog, errors: [errorMessage(error), ...hints] };
   }
 }
 

@@ -23,7 +23,11 @@ class Group {
   readonly removals: MissedRemovals;
 
   constructor(isMts = false) {
-    const peers = { connect: () => this.#askThird(), isMts: () => Promise.resolve(isMts) };
+    const peers = {
+      connect: () => this.#askThird(),
+      isMts: () => Promise.resolve(isMts),
+      joinedMs: () => Promise.resolve(JOINED_MS),
+    };
     this.removals = new MissedRemovals(peers, { monotonicMs: () => Date.now() });
   }
 
@@ -124,14 +128,24 @@ it.each([false, true])('accepts a site again once the third site lists it (mts: 
   expect(await group.check()).toEqual([undefined, 0]);
 });
 
-it('ignores a list that is older than its own, and one that it got before its last join', async () => {
+it('ignores a list from before the join, and one that it has read before it joins again', async () => {
   const group = new Group();
   group.removeSelf(JOINED_MS - 1);
   expect(await group.check()).toEqual([undefined, 0]);
   group.removeSelf();
   expect(await group.check()).toEqual([REMOVED, 0]);
-  [group.state, group.list] = [stateOf(sites, 'self', JOINED_MS + 1)!, undefined];
+  group.removals.forget();
+  group.list = undefined;
   expect(await group.check()).toEqual([undefined, 0]);
+});
+
+it('keeps a removal after a later change of its own list', async () => {
+  const group = new Group();
+  group.removeSelf(JOINED_MS + 1);
+  group.state = stateOf(sites, 'self', JOINED_MS + 2)!;
+  expect(await group.check()).toEqual([REMOVED, 0]);
+  [group.state, group.list] = [stateOf(sites, 'self', JOINED_MS + 3)!, undefined];
+  expect(await group.check()).toEqual([REMOVED, 0]);
 });
 
 it('counts the list of a removed site only against the site that has removed it', async () => {
