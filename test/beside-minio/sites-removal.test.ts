@@ -1,4 +1,4 @@
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { runMts } from '../support/clients/mts.js';
 import { publicPolicy } from '../support/models/sites/documents.js';
@@ -189,7 +189,9 @@ it('keeps refusing a removed site after updates, and when MinIO leaves', async (
     [near, old],
   ] as const) {
     const { deploymentID, endpoint } = (await site.sites.sites()).sites!.find(({ name }) => name === peer.name)!;
-    await site.sites.editSite({ deploymentID, sync: 'enable', ...(!site.isMts && { endpoint }) }, undefined);
+    const edit = { deploymentID, sync: 'enable', ...(!site.isMts && { endpoint }) } as const;
+    // MinIO takes a peer for offline until its next health check.
+    await vi.waitFor(() => site.sites.editSite(edit, undefined), WAIT);
   }
   const status = async (site: Member): Promise<string> => JSON.stringify(await site.sites.sitesStatus({}));
   for (const site of [near, far]) expect(await status(site)).toContain(REMOVED);
