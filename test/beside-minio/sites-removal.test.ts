@@ -19,6 +19,13 @@ async function joinWithVersion(old: Member, near: Member, far: Member): Promise<
   return versionId;
 }
 
+/** Removes a site on MinIO as mc does, while the other sites are stopped. */
+async function removeDuringOutage(minio: Member, name: string, offline: readonly Member[]): Promise<void> {
+  await Promise.all(offline.map((site) => site.stop()));
+  await minio.sites.removeSites([name], false);
+  await Promise.all(offline.map((site) => site.start()));
+}
+
 /** Deletes that version, and grants access by a user and by a bucket policy. */
 async function changeOn(site: Member, versionId: string): Promise<void> {
   await site.s3.delete('docs', 'kept', { versionId });
@@ -160,9 +167,7 @@ it('keeps MinIO as a member if a removed site that cannot reach it removes it', 
   await using far = await Member.start('far');
   const versionId = await joinWithVersion(old, near, far);
   old.gateway.refuses = await requestsOf(far);
-  await Promise.all([near.stop(), far.stop()]);
-  await old.sites.removeSites(['far'], false);
-  await Promise.all([near.start(), far.start()]);
+  await removeDuringOutage(old, 'far', [near, far]);
   await changeOn(far, versionId);
   expect((await far.sites.removeSites(['old'], false)).errorDetail).toContain('has removed the requesting site');
   await expectRefusals(far);
@@ -178,9 +183,7 @@ it('keeps refusing a removed site after updates, and when MinIO leaves', async (
   await using near = await Member.start('near');
   await using far = await Member.start('far');
   const versionId = await joinWithVersion(old, near, far);
-  await Promise.all([near.stop(), far.stop()]);
-  await old.sites.removeSites(['far'], false);
-  await Promise.all([near.start(), far.start()]);
+  await removeDuringOutage(old, 'far', [near, far]);
   await changeOn(far, versionId);
   // An update gives the list of each site a later time.
   for (const [site, peer] of [
@@ -206,9 +209,7 @@ it('exchanges nothing with a MinIO site that has removed itself while the others
   await using near = await Member.start('near');
   await using far = await Member.start('far');
   const versionId = await joinWithVersion(old, near, far);
-  await Promise.all([near.stop(), far.stop()]);
-  await old.sites.removeSites(['old'], false);
-  await Promise.all([near.start(), far.start()]);
+  await removeDuringOutage(old, 'old', [near, far]);
   await changeOn(far, versionId);
   await expect.poll(async () => [await near.keys('docs'), await near.accepts(keyOf('anna'))], WAIT).toEqual([[], true]);
   const removed = 'Site old has removed itself';

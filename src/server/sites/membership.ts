@@ -300,11 +300,12 @@ export function notifiedRemovals(
   if (sender === undefined && removal.requestingDepID !== '')
     throw new SiteError('The requesting site is not a peer of this one');
   const named = removedSites(state, removal);
-  const isFromMember = sender === undefined || removals.removalOf(state, sender) === undefined;
+  const senderRemoval = sender && removals.removalOf(state, sender);
   const removed = named.filter(
-    (site) => isFromMember || site === sender || removals.removalOf(state, site, sender) !== undefined,
+    (site) => senderRemoval === undefined || site === sender || removals.removalOf(state, site, sender) !== undefined,
   );
-  if (removed.length === 0) throw new SiteError('Another site has removed the requesting site');
+  if (senderRemoval !== undefined && removed.length === 0)
+    throw new SiteError(`Another site has removed the requesting site. ${senderRemoval.message}`);
   refuseForgottenRemoval(context, state, removed);
   return removed;
 }

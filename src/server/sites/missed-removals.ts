@@ -18,6 +18,7 @@ type SiteList = SiteInfo['State'];
 
 interface Probe {
   readonly askedMs: number;
+  /** A request counts as silent if it has failed only after `WAIT_MS`. */
   readonly outcome: 'responded' | 'failed' | 'silent';
   /** The deployment IDs of the members that the peer has removed. */
   readonly removed: readonly string[];
@@ -125,7 +126,8 @@ export class MissedRemovals {
     const asked = state.peers.filter((site) => isThird(site) || this.#showsRemoval(site));
     await Promise.all(asked.map((site) => this.#refresh(site, sinceMs)));
     const removals = parties.map((site) => this.removalOf(state, site));
-    const removal = this.removalOf(state, state.self) ?? (removals.includes(undefined) ? undefined : removals[0]);
+    const mayBeMember = removals.includes(undefined);
+    const removal = this.removalOf(state, state.self) ?? (mayBeMember ? undefined : removals[0]);
     if (removal !== undefined) throw removal;
   }
 
