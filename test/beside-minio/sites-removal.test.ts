@@ -185,6 +185,8 @@ it('keeps refusing a removed site after updates, and when MinIO leaves', async (
   const versionId = await joinWithVersion(old, near, far);
   await removeDuringOutage(old, 'far', [near, far]);
   await changeOn(far, versionId);
+  // MinIO can deadlock if it changes its list of sites while a peer's healing lists its identities.
+  old.gateway.refuses = /^GET \S*metainfo\?\S*(users|buckets)=true/;
   // An update gives the list of each site a later time.
   for (const [site, peer] of [
     [old, near],
