@@ -40,6 +40,7 @@ const isolated = [
 const interfaces = [
   'test/e2e/cluster/partitions.test.ts',
   'test/e2e/cluster/replaced-node.test.ts',
+  'test/e2e/default-credentials/other-host.test.ts',
   'test/deploy/helm.test.ts',
 ];
 

@@ -44,6 +44,7 @@ export default class Server extends Command {
     "every node with the same arguments and root credentials. A URL without a port uses the server's listening " +
     'port. Each node identifies its own drives by host address; if one machine runs several nodes, give each a ' +
     'separate --address.\n\n' +
+    'Without root credentials, minioadmin:minioadmin works for programs and pages on this machine only.\n\n' +
     'Environment variables: MINIO_ROOT_USER and MINIO_ROOT_PASSWORD (or MINIO_ROOT_USER_FILE and ' +
     'MINIO_ROOT_PASSWORD_FILE, or MINIO_ACCESS_KEY and MINIO_SECRET_KEY), MINIO_CONFIG_ENV_FILE (a file that ' +
     'sets any of these variables), MINIO_VOLUMES (drives), MINIO_OPTS (flags), MINIO_ADDRESS, MINIO_BROWSER (off ' +

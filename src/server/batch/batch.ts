@@ -94,7 +94,6 @@ export function batchJob(tools: BatchRunTools): JobKind<BatchParams> {
       const client = v.openFields({
         address: text,
         unverifiedAddresses: v.array(text),
-        reportedAddress: text,
         isSecure: v.boolean(),
         scheme: v.oneOf(['http', 'https']),
       });

@@ -55,7 +55,7 @@ async function deleteVersion(run: Run<ExpireDefinition>, version: VersionInfo): 
         key,
         versionId: versionId === NULL_VERSION_ID ? undefined : versionId,
       },
-      { principal, address: client.reportedAddress, userAgent: 'Internal: [Batch-Expire]', requestId: '', hostId: '' },
+      { principal, address: client.address, userAgent: 'Internal: [Batch-Expire]', requestId: '', hostId: '' },
     );
     return 'done';
   } catch (error) {

@@ -6,7 +6,7 @@ import { createServer } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { S3 } from '../../shared/client/index.js';
 import { connectInMemory, type RequestHandler } from '../../shared/net/index.js';
-import type { Credentials, Delegation } from '../s3/index.js';
+import { delegatedClient, type Credentials, type Delegation } from '../s3/index.js';
 
 export function localClient(
   handler: RequestHandler,
@@ -14,7 +14,7 @@ export function localClient(
   { client, headers }: Pick<Delegation, 'client' | 'headers'>,
 ): S3 {
   const server = createServer(handler);
-  const createConnection = (): Duplex => connectInMemory(server, client);
+  const createConnection = (): Duplex => connectInMemory(server, delegatedClient({ client }));
   const { sessionToken, ...keys } = credentials;
   return new S3(
     {

@@ -1,5 +1,6 @@
 /** Authenticates requesters and authorizes their requests. */
 import { StorageError, unlessStorageError, type Clock } from '../../shared/base/index.js';
+import type { ClientInfo } from '../../shared/net/index.js';
 import {
   decide,
   evaluate,
@@ -38,6 +39,8 @@ export interface RootUser {
 export interface RootSettings extends RootUser {
   /** The previous root credentials: tokens that they signed stay valid until they expire. */
   readonly former?: RootUser | undefined;
+  /** No root credentials were configured, so the published default ones work only for clients on this machine. */
+  readonly isRootLocalOnly?: boolean | undefined;
   /** True if access is disabled for the root user and its access keys. */
   readonly isDisabled?: (() => boolean) | undefined;
   /** Throws while no credentials other than the root user's may be used. */
@@ -112,8 +115,21 @@ export class Authority {
     return this.identities.directory().account(accessKey)?.sessionToken ?? '';
   }
 
-  /** Call after verifying the signature. `token`: the request's session token, or empty. Throws token-invalid. */
-  requester(accessKey: string, token: string): Requester {
+  /**
+   * Call after verifying the signature. `token`: the request's session token, or empty. Throws token-invalid,
+   * account-disabled, root-local-only.
+   */
+  requester(accessKey: string, token: string, client: Pick<ClientInfo, 'isLocal'>): Requester {
+    if (this.root.isRootLocalOnly === true && accessKey === this.root.accessKey && !client.isLocal)
+      throw new StorageError(
+        'root-local-only',
+        'The default credentials work only through localhost or 127.0.0.1, without a proxy, and not from other web ' +
+          'sites. Set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD on the server',
+      );
+    return this.#requester(accessKey, token);
+  }
+
+  #requester(accessKey: string, token: string): Requester {
     if (this.#ownSecrets.has(accessKey)) return { ...this.#owner, accessKey };
     const account = accessKey === this.root.accessKey ? undefined : this.identities.directory().account(accessKey);
     if (this.root.isDisabled?.() === true && (account === undefined || account.parent === this.root.accessKey))
@@ -160,7 +176,7 @@ export class Authority {
    */
   confirm(before: Requester, secretKey: string, token: string): Requester {
     const { accessKey, user, userCreatedAt } = before;
-    const now = this.secretOf(accessKey) === secretKey ? this.requester(accessKey, token) : undefined;
+    const now = this.secretOf(accessKey) === secretKey ? this.#requester(accessKey, token) : undefined;
     if (now?.user !== user || now.userCreatedAt !== userCreatedAt) throw revoked(accessKey);
     return now;
   }
@@ -273,7 +289,7 @@ export class Authority {
   async issueTemporary(user: string, options: TemporaryCredentialOptions): Promise<TemporaryCredentials> {
     if (user === this.root.accessKey) {
       await this.identities.ready();
-      return this.#issue({ user, claims: this.requester(user, '').claims }, options);
+      return this.#issue({ user, claims: this.#requester(user, '').claims }, options);
     }
     if ((this.identities.directory().account(user)?.sessionToken ?? '') !== '')
       throw refusedToken('service accounts and temporary credentials cannot request temporary credentials');

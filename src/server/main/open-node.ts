@@ -60,6 +60,8 @@ export interface ServerConfig extends DeploymentSettings {
   readonly address: string;
   readonly accessKey: string;
   readonly secretKey: string;
+  /** The credentials are the default ones, and were not configured: only clients on this machine can use them. */
+  readonly isRootLocalOnly?: boolean;
   readonly certificate?: Certificate | undefined;
   /** Additional CA certificates for verifying other servers, PEM. */
   readonly authorities?: readonly string[];
@@ -114,6 +116,7 @@ function s3Settings(config: ServerConfig): S3Settings {
   return {
     accessKey,
     secretKey,
+    isRootLocalOnly: config.isRootLocalOnly ?? false,
     former: formerRoot(environment),
     kms: kmsSettings(environment, authorities),
     encryptsAll: encryptsAll(environment),
@@ -139,11 +142,18 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
   const tracer = new Tracer();
   const log = new RecentLog(config.log, clock);
   const s3 = s3Settings(config);
-  const { accessKey, secretKey, former, isIsolated } = s3;
+  const { accessKey, secretKey, isRootLocalOnly, former, isIsolated } = s3;
   const kms = await openNodeKms(s3.kms, { log, mayCreate: config.isReadOnly !== true && !isIsolated, services });
   const clientAuthorities = clientCaCertificates(environment, s3.authorities);
 
-  const layout = await readLayout(config.drives, { listen: address, scheme, setDriveCount, stopped, log });
+  const layout = await readLayout(config.drives, {
+    listen: address,
+    scheme,
+    setDriveCount,
+    isRootLocalOnly,
+    stopped,
+    log,
+  });
   const threads = await DiskThreads.of(ownFolders(layout), 1, filesPerDrive(layout));
   const fsDrive = await findFsDrive(layout);
   const isReadOnly = config.isReadOnly === true || fsDrive !== undefined;
@@ -152,7 +162,7 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
   const peers =
     layout.nodes.length === 0
       ? undefined
-      : new Peers({ layout, accessKey, secretKey, former, isIsolated, clock, random, log });
+      : new Peers({ layout, accessKey, secretKey, isRootLocalOnly, former, isIsolated, clock, random, log });
   const leave = async (): Promise<void> => peers?.close();
   services.defer(leave);
   const drives = new NodeDrives({ layout, threads, peers, tracer, isReadOnly });
@@ -173,7 +183,7 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
   const fs = fsDrive && fsDeployment(fsDrive, new LocalDrive(fsDrive.path, { tracer, isReadOnly }));
   const served = new ServedSettings(s3.environment, log);
   // The root user can query a node that waits for others.
-  const root = { accessKey, secretKey, isDisabled: () => isRootDisabled(served.latest) };
+  const root = { accessKey, secretKey, isRootLocalOnly, isDisabled: () => isRootDisabled(served.latest) };
   const waitingApi = peers && new WaitingApi({ root, layout, peers: peers.all, version: VERSION, clock, random });
   const onWaiting = waitingApi && ((state: WaitingState | undefined) => front.showWaiting(waitingApi, state));
   const opened = fs ?? (await openNodeDeployment(config, { layout, drives, peers, onWaiting, clock, random, log }));

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { silentLog, UsageError, type Log } from '../../shared/base/index.js';
-import { reachableHosts, requireCertificate, urlOf } from '../../shared/net/index.js';
+import { isLoopbackHost, reachableHosts, requireCertificate, urlOf } from '../../shared/net/index.js';
 import { openServer } from './server.js';
 import { checkKeys, DEFAULT_ACCESS_KEY, DEFAULT_SECRET_KEY } from './settings/index.js';
 import { WINDOWS_NOTICE } from '../../engine/drive/index.js';
@@ -19,7 +19,7 @@ export interface StartServerOptions {
   readonly address?: string;
   /** At least 3 characters. Default `minioadmin`. */
   readonly accessKey?: string;
-  /** At least 8 characters. Default `minioadmin`. */
+  /** At least 8 characters. Default `minioadmin`, which then works only through localhost. */
   readonly secretKey?: string;
   /** Required in signatures and reported as the bucket location. Default: any region is accepted. */
   readonly region?: string;
@@ -52,6 +52,12 @@ const CLOSE_LIMIT_MS = 5000;
 export async function startServer(options: StartServerOptions = {}): Promise<RunningServer> {
   const { accessKey = DEFAULT_ACCESS_KEY, secretKey = DEFAULT_SECRET_KEY, port = 0, address = '127.0.0.1' } = options;
   checkKeys(accessKey, secretKey, { access: 'the option accessKey', secret: 'the option secretKey' });
+  const isRootLocalOnly = options.secretKey === undefined;
+  if (isRootLocalOnly && !isLoopbackHost(address))
+    throw new UsageError(
+      `the default credentials work only through localhost, but the server would listen on ${address}`,
+      'set the options accessKey and secretKey',
+    );
   const certificate = options.certsDir === undefined ? undefined : await requireCertificate(options.certsDir);
   const folders = await drivesOf(options.drives ?? 1);
   try {
@@ -60,6 +66,7 @@ export async function startServer(options: StartServerOptions = {}): Promise<Run
       address: `${address.includes(':') ? `[${address}]` : address}:${port}`,
       accessKey,
       secretKey,
+      isRootLocalOnly,
       environment: { MINIO_SITE_REGION: options.region },
       certificate,
       allowRootDrive: true,

@@ -93,6 +93,7 @@ const storageRows: Record<StorageErrorCode, S3ErrorCode> = {
   'name-invalid': 'XMinioInvalidResource',
   'identity-refused': 'XMinioIAMActionNotAllowed',
   'account-disabled': 'InvalidAccessKeyId',
+  'root-local-only': 'AccessDenied',
   'token-invalid': 'InvalidTokenId',
   'duration-invalid': 'InvalidArgument',
   'outsider-refused': 'InvalidParameterValue',
@@ -215,6 +216,7 @@ function messageOf(error: StorageError): string | undefined {
     case 'bucket-cross-device':
     case 'store-read-only':
     case 'server-isolated':
+    case 'root-local-only':
     case 'object-on-tier':
     case 'tier-away':
     case 'object-locked':

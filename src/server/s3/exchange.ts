@@ -108,7 +108,7 @@ export class Exchange {
       id: requestId,
       url: message.url ?? '',
       headers: message.headers,
-      address: clientOf(message).reportedAddress,
+      address: clientOf(message).address,
       requester,
       status: this.status,
       answerHeaders: this.responseHeaders,

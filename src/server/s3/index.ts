@@ -11,6 +11,7 @@ export { bucketPolicyFor } from './access/bucket-policies.js';
 export { AuthorizationContext } from './access/context.js';
 export {
   currentDelegate,
+  delegatedClient,
   delegationOf,
   findRequester,
   requestOfClient,

@@ -207,7 +207,7 @@ class S3Handler {
     if (admitted === undefined) return this.#run(raw, exchange, operation, verified);
     return admitted.then(() => {
       // The secret key may have been replaced during the wait.
-      const who = this.#requesterOf(raw, verified?.identity);
+      const who = this.#requesterOf(raw, verified?.identity, exchange);
       if (who && verified) this.#options.authority.confirm(who, verified.identity.secretKey, sessionToken(raw));
       return this.#run(raw, exchange, operation, verified);
     });
@@ -247,7 +247,7 @@ class S3Handler {
   ): Promise<S3Response> | S3Response {
     const { target } = raw;
     const { message, response } = exchange;
-    const who = this.#requesterOf(raw, verified?.identity);
+    const who = this.#requesterOf(raw, verified?.identity, exchange);
     exchange.requester = who;
     const permission = this.#access.of(raw, operation, who);
     const watch = this.#watch(raw, operation, who, verified?.identity);
@@ -304,10 +304,13 @@ class S3Handler {
       who,
     );
 
-  /** `identity` is undefined for an anonymous request. */
-  #requesterOf(raw: RawRequest, identity: Identity | undefined): Requester | undefined {
+  /**
+   * `identity` is undefined for an anonymous request. The client comes from the exchange, because in the `raw` request of
+   * a form upload the form's fields have replaced the headers.
+   */
+  #requesterOf(raw: RawRequest, identity: Identity | undefined, { message }: Exchange): Requester | undefined {
     const token = sessionToken(raw);
-    if (identity !== undefined) return this.#options.authority.requester(identity.accessKey, token);
+    if (identity !== undefined) return this.#options.authority.requester(identity.accessKey, token, clientOf(message));
     if (token !== '') throw accessDenied('The request has a session token, but no signature.');
     if (raw.target.bucket === '') throw accessDenied('An anonymous request must name a bucket.');
     return undefined;
@@ -320,7 +323,7 @@ class S3Handler {
     const { message, requestId } = exchange;
     const cause: EventSource = {
       principal: who?.user ?? '',
-      address: clientOf(message).reportedAddress,
+      address: clientOf(message).address,
       userAgent: message.headers['user-agent'] ?? '',
       range: message.headers.range,
       requestId,
@@ -350,7 +353,7 @@ class S3Handler {
       const upload = await withSignerLookup(this.#options.authority, () => acceptForm(raw, form, this.#authContext()));
       exchange.begin('PostObject', raw.target.bucket, this.#options.traffic);
       await this.#admit(exchange);
-      const who = this.#requesterOf(upload.raw, upload.identity);
+      const who = this.#requesterOf(upload.raw, upload.identity, exchange);
       exchange.requester = who;
       const permission = this.#access.of(upload.raw, 'PostObject', who);
       const watch = this.#watch(upload.raw, 'PostObject', who, upload.identity);

@@ -106,6 +106,7 @@ const IDENTITY_ERROR_CODES = [
   'name-invalid',
   'identity-refused',
   'account-disabled',
+  'root-local-only',
   'token-invalid',
   'duration-invalid',
   'outsider-refused',

@@ -38,6 +38,13 @@ export function reachableHosts(host: string | undefined): string[] {
   return [...outside, '127.0.0.1'];
 }
 
+/**
+ * True for a name or address that means this machine everywhere: `localhost` and its subdomains, a loopback address, and
+ * `0.0.0.0` or `::`, which many test suites connect to.
+ */
+export const isLoopbackHost = (host: string): boolean =>
+  /^(?:127\.\d+\.\d+\.\d+|0\.0\.0\.0|\[?::1?\]?|(?:.+\.)?localhost\.?)$/i.test(host);
+
 /** Host lookups through this machine's resolver and network interfaces. */
 export const systemHosts = {
   /** Addresses of a host name, or the address itself; rejects if the name does not resolve. */

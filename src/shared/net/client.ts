@@ -1,12 +1,14 @@
 /**
- * The client behind a request: its address and whether it uses TLS. This is the only code that reads forwarded headers
- * (`X-Forwarded-*`, `X-Real-IP`, `Forwarded`). Anyone can send them, so they are accepted only from a trusted proxy.
+ * The client behind a request: its address, whether it uses TLS, and whether it is on this machine. This is the only
+ * code that reads forwarded headers (`X-Forwarded-*`, `X-Real-IP`, `Forwarded`). Anyone can send them, so they are
+ * accepted only from a trusted proxy.
  */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { BlockList, isIP } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 
 import { UsageError } from '../base/index.js';
+import { isLoopbackHost } from './address.js';
 
 export interface ClientInfo {
   /** The peer of the connection, or the address that a trusted proxy reports. Empty if that is not an IP address. */
@@ -16,13 +18,16 @@ export interface ClientInfo {
    * for each of them too, so a header can restrict access but never grant it.
    */
   readonly unverifiedAddresses: readonly string[];
-  /** For logs and event records. Unverified while no trusted proxies are configured: never decide by it. */
-  readonly reportedAddress: string;
+  /** The client is a program or a web page on this machine, and no proxy forwarded its request. */
+  readonly isLocal: boolean;
   /** The client uses TLS, to this server or to a trusted proxy. */
   readonly isSecure: boolean;
   /** For URLs and cookies sent back to the client. Unverified while no trusted proxies are configured. */
   readonly scheme: 'http' | 'https';
 }
+
+/** An SSH connection has a socket, but no HTTP version. */
+type RequestHead = Pick<IncomingMessage, 'headers' | 'socket'> & Partial<Pick<IncomingMessage, 'httpVersion'>>;
 
 /** Longer chains of forwarded addresses are cut to the hops nearest to this server. */
 const HOPS_MAX = 16;
@@ -61,7 +66,8 @@ export function actForClient(socket: object, client: ClientInfo): void {
   clientOfSocket.set(socket, client);
 }
 
-export function clientOf({ headers, socket }: Pick<IncomingMessage, 'headers' | 'socket'>): ClientInfo {
+export function clientOf(request: RequestHead): ClientInfo {
+  const { headers, socket } = request;
   const known = clientOfSocket.get(socket);
   if (known !== undefined) return known;
   const peer = normalAddress(socket.remoteAddress ?? '');
@@ -69,7 +75,7 @@ export function clientOf({ headers, socket }: Pick<IncomingMessage, 'headers' | 
   const direct: ClientInfo = {
     address: peer,
     unverifiedAddresses: [],
-    reportedAddress: peer,
+    isLocal: isLoopbackHost(peer) && !isForwarded(request) && isFromLocalPage(headers),
     isSecure,
     scheme: isSecure ? 'https' : 'http',
   };
@@ -78,13 +84,36 @@ export function clientOf({ headers, socket }: Pick<IncomingMessage, 'headers' | 
   return proxies.has(peer) ? behindProxy(direct, headers, proxies) : direct;
 }
 
+const FORWARDING_HEADER = /^(?:x-forwarded-|x-real-ip$|forwarded$|via$)/;
+
+/**
+ * True if the request shows that it has passed a proxy, trusted or not. Unless it is configured otherwise, nginx adds no
+ * header, but speaks HTTP/1.0 to the server.
+ */
+export function isForwarded({ headers, httpVersion }: Omit<RequestHead, 'socket'>): boolean {
+  return httpVersion === '1.0' || Object.keys(headers).some((name) => FORWARDING_HEADER.test(name));
+}
+
+/**
+ * A browser on this machine also sends the requests of foreign pages, which `Origin` names. `Host` must be a loopback
+ * name too, because a foreign page sends no `Origin` to its own host name, which its owner can resolve to 127.0.0.1.
+ */
+function isFromLocalPage(headers: IncomingHttpHeaders): boolean {
+  const { host, origin, referer = '' } = headers;
+  // The request for an image or a script has no `Origin`.
+  const isEmbedded = headers['sec-fetch-site'] === 'cross-site' && headers['sec-fetch-mode'] !== 'navigate';
+  const page = origin ?? (isEmbedded ? referer : undefined);
+  return (host === undefined || isLoopbackUrl(`http://${host}`)) && (page === undefined || isLoopbackUrl(page));
+}
+
+const isLoopbackUrl = (url: string): boolean => isLoopbackHost(URL.parse(url)?.hostname ?? '');
+
 /** Without the setting, the peer may be a client that forges headers or a proxy that hides an outside client. */
 function withUnverifiedHeaders(direct: ClientInfo, headers: IncomingHttpHeaders): ClientInfo {
   const claimed = addressChains(headers).flat();
   return {
     ...direct,
     unverifiedAddresses: without(claimed, direct.address),
-    reportedAddress: claimed[0] || direct.address,
     scheme: schemeNamed(schemeChain(headers)[0]) ?? direct.scheme,
   };
 }
@@ -101,9 +130,9 @@ function behindProxy(direct: ClientInfo, headers: IncomingHttpHeaders, proxies: 
   const proxyCount = Math.max(1, chain.length - Math.max(0, chain.lastIndexOf(address)));
   const scheme = schemeNamed(schemeChain(headers).slice(-proxyCount)[0]) ?? direct.scheme;
   return {
+    ...direct,
     address,
     unverifiedAddresses: without(outsiders, address),
-    reportedAddress: address,
     isSecure: scheme === 'https',
     scheme,
   };

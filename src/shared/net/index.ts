@@ -3,7 +3,15 @@
  * `peer/` is the internode protocol, on the same port. It knows neither drives nor S3.
  */
 export { acceptConnections, type Acceptor } from './acceptor.js';
-export { hostPort, parseListenAddress, reachableHosts, systemHosts, urlOf, type ListenAddress } from './address.js';
+export {
+  hostPort,
+  isLoopbackHost,
+  parseListenAddress,
+  reachableHosts,
+  systemHosts,
+  urlOf,
+  type ListenAddress,
+} from './address.js';
 export { certificatesAt, loadCaCertificates } from './authorities.js';
 export {
   certificateFault,
@@ -12,7 +20,7 @@ export {
   requireCertificate,
   type Certificate,
 } from './certificates.js';
-export { actForClient, clientOf, TrustedProxies, type ClientInfo } from './client.js';
+export { actForClient, clientOf, isForwarded, TrustedProxies, type ClientInfo } from './client.js';
 export { connections, type ConnectionLimits } from './connections.js';
 export { connectInMemory } from './in-memory.js';
 export { LISTENER_LIMITS, type ListenerLimits } from './limits.js';

@@ -37,7 +37,7 @@ async function openProcesses(): Promise<Fixture> {
   const request = {
     rest: 'builtin',
     query: new URLSearchParams({ user: 'alice', fullRevoke: 'true' }),
-    who: worker.requester(ROOT.accessKey, ''),
+    who: worker.requester(ROOT.accessKey, '', { isLocal: false }),
     demandForKeysOf: () => undefined,
   } as unknown as AdminRequest;
   return {

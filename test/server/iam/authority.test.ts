@@ -156,7 +156,7 @@ async function authority(root: RootSettings = ROOT, sources = NO_SOURCES): Promi
 /** Whether a requester may read, write and list. */
 async function rightsOf(accessKey: string, sessionToken = ''): Promise<string> {
   const known = await authority();
-  const who = known.requester(accessKey, sessionToken);
+  const who = known.requester(accessKey, sessionToken, { isLocal: false });
   return Object.entries({ r: 's3:GetObject', w: 's3:PutObject', l: 's3:ListAllMyBuckets' })
     .filter(
       ([, action]) =>
@@ -176,7 +176,7 @@ describe('the identities of a deployment', () => {
   it('are denied what a policy of an older release denies, which could not be stored today', async () => {
     const known = await authority();
     const decideFor = (isSecure: string): string =>
-      known.decide(known.requester('kim', ''), {
+      known.decide(known.requester('kim', '', { isLocal: false }), {
         action: 's3:GetObject',
         bucket: 'docs',
         key: 'a',
@@ -210,13 +210,15 @@ describe('the identities of a deployment', () => {
   it('exclude the root user and its access keys if root access is disabled', async () => {
     const known = await authority({ ...ROOT, isDisabled: () => true });
     for (const accessKey of ['root', 'narrow'])
-      expect(() => known.requester(accessKey, ''), accessKey).toThrow('disabled by MINIO_API_ROOT_ACCESS');
-    expect(known.requester('app', '').user).toBe('ada');
+      expect(() => known.requester(accessKey, '', { isLocal: false }), accessKey).toThrow(
+        'disabled by MINIO_API_ROOT_ACCESS',
+      );
+    expect(known.requester('app', '', { isLocal: false }).user).toBe('ada');
   });
 
   it("keep temporary credentials that the root user's former keys signed", async () => {
     const known = await authority({ accessKey: 'root', secretKey: 'new-secret', former: ROOT });
-    expect(known.requester('temp', ADAS_TOKEN).user).toBe('ada');
+    expect(known.requester('temp', ADAS_TOKEN, { isLocal: false }).user).toBe('ada');
   });
 
   it('are not authenticated by the token of another identity', async () => {
@@ -245,8 +247,8 @@ describe('an access key', () => {
       { openId: new Map(), ldap, certificates: () => '' },
       { region: '', authorities: [], clock: new SystemClock(), log: silentLog },
     );
-    expect((await authority()).requester('of-ldap', '').user).toBe(LDAP_USER);
+    expect((await authority()).requester('of-ldap', '', { isLocal: false }).user).toBe(LDAP_USER);
     const known = await authority(ROOT, sources);
-    expect(() => known.requester('of-ldap', '')).toThrow('The LDAP settings do not cover');
+    expect(() => known.requester('of-ldap', '', { isLocal: false })).toThrow('The LDAP settings do not cover');
   });
 });

@@ -91,12 +91,12 @@ function openServers(count: number): { readonly drives: Map<string, Uint8Array>;
 
 const importAs = ({ authority, change }: Server, archive: Parameters<typeof validated>[0]) =>
   change(async (draft) => {
-    const root = new Grantor(authority, draft, authority.requester(ROOT.accessKey, ''), () => true);
+    const root = new Grantor(authority, draft, authority.requester(ROOT.accessKey, '', { isLocal: false }), () => true);
     return importIdentities(draft, await validated(archive), root);
   });
 
 const mayRead = ({ authority }: Server, accessKey: string): boolean => {
-  const who = authority.requester(accessKey, '');
+  const who = authority.requester(accessKey, '', { isLocal: false });
   return (
     authority.decide(who, { action: 's3:GetObject', bucket: 'docs', key: 'a', conditionValues: () => undefined }) ===
     'allowed'

@@ -1,7 +1,11 @@
 /** Contract: on every front end, `aws:SourceIp` is the client's address, and only a trusted proxy can supply it. */
 import { createHmac } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 
 import { presign, rawRequest } from '../../support/clients/requester.js';
 import { Visitor } from '../../support/clients/visitor.js';
@@ -148,6 +152,36 @@ it.each([
     }
   },
 );
+
+it.each([
+  { proxies: '', logged: ADDRESSES.proxy },
+  { proxies: ADDRESSES.proxy, logged: ADDRESSES.client },
+])('trusted proxies $proxies: audit records and events name $logged', async ({ proxies, logged }) => {
+  const records: string[] = [];
+  const hook = createServer(
+    (request, response) => void text(request).then((body) => [records.push(body), response.end()]),
+  );
+  await once(hook.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void hook.close());
+  const url = `http://127.0.0.1:${(hook.address() as AddressInfo).port}`;
+  const server = await AccessServer.start({
+    MTS_TRUSTED_PROXIES: proxies,
+    MINIO_AUDIT_WEBHOOK_ENABLE: 'on',
+    MINIO_AUDIT_WEBHOOK_ENDPOINT: url,
+    MINIO_NOTIFY_WEBHOOK_ENABLE: 'on',
+    MINIO_NOTIFY_WEBHOOK_ENDPOINT: url,
+  });
+  const rule = '<Queue>arn:minio:sqs::_:webhook</Queue><Event>s3:ObjectCreated:*</Event>';
+  await createBucket(server, 'files', {
+    '?notification': `<NotificationConfiguration><QueueConfiguration>${rule}</QueueConfiguration></NotificationConfiguration>`,
+  });
+  await server.status(ROOT, 'PUT', '/files/forwarded', { body: CONTENT, headers: FORWARDING_HEADERS[0]! });
+  const addresses = (): string[] =>
+    records
+      .filter((record) => record.includes('"forwarded"'))
+      .flatMap((record) => record.match(/(?<="(?:remotehost|sourceIPAddress)":")[^"]*/g) ?? []);
+  await expect.poll(addresses).toEqual([logged, logged]);
+});
 
 it('covers every listener', () => {
   expect(sourcesMatching('src/server', /\b(?:listen\(\{|bind\(server)/)).toEqual([

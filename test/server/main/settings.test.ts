@@ -57,11 +57,36 @@ describe('compression', () => {
 });
 
 describe('the root credentials', () => {
-  it('are the defaults if unset or set to the default values', async () => {
-    const keys = { accessKey: 'minioadmin', secretKey: 'minioadmin', areDefaults: true };
+  it('are the defaults if unset, and then limited to this machine', async () => {
+    const keys = { accessKey: 'minioadmin', secretKey: 'minioadmin', areDefaults: true, isRootLocalOnly: true };
     expect(await rootKeys({})).toEqual(keys);
     expect(await rootKeys({ MINIO_ROOT_USER: '', MINIO_ROOT_PASSWORD: '' })).toEqual(keys);
-    expect(await rootKeys({ MINIO_ROOT_USER: 'minioadmin', MINIO_ROOT_PASSWORD: 'minioadmin' })).toEqual(keys);
+    expect(await rootKeys({ MINIO_ROOT_USER: 'minioadmin', MINIO_ROOT_PASSWORD: 'minioadmin' })).toEqual({
+      ...keys,
+      isRootLocalOnly: false,
+    });
+  });
+
+  it('must be set where MTS_REQUIRE_CREDENTIALS is on', async () => {
+    const required = { MTS_REQUIRE_CREDENTIALS: 'on' };
+    await expect(rootKeys(required)).rejects.toMatchObject({
+      hint: expect.stringContaining('MINIO_ROOT_USER and MINIO_ROOT_PASSWORD') as unknown,
+    });
+    const keys = await rootKeys({ ...required, MINIO_ROOT_USER: 'minioadmin', MINIO_ROOT_PASSWORD: 'minioadmin' });
+    expect(keys.isRootLocalOnly).toBe(false);
+  });
+
+  it.each(['change-me', 'change-me-too'])('must not have the published password %s', async (password) => {
+    await expect(rootKeys({ MINIO_ROOT_USER: 'operator', MINIO_ROOT_PASSWORD: password })).rejects.toMatchObject({
+      message: 'the password from MINIO_ROOT_PASSWORD is a published example',
+      hint: expect.stringContaining('set MINIO_ROOT_PASSWORD') as unknown,
+    });
+    const replaced = {
+      MINIO_ROOT_USER: 'change-me',
+      MINIO_ROOT_PASSWORD: 'a password',
+      MINIO_ROOT_PASSWORD_OLD: password,
+    };
+    expect(await rootKeys(replaced)).toMatchObject({ secretKey: 'a password' });
   });
 
   it('come from the current variables before those of 2017', async () => {
@@ -152,7 +177,7 @@ describe('the banner', () => {
     address: { host: '127.0.0.1', port: 9000 },
     scheme: 'http',
     port: 9000,
-    keys: { accessKey: 'minioadmin', secretKey: 'minioadmin', areDefaults: true },
+    keys: { accessKey: 'minioadmin', secretKey: 'minioadmin', areDefaults: true, isRootLocalOnly: false },
     drives: [
       { ...drive, isOnline: true },
       { ...drive, isOnline: true, isHealing: true },
@@ -169,7 +194,10 @@ describe('the banner', () => {
   });
 
   it('never shows custom credentials', () => {
-    const chosen = { ...facts, keys: { accessKey: 'operator', secretKey: 'a chosen secret', areDefaults: false } };
+    const chosen = {
+      ...facts,
+      keys: { accessKey: 'operator', secretKey: 'a chosen secret', areDefaults: false, isRootLocalOnly: false },
+    };
     const text = `${bannerLines(chosen).join('\n')} ${JSON.stringify(bannerFields(chosen))}`;
     expect(text).not.toContain('operator');
     expect(text).not.toContain('chosen secret');
@@ -179,6 +207,12 @@ describe('the banner', () => {
   it('names every address of a server that listens on all', () => {
     const api = bannerFields({ ...facts, address: { host: undefined, port: 9000 } })['api'];
     expect(api).toContain('http://127.0.0.1:9000');
+  });
+
+  it('names only the loopback address if the root credentials work nowhere else', () => {
+    const keys = { ...facts.keys, isRootLocalOnly: true };
+    const { api } = bannerFields({ ...facts, keys, address: { host: undefined, port: 9000 } });
+    expect(api).toEqual(['http://127.0.0.1:9000']);
   });
 });
 

@@ -119,6 +119,15 @@ describe('startServer', () => {
     ).toBe('v');
   });
 
+  it('needs credentials only for an address that localhost cannot reach', async () => {
+    await expect(startServer({ address: '192.0.2.7' })).rejects.toMatchObject({
+      hint: 'set the options accessKey and secretKey',
+    });
+    await using server = await startServer({ address: '0.0.0.0' });
+    using client = clientOf(server);
+    expect((await client.send(new CreateBucketCommand({ Bucket: 'local' }))).Location).toBe('/local');
+  });
+
   it('refuses invalid options, and leaves nothing behind', async () => {
     await using server = await startServer();
     const drives = [join(root, 'untouched')];

@@ -9,6 +9,7 @@ import { Logins, type LoginTools } from '../../../src/server/sftp/ssh/logins.js'
 import { SIGNATURE_ALGORITHMS } from '../../../src/server/sftp/ssh/public-keys.js';
 
 const ADDRESS = '192.0.2.1';
+const CLIENT = { address: ADDRESS, unverifiedAddresses: [], isLocal: false, isSecure: true, scheme: 'http' } as const;
 const SESSION = Buffer.from('the session ID and the login request');
 
 /** Each form of a login name, with the kind of key that it takes and the access key that it gets. */
@@ -112,7 +113,7 @@ it('covers every login method', () => {
 });
 
 it.each(USERS)('the password of $user must be correct', async ({ user, accessKey }) => {
-  const logIn = (password: string) => openLogins().byPassword(user, password, ADDRESS);
+  const logIn = (password: string) => openLogins().byPassword(user, password, CLIENT);
   for (const password of ['', 'wrong', 'right '])
     await expect(logIn(password)).rejects.toThrow('password is incorrect');
   expect(await logIn('right')).toMatchObject({ credentials: { accessKey } });
@@ -124,7 +125,7 @@ describe.each([...SIGNATURE_ALGORITHMS.keys()])('with %s', (algorithm) => {
 
   it.each(['app', 'bob', 'ada=ldap', 'lea=svc'])("another user's key does not log in as %s", async (username) => {
     const request = { username, key: { data: own.encoded }, signature: own.bareSignature(SESSION), blob: SESSION };
-    await expect(logins.byKey(request as PublicKeyAuthContext, algorithm, ADDRESS)).rejects.toThrow(
+    await expect(logins.byKey(request as PublicKeyAuthContext, algorithm, CLIENT)).rejects.toThrow(
       /is not an|not exist/,
     );
   });
@@ -139,7 +140,7 @@ describe.each([...SIGNATURE_ALGORITHMS.keys()])('with %s', (algorithm) => {
       return logins.byKey(
         request as PublicKeyAuthContext,
         algorithm + (isCertificate ? CERTIFICATE_SUFFIX : ''),
-        ADDRESS,
+        CLIENT,
       );
     };
 

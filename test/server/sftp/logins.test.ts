@@ -77,7 +77,15 @@ it('throttles wrong passwords, also concurrent ones and those with a suffix', as
     clock: { now: () => nowMs },
   } as unknown as LoginTools);
   const attempt = (password: string, user = 'ada', address = '192.0.2.1'): Promise<string> =>
-    statusOf(logins.byPassword(user, password, address));
+    statusOf(
+      logins.byPassword(user, password, {
+        address,
+        unverifiedAddresses: [],
+        isLocal: false,
+        isSecure: true,
+        scheme: 'http',
+      }),
+    );
   expect((await Promise.all(['a', 'b', 'c', 'right'].map((guess) => attempt(guess)))).at(-1)).toMatch(/Too many/);
   expect(await attempt('right', 'ada=svc')).toMatch(/Too many/);
   expect(await attempt('right', 'ada', '192.0.2.2')).toBe('ok');

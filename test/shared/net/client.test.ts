@@ -16,7 +16,7 @@ it('treats forwarded headers as unverified while no proxies are configured', () 
   expect(client('::ffff:203.0.113.9', FORGED)).toEqual({
     address: '203.0.113.9',
     unverifiedAddresses: ['192.0.2.1', '192.0.2.2'],
-    reportedAddress: '192.0.2.1',
+    isLocal: false,
     isSecure: false,
     scheme: 'https',
   });
@@ -26,7 +26,7 @@ it.each([[[]], [['10.0.0.0/8']]])('ignores the headers of a peer that is not amo
   expect(client('203.0.113.9', FORGED, proxies)).toEqual({
     address: '203.0.113.9',
     unverifiedAddresses: [],
-    reportedAddress: '203.0.113.9',
+    isLocal: false,
     isSecure: false,
     scheme: 'http',
   });
@@ -45,7 +45,7 @@ describe('behind a trusted proxy', () => {
     [{ 'x-forwarded-for': `${'192.0.2.1,'.repeat(500)}203.0.113.9` }, '203.0.113.9'],
     [{ forwarded: 'for=192.0.2.1, For="[2001:db8::1]:4711";proto=https' }, '2001:db8::1'],
   ])('takes the last address that is not a proxy (%#)', (headers, address) => {
-    expect(behind(headers)).toMatchObject({ address, reportedAddress: address, unverifiedAddresses: [] });
+    expect(behind(headers)).toMatchObject({ address, unverifiedAddresses: [] });
   });
 
   it('keeps both addresses if the proxy sets one header and passes another through', () => {

@@ -49,7 +49,7 @@ function server({ identity, bucket: ofBucket }: Policies, policyRules: Rules): (
     bucketSettings: (name: string) => Promise.resolve({ documents: name === 'docs' ? stored : new Map() }),
   };
   const access = new Access(authority, store as never, clock);
-  const who = authority.requester(USER, '');
+  const who = authority.requester(USER, '', { isLocal: false });
   return async ({ operation, action, bucket, key, query, headers }) => {
     const request = {
       method: 'GET',

@@ -20,6 +20,8 @@ export interface NodeSettings {
   readonly clock?: Clock;
   readonly clusterInfo?: ClusterInfo;
   readonly timeouts?: Partial<PeerTimeouts>;
+  /** The protocol version of another release. */
+  readonly version?: number;
 }
 
 export interface TestNode {
@@ -96,6 +98,7 @@ function commonOf({
   clock = new SystemClock(),
   clusterInfo,
   timeouts,
+  version,
 }: NodeSettings) {
   return {
     key: internodeKey('root', secret),
@@ -103,6 +106,7 @@ function commonOf({
     clock,
     ...(clusterInfo !== undefined && { clusterInfo }),
     ...(timeouts !== undefined && { timeouts }),
+    ...(version !== undefined && { version }),
   };
 }
 

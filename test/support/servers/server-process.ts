@@ -43,6 +43,8 @@ export const stagedOn = (drives: readonly string[]): string[] =>
 interface Launch {
   /** Where the drives name it, as those of several hosts do. */
   readonly port?: number;
+  /** The address to listen on; empty for all. Default `127.0.0.1`. */
+  readonly host?: string;
   /** Another server that takes the same arguments. */
   readonly program?: string;
   /** Folder with its certificate: it serves TLS. */
@@ -65,6 +67,7 @@ export class ServerProcess implements AsyncDisposable {
 
   private constructor(
     readonly drives: readonly string[],
+    readonly host: string,
     readonly port: number,
     readonly env: Readonly<Record<string, string>>,
     readonly program: readonly [string, ...string[]],
@@ -75,10 +78,11 @@ export class ServerProcess implements AsyncDisposable {
   static async start(
     drives: readonly string[],
     env: Readonly<Record<string, string>> = {},
-    { port, program, certificates, flags = [], proxy, probe }: Launch = {},
+    { host = '127.0.0.1', port, program, certificates, flags = [], proxy, probe }: Launch = {},
   ): Promise<ServerProcess> {
     const server = new ServerProcess(
       drives,
+      host,
       port ?? (await reservePort()),
       env,
       program === undefined ? MTS_COMMAND : [program],
@@ -106,7 +110,7 @@ export class ServerProcess implements AsyncDisposable {
 
   async start(probe: 'cluster' | 'cluster/read' = 'cluster'): Promise<void> {
     const [command, ...args] = this.program;
-    const flags = ['--address', `127.0.0.1:${this.port}`, ...this.flags];
+    const flags = ['--address', `${this.host}:${this.port}`, ...this.flags];
     if (this.certificates !== undefined) flags.push('--certs-dir', this.certificates);
     const child = spawn(command, [...args, 'server', ...flags, ...this.drives], {
       env: {

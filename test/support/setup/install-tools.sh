@@ -11,6 +11,7 @@ need tmux tmux
 need curl curl
 need python3 python3
 need ip iproute2
+need tcpdump tcpdump
 need chromium chromium
 # Optional; Ubuntu has no such package.
 if grep -qs '^ID=debian' /etc/os-release; then need chromium-headless-shell chromium-headless-shell; fi

@@ -57,7 +57,7 @@ export type ReaderPayload = readonly [
   directory: string,
   dataDir: string,
   onlyPart?: number | null,
-  /** The caller reads without waiting for the response. Version 0.3.0 and earlier ignore it. */
+  /** The caller reads without waiting for the response. */
   isUnawaited?: boolean,
 ];
 export type ReadPayload = readonly [
@@ -67,8 +67,8 @@ export type ReadPayload = readonly [
   offset: number,
   length: number,
   /**
-   * If the range consists of frames, the lengths of their data. The owner then verifies them, sends zeros for their hashes,
-   * and responds with true. Version 0.3.0 and earlier ignore it.
+   * If the range consists of frames, the lengths of their data. The owner then verifies them, and sends zeros for their
+   * hashes.
    */
   pieceLengths?: readonly number[],
 ];

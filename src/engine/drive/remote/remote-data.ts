@@ -157,8 +157,7 @@ export class RemoteDataReader implements DataReader {
     const targets = new FrameTargets(pieces);
     const length = totalLength(targets.all);
     const args = [this.#number, partNumber, offset, length, pieces.map((piece) => piece.length)];
-    const isVerified = await this.#outcomeOf(this.#call('readData', args, { into: targets.all }));
-    if (isVerified !== true) targets.check(partNumber, undefined);
+    await this.#outcomeOf(this.#call('readData', args, { into: targets.all }));
   }
 
   close(): void {

@@ -1,5 +1,6 @@
 /** The server side of remote drives: runs other nodes' calls on this node's drives. */
 import { pause, StorageError, sharedMemory } from '../../../shared/base/index.js';
+import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { HIGHWAY_HASH_SIZE } from '../../../shared/hash/index.js';
 import {
   DataResponse,
@@ -51,7 +52,6 @@ export function serveDrives(service: PeerService, drives: ServedDrives): void {
   service.handle('drive.abortPart', (call) => host.part(call, (file) => file.abort()));
   service.handle('drive.openData', (call) => host.openData(call));
   service.handle('drive.readData', (call) => host.readData(call));
-  service.handle('drive.readFrame', (call) => host.readFrame(call));
   service.handle('drive.closeData', (call) => host.closeData(call));
   service.handleStream('drive.walk', async (stream, { payload, signal }) => {
     const [path, id, volume, options] = payload as WalkPayload;
@@ -104,7 +104,7 @@ interface Session {
   /** Staged transactions, until they are settled. */
   readonly staged: Transactions;
   readonly writers: Map<number, PartFile>;
-  readonly readers: Map<number, { readonly drive: Drive; readonly reader: DataReader }>;
+  readonly readers: Map<number, { readonly drive: Drive; readonly reader: DataReader; readonly isSecret: boolean }>;
 }
 
 class PartFile {
@@ -242,21 +242,13 @@ class DriveHost {
     this.#session(caller).readers.set(number, {
       drive,
       reader: drive.openData(volume, directory, dataDir, onlyPart ?? undefined),
+      // Until 2021, MinIO stored even small documents with secret keys in part files.
+      isSecret: volume === SYSTEM_VOLUME,
     });
     return isUnawaited === true ? new DeferrableResponse([drive.state, null]) : [drive.state, null];
   }
 
-  readData(call: IncomingCall): Promise<unknown> {
-    return this.#read(call, 0);
-  }
-
-  /** Called by version 0.3.0 and earlier. The response's value is the frame's hash. */
-  readFrame(call: IncomingCall): Promise<unknown> {
-    return this.#read(call, HIGHWAY_HASH_SIZE);
-  }
-
-  /** Reads `valueBytes` extra bytes ahead of the requested data and returns them as the response's value. */
-  async #read({ payload, caller }: IncomingCall, valueBytes: number): Promise<unknown> {
+  async readData({ payload, caller }: IncomingCall): Promise<unknown> {
     const [path, id, number, partNumber, offset, length, pieceLengths] = payload as ReadPayload;
     const open = this.#session(caller).readers.get(number);
     if (open === undefined || open.drive !== this.owned([path, id]))
@@ -267,12 +259,13 @@ class DriveHost {
         `a read of ${length} bytes from a part file exceeds the limit of ${SHARD_BYTES_MAX}`,
         { drive: path },
       );
-    const memory = sharedMemory.take(valueBytes + length);
+    const memory = sharedMemory.take(length);
     // After a failure a hung call may still write into the memory: it is not used again.
     if (pieceLengths === undefined) await open.reader.read(partNumber, offset, memory);
     else await open.reader.readFrames(partNumber, offset, piecesOf(memory, pieceLengths, path));
-    const value = valueBytes === 0 ? pieceLengths !== undefined : Uint8Array.from(memory.subarray(0, valueBytes));
-    return new DataResponse([open.drive.state, value], memory.subarray(valueBytes), () => sharedMemory.give(memory));
+    // Release 0.6 verifies the frames itself unless the value is true.
+    const value = [open.drive.state, pieceLengths !== undefined];
+    return new DataResponse(value, memory, () => sharedMemory.give(memory), open.isSecret);
   }
 
   closeData({ payload, caller }: IncomingCall): unknown {

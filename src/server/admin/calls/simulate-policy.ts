@@ -90,7 +90,7 @@ async function requesterOf(
     else return { ...plainRequester(external.user, external.groups), claims: external.claims };
   }
   const name = user || accessKey || '';
-  const found = await findRequester(authority, name);
+  const found = await findRequester(authority, name, { isLocal: true });
   if (found !== undefined) return found.who;
   throw accessKeyNotFound(name);
 }

@@ -1,6 +1,7 @@
 /** Metrics authentication: a JWT signed with an identity's secret key, as from `mc admin prometheus generate`. */
 import type { IncomingMessage } from 'node:http';
 import type { Clock } from '../../../shared/base/index.js';
+import { clientOf } from '../../../shared/net/index.js';
 import { explain } from '../../../shared/policy/index.js';
 import type { Authority, Requester } from '../../iam/index.js';
 import { AuthorizationContext, parseTarget, S3Error } from '../../s3/index.js';
@@ -22,7 +23,7 @@ export async function checkMetricsToken(
   if (secretKey === undefined) throw invalidToken();
   const { iss, exp } = verifyJwt(token, secretKey, ['HS512']) ?? {};
   if (iss !== ISSUER || typeof exp !== 'number' || exp * 1000 < clock.now()) throw invalidToken();
-  const who = authority.requester(sub, '');
+  const who = authority.requester(sub, '', clientOf(message));
   onAuthenticated(who);
   const request = { message, method: message.method ?? '', target: parseTarget(message.url ?? '/') };
   const action = 'admin:Prometheus';

@@ -63,7 +63,9 @@ export class Sessions {
     const address = this.#beginAttempt(name, message);
     const known = await this.#secretOf(name);
     const session =
-      known === undefined ? this.#ldapLogin(name, secretKey, address) : this.#builtinLogin(name, known, secretKey);
+      known === undefined
+        ? this.#ldapLogin(name, secretKey, address)
+        : this.#builtinLogin(name, known, secretKey, message);
     const begun = await session;
     this.#attempts.succeeded(name, address);
     return { ...begun, expiresMs: clock.now() + LASTS_SECONDS * 1000 };
@@ -132,15 +134,21 @@ export class Sessions {
     return session;
   }
 
-  async #builtinLogin(user: string, known: string, given: string): Promise<Omit<Session, 'expiresMs'>> {
+  async #builtinLogin(
+    user: string,
+    known: string,
+    given: string,
+    message: IncomingMessage,
+  ): Promise<Omit<Session, 'expiresMs'>> {
     if (!timingSafeEqual(digest(known), digest(given))) throw new ConsoleError('LoginRefused');
     const { authority } = this.options;
     try {
-      // The root user may be disabled.
-      authority.requester(user, '');
+      // The root user may be disabled, or limited to this machine.
+      authority.requester(user, '', clientOf(message));
       return { user, credentials: await authority.issueTemporary(user, CREDENTIAL_OPTIONS) };
     } catch (error) {
-      if (isStorageError(error, 'account-disabled')) throw new ConsoleError('LoginRefused', error.message);
+      if (isStorageError(error, 'account-disabled', 'root-local-only'))
+        throw new ConsoleError('LoginRefused', error.message);
       if (isStorageError(error, 'token-invalid'))
         throw new ConsoleError(
           'LoginRefused',

@@ -10,8 +10,8 @@ import {
   type Drive,
   type NestedDrive,
 } from '../../../engine/drive/index.js';
-import { PeerError } from '../../../shared/net/index.js';
 import type { Peers } from './peers.js';
+import { NESTED_CALL } from './previous-release.js';
 
 interface NodeDrivesOptions {
   readonly layout: ClusterLayout;
@@ -21,8 +21,6 @@ interface NodeDrivesOptions {
   readonly tracer: Tracer;
   readonly isReadOnly: boolean;
 }
-
-const NESTED_CALL = 'drive.nested';
 
 type WireNested = readonly [path: string, deploymentId: string | null];
 
@@ -44,17 +42,12 @@ export class NodeDrives {
     });
   }
 
-  /** The drives inside a drive's directory. Only its own node can see them, and one of release 0.5 does not look. */
+  /** The drives inside a drive's directory. Only its own node can see them. */
   async nestedIn({ path, node }: DriveEndpoint): Promise<NestedDrive[]> {
     const { peers } = this.options;
     if (peers === undefined || node?.isThisNode !== false) return nestedDrives(path);
-    try {
-      const found = (await peers.peer(node).call(NESTED_CALL, path)) as WireNested[];
-      return found.map(([inner, deploymentId]) => ({ path: inner, deploymentId: deploymentId ?? undefined }));
-    } catch (error) {
-      if (error instanceof PeerError && error.fault === 'unsupported') return [];
-      throw error;
-    }
+    const found = (await peers.peer(node).call(NESTED_CALL, path)) as WireNested[];
+    return found.map(([inner, deploymentId]) => ({ path: inner, deploymentId: deploymentId ?? undefined }));
   }
 
   /** @param isGuest only inspects what is mounted there: other nodes keep using the previously opened drive */

@@ -30,6 +30,8 @@ const LOCK_TIMEOUT_MS = 10_000;
 export interface IdentitySettings extends RootUser {
   /** The previous root credentials. */
   readonly former: RootUser | undefined;
+  /** See `RootSettings`. */
+  readonly isRootLocalOnly: boolean;
   /** Variables that override stored settings. */
   readonly environment: Environment;
   /** Additional CA certificates for verifying other servers and clients, PEM. */

@@ -10,6 +10,7 @@ import {
 } from '../../../engine/cluster/index.js';
 import { systemHosts, type ListenAddress } from '../../../shared/net/index.js';
 import { requirePosix } from '../../../engine/drive/index.js';
+import { SET_ROOT_CREDENTIALS } from '../settings/index.js';
 import { pauseUnless } from './stopping.js';
 
 const LOOKUP_AGAIN_MS = 1000;
@@ -19,6 +20,8 @@ interface LayoutOptions {
   readonly listen: ListenAddress;
   readonly scheme: 'http' | 'https';
   readonly setDriveCount?: string | undefined;
+  /** No root credentials are configured, so all nodes must be on this machine. */
+  readonly isRootLocalOnly: boolean;
   /** Resolves when the server is stopped. Without it, a host name that does not resolve is an error at once. */
   readonly stopped?: Promise<unknown> | undefined;
   readonly log: Log;
@@ -28,6 +31,7 @@ interface LayoutOptions {
 export async function readLayout(drives: readonly string[], options: LayoutOptions): Promise<ClusterLayout> {
   if (drives.some((drive) => drive.includes('://'))) requirePosix('run a cluster');
   const layout = await parseWhenResolved(drives, options);
+  if (options.isRootLocalOnly) await requireOneMachine(layout);
   checkScheme(layout, options.scheme);
   checkSubmounts(await mountTable(), ownFolders(layout));
   return layout;
@@ -36,13 +40,14 @@ export async function readLayout(drives: readonly string[], options: LayoutOptio
 /** In a StatefulSet, a pod's name resolves only some time after its container has started. */
 async function parseWhenResolved(
   drives: readonly string[],
-  { listen, setDriveCount, stopped, log }: LayoutOptions,
+  { listen, setDriveCount, isRootLocalOnly, stopped, log }: LayoutOptions,
 ): Promise<ClusterLayout> {
   for (let attempt = 0; ; attempt++) {
     try {
       return await parseDriveArguments(drives, { listen, hosts: systemHosts, setDriveCount });
     } catch (error) {
       if (!(error instanceof UnresolvedHostError) || stopped === undefined) throw error;
+      if (isRootLocalOnly) throw needsCredentials(error.message);
       if (attempt % LOOKUPS_PER_WARNING === 0)
         log.warn(
           `waiting for this node's host name to resolve: ${error.message}. If this continues, check the host names ` +
@@ -52,6 +57,21 @@ async function parseWhenResolved(
     await pauseUnless(stopped, LOOKUP_AGAIN_MS);
   }
 }
+
+/** Nodes authenticate each other with the root credentials, so with the default ones any host could act as a node. */
+async function requireOneMachine({ nodes }: ClusterLayout): Promise<void> {
+  for (const { host } of nodes) {
+    const addresses = await systemHosts.addressesOf(host).catch(() => []);
+    if (!addresses.some((address) => systemHosts.isOwnAddress(address)))
+      throw needsCredentials(`${host} is not this machine`);
+  }
+}
+
+const needsCredentials = (reason: string): UsageError =>
+  new UsageError(
+    `a cluster across machines cannot use the default credentials (${reason})`,
+    `${SET_ROOT_CREDENTIALS} to the same values on every node`,
+  );
 
 /** The directories of this node's drives. */
 export function ownFolders({ pools }: ClusterLayout): string[] {

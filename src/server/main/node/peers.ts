@@ -23,11 +23,14 @@ import {
   type Peer,
   type PeerState,
 } from '../../../shared/net/index.js';
+import { olderThanPrevious } from './previous-release.js';
 
 interface PeersOptions {
   readonly layout: ClusterLayout;
   readonly accessKey: string;
   readonly secretKey: string;
+  /** The credentials are the published default ones, so they prove nothing about a node on another machine. */
+  readonly isRootLocalOnly: boolean;
   /** The previous root credentials, which other nodes may still use. */
   readonly former: RootUser | undefined;
   readonly isIsolated: boolean;
@@ -46,11 +49,12 @@ export function internodeOptions(options: Omit<PeersOptions, 'random'>, processI
   const { layout, former, isIsolated, clock, log } = options;
   const own = layout.nodes.find(({ isThisNode }) => isThisNode);
   assert(own !== undefined, 'this node is part of the layout');
-  return {
+  const common: NodeOptions = {
     node: own.name,
     processId,
     key: internodeKey(options.accessKey, options.secretKey),
     formerKey: former && internodeKey(former.accessKey, former.secretKey),
+    isLocalOnly: options.isRootLocalOnly,
     clock,
     log,
     clusterInfo: {
@@ -59,6 +63,7 @@ export function internodeOptions(options: Omit<PeersOptions, 'random'>, processI
         layoutDifference(layout, node, clusterInfo) ?? isolationDifference(own.name, isIsolated, node, clusterInfo),
     },
   };
+  return { ...common, checkFirstVersion: (node, key) => olderThanPrevious({ ...common, key }, layout, node) };
 }
 
 /** Any node can replicate or expire any object, so a cluster is isolated only if all of its nodes are. */

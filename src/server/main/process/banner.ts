@@ -29,15 +29,19 @@ function countDrives(drives: readonly DriveStatus[]): DriveCounts {
   return { online, offline: drives.length - online, healing: drives.filter((drive) => drive.isHealing).length };
 }
 
-/** The server's URLs; the local one is last. */
-function endpointUrls({ address, scheme, port }: Pick<BannerInfo, 'address' | 'scheme' | 'port'>): string[] {
-  return reachableHosts(address.host).map((host) => urlOf(scheme, host, port));
+/** The hosts at which the root credentials work; the local one is last. Test suites connect to the first. */
+function hostsOf({ host }: ListenAddress, { isRootLocalOnly }: RootKeys): string[] {
+  return reachableHosts(host).slice(isRootLocalOnly ? -1 : 0);
 }
 
-function frontEndUrls({ scheme, website, sftp }: BannerInfo): { websites?: string[]; sftp?: string[] } {
+function endpointUrls({ address, scheme, port, keys }: BannerInfo): string[] {
+  return hostsOf(address, keys).map((host) => urlOf(scheme, host, port));
+}
+
+function frontEndUrls({ scheme, website, sftp, keys }: BannerInfo): { websites?: string[]; sftp?: string[] } {
   return {
     ...(website && { websites: website.domains.map((domain) => urlOf(scheme, `BUCKET.${domain}`, website.port)) }),
-    ...(sftp && { sftp: reachableHosts(sftp.host).map((host) => `sftp://${hostPort(host, sftp.port)}`) }),
+    ...(sftp && { sftp: hostsOf(sftp, keys).map((host) => `sftp://${hostPort(host, sftp.port)}`) }),
   };
 }
 
@@ -57,10 +61,10 @@ export function bannerLines(info: BannerInfo): string[] {
     `Drives: ${plural(online, 'drive')} online, ${plural(offline, 'drive')} offline${healing > 0 ? `, ${healing} to heal` : ''}`,
   );
   if (info.notice !== undefined) lines.push(`NOTE: ${info.notice}`);
-  if (keys.areDefaults)
-    lines.push('WARNING: the default credentials are in use; set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD');
-  const shown = keys.areDefaults ? `${keys.accessKey} ${keys.secretKey}` : 'ACCESS_KEY SECRET_KEY';
-  lines.push(`CLI: mts alias set local ${urls.at(-1) ?? ''} ${shown}`);
+  if (keys.areDefaults) lines.push(`WARNING: ${defaultKeysWarning(keys)}`);
+  // Without keys the command prompts for them, which keeps a secret key out of the process list.
+  const shown = keys.areDefaults ? ` ${keys.accessKey} ${keys.secretKey}` : '';
+  lines.push(`CLI: mts alias set local ${urls.at(-1) ?? ''}${shown}`);
   return lines;
 }
 
@@ -83,5 +87,7 @@ export function bannerFields(info: BannerInfo): Record<string, unknown> {
   };
 }
 
-export const DEFAULT_KEYS_WARNING =
-  'the server uses the default credentials; set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD';
+export const defaultKeysWarning = ({ isRootLocalOnly }: RootKeys): string =>
+  isRootLocalOnly
+    ? 'the default credentials are in use, and work only through localhost; set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD'
+    : 'the default credentials are in use, and work from every host; change MINIO_ROOT_USER and MINIO_ROOT_PASSWORD';

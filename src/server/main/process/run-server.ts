@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
-import { EXAMPLE_CREDENTIALS, type Log } from '../../../shared/base/index.js';
+import type { Log } from '../../../shared/base/index.js';
 import {
   loadCaCertificates,
   loadCertificate,
@@ -12,7 +12,7 @@ import {
 } from '../../../shared/net/index.js';
 import { limitHeaps } from '../../../shared/platform/index.js';
 import { followCertificate } from './certificates.js';
-import { bannerFields, bannerLines, DEFAULT_KEYS_WARNING } from './banner.js';
+import { bannerFields, bannerLines, defaultKeysWarning } from './banner.js';
 import { humanLog, jsonLog } from './logs.js';
 import { rateLimitedLog } from './rate-limited-log.js';
 import { StoppedError } from '../node/stopping.js';
@@ -135,6 +135,7 @@ async function open(options: OpenOptions, address: string, log: Log, stopped: Pr
     address,
     accessKey: keys.accessKey,
     secretKey: keys.secretKey,
+    isRootLocalOnly: keys.isRootLocalOnly,
     certificate: found?.certificate,
     authorities: await loadCaCertificates(certificatesFolder(options)),
     ...driveOptions(environment),
@@ -165,9 +166,7 @@ async function open(options: OpenOptions, address: string, log: Log, stopped: Pr
   if (isJson) log.info('server is up', bannerFields(banner));
   else if (!isQuiet) printBanner(bannerLines(banner), options.isMinioCommand);
   if (isQuiet && server.notice !== undefined) log.warn(server.notice);
-  if (keys.areDefaults && (isJson || isQuiet)) log.warn(DEFAULT_KEYS_WARNING);
-  if (keys.secretKey === EXAMPLE_CREDENTIALS.secretKey)
-    log.warn('the root password is a published example; set your own in MINIO_ROOT_PASSWORD');
+  if (keys.areDefaults && (isJson || isQuiet)) log.warn(defaultKeysWarning(keys));
   logEnvironmentReport(environmentReport, log);
   void server.logUnsupportedRules({ isWhole: isJson });
   for (const flag of options.ignored) log.info(`${flag} is accepted for compatibility with MinIO and has no effect`);

@@ -29,7 +29,6 @@ const CALLER = {
   client: {
     address: '127.0.0.1',
     unverifiedAddresses: [],
-    reportedAddress: '127.0.0.1',
     isSecure: true,
     scheme: 'http',
   },

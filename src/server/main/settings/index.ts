@@ -1,5 +1,5 @@
 /** Parses and validates the server's environment variables. */
-import { parseGoDurationMs, switchOf, UsageError, type Log } from '../../../shared/base/index.js';
+import { EXAMPLE_CREDENTIALS, parseGoDurationMs, switchOf, UsageError, type Log } from '../../../shared/base/index.js';
 import type { RootUser } from '../../iam/index.js';
 import { TrustedProxies } from '../../../shared/net/index.js';
 import { IS_WINDOWS } from '../../../shared/platform/index.js';
@@ -25,14 +25,18 @@ export const DEFAULT_SECRET_KEY = 'minioadmin';
 export interface RootKeys {
   readonly accessKey: string;
   readonly secretKey: string;
-  /** True if the well-known default credentials are in use. */
+  /** True if the well-known default credentials are in use, whether or not they were configured. */
   readonly areDefaults: boolean;
+  /** True if no credentials were configured. The default ones then work only for clients on this machine. */
+  readonly isRootLocalOnly: boolean;
 }
+
+export const SET_ROOT_CREDENTIALS = 'set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD (at least 3 and 8 characters)';
 
 /**
  * The root credentials, from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD, or MINIO_ACCESS_KEY and MINIO_SECRET_KEY (as in
- * 2017), or the files named for them. Throws a UsageError if one of a pair is missing or too short, or if a file that
- * should contain them does not exist.
+ * 2017), or the files named for them. Throws a UsageError if one of a pair is missing or too short, if the password is a
+ * published example, or if a file that should contain them does not exist.
  */
 export async function rootKeys(given: Environment): Promise<RootKeys> {
   const environment = await withFiles(given);
@@ -46,7 +50,10 @@ export async function rootKeys(given: Environment): Promise<RootKeys> {
           'the server would use the default credentials',
         `set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD, create the file, or unset ${missing}`,
       );
-    return { accessKey: DEFAULT_ACCESS_KEY, secretKey: DEFAULT_SECRET_KEY, areDefaults: true };
+    // The container image sets this: the default credentials would not work through a published port.
+    if (isSwitchedOn(environment['MTS_REQUIRE_CREDENTIALS'] ?? ''))
+      throw new UsageError('no root credentials are set', SET_ROOT_CREDENTIALS);
+    return { accessKey: DEFAULT_ACCESS_KEY, secretKey: DEFAULT_SECRET_KEY, areDefaults: true, isRootLocalOnly: true };
   }
   if (accessKey === undefined)
     throw new UsageError(
@@ -59,10 +66,17 @@ export async function rootKeys(given: Environment): Promise<RootKeys> {
       'also set MINIO_ROOT_PASSWORD (at least 8 characters)',
     );
   checkKeys(accessKey.value, secretKey.value, { access: accessKey.from, secret: secretKey.from });
+  if (Object.values<string>(EXAMPLE_CREDENTIALS).includes(secretKey.value))
+    throw new UsageError(
+      `the password from ${secretKey.from} is a published example`,
+      'set MINIO_ROOT_PASSWORD to a password of your own. If the server has run with the example, also set ' +
+        'MINIO_ROOT_USER_OLD and MINIO_ROOT_PASSWORD_OLD to the former credentials for one start',
+    );
   return {
     accessKey: accessKey.value,
     secretKey: secretKey.value,
     areDefaults: accessKey.value === DEFAULT_ACCESS_KEY && secretKey.value === DEFAULT_SECRET_KEY,
+    isRootLocalOnly: false,
   };
 }
 

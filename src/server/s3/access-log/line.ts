@@ -46,7 +46,7 @@ export function accessLine(
     OWNER_ID,
     loggedOperation.bucket,
     timeField(startedMs),
-    bare(clientOf(message).reportedAddress),
+    bare(clientOf(message).address),
     requester === undefined
       ? '-'
       : requester.isRoot

@@ -17,7 +17,8 @@ export interface Delegation {
   readonly user: string;
   /** Keeps a later user with the same name from inheriting the work. Earlier releases did not store it. */
   readonly userCreatedAt?: string | undefined;
-  readonly client: ClientInfo;
+  /** A node of release 0.6 cannot read a job whose client has no `reportedAddress`. */
+  readonly client: Omit<ClientInfo, 'isLocal'> & { readonly reportedAddress?: string };
   readonly headers: { readonly 'user-agent': string; readonly referer: string };
 }
 
@@ -39,8 +40,13 @@ export interface Delegate {
 
 export function delegationOf(message: MessageHead, { accessKey, user, userCreatedAt = '' }: Requester): Delegation {
   const { 'user-agent': userAgent = '', referer = '' } = message.headers;
-  return { accessKey, user, userCreatedAt, client: clientOf(message), headers: { 'user-agent': userAgent, referer } };
+  const { address, unverifiedAddresses, isSecure, scheme } = clientOf(message);
+  const client = { address, unverifiedAddresses, isSecure, scheme, reportedAddress: address };
+  return { accessKey, user, userCreatedAt, client, headers: { 'user-agent': userAgent, referer } };
 }
+
+/** The server itself makes the requests of delegated work, so they are local, wherever the original client was. */
+export const delegatedClient = ({ client }: Pick<Delegation, 'client'>): ClientInfo => ({ ...client, isLocal: true });
 
 interface DelegationTools {
   readonly authority: Authority;
@@ -55,10 +61,12 @@ interface DelegationTools {
  */
 export async function currentDelegate(
   { authority, clock, store }: DelegationTools,
-  { accessKey, user, userCreatedAt, client, headers }: Delegation,
+  delegation: Delegation,
   policyBucket: string,
 ): Promise<Delegate | undefined> {
-  const found = await findRequester(authority, accessKey).catch((error: unknown) => {
+  const { accessKey, user, userCreatedAt, headers } = delegation;
+  const client = delegatedClient(delegation);
+  const found = await findRequester(authority, accessKey, client).catch((error: unknown) => {
     if (isStorageError(error, 'account-disabled', 'token-invalid')) return undefined;
     throw error;
   });
@@ -99,14 +107,18 @@ export function requestOfClient(client: ClientInfo, headers: MessageHead['header
 export async function findRequester(
   authority: Authority,
   accessKey: string,
+  client: Pick<ClientInfo, 'isLocal'>,
 ): Promise<{ readonly who: Requester; readonly credentials: Credentials } | undefined> {
   const secretKey = await authority.findSecret(accessKey);
   if (secretKey === undefined) return undefined;
   try {
-    return { who: authority.requester(accessKey, ''), credentials: { accessKey, secretKey, sessionToken: '' } };
+    return { who: authority.requester(accessKey, '', client), credentials: { accessKey, secretKey, sessionToken: '' } };
   } catch (error) {
     if (!isStorageError(error, 'token-invalid')) throw error;
     const sessionToken = await authority.findSessionToken(accessKey);
-    return { who: authority.requester(accessKey, sessionToken), credentials: { accessKey, secretKey, sessionToken } };
+    return {
+      who: authority.requester(accessKey, sessionToken, client),
+      credentials: { accessKey, secretKey, sessionToken },
+    };
   }
 }

@@ -7,6 +7,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 
+import { isForwarded } from '../../../shared/net/index.js';
+
 const INTERVAL_MS = 2000;
 const START = 'HTTP/1.1 100 Continue\r\nx-mts-progress: ';
 
@@ -16,14 +18,11 @@ const START = 'HTTP/1.1 100 Continue\r\nx-mts-progress: ';
  */
 const TOLERANT_AGENT =
   /^$|\b(?:botocore|boto3|aws-cli|minio-(?:py|java)|python-requests|python-urllib3?|curl|aws-sdk-js)\/|\bhttp[#/]Apache\b/i;
-/** A proxy may take an interim response for the final one. */
-const PROXY_HEADERS = ['via', 'forwarded', 'x-forwarded-for', 'x-forwarded-proto', 'x-forwarded-host', 'x-real-ip'];
 
-function skipsInterimResponse({ httpVersion, headers }: IncomingMessage): boolean {
+function skipsInterimResponse(message: IncomingMessage): boolean {
+  // A proxy may take an interim response for the final one.
   return (
-    httpVersion === '1.1' &&
-    TOLERANT_AGENT.test(headers['user-agent'] ?? '') &&
-    PROXY_HEADERS.every((name) => headers[name] === undefined)
+    message.httpVersion === '1.1' && TOLERANT_AGENT.test(message.headers['user-agent'] ?? '') && !isForwarded(message)
   );
 }
 

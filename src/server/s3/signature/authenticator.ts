@@ -1,6 +1,7 @@
 /** The signature check for the other APIs: the requester, the target and the body. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '../../../shared/base/index.js';
+import { clientOf } from '../../../shared/net/index.js';
 import type { AccessResult } from '../../../shared/policy/index.js';
 import type { Authority, Requester } from '../../iam/index.js';
 import { AuthorizationContext } from '../access/context.js';
@@ -53,7 +54,7 @@ export function createAuthenticator(
     const verified = authenticate(raw, { nowMs: clock.now(), region: '', keys, lookup });
     const { accessKey, secretKey } = verified.identity;
     const token = sessionToken(raw);
-    let who = authority.requester(accessKey, token);
+    let who = authority.requester(accessKey, token, clientOf(message));
     let context = new AuthorizationContext(raw, who, clock);
     return {
       get who() {

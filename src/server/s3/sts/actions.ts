@@ -47,7 +47,8 @@ const assumeRole: StsAction = async (asked) => {
     authenticate(request, { ...context, service: 'sts', bodyHash }),
   );
   if (payloadHash !== bodyHash) throw accessDenied('The signature does not cover the request body.');
-  return { credentials: await authority.issueTemporary(identity.accessKey, credentialOptions(asked)) };
+  const { accessKey } = authority.requester(identity.accessKey, '', clientOf(request.message));
+  return { credentials: await authority.issueTemporary(accessKey, credentialOptions(asked)) };
 };
 
 /** Issues credentials for an external identity. The provider is contacted only once IAM is ready. */

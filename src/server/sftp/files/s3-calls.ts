@@ -90,7 +90,7 @@ export class S3Calls {
   #permission(): Permission {
     const { authority, store, clock } = this.tools;
     const { accessKey, sessionToken } = this.user.credentials;
-    const who = authority.requester(accessKey, sessionToken);
+    const who = authority.requester(accessKey, sessionToken, this.client);
     return new Access(authority, store, clock).of(requestOfClient(this.client, HEADERS), undefined, who);
   }
 

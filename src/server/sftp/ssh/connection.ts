@@ -114,13 +114,12 @@ export class SshConnection {
 
   #identify(request: AuthContext): Promise<Login | undefined> {
     const { logins, allowsPasswords } = this.tools;
-    const { address } = this.client;
     const texts = [request.username, request.method === 'password' ? request.password : ''];
     if (texts.some((text) => typeof text !== 'string' || Buffer.byteLength(text) > LIMITS.loginBytes))
       throw new Error(`a user name or password must not exceed ${LIMITS.loginBytes} bytes`);
-    if (request.method === 'publickey') return logins.byKey(request, restoreKeyAlgorithm(request), address);
+    if (request.method === 'publickey') return logins.byKey(request, restoreKeyAlgorithm(request), this.client);
     if (request.method === 'password' && allowsPasswords)
-      return logins.byPassword(request.username, request.password, address);
+      return logins.byPassword(request.username, request.password, this.client);
     throw new Error(`${request.method} authentication is not enabled`);
   }
 

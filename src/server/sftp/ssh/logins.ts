@@ -5,6 +5,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { PublicKeyAuthContext } from 'ssh2';
 import { isStorageError, Slots, type Clock } from '../../../shared/base/index.js';
+import type { ClientInfo } from '../../../shared/net/index.js';
 import {
   LoginAttempts,
   parseKeyLine,
@@ -61,12 +62,13 @@ export class Logins {
     private readonly tools: LoginTools,
   ) {}
 
-  async byPassword(user: string, password: string, address: string): Promise<Login> {
+  async byPassword(user: string, password: string, client: ClientInfo): Promise<Login> {
     const { authority, clock } = this.tools;
+    const { address } = client;
     const { name } = parseUser(user);
     await authority.ready();
     this.#attempts.check(name, address, clock.now());
-    const [result] = await Promise.allSettled([this.#checkPassword(user, password, address)]);
+    const [result] = await Promise.allSettled([this.#checkPassword(user, password, client)]);
     // Concurrent guesses see each other's failures here, and a client's concurrent valid logins do not delay each other.
     this.#attempts.check(name, address, clock.now());
     if (result.status === 'rejected') {
@@ -74,23 +76,23 @@ export class Logins {
       throw result.reason;
     }
     this.#attempts.succeeded(name, address);
-    return this.#admit(result.value);
+    return this.#admit(result.value, client);
   }
 
   /** Undefined if the key is acceptable, but the client has only offered it without a signature. */
-  async byKey(request: PublicKeyAuthContext, algorithm: string, address: string): Promise<Login | undefined> {
+  async byKey(request: PublicKeyAuthContext, algorithm: string, client: ClientInfo): Promise<Login | undefined> {
     const isCertificate = algorithm.endsWith(CERTIFICATE_SUFFIX);
     const plainAlgorithm = algorithm.replace(CERTIFICATE_SUFFIX, '');
     this.#requireAllowed(plainAlgorithm);
     await this.tools.authority.ready();
-    const [key, owner] = await (isCertificate ? this.#ofCertificate(request, address) : this.#ofKey(request));
+    const [key, owner] = await (isCertificate ? this.#ofCertificate(request, client) : this.#ofKey(request, client));
     const { signature: bytes, blob } = request;
     if (bytes === undefined || blob === undefined) return undefined;
     // ssh2 unwraps the signatures of plain keys only.
     const signature = isCertificate ? parseSignature(bytes) : ({ algorithm, bytes, dsaEncoding: 'der' } as const);
     this.#requireAllowed(signature.algorithm);
     if (!isSignedBy(key, blob, signature)) throw new Error('the signature is invalid');
-    return this.#admit(owner);
+    return this.#admit(owner, client);
   }
 
   /** False once the credentials have expired, or were disabled, replaced or removed. */
@@ -111,31 +113,35 @@ export class Logins {
       await this.tools.changes.make((draft) => removeDerived(draft, [accessKey])).catch(() => undefined);
   }
 
-  async #checkPassword(user: string, password: string, address: string): Promise<Login | ExternalIdentity> {
+  async #checkPassword(user: string, password: string, client: ClientInfo): Promise<Login | ExternalIdentity> {
+    const { address } = client;
     const { name, suffix } = parseUser(user);
     const identity = await this.#tryLdap(name, suffix, () => this.#ldap.identify({ name, password, address }));
     if (identity !== undefined) return identity;
-    const login = await this.#builtIn(name);
+    const login = await this.#builtIn(name, client);
     if (!timingSafeEqual(digest(login.credentials.secretKey), digest(password)))
       throw new Error('the password is incorrect');
     return login;
   }
 
-  async #ofCertificate({ username, key }: PublicKeyAuthContext, address: string): Promise<[PublicKey, Login]> {
+  async #ofCertificate({ username, key }: PublicKeyAuthContext, client: ClientInfo): Promise<[PublicKey, Login]> {
     const { name, suffix } = parseUser(username);
     if (suffix === 'ldap') throw new Error('certificates are for built-in users and access keys');
     const { authorities } = this.settings;
-    const use = { authorities, names: [username, name], address, nowMs: this.tools.clock.now() };
-    return [certifiedKey(key.data, use), await this.#builtIn(name)];
+    const use = { authorities, names: [username, name], address: client.address, nowMs: this.tools.clock.now() };
+    return [certifiedKey(key.data, use), await this.#builtIn(name, client)];
   }
 
-  async #ofKey({ username, key }: PublicKeyAuthContext): Promise<[PublicKey, Login | ExternalIdentity]> {
+  async #ofKey(
+    { username, key }: PublicKeyAuthContext,
+    client: ClientInfo,
+  ): Promise<[PublicKey, Login | ExternalIdentity]> {
     const { authority } = this.tools;
     const { name, suffix } = parseUser(username);
     const offered = readKey(new WireReader(key.data));
     const identity = await this.#tryLdap(name, suffix, () => this.#ofLdapKey(name, offered));
     if (identity !== undefined) return [offered, identity];
-    const login = await this.#builtIn(name);
+    const login = await this.#builtIn(name, client);
     const sshKey = lineOf(offered, authority.sshKeysOf(name));
     if (sshKey === undefined) throw new Error('the key is not an SSH key of this user; see `mts admin user sshkey`');
     return [offered, { ...login, sshKey }];
@@ -183,12 +189,12 @@ export class Logins {
       throw new Error('the signature algorithm is not supported, or not in pub-key-algos');
   }
 
-  async #builtIn(accessKey: string): Promise<Login> {
+  async #builtIn(accessKey: string, client: ClientInfo): Promise<Login> {
     const { authority } = this.tools;
     const secretKey = await authority.findSecret(accessKey);
     if (secretKey === undefined) throw new Error('the user does not exist');
     try {
-      const who = authority.requester(accessKey, '');
+      const who = authority.requester(accessKey, '', client);
       this.#requireEnabledOwner(who);
       return { who, credentials: { accessKey, secretKey, sessionToken: '' } };
     } catch (error) {
@@ -196,10 +202,10 @@ export class Logins {
     }
   }
 
-  async #admit(owner: Login | ExternalIdentity): Promise<Login> {
+  async #admit(owner: Login | ExternalIdentity, client: ClientInfo): Promise<Login> {
     if ('credentials' in owner) return owner;
     const { authority } = this.tools;
     const credentials = await authority.issueExternal(owner, CREDENTIAL_OPTIONS);
-    return { credentials, who: authority.requester(credentials.accessKey, credentials.sessionToken) };
+    return { credentials, who: authority.requester(credentials.accessKey, credentials.sessionToken, client) };
   }
 }

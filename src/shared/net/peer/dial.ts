@@ -14,7 +14,6 @@ import {
   parseHello,
   PEER_PATH,
   PEER_PROTOCOL,
-  PEER_VERSION,
   readExactly,
   HANDSHAKE_STATUS,
   STATUS_BYTES,
@@ -24,6 +23,7 @@ import {
 import type { ConnectionKind } from './peer.js';
 import { describeSkew, type NodeOptions } from './server.js';
 import type { PeerTimeouts } from './timeouts.js';
+import { PEER_VERSION, UPGRADE_PATH, versionDifference } from './versions.js';
 
 /** The address of another node. */
 export interface PeerAddress {
@@ -60,10 +60,10 @@ export async function dial(
   timeouts: PeerTimeouts,
   signal: AbortSignal,
 ): Promise<Dialed> {
-  const { node, processId, key, clock } = options;
+  const { node, processId, key, clock, version = PEER_VERSION } = options;
   const limit = AbortSignal.any([signal, AbortSignal.timeout(timeouts.connectMs)]);
   const own = formatHello({
-    version: PEER_VERSION,
+    version,
     connectionKind,
     node,
     to: address.node,
@@ -77,13 +77,10 @@ export async function dial(
     const midpointMs = (startedMs + clock.now()) / 2;
     const text = String(response.headers[HELLO_HEADER]);
     const hello = parseHello(text);
-    if (
-      hello?.version !== PEER_VERSION ||
-      hello.node !== address.node ||
-      hello.to !== node ||
-      hello.connectionKind !== connectionKind
-    )
+    if (hello?.node !== address.node || hello.to !== node || hello.connectionKind !== connectionKind)
       throw new RefusedError('the peer is not a node of this cluster');
+    const difference = versionDifference(node, address.node, hello.version);
+    if (difference !== undefined) throw new RefusedError(difference);
     const handshake = new Handshake(
       key,
       { dialing: own, answering: text },
@@ -158,8 +155,12 @@ function upgrade(
 function rejectionOf({ statusCode, headers }: IncomingMessage): Error {
   if (statusCode === 426)
     return new RefusedError(
-      `the peer uses internode protocol version ${String(headers[HELLO_HEADER])}, but this node uses version ` +
-        `${PEER_VERSION}: run the same release on all nodes`,
+      `the peer uses internode protocol version ${String(headers[HELLO_HEADER])} and this node version ` +
+        `${PEER_VERSION}, so their releases are too far apart: ${UPGRADE_PATH}`,
+    );
+  if (statusCode === 403)
+    return new RefusedError(
+      'the peer has no root credentials: set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD to the same values on every node',
     );
   if (statusCode === 421)
     return new RefusedError('the peer is not the node specified in the endpoints: all nodes must list the same hosts');

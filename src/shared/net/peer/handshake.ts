@@ -17,14 +17,13 @@ import type { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 
 import type { ConnectionKind } from './peer.js';
+import { FIRST_VERSION } from './versions.js';
 
 export const PEER_PATH = '/minio/mts/peer/v1';
 export const PEER_PROTOCOL = 'mts-peer';
 export const HELLO_HEADER = 'x-mts-peer';
 /** Marks the connection of a request worker, which a worker of the other node can serve itself. Not part of the proof. */
 export const WORKER_HEADER = 'x-mts-worker';
-/** Incremented for every change that an older release could not understand. */
-export const PEER_VERSION = 1;
 
 export const PROOF_BYTES = 32;
 /** The response to the proof: a status and the responder's own proof. */
@@ -48,8 +47,16 @@ export interface Hello {
 const HELLO =
   /^(\d{1,5}) (control|data) ([\w.:[\]%-]{1,300}) ([\w.:[\]%-]{1,300}) ([\w-]{1,64}) (\d{1,15}) ([0-9a-f]{64})$/;
 
+/**
+ * Release 0.6 accepts only hellos that begin with 1. So a hello of version 2 does too, and its nonce begins with this
+ * marker. The proofs cover the nonce, so nobody between two nodes can remove the marker to switch off their encryption.
+ */
+const VERSION_2_MARKER = Buffer.from('mts-v002').toString('hex');
+
 export function formatHello({ version, connectionKind, node, to, processId, timeMs, nonce }: Hello): string {
-  return [version, connectionKind, node, to, processId, Math.round(timeMs), nonce].join(' ');
+  const [first, last] =
+    version === 2 ? [FIRST_VERSION, VERSION_2_MARKER + nonce.slice(VERSION_2_MARKER.length)] : [version, nonce];
+  return [first, connectionKind, node, to, processId, Math.round(timeMs), last].join(' ');
 }
 
 /** undefined if the text is not a hello of any version. */
@@ -58,7 +65,7 @@ export function parseHello(text: string | undefined): Hello | undefined {
   if (match === null) return undefined;
   const [, version, connectionKind, node = '', to = '', processId = '', timeMs, nonce = ''] = match;
   return {
-    version: Number(version),
+    version: Number(version) === FIRST_VERSION && nonce.startsWith(VERSION_2_MARKER) ? 2 : Number(version),
     connectionKind: connectionKind === 'control' ? 'control' : 'data',
     node,
     to,
@@ -88,7 +95,7 @@ export class Handshake {
   readonly #transcript: Uint8Array;
 
   constructor(
-    private readonly key: Uint8Array,
+    readonly key: Uint8Array,
     hellos: { readonly dialing: string; readonly answering: string },
     /** See `channelOf`. */
     private readonly channel: string,

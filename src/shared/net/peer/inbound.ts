@@ -215,6 +215,7 @@ export class InboundConnection {
         id,
         head: encodeValue(value.value),
         data: [value.data],
+        isSecret: value.isSecret,
         release: value.release,
       });
     else if (value instanceof DeferrableResponse)

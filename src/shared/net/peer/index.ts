@@ -18,4 +18,5 @@ export { PeerError, type PeerFault } from './errors.js';
 export { PEER_TIMEOUTS, type PeerTimeouts } from './timeouts.js';
 export { connectPeer } from './remote-peer.js';
 export { internodeKey, LOCAL_CHANNEL } from './handshake.js';
+export { UPGRADE_PATH } from './versions.js';
 export { isPeerUpgrade, isWorkerUpgrade, PeerServer, redirectPeer, type NodeOptions } from './server.js';

@@ -30,7 +30,10 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
   /** Default `data`. */
   readonly connectionKind?: ConnectionKind;
-  /** Sent after the payload without a copy; do not modify it until the call ends. Such calls are delivered in order. */
+  /**
+   * Sent after the payload without a copy; do not modify it until the call ends. Such calls are delivered in order.
+   * Without TLS, only the payload is encrypted.
+   */
   readonly data?: readonly Uint8Array[];
   /** Keeps its place among the calls with data, though it has none. */
   readonly inOrder?: boolean;
@@ -91,12 +94,16 @@ export interface IncomingCall {
   readonly signal: AbortSignal;
 }
 
-/** A response with data after the value; `release` is called when the memory is no longer needed. */
+/**
+ * A response with data after the value; `release` is called when the memory is no longer needed. Without TLS, the data is
+ * encrypted only if `isSecret` is set.
+ */
 export class DataResponse {
   constructor(
     readonly value: unknown,
     readonly data: Uint8Array,
     readonly release: () => void = () => {},
+    readonly isSecret = false,
   ) {}
 }
 

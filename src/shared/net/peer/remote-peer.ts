@@ -5,8 +5,9 @@ import { DialedConnection } from './dialed.js';
 import { PeerError } from './errors.js';
 import { countDial } from './internode-traffic.js';
 import type { CallOptions, ConnectionKind, Peer, PeerState, PeerStream } from './peer.js';
-import { describeSkew, NO_CLUSTER_INFO, type NodeOptions } from './server.js';
+import { describeSkew, NO_CLUSTER_INFO, outdatedRelease, type NodeOptions } from './server.js';
 import { PEER_TIMEOUTS, type PeerTimeouts } from './timeouts.js';
+import { FIRST_VERSION } from './versions.js';
 
 export interface PeerOptions extends NodeOptions {
   readonly address: PeerAddress;
@@ -203,19 +204,24 @@ class Link {
       const options = { ...this.options, key: this.#key };
       const dialing = dial(options.address, this.connectionKind, options, this.timeouts, signal);
       const { socket, hello, keys } = await (options.address.socketPath === undefined ? countDial(dialing) : dialing);
+      const outdated = await outdatedRelease(options, hello, options.key).catch((error: unknown) => {
+        socket.destroy();
+        throw error;
+      });
       const cause = await new Promise<Error>((resolve) => {
         const { clock, clusterInfo = NO_CLUSTER_INFO, address } = this.options;
         let refusal: Error | undefined;
         const channel = {
           socket,
           keys: { out: keys?.dialing, in: keys?.answering },
+          encrypts: keys !== undefined && hello.version > FIRST_VERSION,
           timeouts: this.timeouts,
           clock,
           pings: true,
         };
         const connection = new DialedConnection(address.node, ++this.#count, channel, {
           clusterInfo: (theirs) => {
-            const difference = clusterInfo.check(address.node, theirs);
+            const difference = outdated ?? clusterInfo.check(address.node, theirs);
             if (difference !== undefined) {
               refusal = new RefusedError(difference);
               connection.refuse(difference);
@@ -241,6 +247,7 @@ class Link {
         signal.addEventListener('abort', disconnect, { once: true });
         // If the socket broke in the meantime, the channel still reports the close.
         connection.sendClusterInfo(clusterInfo.own());
+        if (signal.aborted) disconnect();
       });
       throw cause;
     } catch (error) {

@@ -5,6 +5,8 @@ import type { Duplex } from 'node:stream';
 import { Socket } from 'node:net';
 
 import { assert, errorStack, type Clock, type Log } from '../../base/index.js';
+import { systemHosts } from '../address.js';
+import { clientOf, isForwarded } from '../client.js';
 import { InboundConnection } from './inbound.js';
 import {
   channelOf,
@@ -16,7 +18,6 @@ import {
   parseHello,
   PEER_PATH,
   PEER_PROTOCOL,
-  PEER_VERSION,
   PROOF_BYTES,
   readExactly,
   HANDSHAKE_STATUS,
@@ -26,6 +27,7 @@ import {
 import { countSocket } from './internode-traffic.js';
 import type { CallHandler, ClusterInfo, PeerService, StreamHandler } from './peer.js';
 import { PEER_TIMEOUTS, type PeerTimeouts } from './timeouts.js';
+import { FIRST_VERSION, PEER_VERSION, versionDifference } from './versions.js';
 
 /** Limit on unauthenticated connections: each holds a socket until it authenticates or times out. */
 const UNAUTHENTICATED_MAX = 256;
@@ -48,10 +50,28 @@ export interface NodeOptions {
   readonly key: Uint8Array;
   /** The previous key, during a rolling rotation of the root credentials. */
   readonly formerKey?: Uint8Array | undefined;
+  /** The key is no secret, so only connections that this machine has opened itself are accepted. */
+  readonly isLocalOnly?: boolean;
   readonly clock: Clock;
   readonly log: Log;
   readonly timeouts?: Partial<PeerTimeouts>;
+  /** Default `PEER_VERSION`. Tests report another to act as a node of another release. */
+  readonly version?: number;
   readonly clusterInfo?: ClusterInfo;
+  /**
+   * Asked about each authenticated node of protocol version 1, whose hello does not tell its release. Resolves with the
+   * reason to refuse the node, if any, and rejects if its release is unknown.
+   */
+  readonly checkFirstVersion?: (node: string, key: Uint8Array) => Promise<string | undefined>;
+}
+
+/** Why the node of a hello is too old; undefined if it is not. `key` is the one that authenticated the hello. */
+export async function outdatedRelease(
+  options: NodeOptions,
+  { version, node }: Hello,
+  key: Uint8Array,
+): Promise<string | undefined> {
+  return version === FIRST_VERSION ? options.checkFirstVersion?.(node, key) : undefined;
 }
 
 /** For nodes that have no cluster information to compare. */
@@ -116,17 +136,21 @@ export class PeerServer implements PeerService {
   }
 
   async #authenticate(request: IncomingMessage, socket: Socket, channel = channelOf(socket)): Promise<void> {
-    const { node, processId, key, formerKey = key, clock } = this.#options;
+    const { node, processId, key, formerKey = key, clock, version = PEER_VERSION } = this.#options;
     const header = request.headers[HELLO_HEADER];
     const text = typeof header === 'string' ? header : '';
     const hello = parseHello(text);
     if (hello === undefined) return refuse(socket, '400 Bad Request');
-    if (hello.version !== PEER_VERSION) {
+    if (this.#options.isLocalOnly === true && !isFromThisMachine(request)) {
       this.#warnUnauthenticated(
         socket,
-        `node ${hello.node} uses internode protocol version ${hello.version}, but this node uses version ` +
-          `${PEER_VERSION}: run the same release on all nodes`,
+        `node ${hello.node} was refused: a cluster across machines needs MINIO_ROOT_USER and MINIO_ROOT_PASSWORD`,
       );
+      return refuse(socket, '403 Forbidden');
+    }
+    const difference = versionDifference(node, hello.node, hello.version);
+    if (difference !== undefined) {
+      this.#warnUnauthenticated(socket, difference);
       return refuse(socket, '426 Upgrade Required');
     }
     if (hello.to !== node) {
@@ -138,7 +162,7 @@ export class PeerServer implements PeerService {
       return refuse(socket, '421 Misdirected Request');
     }
     const own = formatHello({
-      version: PEER_VERSION,
+      version,
       connectionKind: hello.connectionKind,
       node,
       to: hello.node,
@@ -168,9 +192,10 @@ export class PeerServer implements PeerService {
         ]),
       );
     }
+    const outdated = await outdatedRelease(this.#options, hello, handshake.key);
     socket.write(Buffer.concat([Buffer.of(handshakeStatus), handshake.responderProof(handshakeStatus)]));
     if (channel !== LOCAL_CHANNEL) countSocket(socket);
-    this.#accept(hello, socket, handshake);
+    this.#accept(hello, socket, handshake, outdated);
   }
 
   #handshakeStatus(socket: Socket, hello: Hello, isAuthenticated: boolean, nowMs: number): number {
@@ -191,7 +216,8 @@ export class PeerServer implements PeerService {
     return HANDSHAKE_STATUS.clock;
   }
 
-  #accept(hello: Hello, socket: Socket, handshake: Handshake): void {
+  /** @param outdated a reason to refuse the node, which the node can read only once the connection is open */
+  #accept(hello: Hello, socket: Socket, handshake: Handshake, outdated: string | undefined): void {
     if (this.#isClosed) {
       socket.destroy();
       return;
@@ -201,10 +227,17 @@ export class PeerServer implements PeerService {
     const connection: InboundConnection = new InboundConnection(
       { node: hello.node, processId: hello.processId },
       { calls: this.#calls, streams: this.#streams },
-      { socket, keys: { in: keys?.dialing, out: keys?.answering }, timeouts: this.#timeouts, clock, pings: false },
+      {
+        socket,
+        keys: { in: keys?.dialing, out: keys?.answering },
+        encrypts: keys !== undefined && hello.version > FIRST_VERSION,
+        timeouts: this.#timeouts,
+        clock,
+        pings: false,
+      },
       {
         clusterInfo: (theirs) => {
-          const reason = clusterInfo.check(hello.node, theirs);
+          const reason = outdated ?? clusterInfo.check(hello.node, theirs);
           if (reason === undefined) return { own: clusterInfo.own() };
           this.#warn(`node ${hello.node} was refused: ${reason}`);
           return { reason };
@@ -258,6 +291,11 @@ export class PeerServer implements PeerService {
 /** True for an upgrade request of another node. */
 export function isPeerUpgrade({ url, headers }: IncomingMessage): boolean {
   return url === PEER_PATH && headers.upgrade?.toLowerCase() === PEER_PROTOCOL;
+}
+
+/** The nodes of one machine may name each other by any of its addresses, not only by loopback ones. */
+function isFromThisMachine(request: IncomingMessage): boolean {
+  return !isForwarded(request) && systemHosts.isOwnAddress(clientOf(request).address);
 }
 
 /** True if such a request asks for a request worker. */

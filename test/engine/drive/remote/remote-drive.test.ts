@@ -165,24 +165,6 @@ describe('RemoteDrive over a faulty connection', () => {
     await peer.call('drive.closeData', [folder, null, 4711]);
   });
 
-  it('verifies frames itself if their owner, as in version 0.3.0, does not', async () => {
-    const call = peer.call.bind(peer);
-    const spy = vi.spyOn(peer, 'call');
-    spy.mockImplementation(async (name, payload, options) => {
-      const [state] = (await call(name, (payload as unknown[]).slice(0, 6), options)) as unknown[];
-      return [state, null];
-    });
-    onTestFinished(() => spy.mockRestore());
-    const hash = highwayHash256(bytesOf('good'));
-    const frames = Buffer.concat([hash, bytesOf('good'), hash, bytesOf('evil')]);
-    const reader = drive.openData('bucket', 'frames', await putWithParts(own, 'bucket', 'frames', frames));
-    const target = new Uint8Array(new SharedArrayBuffer(4));
-    await reader.readFrames(1, 0, [target]);
-    expect([...target]).toEqual([...bytesOf('good')]);
-    await refusal(reader.readFrames(1, 36, [target]), 'frame-corrupt');
-    reader.close();
-  });
-
   it('keeps the memory of responses until a congested connection has sent them', async () => {
     using _scribbler = scribbleOnFreeMemory();
     // The short timeouts of the other tests would close a busy connection.

@@ -11,7 +11,6 @@ import {
   type Peer,
   type PeerFault,
 } from '../../../../src/shared/net/index.js';
-import { decodeValue, encodeFailure } from '../../../../src/shared/net/peer/framing/values.js';
 import { one } from '../../../support/fixtures/test-certificates.js';
 import {
   listeningNode,
@@ -117,12 +116,6 @@ describe('a call', () => {
     await expect(peer.call('bug', null)).rejects.toThrow('node answering:9000: oops');
     expect(there.logged.at(-1)).toBe('bug for node dialing:9000 failed');
     await refusal(peer.call('unheard-of', null), 'unsupported');
-  });
-
-  it('also reports faults as codes, which release 0.1.0 reads', () => {
-    const reported = (fault: PeerFault): unknown => decodeValue(encodeFailure(new PeerError(fault, 'why')));
-    expect(reported('late')).toEqual({ code: 'drive-timeout', message: 'why', fault: 'late' });
-    expect(reported('unsupported')).toEqual({ code: 'drive-not-found', message: 'why', fault: 'unsupported' });
   });
 
   it('fails at its deadline, and aborts its handler', async () => {

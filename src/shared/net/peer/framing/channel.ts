@@ -8,11 +8,9 @@ import { BULK_BYTES_MIN, collectAfter, freeMemory, scheduleAligned, type Clock }
 import type { PeerTimeouts } from '../timeouts.js';
 import { KIND, OUTGOING_BYTES_MAX, ProtocolError } from './frames.js';
 import { Inbox, type InboxEvents } from './inbox.js';
-import { Outbox, type OutgoingMessage } from './outbox.js';
-import { RecordReader, RecordWriter, type SealKey } from './records.js';
+import { Outbox, type Batch, type OutgoingMessage } from './outbox.js';
+import { FREED_BYTES_MIN, RecordReader, RecordWriter, type SealKey } from './records.js';
 
-/** Smaller buffers are not worth the call that frees them. */
-const FREED_BYTES_MIN = 16 * 1024;
 /** V8 would start a full collection after about twice as many bytes of dead buffers. */
 const BYTES_PER_COLLECTION = 4 * 1024 * 1024;
 /** Handed to the kernel, or waiting for it: what a ping may have to wait behind, besides the kernel's own buffer. */
@@ -21,6 +19,8 @@ const WRITING_BYTES_MAX = 1024 * 1024;
 export interface ChannelOptions {
   readonly socket: Socket;
   readonly keys: { readonly out: SealKey; readonly in: SealKey };
+  /** False without keys, and for a node of release 0.6, which cannot read encrypted records. */
+  readonly encrypts: boolean;
   readonly timeouts: PeerTimeouts;
   readonly clock: Clock;
   /** The dialing side pings; both sides close a silent connection. */
@@ -161,7 +161,7 @@ export class Channel {
     while (!this.#isClosed && socket.writableLength < WRITING_BYTES_MAX) {
       const batch = this.#outbox.take();
       if (batch === undefined) return;
-      const pieces = this.#writer.seal(batch.pieces);
+      const pieces = this.#seal(batch);
       const last = pieces.length - 1;
       socket.cork();
       for (let index = 0; index < last; index++) socket.write(pieces[index] ?? '');
@@ -169,6 +169,13 @@ export class Channel {
       socket.write(pieces[last] ?? '', batch.release);
       socket.uncork();
     }
+  }
+
+  #seal({ pieces, shards }: Batch): Uint8Array[] {
+    const writer = this.#writer;
+    if (!this.options.encrypts) return writer.authenticate([...pieces, ...shards]);
+    const sealed = pieces.length > 0 ? writer.encrypt(pieces) : [];
+    return shards.length > 0 ? [...sealed, ...writer.authenticate(shards)] : sealed;
   }
 
   #receive(bytes: Buffer): void {

@@ -1,8 +1,9 @@
 /**
  * The wire format between two nodes after authentication.
  *
- * A *record* is the unit of integrity protection: a length (4 bytes, big endian, of the body and the tag), a body of
- * whole frames, and on plain TCP a tag of 16 bytes (see records.ts). A *frame* within it:
+ * A *record* is the unit of protection: a length (4 bytes, big endian, of the body and the tag), a body of whole frames,
+ * and on plain TCP a tag of 16 bytes (see records.ts). The highest bit of the length is set if the body is encrypted. A
+ * *frame* within it:
  *
  *   offset  length  meaning
  *   0       1       kind

@@ -1,6 +1,6 @@
 /**
  * The send queue of one connection. Short messages are batched into one record. Long and ordered messages are sent one
- * after another, in pieces between those batches.
+ * after another, in pieces between those batches. Large shards get records of their own, which are not encrypted.
  */
 import {
   BATCH_BYTES,
@@ -11,11 +11,16 @@ import {
   type MessageKind,
 } from './frames.js';
 
+/** Encrypting less data than this is cheaper than sealing a second record for it. */
+const SHARD_RECORD_BYTES_MIN = 32 * 1024;
+
 export interface OutgoingMessage {
   readonly kind: MessageKind;
   readonly id: number;
   readonly head: Uint8Array;
+  /** Shards, which may be sent unencrypted unless `isSecret` is set. The head is always encrypted. */
   readonly data?: readonly Uint8Array[] | undefined;
+  readonly isSecret?: boolean | undefined;
   /** Queued in order with the long messages, however short it is. */
   readonly inOrder?: boolean | undefined;
   /** Nobody waits for it, so it may be held back this long to share a record with a later message. */
@@ -28,6 +33,8 @@ interface Line {
   readonly message: OutgoingMessage;
   readonly parts: readonly Uint8Array[];
   readonly dataBytes: number;
+  /** The bytes at the end of the message that are sent unencrypted: all of its data, or none. */
+  readonly shardBytes: number;
   /** Not yet taken. */
   leftBytes: number;
   isBegun: boolean;
@@ -35,10 +42,11 @@ interface Line {
   offset: number;
 }
 
-/** The contents of one record, and the callback that releases their memory once it is written. */
+/** The bodies of two records, either of which may be empty, and the callback that releases their memory once written. */
 export interface Batch {
   readonly pieces: Uint8Array[];
-  readonly bytes: number;
+  /** One frame with the data of a message. It follows `pieces`, and needs no encryption. */
+  readonly shards: Uint8Array[];
   readonly release: (() => void) | undefined;
 }
 
@@ -69,6 +77,7 @@ export class Outbox {
         message,
         parts: [head, ...data],
         dataBytes,
+        shardBytes: dataBytes >= SHARD_RECORD_BYTES_MIN && message.isSecret !== true ? dataBytes : 0,
         leftBytes: head.length + dataBytes,
         isBegun: false,
         part: 0,
@@ -96,22 +105,26 @@ export class Outbox {
     });
   }
 
-  /** The contents of the next record; undefined if nothing is queued. */
+  /** The contents of the next records; undefined if nothing is queued. */
   take(): Batch | undefined {
     if (this.#short.length === 0 && this.#line.length === 0) return undefined;
     const pieces: Uint8Array[] = [];
+    const shards: Uint8Array[] = [];
     let bytes = this.#takeShort(pieces);
     let release: (() => void) | undefined;
     // Short ordered messages share a record; a long one fills the rest of it.
     const releases: (() => void)[] = [];
     for (let line = this.#line[0]; line !== undefined && bytes < BATCH_BYTES; line = this.#line[0]) {
-      bytes += this.#takePiece(line, pieces);
+      if (!line.isBegun || line.leftBytes > line.shardBytes)
+        bytes += this.#takePiece(line, line.leftBytes - line.shardBytes, pieces);
+      if (line.leftBytes > 0 && line.leftBytes <= line.shardBytes) this.#takePiece(line, line.leftBytes, shards);
       if (line.leftBytes > 0) break;
       this.#line.shift();
       if (line.message.release !== undefined) releases.push(line.message.release);
+      if (shards.length > 0) break;
     }
     if (releases.length > 0) release = (): void => releases.forEach((one) => one());
-    return { pieces, bytes, release };
+    return { pieces, shards, release };
   }
 
   /** Forgets everything. */
@@ -140,10 +153,10 @@ export class Outbox {
     return bytes;
   }
 
-  /** The next frame of a message, as views of its memory. */
-  #takePiece(line: Line, pieces: Uint8Array[]): number {
+  /** The next frame of a message, with at most `bytesMax` of its bytes, as views of its memory. */
+  #takePiece(line: Line, bytesMax: number, pieces: Uint8Array[]): number {
     const { kind, id, head } = line.message;
-    const count = Math.min(line.leftBytes, PIECE_BYTES);
+    const count = Math.min(bytesMax, PIECE_BYTES);
     const lengths = line.isBegun ? 0 : MESSAGE_LENGTHS_BYTES;
     const header = Buffer.allocUnsafe(FRAME_HEADER_BYTES + lengths);
     writeHeader(header, line.isBegun ? KIND.more : kind, id, lengths + count);

@@ -1,21 +1,28 @@
 /**
- * Records between two nodes. On plain TCP each carries a tag: AES-256-GCM over its bytes as additional data, keyed for
- * this connection and direction, with the record's number as nonce. This detects modified, dropped, replayed, reordered
- * and injected records, at the cost of one pass at several GB/s. The bytes are not encrypted, as with S3 over HTTP. TLS
- * provides both integrity and encryption, so its records have no tag.
+ * Records between two nodes. On plain TCP each is sealed with AES-256-GCM, keyed for this connection and direction, with
+ * the record's number as nonce. Its tag detects modified, dropped, replayed, reordered and injected records.
+ *
+ * A record is encrypted unless it holds only shards of a part file. Those are the bulk of the traffic, and the objects
+ * that they belong to reach clients unencrypted as well. TLS provides integrity and encryption, so its records are not
+ * sealed.
  */
 import { createCipheriv, createDecipheriv, createSecretKey, type DecipherGCM, type KeyObject } from 'node:crypto';
 
+import { assert, freeMemory, totalLength } from '../../../base/index.js';
 import { FRAME_HEADER_BYTES, ProtocolError, RECORD_BYTES_MAX } from './frames.js';
 
 const CIPHER = 'aes-256-gcm';
 const TAG_BYTES = 16;
 const LENGTH_BYTES = 4;
+/** Added to the length of an encrypted record. */
+const ENCRYPTED = 2 ** 31;
 /** Buffered beyond the end of a record. At most this much is moved to the start of the buffer afterwards. */
 const SPARE_BYTES = 32 * 1024;
 /** A shorter rest of a record is cheaper to buffer than to handle as a tail. */
 const TAIL_BYTES_MIN = 32 * 1024;
 const JOINED_BYTES_MAX = 2048;
+/** Smaller buffers are not worth the call that frees them. */
+export const FREED_BYTES_MIN = 16 * 1024;
 
 /** Key of one direction; undefined under TLS. */
 export type SealKey = Uint8Array | undefined;
@@ -38,29 +45,42 @@ export class RecordWriter {
     this.#key = key && createSecretKey(key);
   }
 
-  /**
-   * The record with these bytes as body, in pieces to be written one after the other. Large pieces are not copied.
-   * Small ones before them are joined, because each piece costs a call of the cipher and of the socket.
-   */
-  seal(pieces: readonly Uint8Array[]): Uint8Array[] {
-    let length = this.#key === undefined ? 0 : TAG_BYTES;
-    for (const piece of pieces) length += piece.length;
+  /** The encrypted record with these bytes as body, in pieces to be written one after the other. */
+  encrypt(pieces: readonly Uint8Array[]): Uint8Array[] {
+    assert(this.#key !== undefined, 'only a connection with keys encrypts its records');
+    const length = totalLength(pieces);
     const header = Buffer.allocUnsafe(LENGTH_BYTES);
-    header.writeUInt32BE(length);
-    const firstLarge = pieces.findIndex((piece) => piece.length > JOINED_BYTES_MAX);
-    const smallCount = firstLarge < 0 ? pieces.length : firstLarge;
-    const record = [Buffer.concat([header, ...pieces.slice(0, smallCount)]), ...pieces.slice(smallCount)];
+    header.writeUInt32BE(ENCRYPTED + length + TAG_BYTES);
+    const cipher = createCipheriv(CIPHER, this.#key, nonceOf(this.#count++), CIPHER_OPTIONS).setAAD(header);
+    const record = [header, ...joinSmall(pieces).map((piece) => cipher.update(piece))];
+    cipher.final();
+    record.push(cipher.getAuthTag());
+    return length <= JOINED_BYTES_MAX ? [Buffer.concat(record)] : record;
+  }
+
+  /** As `encrypt`, but the body stays readable, and its large pieces are not copied. */
+  authenticate(pieces: readonly Uint8Array[]): Uint8Array[] {
+    const header = Buffer.allocUnsafe(LENGTH_BYTES);
+    header.writeUInt32BE(totalLength(pieces) + (this.#key === undefined ? 0 : TAG_BYTES));
+    const record = joinSmall([header, ...pieces]);
     if (this.#key === undefined) return record;
     const cipher = createCipheriv(CIPHER, this.#key, nonceOf(this.#count++), CIPHER_OPTIONS);
     for (const piece of record) cipher.setAAD(piece);
     cipher.final();
-    record.push(cipher.getAuthTag());
-    return firstLarge < 0 ? [Buffer.concat(record)] : record;
+    const tag = cipher.getAuthTag();
+    return record.length === 1 ? [Buffer.concat([...record, tag])] : [...record, tag];
   }
 }
 
+/** Joins the small pieces before the first large one, because each piece costs a call of the cipher and of the socket. */
+function joinSmall(pieces: readonly Uint8Array[]): Uint8Array[] {
+  const firstLarge = pieces.findIndex((piece) => piece.length > JOINED_BYTES_MAX);
+  const smallCount = firstLarge < 0 ? pieces.length : firstLarge;
+  return smallCount < 2 ? [...pieces] : [Buffer.concat(pieces.slice(0, smallCount)), ...pieces.slice(smallCount)];
+}
+
 /**
- * Receives the bodies of records. The *tail* of a large record is the content of its last frame, which is stored where it
+ * Receives the bodies of records. The *tail* of a large unencrypted record is the content of its last frame, which is stored where it
  * belongs while it arrives. Nothing may be done with it before `take`, because it is verified only then.
  */
 export interface RecordSink {
@@ -139,18 +159,23 @@ export class RecordReader {
   /** Returns the number of bytes that it has used; 0 if it needs more. */
   #takeRecord(bytes: Buffer): number {
     if (bytes.length < LENGTH_BYTES) return 0;
-    const end = LENGTH_BYTES + this.#bodyBytesOf(bytes.readUInt32BE(0));
+    const length = bytes.readUInt32BE(0);
+    const isEncrypted = length >= ENCRYPTED && this.#key !== undefined;
+    const end = LENGTH_BYTES + this.#bodyBytesOf(isEncrypted ? length - ENCRYPTED : length);
     const size = end + this.#tagBytes;
     if (bytes.length >= size) {
       this.#wantedBytes = 0;
-      verify(this.#nextDecipher(bytes.subarray(0, end)), bytes.subarray(end, size));
-      this.sink.take(bytes.subarray(LENGTH_BYTES, end));
+      const decipher = this.#nextDecipher(bytes.subarray(0, isEncrypted ? LENGTH_BYTES : end));
+      const decrypted = isEncrypted ? decipher?.update(bytes.subarray(LENGTH_BYTES, end)) : undefined;
+      verify(decipher, bytes.subarray(end, size));
+      this.sink.take(decrypted ?? bytes.subarray(LENGTH_BYTES, end));
+      if (decrypted !== undefined && decrypted.length >= FREED_BYTES_MIN) freeMemory(decrypted);
       return size;
     }
     const start = bytes.subarray(LENGTH_BYTES);
     const leftBytes = end - bytes.length;
     // One attempt per record, so that its frames are not parsed again after each read.
-    const mayBeTail = this.#wantedBytes === 0 && leftBytes >= TAIL_BYTES_MIN;
+    const mayBeTail = !isEncrypted && this.#wantedBytes === 0 && leftBytes >= TAIL_BYTES_MIN;
     const offset = mayBeTail ? this.sink.beginTail(start, end - LENGTH_BYTES) : undefined;
     if (offset === undefined) {
       this.#wantedBytes = size;

@@ -35,11 +35,7 @@ export function decodeValue(bytes: Uint8Array): unknown {
 
 /** Encodes an error for the wire, without its cause and stack. */
 export function encodeFailure(error: unknown): Uint8Array {
-  if (error instanceof PeerError) {
-    const { fault, message } = error;
-    // Release 0.1.0 reads only the code, and treats all of these as drive failures.
-    return encodeValue({ code: fault === 'late' ? 'drive-timeout' : 'drive-not-found', message, fault });
-  }
+  if (error instanceof PeerError) return encodeValue({ message: error.message, fault: error.fault });
   if (!(error instanceof StorageError)) return encodeValue({ message: errorMessage(error) });
   const { code, message, bucket, key, versionId, uploadId, partNumber, modTimeNs, drive } = error;
   return encodeValue({ code, message, bucket, key, versionId, uploadId, partNumber, modTimeNs, drive });

@@ -23,6 +23,7 @@ function open(options: { readonly pings: boolean; readonly key?: Uint8Array; rea
     {
       socket,
       keys: { out: options.key, in: undefined },
+      encrypts: false,
       timeouts: PEER_TIMEOUTS,
       clock: { now: Date.now, monotonicMs: Date.now, nextModTimeNs: unused },
       pings: options.pings,
@@ -99,7 +100,7 @@ it('keeps the data of a message until the socket has written it', async () => {
   expect(release).toHaveBeenCalledOnce();
 });
 
-it('the nonce of a record is its number, as all releases expect', async () => {
+it('the nonce of a record is its number, as release 0.6 expects', async () => {
   const key = Buffer.alloc(32, 7);
   const { records, send } = open({ pings: false, key });
   for (let count = 0; count < 300; count++) {

@@ -36,7 +36,8 @@ function outboxOf(text: string): Outbox {
 function sealed(outbox: Outbox, key: Uint8Array | undefined): Buffer {
   const writer = new RecordWriter(key);
   const pieces: Uint8Array[] = [];
-  for (let batch = outbox.take(); batch !== undefined; batch = outbox.take()) pieces.push(...writer.seal(batch.pieces));
+  for (let batch = outbox.take(); batch !== undefined; batch = outbox.take())
+    pieces.push(...(key === undefined ? writer.authenticate(batch.pieces) : writer.encrypt(batch.pieces)));
   return Buffer.concat(pieces);
 }
 
@@ -103,10 +104,11 @@ describe('frames', () => {
     for (let id = 1; id <= 20; id++) {
       const outbox = new Outbox();
       outbox.add({ kind: 1, id, head: Buffer.from('head'), data: [data] });
-      inbox.take(Buffer.concat(outbox.take()!.pieces));
+      const { pieces, shards } = outbox.take()!;
+      inbox.take(Buffer.concat([...pieces, ...shards]));
       inbox.drop(id);
       // The rest may already be on its way.
-      inbox.take(Buffer.concat(outbox.take()!.pieces));
+      inbox.take(Buffer.concat(outbox.take()!.shards));
     }
     expect(heldCount).toBe(0);
   });
@@ -155,13 +157,13 @@ describe('frames', () => {
   });
 });
 
-describe('encrypted records', () => {
-  it('are refused if modified, dropped or replayed', () => {
+describe('sealed records', () => {
+  it.each(['encrypt', 'authenticate'] as const)('are refused if modified, dropped or replayed (%s)', (seal) => {
     const outbox = new Outbox();
     const writer = new RecordWriter(KEY);
     const records = ['one', 'two', 'three'].map((text, index) => {
       outbox.add({ kind: 1, id: index + 1, head: Buffer.from(text) });
-      return Buffer.concat(writer.seal(outbox.take()!.pieces));
+      return Buffer.concat(writer[seal](outbox.take()!.pieces));
     });
     const [one, two, three] = records as [Buffer, Buffer, Buffer];
     const refuses = (bytes: readonly Buffer[], count: number, key = KEY): void => {
@@ -173,6 +175,8 @@ describe('encrypted records', () => {
     refuses([one, three], 1);
     refuses([two], 0);
     refuses([one], 0, new Uint8Array(32));
+    // The bit that marks an encrypted record.
+    refuses([one, Buffer.concat([Buffer.of(two[0]! ^ 0x80), two.subarray(1)])], 1);
     for (let bit = 32; bit < two.length * 8; bit++) {
       const changed = Buffer.from(two);
       changed[bit >> 3] = changed[bit >> 3]! ^ (1 << (bit & 7));

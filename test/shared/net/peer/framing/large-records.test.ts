@@ -168,7 +168,7 @@ it.each([
     ),
   ];
   const records = frames.flatMap(([kind, size]) =>
-    writer.seal([frameOf(kind, 1, Buffer.concat([uint32(100_000, 0)], size))]),
+    writer.authenticate([frameOf(kind, 1, Buffer.concat([uint32(100_000, 0)], size))]),
   );
   expect(() => reader.push(Buffer.concat(records))).toThrow(reason);
 });

@@ -19,7 +19,11 @@ it('records of any size arrive intact', async () => {
   });
   accepted.on('data', (chunk: Buffer) => reader.push(chunk));
   const writer = new RecordWriter(key);
-  client.end(Buffer.concat(bodies.flatMap((body) => writer.seal([body]))));
+  client.end(
+    Buffer.concat(
+      bodies.flatMap((body, index) => (index % 3 === 1 ? writer.encrypt([body]) : writer.authenticate([body]))),
+    ),
+  );
   await once(accepted, 'close');
   expect(received).toEqual(bodies);
 });
