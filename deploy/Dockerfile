@@ -33,6 +33,8 @@ RUN chmod 755 /usr/bin/docker-entrypoint.sh /usr/bin/minio \
  && install -d -m 777 /data /data1 /data2 \
  && install -d -o 1000 -g 1000 /config /config/.minio /config/.minio/certs
 ENV MC_CONFIG_DIR=/tmp/.mc
+# The default credentials work only through the container's own localhost, not through a published port.
+ENV MTS_REQUIRE_CREDENTIALS=on
 # There is no USER: volumes that MinIO's image wrote belong to root. Any other user works with volumes that it owns.
 VOLUME ["/data"]
 EXPOSE 9000

@@ -27,7 +27,8 @@ export function buildDeb(folder: string, executable: string, components: readonl
     'usr/lib/systemd/system/mts.service',
     replaceExactly(readFileSync('deploy/mts.service', 'utf8'), '/usr/local/bin/', '/usr/bin/'),
   );
-  add('etc/default/mts', readFileSync('deploy/mts.default'), 0o600);
+  // postinst creates /etc/default/mts from this file, with a password.
+  add('usr/share/mts/mts.default', readFileSync('deploy/mts.default'));
   add('usr/share/bash-completion/completions/mts', completionScripts.bash);
   // zsh runs this file as the completion function, which then replaces itself.
   const zshFunction = /^_mts\(\) \{$.*?^\}$/ms.exec(completionScripts.zsh)?.[0];
@@ -41,7 +42,6 @@ export function buildDeb(folder: string, executable: string, components: readonl
   add('usr/share/doc/mts/CHANGELOG.md', readFileSync('CHANGELOG.md'));
   for (const script of ['postinst', 'prerm', 'postrm'])
     add(`DEBIAN/${script}`, readFileSync(`packaging/debian/${script}`), 0o755);
-  add('DEBIAN/conffiles', '/etc/default/mts\n');
   add(
     'DEBIAN/control',
     `Package: mts

@@ -110,9 +110,11 @@ jobs:
       - name: Copy a file with the executable to a server in the image
         timeout-minutes: 5
         env:
-          MC_HOST_image: http://minioadmin:minioadmin@127.0.0.1:9000
+          MINIO_ROOT_USER: operator
+          MINIO_ROOT_PASSWORD: operator-secret
+          MC_HOST_image: http://operator:operator-secret@127.0.0.1:9000
         run: |
-          docker run --detach --publish 127.0.0.1:9000:9000 mts
+          docker run --detach --publish 127.0.0.1:9000:9000 --env MINIO_ROOT_USER --env MINIO_ROOT_PASSWORD mts
           mts=release/mts-linux-$ARCH
           "$mts" ready image
           "$mts" mb image/files

@@ -118,6 +118,17 @@ it('a MinIO host moves to the package and back', async () => {
   expect((await host.run('mc ls --versions app/files')).trim().split('\n')).toHaveLength(4);
 });
 
+it('the package generates a root password for a new host, and keeps it when it is installed again', async () => {
+  await using host = await startHost();
+  const install = (): Promise<string> =>
+    host.run('dpkg --install release/*.deb >/dev/null; stat -c %a /etc/default/mts; grep ^MINIO_ROOT /etc/default/mts');
+  const first = await install();
+  expect(first).toMatch(/^600\nMINIO_ROOT_USER='admin'\nMINIO_ROOT_PASSWORD='\w{32}'\n$/);
+  expect(await install()).toBe(first);
+  await host.run('dpkg --purge mts; test ! -e /etc/default/mts');
+  expect(await install()).not.toBe(first);
+});
+
 it('the package keeps configuration and data through an upgrade and a removal', { tags: ['soak'] }, async () => {
   await using host = await startHost();
   const sh = (script: string): Promise<string> => host.run(script);

@@ -45,6 +45,12 @@ async function succeeds(container: Container, script: string): Promise<string> {
   return stdout;
 }
 
+it('stops at once without root credentials, and names their variables', async () => {
+  await using container = new Container(image, { volumes: { '/data': volume() } });
+  await untilPrinted(container, 'Set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD');
+  expect(container.output).toContain('no root credentials are set');
+});
+
 it('serves the volumes that MinIO wrote as root, with Docker secrets and the usual health checks', async () => {
   const { manifest, drives } = unpackFixture('2025-xl4', volume());
   const { accessKey, secretKey } = manifest.credentials;
@@ -146,7 +152,10 @@ it('forms a cluster when the names of its nodes resolve only later', { tags: ['s
 it('without arguments serves /data, with the certificate in /root/.minio/certs', async () => {
   const data = volume();
   const certificates = volume({ 'public.crt': one.cert, 'private.key': one.key });
-  await using container = new Container(image, { volumes: { '/data': data, '/root/.minio/certs': certificates } });
+  await using container = new Container(image, {
+    env: CREDENTIALS,
+    volumes: { '/data': data, '/root/.minio/certs': certificates },
+  });
   await untilPrinted(container, 'API: https://');
   expect(readdirSync(data)).toContain('.minio.sys');
   await succeeds(container, HEALTH_CHECK);
@@ -161,7 +170,7 @@ it(
     writeFileSync(join(config, '.minio/certs/public.crt'), one.cert);
     writeFileSync(join(config, '.minio/certs/private.key'), one.key);
     await using container = new Container(image, {
-      env: { MINIO_USERNAME: 'store', MINIO_GROUPNAME: 'store', MINIO_UID: '1234', MINIO_GID: '1234' },
+      env: { ...CREDENTIALS, MINIO_USERNAME: 'store', MINIO_GROUPNAME: 'store', MINIO_UID: '1234', MINIO_GID: '1234' },
       volumes: { '/data1': data, '/config': config },
     });
     await untilPrinted(container, 'API: https://');
