@@ -1,6 +1,6 @@
 'use strict';
 // npm runs this after an install.
-// In a project, it links `minio` next to `mts`, for `npx minio`. As a `bin` of the
+// In a project, it links `minio` next to `mts`, for npm scripts. As a `bin` of the
 // package, `minio` would also be installed globally and replace a real MinIO.
 const { existsSync, realpathSync, symlinkSync } = require('node:fs');
 const { join, relative } = require('node:path');

@@ -61,8 +61,18 @@ it('shell examples use existing commands and flags', () => {
         block
           .replaceAll('\\\n', '')
           .replaceAll(' && ', '\n')
-          .match(/(?<=^ *(?:npx )?mts )[a-z][^#|>\n]*/gm) ?? [],
+          .match(/(?<=^ *(?:node bin\/run\.js|mts) )[a-z][^#|>\n]*/gm) ?? [],
     );
   expect(examples.length).toBeGreaterThan(100);
   expect(examples.filter((example) => !isValid(example))).toEqual([]);
+});
+
+it('no example lets npx fetch an unrelated package named mts or minio', () => {
+  expect(['README.md', ...writtenPages].filter((page) => /npx (?:mts|minio)\b/.test(read(page)))).toEqual([]);
+});
+
+it('no example puts a secret key among the arguments of mts, where other users can see it', () => {
+  const withSecret = /\bmts (?:alias set \S+ \S+ \w\S* \w|admin user add \S+ \S+ [\w"']|.*--secret-key )/;
+  const lines = ['README.md', ...writtenPages].flatMap((page) => read(page).split('\n'));
+  expect(lines.filter((line) => withSecret.test(line))).toEqual([]);
 });
