@@ -15,6 +15,7 @@ import { checkFileSystems } from './checks/file-systems.js';
 import { checkJobs } from './checks/jobs.js';
 import { checkNodeLoss, checkQuorum, checkSharedDisks } from './checks/layout.js';
 import { checkClocks, checkNodes, checkVersions, startingFinding, type ClockOffset } from './checks/nodes.js';
+import { checkPermissions } from './checks/permissions.js';
 import { checkPolicies, checkPolicyEvaluation } from './checks/policies.js';
 import { checkProvisioning } from './checks/provisioning.js';
 import {
@@ -85,6 +86,7 @@ class Examination {
       this.#attempt('credentials', () => checkCredentials(s3, this.#signal)),
       this.#attempt('public-buckets', () => checkPublicBuckets(s3, this.#signal)),
       this.#attempt('policies', () => checkPolicies(s3, this.#signal)),
+      this.#attempt('permissions', () => checkPermissions(s3, this.#signal)),
       this.#attempt('provisioning', () => checkProvisioning(s3, this.#signal)),
       this.#attempt('jobs', async () => checkJobs(new (await loadAdmin()).JobsClient(s3), this.#alias, this.#signal)),
     ]);

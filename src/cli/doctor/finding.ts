@@ -16,6 +16,7 @@ export const CHECKS = [
   'space',
   'inodes',
   'file-system',
+  'permissions',
   'shared-disk',
   'node-loss',
   'unreadable-objects',

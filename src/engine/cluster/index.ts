@@ -35,7 +35,7 @@ export { LockGroup } from './locks/lock-group.js';
 export { NodeLocker, serveNodeLocks } from './locks/node-locks.js';
 export { LockTable, type LockClaim, type LockOwner, type LockVote, type LockVoter } from './locks/lock-table.js';
 export { checkSubmounts, mountTable } from './layout/mounts.js';
-export { NewDirectories, recreateDirectory } from './pools/new-folders.js';
+export { createDriveDirectory, NewDirectories, recreateDirectory } from './pools/new-folders.js';
 export * from './parity.js';
 export * from './placement.js';
 export * from './quorum.js';

@@ -33,6 +33,8 @@ export interface DriveInfo {
   readonly refusesWrites?: 'read-only' | 'denied' | 'full';
   /** Set while the drive has the file at `LIVENESS_PROBE_PATH`. */
   readonly isKnocked?: true;
+  /** Set if any local user can enter the drive's directory. */
+  readonly admitsOthers?: true;
 }
 
 /** In the system volume. Another server creates it to find out whether the drive is in use; see local/claims.ts. */
@@ -49,6 +51,8 @@ export interface VolumeInfo {
   readonly createdMs: number;
   /** The directory's mtime: when any process last created, moved or removed an entry. Undefined from older nodes. */
   readonly modifiedMs?: number;
+  /** Set if the directory's own mode lets any local user enter it. */
+  readonly admitsOthers?: true;
 }
 
 /**

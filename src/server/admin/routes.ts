@@ -87,6 +87,7 @@ import {
   verifyTier,
 } from './calls/tiers.js';
 import { traffic } from './calls/traffic.js';
+import { listOpenDirectories } from './calls/open-directories.js';
 import { listUndecryptable } from './calls/undecryptable.js';
 import { groupInfo, listGroups, setStatusOfGroup, updateMembers } from './calls/groups.js';
 import { SSH_KEY_CALLS } from './calls/ssh-keys.js';
@@ -379,6 +380,13 @@ export const ADMIN_CALLS: readonly Row[] = [
     name: 'ListUndecryptable',
     needs: ['ServerInfo'],
     call: listUndecryptable,
+  },
+  {
+    method: 'GET',
+    path: 'mts/open-directories',
+    name: 'ListOpenDirectories',
+    needs: ['ServerInfo'],
+    call: listOpenDirectories,
   },
   { method: 'POST', path: 'mts/simulate-policy', name: 'SimulatePolicy', needs: ['GetPolicy'], call: simulatePolicy },
   { method: 'GET', path: 'mts/bucket-access', name: 'BucketAccess', needs: ['GetPolicy'], call: bucketAccess },

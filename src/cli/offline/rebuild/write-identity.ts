@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { silentLog, UsageError } from '../../../shared/base/index.js';
 import { DriveClaims, LocalDrive, requirePosix } from '../../../engine/drive/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
-import { syncPath } from '../../../shared/platform/index.js';
+import { DRIVE_DIRECTORY_MODE, syncPath } from '../../../shared/platform/index.js';
 import { lookAt } from '../format/observation.js';
 import type { RebuiltDrive } from './types.js';
 
@@ -81,7 +81,7 @@ interface Owner {
 }
 
 async function makeFolder(path: string, { uid, gid }: Owner): Promise<void> {
-  if ((await mkdir(path, { recursive: true })) === undefined) return;
+  if ((await mkdir(path, { recursive: true, mode: DRIVE_DIRECTORY_MODE })) === undefined) return;
   if (process.getuid?.() === 0) await chown(path, uid, gid);
   await syncPath(dirname(path));
 }

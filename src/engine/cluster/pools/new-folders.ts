@@ -3,6 +3,7 @@ import { mkdir, rmdir, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
 import type { DriveEndpoint } from '../layout/endpoints.js';
+import { DRIVE_DIRECTORY_MODE } from '../../../shared/platform/index.js';
 
 /** Tracks the directories created for new drives, including parents, so that a failed start leaves none behind. */
 export class NewDirectories {
@@ -10,7 +11,7 @@ export class NewDirectories {
   readonly #uppermost = new Map<string, string>();
 
   async make({ path }: DriveEndpoint): Promise<void> {
-    const uppermost = await mkdir(path, { recursive: true });
+    const uppermost = await createDriveDirectory(path);
     if (uppermost !== undefined) this.#uppermost.set(path, uppermost);
   }
 
@@ -21,6 +22,13 @@ export class NewDirectories {
   }
 }
 
+/** Returns the topmost directory that it created. Parents stay open, because they can also lead to other users' drives. */
+export async function createDriveDirectory(path: string): Promise<string | undefined> {
+  const parent = await mkdir(dirname(path), { recursive: true });
+  const own = await mkdir(path, { recursive: true, mode: DRIVE_DIRECTORY_MODE });
+  return parent ?? own;
+}
+
 /** Recreates the directory of a lost drive; see PoolContext. */
 export async function recreateDirectory(
   path: string,
@@ -29,6 +37,6 @@ export async function recreateDirectory(
 ): Promise<boolean> {
   const [parent, root] = await Promise.all([stat(dirname(path)), stat('/')]);
   if ((deviceId !== undefined && parent.dev !== deviceId) || (parent.dev === root.dev && !allowRootDrive)) return false;
-  await mkdir(path);
+  await mkdir(path, DRIVE_DIRECTORY_MODE);
   return true;
 }

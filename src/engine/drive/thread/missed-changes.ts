@@ -10,6 +10,7 @@ import { createHash } from 'node:crypto';
 import { lstatSync, mkdirSync } from 'node:fs';
 
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import { DRIVE_DIRECTORY_MODE } from '../../../shared/platform/index.js';
 import { createLink, readLink } from './files/links.js';
 import type { ChangedName, MissedChanges } from '../drive.js';
 import { guarded, isErrno } from '../failures.js';
@@ -105,7 +106,7 @@ export class MissedChangeLog {
     } catch (error) {
       if (isErrno(error, 'EEXIST')) return;
       if (!isErrno(error, 'ENOENT')) throw error;
-      mkdirSync(directory, { recursive: true });
+      mkdirSync(directory, { recursive: true, mode: DRIVE_DIRECTORY_MODE });
       createLink(content, `${directory}/${name}`);
       this.#counts.set(slot, 1);
     }

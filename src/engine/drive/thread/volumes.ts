@@ -15,7 +15,7 @@ import { basename, dirname } from 'node:path';
 
 import { compareKeys, StorageError } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
-import { bytesOfFileSystem, renameSync } from '../../../shared/platform/index.js';
+import { admitsOthers, DRIVE_DIRECTORY_MODE, bytesOfFileSystem, renameSync } from '../../../shared/platform/index.js';
 import { LIVENESS_PROBE_PATH, type DriveInfo, type VolumeInfo } from '../drive.js';
 import { guarded, isErrno } from '../failures.js';
 import { entriesIn, hasEntry } from './files/entries.js';
@@ -56,7 +56,7 @@ export class Volumes {
     root.check();
     return guarded('read file system usage', root.path, () => {
       const fs = statfsSync(root.path);
-      const { dev: deviceId, ino: directoryInode } = statSync(root.path);
+      const { dev: deviceId, ino: directoryInode, mode } = statSync(root.path);
       return {
         ...bytesOfFileSystem(fs),
         totalInodes: fs.files,
@@ -65,6 +65,7 @@ export class Volumes {
         folderInode: directoryInode,
         isRootDevice: deviceId === statSync('/').dev,
         fileSystem: root.fileSystem.name,
+        ...(admitsOthers(mode) && { admitsOthers: true }),
         ...(root.fileSystem.diskId !== undefined && { diskId: root.fileSystem.diskId }),
         ...writeAccess(root.tmp),
         ...(existsSync(`${root.path}/${SYSTEM_VOLUME}/${LIVENESS_PROBE_PATH}`) && { isKnocked: true }),
@@ -77,7 +78,7 @@ export class Volumes {
     const { root } = this;
     root.check();
     try {
-      spares.withSpace('system-creation', () => mkdirSync(root.folderOf(volume)));
+      spares.withSpace('system-creation', () => mkdirSync(root.folderOf(volume), DRIVE_DIRECTORY_MODE));
       await this.syncs.folder(root.path);
     } catch (error) {
       if (isErrno(error, 'EEXIST'))
@@ -98,6 +99,7 @@ export class Volumes {
         name: volume,
         createdMs: Math.trunc(stat.birthtimeMs > 0 ? stat.birthtimeMs : stat.ctimeMs),
         modifiedMs: Math.trunc(stat.mtimeMs),
+        ...(admitsOthers(stat.mode) && { admitsOthers: true }),
       };
     });
   }

@@ -3,10 +3,16 @@ import { access, constants, mkdir, opendir, readFile, realpath, stat, statfs, wr
 import { basename, dirname, join } from 'node:path';
 
 import { errorMessage, isErrno } from '../../../shared/base/index.js';
-import { checkSubmounts, isHiddenName, mountTable, RESIZE_MARK } from '../../../engine/cluster/index.js';
+import {
+  createDriveDirectory,
+  checkSubmounts,
+  isHiddenName,
+  mountTable,
+  RESIZE_MARK,
+} from '../../../engine/cluster/index.js';
 import type { DriveInfo } from '../../../engine/drive/index.js';
 import { decodeFormatJson, SYSTEM_VOLUME, type FormatJson } from '../../../shared/format/index.js';
-import { bytesOfFileSystem, fileSystemAt } from '../../../shared/platform/index.js';
+import { DRIVE_DIRECTORY_MODE, bytesOfFileSystem, fileSystemAt } from '../../../shared/platform/index.js';
 
 export interface NewDrivesQuery {
   readonly drives: readonly {
@@ -58,7 +64,8 @@ async function examine(
   }
   if (query.mark !== undefined && format === undefined) {
     const file = join(real, SYSTEM_VOLUME, RESIZE_MARK);
-    await mkdir(dirname(file), { recursive: true });
+    await createDriveDirectory(real);
+    await mkdir(dirname(file), { recursive: true, mode: DRIVE_DIRECTORY_MODE });
     await writeFile(file, query.mark, { flush: true });
   }
   const [usage, { dev }, root] = await Promise.all([statfs(existing), stat(existing), stat('/')]);

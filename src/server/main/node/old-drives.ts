@@ -7,6 +7,7 @@ import { lstat, mkdir, readdir, readFile, realpath, rename, rmdir, unlink, write
 import { dirname, join, sep } from 'node:path';
 
 import { errorMessage, isErrno, type Log } from '../../../shared/base/index.js';
+import { DRIVE_DIRECTORY_MODE } from '../../../shared/platform/index.js';
 import { isBucketName } from '../../../shared/bucket/index.js';
 import {
   drivesByPool,
@@ -25,7 +26,7 @@ import { ownFolders } from './layout.js';
 /** These patterns match paths in the system volume. */
 const MARKER = /^(?:format\.json(?:\.mts-\w+)?|pool\.bin|mts\/(?:resizing|format\.json\.before))$/;
 const BOOKKEEPING = [
-  /^mts\/(?:spare|generation|missed|served-by\.json|knock)(?:\/|$)/,
+  /^mts\/(?:spare|generation|missed|served-by\.json|isolation\.json|knock)(?:\/|$)/,
   /^(?:tmp-old|tmp\/\.trash)\//,
   /^buckets\/(?:[^/]+\/\.metacache|(?:[^/]+\/)?\.usage-cache\.bin(?:\.bkp)?|\.healing\.bin)(?:\/|$)/,
 ];
@@ -116,7 +117,7 @@ async function retire({ path }: EmptiedDrive, current: readonly string[], { args
       else if (!isBucketName(name) || isDriveDirectory(entry) || !(await removeIfEmpty(entry, dev))) left.add(name);
     }
     const mark = join(path, SYSTEM_VOLUME, RESIZE_MARK);
-    await mkdir(dirname(mark), { recursive: true });
+    await mkdir(dirname(mark), { recursive: true, mode: DRIVE_DIRECTORY_MODE });
     await writeFile(`${mark}.new`, finishedMark(args), { flush: true });
     await rename(`${mark}.new`, mark);
     return [...left].sort();

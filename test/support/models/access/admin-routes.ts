@@ -3,7 +3,7 @@
  * actions that MinIO checks. It is not derived from the server's tables.
  */
 const TABLE = `
-  ServerInfo: GET info, GET metrics, GET mts/narrowed-policies, GET mts/provisioning, GET mts/traffic, GET mts/undecryptable
+  ServerInfo: GET info, GET metrics, GET mts/narrowed-policies, GET mts/provisioning, GET mts/traffic, GET mts/undecryptable, GET mts/open-directories
   StorageInfo: GET storageinfo
   DataUsageInfo: GET datausageinfo, GET mts/space
   Heal: POST mts/space/reclaim, POST mts/space/reclaim-shown

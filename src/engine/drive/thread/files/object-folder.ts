@@ -3,7 +3,7 @@ import { mkdirSync, rmdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 
 import { shortageOf, toError } from '../../../../shared/base/index.js';
-import { renameSync } from '../../../../shared/platform/index.js';
+import { DRIVE_DIRECTORY_MODE, renameSync } from '../../../../shared/platform/index.js';
 import { isErrno, unlessErrno } from '../../failures.js';
 import { pathExists } from './file-steps.js';
 import type { DriveRoot } from './root.js';
@@ -14,7 +14,7 @@ import type { DriveRoot } from './root.js';
  */
 export function makeFolder(directory: string, volumeDirectory: string): void {
   try {
-    mkdirSync(directory);
+    mkdirSync(directory, DRIVE_DIRECTORY_MODE);
   } catch (error) {
     if (isErrno(error, 'EEXIST')) return;
     const parent = dirname(directory);
@@ -27,7 +27,7 @@ export function makeFolder(directory: string, volumeDirectory: string): void {
 /** Some file systems, such as exFAT through FUSE, report a forbidden character as ENOENT instead of EINVAL. */
 function makeInParent(directory: string): void {
   try {
-    mkdirSync(directory);
+    mkdirSync(directory, DRIVE_DIRECTORY_MODE);
   } catch (error) {
     if (!isErrno(error, 'ENOENT') || !pathExists(dirname(directory))) throw error;
     throw Object.assign(toError(error), { code: 'EINVAL' });

@@ -6,6 +6,7 @@ import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 
 import { StorageError } from '../../../../shared/base/index.js';
+import { DRIVE_DIRECTORY_MODE } from '../../../../shared/platform/index.js';
 import { isErrno } from '../../failures.js';
 import { unlinkIfThere } from './file-steps.js';
 import { checkName } from './names.js';
@@ -51,7 +52,7 @@ export class WorkArea {
   makeDataDir(transaction: string, dataDir: string): void {
     if (this.dataDirs(transaction).has(dataDir)) return;
     const directory = this.path(transaction, dataDir);
-    this.create(transaction, () => mkdirSync(directory));
+    this.create(transaction, () => mkdirSync(directory, DRIVE_DIRECTORY_MODE));
     this.#live.get(transaction)?.add(dataDir);
   }
 
@@ -80,7 +81,7 @@ export class WorkArea {
     for (const path of [dirname(this.root.tmp), this.root.tmp]) {
       try {
         // Without it nothing can be deleted.
-        this.spares.withSpace('removal', () => mkdirSync(path));
+        this.spares.withSpace('removal', () => mkdirSync(path, DRIVE_DIRECTORY_MODE));
       } catch (error) {
         if (!isErrno(error, 'EEXIST')) throw error;
       }

@@ -6,7 +6,7 @@
 import { lstatSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 
 import { LEGACY_DATA_DIR } from '../../../../shared/format/index.js';
-import { renameSync } from '../../../../shared/platform/index.js';
+import { DRIVE_DIRECTORY_MODE, renameSync } from '../../../../shared/platform/index.js';
 import { isErrno, unlessErrno } from '../../failures.js';
 import { pathExists, unlinkIfThere } from '../files/file-steps.js';
 import { removeEmptyFolder } from '../files/object-folder.js';
@@ -62,7 +62,7 @@ export function gatherLegacyParts(objectDirectory: string): void {
 export function moveLegacyParts(from: string, to: string): void {
   const parts = partFilesIn(from);
   if (parts.length === 0) return;
-  unlessErrno(() => mkdirSync(to), 'EEXIST');
+  unlessErrno(() => mkdirSync(to, DRIVE_DIRECTORY_MODE), 'EEXIST');
   for (const name of parts) renameSync(`${from}/${name}`, `${to}/${name}`);
 }
 
