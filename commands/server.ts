@@ -86,7 +86,10 @@ export default class Server extends Command {
     }),
     isolated: Flags.boolean({
       description:
-        'for a test restore: turn off replication, notifications, log targets, lifecycle rules, and changes in tiers and the KMS',
+        'for a test restore: turn off replication, notifications, log targets, lifecycle rules, and changes in tiers and the KMS; the drives remember it',
+    }),
+    'end-isolation': Flags.boolean({
+      description: 'start once with this flag to put drives that were used with --isolated into production',
     }),
     'without-pool': Flags.string({
       ...lastOf,
@@ -156,6 +159,7 @@ export default class Server extends Command {
       isQuiet: flags.quiet,
       isReadOnly: flags['read-only'],
       isIsolated: flags.isolated,
+      endsIsolation: flags['end-isolation'],
       withoutPools: flags['without-pool'] ?? [],
       sftp: flags.sftp ?? [],
       ignored: ignored.map((flag) => `--${flag}`),

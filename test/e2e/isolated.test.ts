@@ -1,10 +1,11 @@
 // @module-tag system
 /** `mts server --isolated` on drives that are configured to reach other servers, with work pending for each of them. */
-import { readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 
-import { openServer } from '../../src/server/main/server.js';
+import type { ServerConfig } from '../../src/server/main/open-node.js';
+import { openServer, type OpenServer } from '../../src/server/main/server.js';
 import { startServer } from '../../src/server/main/start-server.js';
 import { silentLog } from '../../src/shared/base/index.js';
 import { Admin } from '../../src/shared/client/admin/admin.js';
@@ -75,10 +76,13 @@ async function checkIsolation(workers: number, isThorough: boolean): Promise<voi
   const queued = (): unknown[] => readdirSync(at('queue'), { recursive: true });
   const queuedBefore = queued();
   const launch = { port: original.port, flags: ['--isolated'] };
+  await using flagged = await ServerProcess.start([at('drive')], env, launch);
+  await flagged.end('SIGKILL');
+  // The drives remember the flag.
   await using isolated = await ServerProcess.start(
     [at('drive')],
     { ...env, MTS_REQUEST_WORKERS: String(workers) },
-    launch,
+    { port: original.port },
   );
   expect(await mts('cluster status srv')).toContain('the server is isolated');
   expect(isolated.output).toContain('NOTE: the server is isolated');
@@ -128,8 +132,8 @@ async function checkIsolation(workers: number, isThorough: boolean): Promise<voi
   expect(queued()).toEqual(queuedBefore);
   if (!isThorough) return;
 
-  // Without the flag, the same drives have these effects.
-  await original.start();
+  // Once the isolation has ended, the same drives have these effects.
+  await using _ = await ServerProcess.start([at('drive')], env, { ...launch, flags: ['--end-isolation'] });
   for (const path of ['/NOTIFY', '/AUDIT', '/data/pending', '/peer/iam-item'])
     await expect.poll(() => site.keys('data').then(() => received.join()), WAIT).toContain(path);
   await expect.poll(() => toTier.writes.join(), WAIT).toContain('PUT');
@@ -138,7 +142,7 @@ async function checkIsolation(workers: number, isThorough: boolean): Promise<voi
 
 it('changes nothing outside its drives, with request workers', () => checkIsolation(2, false));
 for (const workers of [1, 2])
-  it(`holds its work back through a scan, until a normal start (workers: ${workers})`, { tags: ['soak'] }, () =>
+  it(`holds its work back through a scan, until the isolation ends (workers: ${workers})`, { tags: ['soak'] }, () =>
     checkIsolation(workers, true),
   );
 
@@ -178,7 +182,7 @@ it('forms no cluster with a node that is not isolated', async () => {
   const drives = addresses.map((address, index) => `http://${address}${String(folder)}/${index}`);
   let stop: () => void;
   const stopped = new Promise<void>((resolve) => (stop = resolve));
-  const warn = (message: string): void => (message.includes('was started with --isolated') ? stop() : undefined);
+  const warn = (message: string): void => (message.includes('is isolated, and node') ? stop() : undefined);
   const nodes = addresses.map((address, index) =>
     openServer({ ...CONFIG, address, drives, stopped, log: { ...silentLog, warn }, isIsolated: index === 0 }).then(
       (server) => server.close(0),
@@ -186,4 +190,101 @@ it('forms no cluster with a node that is not isolated', async () => {
   );
   expect(await Promise.allSettled(nodes)).toMatchObject([{ status: 'rejected' }, { status: 'rejected' }]);
   await stopped;
+});
+
+const isIsolated = ({ notice = '' }: OpenServer): boolean => notice.includes('isolated');
+const recordOn = (drive: string): string => join(drive, '.minio.sys/mts/isolation.json');
+
+/** Starts and stops a server. */
+async function startsIsolated(drives: readonly string[], flags: Partial<ServerConfig> = {}): Promise<boolean> {
+  const server = await openServer({ ...CONFIG, drives, ...flags });
+  await server.close(0);
+  return isIsolated(server);
+}
+
+const drivesIn = (folder: { toString(): string }): [string, string, string, string] =>
+  [0, 1, 2, 3].map((index) => join(String(folder), String(index))) as [string, string, string, string];
+
+it('stays isolated until --end-isolation, also in startServer and with --read-only', async () => {
+  using folder = temporaryFolder('isolated');
+  const drives = drivesIn(folder);
+  expect(await startsIsolated(drives)).toBe(false);
+  expect(await startsIsolated(drives, { isIsolated: true, isReadOnly: true })).toBe(true);
+  expect(await startsIsolated(drives, { endsIsolation: true })).toBe(false);
+  expect(drives.map(recordOn).filter(existsSync)).toEqual([]);
+
+  await startsIsolated(drives, { isIsolated: true });
+  expect(await startsIsolated(drives, { isReadOnly: true })).toBe(true);
+  const warnings: string[] = [];
+  const log = { ...silentLog, warn: (message: string): void => void warnings.push(message) };
+  {
+    await using embedded = await startServer({ drives, log, ...KEYS });
+    expect((await mtsOn(embedded, ['cluster', 'status', 'srv'])).stdout).toContain('--end-isolation');
+    expect(warnings.join()).toContain('--end-isolation');
+  }
+  for (const flags of [{ isIsolated: true }, { isReadOnly: true }])
+    await expect(startsIsolated(drives, { ...flags, endsIsolation: true })).rejects.toThrow('cannot be combined');
+  expect(await startsIsolated(drives)).toBe(true);
+  expect(await startsIsolated(drives, { endsIsolation: true })).toBe(false);
+  expect(await startsIsolated(drives)).toBe(false);
+});
+
+it('leaves the drives of a running server as they are if --isolated names them by mistake', async () => {
+  using folder = temporaryFolder('isolated');
+  const drives = drivesIn(folder);
+  {
+    await using _ = await startServer({ drives, ...KEYS });
+    await expect(startsIsolated(drives, { isIsolated: true })).rejects.toThrow('already in use');
+  }
+  expect(await startsIsolated(drives)).toBe(false);
+});
+
+it('follows the latest start if a drive missed it', async () => {
+  using folder = temporaryFolder('isolated');
+  const drives = drivesIn(folder);
+  const withoutFirst = async (flags: Partial<ServerConfig>): Promise<void> => {
+    renameSync(drives[0], `${drives[0]}.away`);
+    await startsIsolated(drives, flags);
+    rmSync(drives[0], { recursive: true, force: true });
+    renameSync(`${drives[0]}.away`, drives[0]);
+  };
+  await startsIsolated(drives, { isIsolated: true });
+  await withoutFirst({ endsIsolation: true });
+  expect(await startsIsolated(drives)).toBe(false);
+  await withoutFirst({ isIsolated: true });
+  expect(await startsIsolated(drives)).toBe(true);
+});
+
+it('takes damaged records for isolation', async () => {
+  using folder = temporaryFolder('isolated');
+  const drives = drivesIn(folder);
+  await startsIsolated(drives, { isIsolated: true });
+  for (const drive of drives) writeFileSync(recordOn(drive), '');
+  expect(await startsIsolated(drives)).toBe(true);
+  await startsIsolated(drives, { endsIsolation: true });
+  expect(await startsIsolated(drives)).toBe(false);
+});
+
+it('records the isolation on a drive that is replaced while it runs', async () => {
+  using folder = temporaryFolder('isolated');
+  const drives = drivesIn(folder);
+  const server = await openServer({ ...CONFIG, drives, isIsolated: true });
+  await using _ = { [Symbol.asyncDispose]: () => server.close(0) };
+  renameSync(drives[0], `${drives[0]}.lost`);
+  await expect.poll(() => existsSync(recordOn(drives[0])), WAIT).toBe(true);
+});
+
+it('keeps all nodes of a cluster isolated until all have --end-isolation', async () => {
+  using folder = temporaryFolder('isolated');
+  const addresses = [`127.0.0.1:${await reservePort()}`, `127.0.0.1:${await reservePort()}`];
+  const drives = addresses.map((address, index) => `http://${address}${String(folder)}/${index}`);
+  const start = async (flags: Partial<ServerConfig>): Promise<boolean[]> => {
+    const nodes = await Promise.all(addresses.map((address) => openServer({ ...CONFIG, address, drives, ...flags })));
+    await Promise.all(nodes.map((node) => node.close(0)));
+    return nodes.map(isIsolated);
+  };
+  await start({ isIsolated: true });
+  expect(await start({})).toEqual([true, true]);
+  expect(await start({ endsIsolation: true })).toEqual([false, false]);
+  expect(await start({})).toEqual([false, false]);
 });

@@ -88,7 +88,7 @@ export interface AdminContext {
     | undefined;
   /** Additional CA certificates (PEM) for verifying other servers. */
   readonly authorities: readonly string[];
-  /** The server was started with --isolated. */
+  /** The server changes nothing outside its drives; see `mts server --isolated`. */
   readonly isIsolated: boolean;
   /** undefined if there is no redundancy to heal from. */
   readonly sequences: HealSequences | undefined;

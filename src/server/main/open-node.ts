@@ -28,6 +28,7 @@ import { NodeDrives } from './node/drives.js';
 import { ServedSettings } from './node/served-settings.js';
 import { followClasses } from './node/storage-classes.js';
 import { fsDeployment } from './node/fs-drive.js';
+import { decideIsolation, recordIsolation, type IsolationFlags } from './node/isolation.js';
 import { openNodeKms } from './node/kms.js';
 import { ownFolders, readLayout } from './node/layout.js';
 import { Peers } from './node/peers.js';
@@ -53,7 +54,7 @@ import { VERSION } from './version.js';
 import type { RequestWorkers } from './workers/request-workers.js';
 import { startListening } from './workers/start-listening.js';
 
-export interface ServerConfig extends DeploymentSettings {
+export interface ServerConfig extends DeploymentSettings, IsolationFlags {
   /** Drive arguments as typed: directories, ranges. */
   readonly drives: readonly string[];
   /** `:9000`, `127.0.0.1:0`. */
@@ -76,8 +77,6 @@ export interface ServerConfig extends DeploymentSettings {
   readonly sftp?: readonly string[];
   /** The provisioning file, and the variables that it can refer to. */
   readonly apply?: { readonly path: string; readonly variables: Environment } | undefined;
-  /** See `S3Settings`. */
-  readonly isIsolated?: boolean | undefined;
 }
 
 /** What exists before the store opens. */
@@ -106,8 +105,8 @@ export interface OpenNode {
   readonly admission: RequestQueue;
 }
 
-function s3Settings(config: ServerConfig): S3Settings {
-  const { accessKey, secretKey, authorities = [], environment = {}, isIsolated = false } = config;
+function s3Settings(config: ServerConfig): Omit<S3Settings, 'isIsolated'> {
+  const { accessKey, secretKey, authorities = [], environment = {} } = config;
   checkCompression(environment);
   // Rejects an invalid list before any drive is touched.
   defaultBuckets(environment);
@@ -124,7 +123,6 @@ function s3Settings(config: ServerConfig): S3Settings {
     instanceId: systemRandom.uuid(),
     hasConsole: hasConsole(environment),
     isBesideConsole: hasConsole(environment) && (sharesPublicOrigin(environment) || consoleAddress(environment) === ''),
-    isIsolated,
     authorities,
   };
 }
@@ -138,12 +136,13 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
   const random = systemRandom;
   const tracer = new Tracer();
   const log = new RecentLog(config.log, clock);
-  const s3 = s3Settings(config);
+  const given = s3Settings(config);
+  const layout = await readLayout(config.drives, { listen: address, scheme, setDriveCount, stopped, log });
+  const s3 = { ...given, isIsolated: await decideIsolation(config, ownFolders(layout)) };
   const { accessKey, secretKey, former, isIsolated } = s3;
   const kms = await openNodeKms(s3.kms, { log, mayCreate: config.isReadOnly !== true && !isIsolated, services });
   const clientAuthorities = clientCaCertificates(environment, s3.authorities);
 
-  const layout = await readLayout(config.drives, { listen: address, scheme, setDriveCount, stopped, log });
   const threads = await DiskThreads.of(ownFolders(layout), 1, filesPerDrive(layout));
   const fsDrive = await findFsDrive(layout);
   const isReadOnly = config.isReadOnly === true || fsDrive !== undefined;
@@ -180,6 +179,7 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
   services.defer(opened.close);
   // Other nodes see this one leave before its drives close.
   services.defer(leave);
+  if (fs === undefined) await recordIsolation(config, { isIsolated, opened, services, log });
 
   followClasses(served, opened, log);
   const locker = new ListedLocker(peers?.lockGroup(opened.deployment) ?? new LocalLocker(), clock);

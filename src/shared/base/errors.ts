@@ -206,9 +206,9 @@ export function assert(claim: unknown, sentence: string): asserts claim {
 export function isolatedError(action: string): StorageError {
   return new StorageError(
     'server-isolated',
-    `The server is isolated and does not ${action}; to allow that, start it without --isolated`,
+    `The server is isolated and does not ${action}; to allow that, start it with --end-isolation`,
   );
 }
 
 export const ISOLATED_NOTICE =
-  'the server is isolated (--isolated): replication, notifications, log targets, lifecycle rules, and changes in tiers and the KMS are off';
+  'the server is isolated until a start with --end-isolation: replication, notifications, log targets, lifecycle rules, and changes in tiers and the KMS are off';

@@ -66,7 +66,7 @@ function isolationDifference(self: string, isIsolated: boolean, node: string, po
   const isOtherIsolated = Array.isArray(pools) && pools.some((pool) => isRecord(pool) && pool['isIsolated'] === true);
   if (isOtherIsolated === isIsolated) return undefined;
   const [isolated, other] = isIsolated ? [self, node] : [node, self];
-  return `node ${isolated} was started with --isolated, node ${other} without it; start all nodes with the same arguments`;
+  return `node ${isolated} is isolated, and node ${other} is not; start ${other} with --isolated if it is a test copy, or else ${isolated} with --end-isolation`;
 }
 
 export class Peers {

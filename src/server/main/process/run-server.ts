@@ -50,6 +50,7 @@ interface RunOptions {
   readonly isQuiet: boolean;
   readonly isReadOnly: boolean;
   readonly isIsolated: boolean;
+  readonly endsIsolation: boolean;
   /** Permanently removed pools, as they were last specified. */
   readonly withoutPools: readonly string[];
   /** The values of `--sftp`. */
@@ -142,6 +143,7 @@ async function open(options: OpenOptions, address: string, log: Log, stopped: Pr
     reducedClass: environment['MINIO_STORAGE_CLASS_RRS'],
     isReadOnly: options.isReadOnly,
     isIsolated: options.isIsolated,
+    endsIsolation: options.endsIsolation,
     withoutPools: options.withoutPools,
     sftp: options.sftp,
     apply: environment['MTS_APPLY_FILE'] ? { path: environment['MTS_APPLY_FILE'], variables: environment } : undefined,

@@ -14,7 +14,7 @@ export interface ServerSetup {
 }
 
 /** The flags of `mts server` that take no value. */
-const SWITCH = /^--?(json|read-only|isolated|quiet|q|anonymous|log-compress|no-compat)$/;
+const SWITCH = /^--?(json|read-only|isolated|end-isolation|quiet|q|anonymous|log-compress|no-compat)$/;
 
 /**
  * Throws a UsageError where the server would.

@@ -216,7 +216,7 @@ export interface ServerInfo {
   readonly region?: string;
   /** Only from an mts server. */
   readonly mts?: {
-    /** It was started with --isolated. */
+    /** Its drives were used with --isolated. */
     readonly isolated?: boolean;
     readonly warnings?: readonly string[];
     readonly replication?: readonly ReplicationLag[];

@@ -125,7 +125,7 @@ export interface ClusterState {
   readonly rawUsedBytes: number;
   /** The nodes that the queried node needs to start; empty if it needs only drives. Absent once it has started. */
   readonly waitingFor?: readonly string[];
-  /** Present if the server was started with --isolated. */
+  /** Present if the server is isolated. */
   readonly isIsolated?: true;
   /** About the configuration; they do not affect `health`. Absent where there are none. */
   readonly warnings?: readonly string[];

@@ -57,7 +57,7 @@ export const CHINESE_STATUS: Translation = {
   earlierParity: '未完成的上传或未统计的版本可能仍使用之前的 EC:{parity}',
   targetOffline: '复制目标 {name} 已离线',
   targetFailing: '向 {name} 的复制失败',
-  isolated: '警告：服务器处于隔离模式（--isolated），不会更改其磁盘之外的任何内容',
+  isolated: '警告：服务器处于隔离模式，在使用 --end-isolation 启动之前，不会更改其磁盘之外的任何内容',
   warning: '警告',
 
   offline: '已离线',

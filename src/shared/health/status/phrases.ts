@@ -60,7 +60,8 @@ const ENGLISH = {
   earlierParity: 'Open uploads or uncounted versions may have the earlier parity EC:{parity}',
   targetOffline: 'Replication target {name} is offline',
   targetFailing: 'Replication to {name} is failing',
-  isolated: 'Warning: the server is isolated (--isolated), and changes nothing outside its drives',
+  isolated:
+    'Warning: the server is isolated, and changes nothing outside its drives until a start with --end-isolation',
   warning: 'Warning',
 
   offline: 'offline',
