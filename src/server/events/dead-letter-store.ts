@@ -1,11 +1,11 @@
 /** The events that one target rejected: a directory with one file per event, limited in number. */
 import { randomBytes } from 'node:crypto';
-import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
+import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { isErrno, type Log } from '../../shared/base/index.js';
 import { syncPath } from '../../shared/platform/index.js';
-import { createDurable, QueueHome } from './queue-home.js';
+import { createDurable, createQueueDirectory, QueueHome } from './queue-home.js';
 import { reasonOf } from './receiver.js';
 
 const FILE_NAME = /^(\d{15}-[0-9a-f]{8})\.json$/;
@@ -131,7 +131,7 @@ export class DeadLetterStore {
 
   /** The event stays in the queue until this resolves, so a crash that truncates the file loses nothing. */
   async #write(folder: string, id: string, letter: DeadLetter): Promise<void> {
-    const isNew = (await mkdir(folder, { recursive: true })) !== undefined;
+    const isNew = await createQueueDirectory(folder);
     try {
       await createDurable(fileOf(folder, id), JSON.stringify(letter));
       await syncPath(folder);

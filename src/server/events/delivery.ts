@@ -106,9 +106,13 @@ export class Delivery<E extends QueueRecord> {
     };
   }
 
-  /** Resolves when the event is in the queue or was dropped. Never rejects: the request has already succeeded. */
-  async publish(event: E): Promise<void> {
-    if (await this.#enqueue(event)) return;
+  /**
+   * Resolves when the event is in the queue or was dropped. Never rejects: the request has already succeeded.
+   *
+   * @param mayDefer spares the disk an event that an online target accepts promptly
+   */
+  async publish(event: E, mayDefer = false): Promise<void> {
+    if (await this.#enqueue(event, mayDefer && this.#fault === undefined)) return;
     const fields = { waiting: this.queue.length, lost: ++this.#refused, reason: this.#fault };
     this.#log('error', 'queue-full', `the queue of target ${this.name} is full; new events are dropped`, fields);
   }
@@ -128,11 +132,12 @@ export class Delivery<E extends QueueRecord> {
     clearTimeout(this.#probeTimer);
     this.#wake?.();
     await withLimit(this.#done, CLOSE_MS_MAX);
+    await this.queue.flush();
     await withLimit(Promise.all([...this.#connections].map((open) => this.#disconnect(open))), CLOSE_MS_MAX);
   }
 
-  #enqueue(event: E): Promise<boolean> {
-    const added = this.queue.add(event, this.tools.clock.now());
+  #enqueue(event: E, isDeferred = false): Promise<boolean> {
+    const added = this.queue.add(event, this.tools.clock.now(), isDeferred);
     this.#wake?.();
     return added;
   }
@@ -298,6 +303,7 @@ export class Delivery<E extends QueueRecord> {
     const reason = reasonOf(error);
     if (this.#fault === reason || isOverload(error)) return;
     this.#fault = reason;
+    void this.queue.flush();
     const message = `target ${this.name} is offline; events are queued: ${reason}`;
     if (this.#log('warn', 'offline', message, { waiting: this.queue.length })) this.#mustLogOnline = true;
   }

@@ -4,13 +4,13 @@
  * as modification times.
  */
 import { unlink as unlinkFile, writeFile as writeText } from 'node:fs';
-import { mkdir, readdir, readFile, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { readdir, readFile, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
-import { mapParallel, shortageOf } from '../../shared/base/index.js';
-import { QueueHome } from './queue-home.js';
+import { isErrno, mapParallel, shortageOf, withLimit } from '../../shared/base/index.js';
+import { createQueueDirectory, QueueHome } from './queue-home.js';
 
 /** These use a third less CPU time than those of fs/promises. */
 const [writeFile, unlink] = [promisify(writeText), promisify(unlinkFile)];
@@ -22,6 +22,8 @@ const READ_AT_ONCE = 64;
 const TRANSIENT_RETRY_MS = 250;
 /** After this time, the queue's disk counts as hung. */
 const WRITE_WAIT_MS = 10_000;
+/** A deferred event is written after one to two of these intervals. */
+const DEFER_MS = 100;
 
 /** An entry of a queue. */
 export interface QueueRecord {
@@ -35,8 +37,11 @@ export interface QueuedEvent<E extends QueueRecord> {
   readonly name: string;
   /** undefined: on disk only. */
   event: E | undefined;
-  /** Resolves with true when the file is written, and with false if the event is in memory only. */
-  readonly written: Promise<boolean>;
+  /**
+   * Resolves with true when the file is written, and with false if the event is in memory only. Undefined while the
+   * write is deferred.
+   */
+  written: Promise<boolean> | undefined;
 }
 
 export class EventQueue<E extends QueueRecord> {
@@ -49,6 +54,11 @@ export class EventQueue<E extends QueueRecord> {
   #isHung = false;
   /** Includes events that were taken but not removed. */
   #kept = 0;
+  /** The events whose write is deferred, oldest first, each with the value of `#ticks` when it was added. */
+  readonly #deferred = new Map<QueuedEvent<E>, number>();
+  #ticks = 0;
+  #tickTimer: NodeJS.Timeout | undefined;
+  readonly #writes = new Set<Promise<boolean>>();
 
   private constructor(
     /** undefined: the queue is in memory only. */
@@ -71,7 +81,7 @@ export class EventQueue<E extends QueueRecord> {
     const queue = new EventQueue(folder, limit, readRecord, onStoreFailure, home);
     if (folder !== undefined) {
       try {
-        await home.write(folder, (filePath) => mkdir(filePath, { recursive: true }));
+        await home.write(folder, createQueueDirectory);
         const left = await home.read(folder, eventsIn);
         queue.#waiting = left.map(({ name }) => ({ name, event: undefined, written: Promise.resolve(true) }));
         queue.#kept = left.length;
@@ -88,19 +98,53 @@ export class EventQueue<E extends QueueRecord> {
     return this.#kept;
   }
 
-  /** Resolves when the event is persisted, unless the disk hangs; false if the queue is full. */
-  async add(event: E, nowMs: number): Promise<boolean> {
+  /**
+   * Resolves when the event is persisted, unless the disk hangs; false if the queue is full.
+   *
+   * @param isDeferred resolves at once, and writes the event only if it is not delivered promptly
+   */
+  async add(event: E, nowMs: number, isDeferred = false): Promise<boolean> {
     if (this.#kept >= this.limit) return false;
     this.#kept++;
     // Names are monotonic even if the clock goes back: queued events may come from an earlier process.
     this.#lastMs = Math.max(this.#lastMs, nowMs);
     const name = `${String(this.#lastMs).padStart(15, '0')}-${String(this.#count++ % 1e9).padStart(9, '0')}${ENDING}`;
-    const written =
-      this.folder === undefined ? Promise.resolve(false) : this.#write(join(this.folder, name), event.record);
-    const queued = { name, event, written };
+    const queued: QueuedEvent<E> = { name, event, written: undefined };
     if (this.#waiting.push(queued) - this.#taken > AT_HAND_MAX) this.evict(queued);
-    if (!this.#isHung) await this.#unlessHung(written);
+    if (isDeferred && queued.written === undefined) {
+      this.#deferred.set(queued, this.#ticks);
+      this.#scheduleTick();
+    } else {
+      const written = this.#store(queued);
+      if (!this.#isHung) await this.#unlessHung(written);
+    }
     return true;
+  }
+
+  /** Writes the deferred events. Resolves when all writes have ended, unless the disk hangs. */
+  async flush(): Promise<void> {
+    for (const queued of this.#deferred.keys()) void this.#store(queued);
+    if (!this.#isHung) await withLimit(Promise.all(this.#writes), WRITE_WAIT_MS);
+  }
+
+  #scheduleTick(): void {
+    this.#tickTimer ??= setTimeout(() => {
+      this.#tickTimer = undefined;
+      for (const [queued, addedAt] of this.#deferred) if (addedAt < this.#ticks) void this.#store(queued);
+      this.#ticks++;
+      if (this.#deferred.size > 0) this.#scheduleTick();
+    }, DEFER_MS).unref();
+  }
+
+  /** Starts the event's write, unless it has started. */
+  #store(queued: QueuedEvent<E>): Promise<boolean> {
+    if (queued.written !== undefined) return queued.written;
+    this.#deferred.delete(queued);
+    if (this.folder === undefined || queued.event === undefined) return (queued.written = Promise.resolve(false));
+    const written = this.#write(join(this.folder, queued.name), queued.event.record);
+    this.#writes.add(written);
+    void written.then(() => this.#writes.delete(written));
+    return (queued.written = written);
   }
 
   /** One hung disk must not stop the requests that publish events. The writes continue when it responds. */
@@ -122,7 +166,7 @@ export class EventQueue<E extends QueueRecord> {
 
   async #write(path: string, text: string): Promise<boolean> {
     try {
-      await this.home.write(path, (filePath) => writeFile(filePath, text));
+      await this.home.write(path, (filePath) => writeEvent(filePath, text));
       this.#isFailing = false;
       return true;
     } catch (error) {
@@ -135,7 +179,7 @@ export class EventQueue<E extends QueueRecord> {
 
   /** Frees the memory of an event once it is on disk. */
   evict(queued: QueuedEvent<E>): void {
-    void queued.written.then((isOnDisk) => {
+    void this.#store(queued).then((isOnDisk) => {
       if (isOnDisk) queued.event = undefined;
     });
   }
@@ -179,11 +223,23 @@ export class EventQueue<E extends QueueRecord> {
   }
 
   /** Call when the event was delivered or dead-lettered. */
-  async remove({ name, written }: QueuedEvent<E>): Promise<void> {
-    await written;
-    if (this.folder !== undefined)
-      await this.home.remove(join(this.folder, name), (filePath) => unlink(filePath).catch(() => undefined));
+  async remove(queued: QueuedEvent<E>): Promise<void> {
+    const wasDeferred = this.#deferred.delete(queued);
+    await queued.written;
+    if (this.folder !== undefined && !wasDeferred)
+      await this.home.remove(join(this.folder, queued.name), (filePath) => unlink(filePath).catch(() => undefined));
     this.#kept--;
+  }
+}
+
+async function writeEvent(path: string, text: string): Promise<void> {
+  try {
+    await writeFile(path, text);
+  } catch (error) {
+    if (!isErrno(error, 'ENOENT')) throw error;
+    // The drive was replaced, or was not mounted when the queue opened.
+    await createQueueDirectory(dirname(path));
+    await writeFile(path, text);
   }
 }
 

@@ -2,10 +2,11 @@
  * The directory of the queues and dead letters of targets without `queue_dir`. It can move to another drive while they
  * are in use. Callers name files by their path below the original directory; other paths are left as they are.
  */
-import { copyFile, mkdir, open, readdir, unlink } from 'node:fs/promises';
+import { access, copyFile, mkdir, open, readdir, unlink } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
 import { isErrno, Slots } from '../../shared/base/index.js';
-import { syncPath } from '../../shared/platform/index.js';
+import { SYSTEM_VOLUME } from '../../shared/format/index.js';
+import { DRIVE_DIRECTORY_MODE, syncPath } from '../../shared/platform/index.js';
 
 /** If their disk hangs, the queues occupy only this many threads of libuv's pool. */
 const FILE_CALLS_MAX = 4;
@@ -57,7 +58,7 @@ export class QueueHome {
     const moved = this.#moving.then(async () => {
       const current = this.#roots.at(-1);
       if (current !== root) {
-        for (const { name } of await entriesOf(current, true)) await mkdir(join(root, name), { recursive: true });
+        for (const { name } of await entriesOf(current, true)) await createQueueDirectory(join(root, name));
         this.#roots = [...this.#roots.filter((other) => other !== root), root];
         await Promise.allSettled(this.#writes);
       }
@@ -69,13 +70,23 @@ export class QueueHome {
   }
 }
 
+/**
+ * Creates a directory and its parents, and returns whether it was missing. Throws ENOENT for a directory on a drive that
+ * is not mounted, where the files would fill the root file system and vanish behind the mount.
+ */
+export async function createQueueDirectory(path: string): Promise<boolean> {
+  const system = path.lastIndexOf(sep + SYSTEM_VOLUME + sep);
+  if (system >= 0) await access(join(path.slice(0, system + 1), SYSTEM_VOLUME));
+  return (await mkdir(path, { recursive: true, mode: DRIVE_DIRECTORY_MODE })) !== undefined;
+}
+
 /** Moves the files of every queue below `from`. Each is durable below `to` before it is deleted. */
 export async function moveQueueFiles(from: string, to: string): Promise<void> {
   for (const queue of await entriesOf(from, true)) {
     const [source, target] = [join(from, queue.name), join(to, queue.name)];
     const names = (await entriesOf(source, false)).map(({ name }) => name);
     if (names.length === 0) continue;
-    await mkdir(target, { recursive: true });
+    await createQueueDirectory(target);
     for (const name of names) {
       const isCopied = await copyFile(join(source, name), join(target, name)).then(() => true, ifMissing);
       if (isCopied === true) await syncPath(join(target, name)).catch(ifMissing);

@@ -34,7 +34,6 @@ const KINDS: readonly { readonly subsystem: Subsystem; readonly takes: Subject; 
   { subsystem: 'logger_webhook', takes: 'log', open: toWebhook },
 ];
 
-/** Here `folder` holds only the dead letters of targets without `queue_dir`; undefined keeps them in memory. */
 interface Options extends TargetOptions {
   readonly deploymentId: string;
 }
@@ -44,6 +43,8 @@ interface OpenTarget {
   /** The serialized settings, for detecting changes. */
   readonly stamp: string;
   readonly endpoint: string;
+  /** Without `queue_dir`, only the records that the target does not take are written: most requests write no file. */
+  readonly mayDefer: boolean;
   readonly delivery: Promise<Delivery<QueueRecord>>;
   /** Set once its queue is loaded. */
   opened?: Delivery<QueueRecord>;
@@ -83,6 +84,7 @@ export class LogTargets {
         takes: kind.takes,
         stamp: own.stamp,
         endpoint: redactedUrl(own.text('endpoint')),
+        mayDefer: own.text('queue_dir') === '',
         delivery,
       };
       this.#targets.set(name, target);
@@ -109,11 +111,11 @@ export class LogTargets {
 
   publish(kind: Subject, record: object): void {
     const queued = { path: String(this.#count++), record: JSON.stringify(record) };
-    for (const { takes, delivery } of this.#targets.values())
-      if (takes === kind) void delivery.then((open) => open.publish(queued));
+    for (const { takes, mayDefer, delivery } of this.#targets.values())
+      if (takes === kind) void delivery.then((open) => open.publish(queued, mayDefer));
   }
 
-  /** Records queued on disk stay there for the next start. */
+  /** Undelivered records stay on disk for the next start. */
   async close(): Promise<void> {
     await Promise.all([
       this.#closed,
@@ -122,19 +124,24 @@ export class LogTargets {
   }
 
   async #open(name: string, open: Open, own: OwnSettings): Promise<Delivery<QueueRecord>> {
-    const { log } = this.options;
+    const { log, home } = this.options;
     const limit = Number(own.text('queue_size'));
-    const folder = own.text('queue_dir');
+    const folder = own.text('queue_dir') || this.options.folder;
     const queue = await EventQueue.open<QueueRecord>(
-      folder === '' ? undefined : join(folder, `minio-${name.replace(':', '-')}`),
+      folder && join(folder, `minio-${name.replace(':', '-')}`),
       limit,
-      (record) => ({ path: String(this.#count++), record }),
+      (record) => {
+        // Throws for a file that a killed process left incomplete.
+        JSON.parse(record);
+        return { path: String(this.#count++), record };
+      },
       (error) =>
         log.error(`cannot write to the queue of target ${name}; its records do not survive a restart`, {
           reason: reasonOf(error),
         }),
+      home,
     );
-    const deadLetters = await DeadLetterStore.open(folder || this.options.folder, name, limit, log, this.options.home);
+    const deadLetters = await DeadLetterStore.open(folder, name, limit, log, home);
     return new Delivery(name, queue, deadLetters, () => open(own, this.options), this.options);
   }
 }

@@ -1,7 +1,7 @@
 /** The folder of a target's undelivered events. */
 import { readdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { EventQueue, type QueueRecord } from '../../../src/server/events/event-queue.js';
 import { temporaryFolder } from '../../support/folders.js';
@@ -34,4 +34,39 @@ it('continues a queue that MinIO left', async () => {
   await (await open(path)).add(event('deleted'), 1_700_000_000_000);
   expect(readdirSync(path)).toHaveLength(2);
   expect(await allOf(await open(path))).toEqual(['put', 'deleted']);
+});
+
+it('writes a deferred event only if it is still undelivered after a moment', async () => {
+  using folder = temporaryFolder('queue');
+  const path = folder.toString();
+  const queue = await open(path);
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  for (const record of ['prompt', 'late']) await queue.add(event(record), 1, true);
+  const [prompt, late] = [queue.take()!, queue.take()!];
+  vi.advanceTimersByTime(100);
+  await queue.remove(prompt);
+  expect(late.written).toBeUndefined();
+  vi.advanceTimersByTime(100);
+  expect([prompt.written, await late.written]).toEqual([undefined, true]);
+  expect(await allOf(await open(path))).toEqual(['late']);
+});
+
+it('counts deferred events against its limit, also after a restart', async () => {
+  using folder = temporaryFolder('queue');
+  const path = folder.toString();
+  const queue = await open(path);
+  for (let count = 0; count <= 100; count++) expect(await queue.add(event('a'), 1, true)).toBe(count < 100);
+  await queue.flush();
+  expect(readdirSync(path)).toHaveLength(100);
+  expect(await (await open(path)).add(event('a'), 2, true)).toBe(false);
+});
+
+it('creates nothing in the mount point of a drive that is not mounted', async () => {
+  using folder = temporaryFolder('queue');
+  const onFailure = vi.fn();
+  const queue = await EventQueue.open(join(String(folder), '.minio.sys/mts/events/target'), 100, event, onFailure);
+  await queue.add(event('a'), 1);
+  expect(onFailure).toHaveBeenCalled();
+  expect([readdirSync(String(folder)), await allOf(queue)]).toEqual([[], ['a']]);
 });

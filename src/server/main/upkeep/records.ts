@@ -6,7 +6,7 @@ import type { ServedSettings } from '../node/served-settings.js';
 
 interface Options {
   readonly served: ServedSettings;
-  /** For dead letters; undefined on a read-only server. */
+  /** For queues and dead letters; undefined on a read-only server. */
   readonly folder: string | undefined;
   readonly home: QueueHome;
   readonly authorities: readonly string[];

@@ -190,7 +190,7 @@ const endpoint = setting('endpoint', 'url', '', 'webhook URL', { isRequired: tru
 const address = [enable, endpoint, token, certificate, privateKey] as const;
 const queue = [
   setting('queue_size', 'count', '100000', 'maximum number of queued records, and of dead letters'),
-  setting('queue_dir', 'path', '', 'directory for undelivered records; if empty, they are kept in memory'),
+  setting('queue_dir', 'path', '', 'directory for undelivered records; if empty, the node’s first drive is used'),
 ] as const;
 /** Each record is sent in its own request, with the same retries as bucket notifications. */
 const delivery = [
