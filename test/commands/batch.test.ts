@@ -365,24 +365,6 @@ describe('replicate', () => {
     expect(pushed).toMatchObject({ state: 'failed', failures: [{ key: 'ours' }] });
   });
 
-  it('pulls encrypted objects of another service to a server without a KMS, but not those of MinIO', async () => {
-    await Promise.all([s3.createBucket('amazon'), remote.createBucket('amazon')]);
-    await s3.put('amazon', 'a', content(5), { headers: { 'x-amz-server-side-encryption': 'AES256' } });
-    const calls = new BatchCalls(remote);
-    const { url, ...credentials } = endpoint;
-    for (const [type, state] of [
-      ['minio', 'failed'],
-      ['s3', 'completed'],
-    ]) {
-      const source = here('amazon', { type, endpoint: url, credentials });
-      const { id } = await calls.start(
-        job('replicate', { source, target: here('amazon'), flags: { retry: { attempts: 1 } } }),
-      );
-      await expect.poll(async () => (await calls.status(id)).state, SOON).toBe(state);
-    }
-    expect(await digestOf(remote, 'amazon', 'a')).toBe(md5(content(5)));
-  });
-
   it('does not push an object that no longer passes the filter after an overwrite', async () => {
     await Promise.all([s3.createBucket('filtered'), remote.createBucket('filtered')]);
     await s3.put('filtered', 'a', content(1), { headers: { 'x-amz-tagging': 'public=yes' } });

@@ -74,6 +74,11 @@ export class Copier {
     const stored = await this.#target.find(this.#key, versionId ?? sent.versionId);
     if (stored !== 'unknown' && (typeof stored !== 'object' || stored.size !== object.size))
       throw new Error('the target accepted the version, but does not have it');
+    if (stored !== 'unknown' && object.encryption !== undefined && stored.fields['encryption'] === '')
+      throw new ItemDenied(
+        'the object is encrypted, but the target has stored it unencrypted; delete that copy, and use a target that ' +
+          'supports server-side encryption',
+      );
   }
 
   async copyMarker(marker: DeleteMarker, isLatest: boolean): Promise<void> {

@@ -6,6 +6,7 @@ import type { ReplicateDefinition } from './definition/definition.js';
 import { isInPeriod, passesFilter } from './filter.js';
 import { walkListing, type Lister } from './keys.js';
 import { localClient } from './local-client.js';
+import { ItemDenied } from './permissions.js';
 import { openRemote } from './remote-object.js';
 import type { RemoteBucket } from './remote.js';
 import type { Run } from './run.js';
@@ -75,6 +76,10 @@ async function copy(pulling: Pull, entry: VersionEntry, modTimeNs: bigint): Prom
   try {
     const { object, layout } = await openRemote(run, remote, entry, modTimeNs);
     if (!passesFilter(definition.filter, object.version, startedMs)) return 'skipped';
+    if (object.encryption !== undefined && run.options.tools.kms === undefined)
+      throw new ItemDenied(
+        `the object is encrypted (${object.encryption}), but this server has no KMS; set MINIO_KMS_SECRET_KEY`,
+      );
     await copier.copyObject(object, layout);
     return 'done';
   } catch (error) {

@@ -28,11 +28,12 @@ interface RemoteObject {
 
 /** Throws S3Error, ConnectionError. */
 export async function openRemote(
-  { options: { definition, task, tools } }: Run<ReplicateDefinition>,
+  run: Run<ReplicateDefinition>,
   remote: RemoteBucket,
   entry: VersionEntry,
   modTimeNs: bigint,
 ): Promise<RemoteObject> {
+  const { definition, task } = run.options;
   const { s3, bucket } = remote;
   const { key } = entry;
   const source = {
@@ -66,14 +67,22 @@ export async function openRemote(
     metaUser,
     metaSys: new Map(kmsKey === undefined ? [] : [[KMS_KEY, Buffer.from(kmsKey)]]),
   };
-  // Amazon S3 encrypts every object, so another service's encryption does not make a KMS a requirement here.
-  const isEncrypted = definition.keepsVersions || tools.kms !== undefined;
   const object: OutgoingObject = {
     ...remoteContent(source, etag, size),
     version,
-    encryption: isEncrypted ? encryption?.kind : undefined,
+    encryption: await encryptionOfCopy(run, remote, encryption?.kind),
   };
   return { object, layout: () => remoteLayout(source, head, object) };
+}
+
+/** Amazon S3 reports SSE-S3 for every object, so only on MinIO and mts does it show that the owner wants encryption. */
+async function encryptionOfCopy(
+  { options: { definition, task, tools } }: Run<ReplicateDefinition>,
+  { s3 }: RemoteBucket,
+  kind: OutgoingObject['encryption'],
+): Promise<OutgoingObject['encryption']> {
+  if (kind !== 'SSE-S3' || tools.kms !== undefined || definition.keepsVersions) return kind;
+  return ['minio', 'mts'].includes(await s3.identify(task.signal)) ? kind : undefined;
 }
 
 /** Not every service reports the number of tags, or supports them. A filter cannot do without them. */
