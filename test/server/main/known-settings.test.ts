@@ -71,10 +71,26 @@ describe('settings of MinIO', () => {
     expect(missed.join()).not.toContain('operator123');
   });
 
+  it.each([
+    ['MINIO_API_ROOT_ACESS', 'MINIO_API_ROOT_ACCESS', 'off'],
+    ['MINIO_API_CORS_ALLOW_ORIGINS', 'MINIO_API_CORS_ALLOW_ORIGIN', 'https://example.com'],
+    ['MINIO_KMS_AUTO_ENCRYPTON', 'MINIO_KMS_AUTO_ENCRYPTION', 'on'],
+    ['MINIO_KMS_SECRETKEY', 'MINIO_KMS_SECRET_KEY', 'name:key'],
+  ])('are rejected if the typo %s would switch off a protection', (typo, name, value) => {
+    expect(() => validate({ [typo]: value })).toThrow(`the protection of ${name}`);
+    expect(validate({ [typo]: value, [name]: value }).missed).toHaveLength(1);
+  });
+
+  it.each(['MINIO_KMS_AUTO_ENCRYPTION', 'MINIO_AUDIT_KAFKA_ENABLE', 'MINIO_AUDIT_WEBHOOK_ENABLE_main'])(
+    'are rejected if %s is neither on nor off',
+    (name) => {
+      for (const value of ['onn', '"on"']) expect(() => validate({ [name]: value })).toThrow('neither on nor off');
+      for (const value of ['on', 'off', 'true', 'false']) expect(validate({ [name]: value }).missed).toEqual([]);
+    },
+  );
+
   it('are reported with a suggestion if mistyped, and never lead to the default credentials', () => {
-    expect(validate({ MINIO_API_ROOT_ACESS: 'off' }).missed).toEqual([
-      expect.stringContaining('MINIO_API_ROOT_ACCESS'),
-    ]);
+    expect(validate({ MINIO_DOMIAN: 'example.com' }).missed).toEqual([expect.stringContaining('MINIO_DOMAIN')]);
     expect(() => validateEnvironment({ MINIO_ROOT_USR: 'operator' }, { changes: true })).toThrow(
       'the default credentials',
     );

@@ -12,6 +12,12 @@ const EXACT_NAMES = KNOWN_SETTINGS.flatMap(({ name, treatment }) =>
 );
 const KEY_NAMES = new Set(['MINIO_ROOT_USER', 'MINIO_ROOT_PASSWORD', 'MINIO_ACCESS_KEY', 'MINIO_SECRET_KEY']);
 
+/** If a typo disabled one of these, the server would run without encryption or a restriction of access. */
+const PROTECTIVE =
+  /^MINIO_(?:(?:KMS|SSE)_AUTO_ENCRYPTION|KMS_SECRET_KEY(?:_FILE)?|KMS_KES_ENDPOINT|API_ROOT_ACCESS|API_CORS_ALLOW_ORIGIN)$/;
+/** A mistyped value of one of these would count as off. */
+const PROTECTIVE_SWITCH = /^MINIO_(?:(?:KMS|SSE)_AUTO_ENCRYPTION$|AUDIT_(?:WEBHOOK|KAFKA)_ENABLE(?:_|$))/;
+
 /** These are split into words, as a shell does. */
 const LISTS_OF_WORDS = new Set(['MINIO_ARGS', 'MINIO_ENDPOINTS', 'MINIO_OPTS', 'MINIO_VOLUMES']);
 const QUOTES_REMEDY = 'remove the quotes if they are unintended; `docker --env-file` does not strip them';
@@ -57,6 +63,7 @@ export function validateEnvironment(
     return meant === undefined || meant === name ? [] : [{ name, meant }];
   });
   refuseMistypedKeys(environment, mistyped);
+  refuseMistypedProtection(given, mistyped);
   const missing = new Map<string, string[]>();
   for (const { name, known } of wanted)
     if (known?.treatment === 'not served') missing.set(known.meaning, [...(missing.get(known.meaning) ?? []), name]);
@@ -124,6 +131,25 @@ function refuseRemoteValue(name: string): never {
     `${name} refers to a remote server for its value, which mts does not support`,
     `set ${name} to the value itself`,
   );
+}
+
+function refuseMistypedProtection(given: readonly Given[], mistyped: readonly { name: string; meant: string }[]): void {
+  const typo = mistyped.find(({ meant }) => PROTECTIVE.test(meant) && given.every(({ name }) => name !== meant));
+  if (typo !== undefined)
+    throw new UsageError(
+      `${typo.name} is not a known setting, and the server would run without the protection of ${typo.meant}`,
+      `rename it to ${typo.meant}, or unset ${typo.name}`,
+    );
+  const unclear = given.find(({ name, value }) => {
+    // Unlike the stored settings, automatic encryption also accepts `yes`.
+    const isClear = switchOf(value) !== undefined || (name.endsWith('_AUTO_ENCRYPTION') && isSwitchedOn(value));
+    return PROTECTIVE_SWITCH.test(name) && !isClear && !/^no$/i.test(value);
+  });
+  if (unclear !== undefined)
+    throw new UsageError(
+      `${unclear.name} is ${JSON.stringify(unclear.value)}, which is neither on nor off`,
+      `set ${unclear.name}=on`,
+    );
 }
 
 /** A typo in a credential variable must not start a server with the default credentials. */
