@@ -34,7 +34,8 @@ export default class Convert extends ProgressCommand<typeof Convert> {
     'A different object with the same name is never overwritten.\n\n' +
     'Encrypted and compressed objects are copied to target drives unchanged. For a target server they are ' +
     'decrypted and decompressed first, which requires their keys: MINIO_KMS_SECRET_KEY or MINIO_KMS_KES_* as set ' +
-    'on the old server, and --enc-c for SSE-C keys.\n' +
+    'on the old server, and --enc-c for SSE-C keys. The server encrypts them again, so it needs a KMS, or TLS for ' +
+    'SSE-C.\n' +
     'Users, groups and policies are migrated to target drives. If the old server encrypted them with its root ' +
     'credentials (2019 to 2021), set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD.\n\n' +
     'Procedure:\n' +

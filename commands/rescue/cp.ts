@@ -24,8 +24,8 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
     "skips files that already exist. --json reports each object's metadata.\n" +
     'On a server (ALIAS or ALIAS/BUCKET[/PREFIX]), metadata, tags and ETags are preserved, and missing buckets ' +
     'are created.\n' +
-    'Encrypted objects require MINIO_KMS_SECRET_KEY or MINIO_KMS_KES_* as set on the server, or --enc-c. They ' +
-    'are saved decrypted.\n\n' +
+    'Encrypted objects require MINIO_KMS_SECRET_KEY or MINIO_KMS_KES_* as set on the server, or --enc-c. A ' +
+    'directory receives them decrypted. A server encrypts them again, so it needs a KMS, or TLS for SSE-C.\n\n' +
     'Procedure:\n' +
     '  1. Assess the damage:             mts rescue scan /mnt/found{1...4}\n' +
     '  2. Recover readable objects:      mts rescue cp /mnt/found{1...4} / /mnt/safe\n' +

@@ -132,6 +132,9 @@ export function parseCustomerKey(
   return { prefix: text.slice(0, at).replace(/^\/+/, ''), bytes };
 }
 
+/** The headers of a request for the content of an SSE-C object. */
+export const customerKeyHeaders = (bytes: Uint8Array): Record<string, string> => withPrefix(SSE, customerValues(bytes));
+
 function customerValues(bytes: Uint8Array): CustomerKeyValues {
   return [
     ['algorithm', 'AES256'],

@@ -8,7 +8,7 @@ export * from './alias.js';
 export { silenceSdk } from './amazon.js';
 export { chunksOf, readBytes, readText } from './body.js';
 export { getBucketDocument, putBucketDocument } from './bucket-documents.js';
-export { Encryption, parseCustomerKey } from './encryption.js';
+export { Encryption, customerKeyHeaders, parseCustomerKey } from './encryption.js';
 export { ConnectionError, isS3Error, isUnknownAdminCall, isUnsupported, S3Error } from './errors.js';
 export { compositeEtag, isEtagMd5, md5OfEtag } from './etag.js';
 export { knownSize, knownTime } from './object-response.js';

@@ -18,6 +18,7 @@ import { openServerTarget } from '../../../src/cli/offline/convert/server-target
 import { etagOf } from '../../../src/engine/store/index.js';
 import { ofFixture, unpackFixture, type Fixture } from '../../support/fixtures/fixture.js';
 import { snapshotOf } from '../../support/fixtures/snapshot.js';
+import { encryptingServer, keyHeadersFor, sseOf } from '../../support/servers/encrypting-server.js';
 import { IS_SOAK, sampled } from '../../support/soak.js';
 import { contentKeys } from '../../support/fixtures/content-keys.js';
 import { convertListener } from '../../support/doubles/convert-listener.js';
@@ -276,7 +277,7 @@ for (const name of ['2017-fs', '2021-xl4', 'life-xl4'])
   );
 
 it.each(['2025-content', ...(IS_SOAK ? ['2025-sse'] : [])])(
-  'data that %s encrypted or compressed is copied as plaintext with the keys, and reported without them',
+  'data that %s encrypted or compressed keeps its encryption, and is reported without the keys, a KMS or TLS',
   async (name) => {
     const fixture = unpackFixture(name, root);
     const { env, customerKey, buckets } = fixture.manifest;
@@ -290,18 +291,24 @@ it.each(['2025-content', ...(IS_SOAK ? ['2025-sse'] : [])])(
       .filter(({ sse }) => sse !== undefined);
     expect(without.failures).toHaveLength(sealed.length);
     for (const { reason } of without.failures) expect(reason).toMatch(/MINIO_KMS_SECRET_KEY|customer-provided key/);
-    expect(await run(fixture, { target: exactLocation, keys })).toMatchObject({
-      failures: [],
-      doneCount: without.versionCount,
-      foundCount: without.doneCount,
-    });
+    const refused = await run(fixture, { target: exactLocation, keys });
+    expect(refused).toMatchObject({ doneCount: without.doneCount, foundCount: without.doneCount });
+    for (const { reason } of refused.failures) expect(reason).toMatch(/KMS|https:/);
+
+    const target = { ...exactLocation, s3: await encryptingServer(fixture, join(root, 'encrypting')) };
+    for (const foundCount of [0, without.versionCount])
+      expect(await run(fixture, { target, keys })).toMatchObject({
+        failures: [],
+        doneCount: without.versionCount,
+        foundCount,
+      });
     for (const [bucket, { objects }] of Object.entries(buckets)) {
       for (const [key, versions] of Object.entries(objects)) {
         const { size, sha256, etag, sse } = versions.at(-1)!;
-        const got = await exactLocation.s3.get(bucket, key);
+        const got = await target.s3.get(bucket, key, { headers: keyHeadersFor(fixture, sse) });
         const hash = createHash('sha256');
         for await (const chunk of got.body) hash.update(chunk as Buffer);
-        expect([hash.digest('hex'), got.sizeBytes], key).toEqual([sha256, size]);
+        expect([hash.digest('hex'), got.sizeBytes, sseOf(got)], key).toEqual([sha256, size, sse]);
         if (sse === undefined || sse === 'AES256') expect(got.etag, key).toBe(etag);
       }
     }

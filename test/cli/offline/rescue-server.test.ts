@@ -12,7 +12,7 @@ import { bucketsOf, copyBucket, openRescue, serverSink } from '../../../src/cli/
 import { unpackFixture, type Fixture } from '../../support/fixtures/fixture.js';
 import { contentKeys } from '../../support/fixtures/content-keys.js';
 import { scrambleDrives } from '../../support/drives/rescue-harness.js';
-import { sampled } from '../../support/soak.js';
+import { encryptingServer, keyHeadersFor, sseOf } from '../../support/servers/encrypting-server.js';
 
 let root: string;
 let server: Awaited<ReturnType<typeof startServer>>;
@@ -38,7 +38,7 @@ afterAll(async () => {
 async function copyTo(
   { manifest }: Fixture,
   drives: readonly string[],
-  location: Pick<RemoteLocation, 'bucket' | 'key'>,
+  location: Pick<RemoteLocation, 'bucket' | 'key'> & { readonly s3?: S3 },
 ): Promise<string[]> {
   const rescue = await openRescue(drives);
   const { MINIO_KMS_SECRET_KEY: kms } = manifest.env;
@@ -65,19 +65,20 @@ async function copyTo(
   return outcomes;
 }
 
-it.each(sampled(['2018-xl4'], ['2025-content']))(
-  '%s, with half of its drives and no drive names, is copied with bytes, ETags and metadata',
+it.each(['2018-xl4', '2025-content'])(
+  '%s, with half of its drives and no drive names, is copied with bytes, ETags, metadata and encryption',
   async (name) => {
     const fixture = unpackFixture(name, root);
-    const outcomes = await copyTo(fixture, scrambleDrives(fixture.drives, 5).slice(0, 2), { bucket: '', key: '' });
+    const target = { s3: await encryptingServer(fixture, join(root, `to-${name}`)), bucket: '', key: '' };
+    const outcomes = await copyTo(fixture, scrambleDrives(fixture.drives, 5).slice(0, 2), target);
     expect(new Set(outcomes)).toEqual(new Set(['copied']));
     for (const [bucket, { objects }] of Object.entries(fixture.manifest.buckets)) {
       for (const [key, versions] of Object.entries(objects)) {
         const { sha256, etag, contentType, metadata = {}, sse } = versions.at(-1)!;
-        const got = await s3.get(bucket, key);
+        const got = await target.s3.get(bucket, key, { headers: keyHeadersFor(fixture, sse) });
         const hash = createHash('sha256');
         for await (const chunk of got.body) hash.update(chunk as Buffer);
-        expect(hash.digest('hex'), key).toBe(sha256);
+        expect([hash.digest('hex'), sseOf(got)], key).toEqual([sha256, sse]);
         if (sse === undefined) expect(got.etag, key).toBe(etag);
         if (contentType !== undefined) expect(got.contentType, key).toBe(contentType);
         for (const [header, value] of Object.entries(metadata)) expect(got.headers[`x-amz-meta-${header}`]).toBe(value);

@@ -131,8 +131,8 @@ const ROUTES: Readonly<Record<string, Route>> = {
   'replicate verify --repair': { lines: ['replicate verify --repair a/source b/$'] },
   'a batch push': { lines: ['batch start a push.yaml'] },
   'a batch pull': { lines: ['batch start b pull.yaml'], isOnlyForMts: true },
-  'rescue cp': { lines: ['rescue cp ./drive source b/$'], drops: 'origin lock encryption checksum' },
-  convert: { lines: ['convert ./drive b'], drops: 'encryption' },
+  'rescue cp': { lines: ['rescue cp ./drive source b/$'], drops: 'origin lock checksum' },
+  convert: { lines: ['convert ./drive b'] },
   replication: {
     lines: [
       'replicate add a/source --remote-bucket b/$ --replicate existing-objects',

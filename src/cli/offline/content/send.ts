@@ -1,5 +1,6 @@
-/** Sends a version from drives without a server through the replication module's transfer, decrypted. */
-import type { Destination } from '../../../shared/client/index.js';
+/** Sends a version from drives without a server through the replication module's transfer. The server encrypts it again. */
+import { customerKeyHeaders, TransferRefusal, type Destination, type S3 } from '../../../shared/client/index.js';
+import { encryptionKind } from '../../../engine/content/index.js';
 import { findName, type ChecksumRecord, type ObjectVersion } from '../../../shared/format/index.js';
 import { loadTransfer } from '../../../server/replication/index.js';
 import type { ByteRange } from '../../../engine/store/index.js';
@@ -12,16 +13,30 @@ interface PlainObject {
   readonly size: number;
   /** Undefined for a single PUT. */
   readonly parts: readonly { readonly number: number; readonly size: number }[] | undefined;
+  /** The key of an SSE-C object. */
+  readonly customerKey: Uint8Array | undefined;
   readonly checksum?: ChecksumRecord | undefined;
   readonly read: (range: ByteRange) => AsyncIterable<Uint8Array>;
 }
 
-/** Returns its version ID on the server. Throws S3Error, ConnectionError, and what reading the object throws. */
+/** The headers with an SSE-C key, if there is one. Throws TransferRefusal if the key would be sent without TLS. */
+export function headersWithKey({ alias }: S3, key: Uint8Array | undefined): Record<string, string> | undefined {
+  if (key !== undefined && !alias.url.startsWith('https:'))
+    throw new TransferRefusal(
+      `an SSE-C object stays encrypted, which needs TLS: set the alias ${alias.name} to an https:// URL`,
+    );
+  return key && customerKeyHeaders(key);
+}
+
+/** Returns its version ID on the server. Throws S3Error, ConnectionError, TransferRefusal, and what reading the object throws. */
 export async function sendPlain(destination: Destination, object: PlainObject): Promise<string | undefined> {
   let end = 0;
   const parts = object.parts?.map(({ number, size }) => ({ number, start: (end += size) - size, length: size }));
   const storageClass = findName(object.version.metaUser, 'x-amz-storage-class');
-  const outgoing = { ...object, length: object.size, parts, encryption: undefined, checksum: object.checksum };
+  const customerKey = headersWithKey(destination.s3, object.customerKey);
+  // For the transfer, the kind SSE-C means that the bytes are still ciphertext.
+  const encryption = customerKey === undefined ? encryptionKind(object.version.metaSys) : undefined;
+  const outgoing = { ...object, length: object.size, parts, encryption, checksum: object.checksum };
   const { sendObject } = await loadTransfer();
-  return (await sendObject({ ...destination, storageClass, isRetried: true }, outgoing)).versionId;
+  return (await sendObject({ ...destination, storageClass, customerKey, isRetried: true }, outgoing)).versionId;
 }

@@ -17,6 +17,7 @@ import {
   isS3Error,
   knownTime,
   tagsOfHead,
+  TransferRefusal,
   versionsOfKey,
   type S3,
   type VersionEntry,
@@ -24,10 +25,11 @@ import {
 import type { RemoteLocation } from '../../operations/index.js';
 import { NULL_VERSION_ID } from '../../../shared/format/index.js';
 import { loadTransfer } from '../../../server/replication/index.js';
+import { encryptionKind } from '../../../engine/content/index.js';
 import type { ObjectInfo, VersionInfo } from '../../../engine/store/index.js';
 import type { OnBytes } from '../content/counted.js';
 import type { KeysFor } from '../content/keys.js';
-import { sendPlain } from '../content/send.js';
+import { headersWithKey, sendPlain } from '../content/send.js';
 import { clientObject } from './client-object.js';
 import type { SourceStore } from './open-drives.js';
 import { partSizes } from './part-sizes.js';
@@ -93,7 +95,8 @@ class NamedVersions implements KeyTarget {
     const work = { ...this.work, onBytes };
     const { s3, bucket, key, settings, signal } = work;
     const versionId = settings.versioning === 'unversioned' ? undefined : version.versionId;
-    const there = await s3.head(bucket, key, { versionId, signal }).catch(markerOrMissing);
+    const headers = version.kind === 'object' ? keyHeadersOf(work, version) : undefined;
+    const there = await s3.head(bucket, key, { versionId, headers, signal }).catch(markerOrMissing);
     if (version.kind === 'delete-marker') {
       if (there === 'marker') return { isFound: true, differences: [] };
       if (there !== undefined) throw occupied(work);
@@ -144,6 +147,9 @@ async function versionsThere(s3: S3, bucket: string, key: string): Promise<Versi
   return found.reverse();
 }
 
+const keyHeadersOf = (work: Work, version: ObjectInfo): Record<string, string> | undefined =>
+  headersWithKey(work.s3, work.keysFor(version, work).customer);
+
 function markerOrMissing(error: unknown): 'marker' | undefined {
   if (!isS3Error(error)) throw error;
   if (error.status === 405) return 'marker';
@@ -161,9 +167,10 @@ async function writeChecked(
   const object = await clientObject(work.source, bucket, version, work.keysFor, work.onBytes);
   const { size, checksum, read } = object;
   const parts = await partSizes(object, object.etag, (start, length) => read({ start, length }));
+  const customerKey = work.keysFor(version, work).customer;
   const sentId = await sendPlain(
     { s3, bucket, protocol: isExact ? 'copy' : 'plain', signal },
-    { key, version, etag: object.isEtagKept ? object.etag : '', size, parts, checksum, read },
+    { key, version, etag: object.isEtagKept ? object.etag : '', size, parts, checksum, customerKey, read },
   );
   const id = work.settings.versioning === 'unversioned' ? undefined : (versionId ?? sentId);
   if (!(await isSame(work, version, id)))
@@ -175,7 +182,7 @@ async function writeChecked(
 async function isSame(work: Work, version: ObjectInfo, versionId: string | undefined): Promise<boolean> {
   const { s3, bucket, key, signal } = work;
   const object = await clientObject(work.source, bucket, version, work.keysFor, work.onBytes);
-  const there = await s3.get(bucket, key, { versionId, signal });
+  const there = await s3.get(bucket, key, { versionId, headers: keyHeadersOf(work, version), signal });
   if (there.sizeBytes !== object.size) {
     there.body.destroy();
     return false;
@@ -187,12 +194,14 @@ async function isSame(work: Work, version: ObjectInfo, versionId: string | undef
   return own === theirs;
 }
 
-async function differencesOf(
-  { source, s3, bucket, key, isExact, keysFor, signal }: Work,
-  version: ObjectInfo,
-  versionId: string | undefined,
-): Promise<Difference[]> {
-  const there = await s3.head(bucket, key, { versionId, signal });
+async function differencesOf(work: Work, version: ObjectInfo, versionId: string | undefined): Promise<Difference[]> {
+  const { source, s3, bucket, key, isExact, keysFor, signal } = work;
+  const there = await s3.head(bucket, key, { versionId, headers: keyHeadersOf(work, version), signal });
+  const isEncryptedThere = Object.keys(there.headers).some((name) => name.startsWith('x-amz-server-side-encryption'));
+  if (encryptionKind(version.metaSys) !== undefined && !isEncryptedThere)
+    throw new TransferRefusal(
+      'the object is encrypted, but its copy on the server is not: delete that copy, and use a server with a KMS',
+    );
   const own = describeMetadata(version.metaUser);
   const wanted = compareFieldsOf({ ...own, lock: activeLock(own.lock), encryption: undefined });
   const tags = own.tags && (await tagsOfHead(s3, bucket, there, there.versionId));

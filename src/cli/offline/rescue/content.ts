@@ -19,6 +19,8 @@ export interface RescueRead extends StoredVersion {
   /** Original sizes of the object and its parts. */
   readonly size: number;
   readonly parts: readonly { readonly number: number; readonly size: number }[];
+  /** The key of an SSE-C object. */
+  readonly customerKey?: Uint8Array | undefined;
   readonly onBytes?: OnBytes;
 }
 
@@ -30,8 +32,9 @@ export async function clientRead(
 ): Promise<RescueRead> {
   const { version } = read;
   if (!isTransformed(version)) return { ...read, content: undefined, size: version.size, parts: version.parts };
-  const content = await Content.open(version, name, keysFor(version, name));
-  return { ...read, content, size: content.size, parts: content.parts };
+  const keys = keysFor(version, name);
+  const content = await Content.open(version, name, keys);
+  return { ...read, content, customerKey: keys.customer, size: content.size, parts: content.parts };
 }
 
 /** Each buffer is valid until the next is requested. Throws read-quorum, content-corrupt, aborted. */

@@ -63,7 +63,7 @@ async function send(
   { bucket, key }: { readonly bucket: string; readonly key: string },
   job: CopyJob,
 ): Promise<void> {
-  const { version, size, parts } = job.read;
+  const { version, size, parts, customerKey } = job.read;
   const { signal = new AbortController().signal } = job;
   const isMultipart = etagOf(version).includes('-');
   const small = size <= SMALL_BYTES_MAX && !isMultipart ? await smallContent(job) : undefined;
@@ -74,7 +74,7 @@ async function send(
   }
   // The target bucket may not have object lock.
   const unlocked = { ...version, metaUser: withLock(version.metaUser, {}) };
-  const object = { key, version: unlocked, etag: '', size, parts: isMultipart ? parts : undefined, read };
+  const object = { key, version: unlocked, etag: '', size, parts: isMultipart ? parts : undefined, customerKey, read };
   await sendPlain({ s3, bucket, protocol: 'plain', signal }, object);
 }
 

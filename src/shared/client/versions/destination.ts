@@ -22,6 +22,8 @@ export interface Destination {
   readonly storageClass?: string | undefined;
   /** Sent with every write, except with `plain`. */
   readonly headers?: Headers | undefined;
+  /** The SSE-C headers with which the server encrypts the version. */
+  readonly customerKey?: Headers | undefined;
   readonly signal: AbortSignal;
   /** Called before each piece of a body is sent; the piece waits for the result. */
   readonly onBytes?: ((count: number) => Promise<void> | undefined) | undefined;

@@ -124,6 +124,7 @@ const creationHeaders = (
 ): Headers => ({
   ...descriptionHeaders(description),
   ...headers,
+  ...destination.customerKey,
   ...protocolHeaders(destination),
   ...originHeaders(destination, modTime, etag),
 });
@@ -153,12 +154,14 @@ async function sendParts(
   const upload = await MultipartUpload.create({ s3, bucket, key, signal, layout: object }, creation, ownId);
   try {
     for (const part of parts) {
-      const headers = { ...later, ...(await bodies.md5Header(part)) };
+      // MinIO would take an SSE-C part with the replication headers for ciphertext, and store it as it is.
+      const headers = { ...(destination.customerKey ?? later), ...(await bodies.md5Header(part)) };
       const { etag } = await upload.send(part.number, await bodies.of(part), headers);
       upload.add({ partNumber: part.number, etag });
     }
     const headers = {
       ...later,
+      ...destination.customerKey,
       ...originHeaders(destination, object.modTime, object.etag),
       ...(ownId !== undefined && { 'x-minio-replication-actual-object-size': String(object.size) }),
     };
