@@ -13,7 +13,7 @@ import {
 } from '../../shared/base/index.js';
 import type { PolicyListener } from '../../shared/policy/index.js';
 import { Directory } from './accounts/directory.js';
-import { parseDocumentOrTombstone, pathOf, type Document } from './accounts/documents.js';
+import { accountOf, parseDocumentOrTombstone, pathOf, type Document } from './accounts/documents.js';
 import { sessionPolicyOf } from './accounts/session-token.js';
 import { unshared, type Guard } from '../../engine/cluster/index.js';
 import { canDeny, isRestricting, readOrLoss, type IamLosses } from './losses.js';
@@ -121,13 +121,17 @@ export class Identities {
     this.#looks++;
     try {
       const paths = [pathOf.user(accessKey), pathOf.accessKey(accessKey), pathOf.temporary(accessKey)];
-      const found = await Promise.all(paths.map((path) => this.#learn(path)));
-      if (!found.includes(true)) return false;
-      const user = this.#directory.account(accessKey)?.parent || accessKey;
-      const needed = [pathOf.attachedToUser(user), pathOf.attachedToOutsider(user)];
-      if (user !== accessKey) needed.push(pathOf.user(user));
-      await Promise.all(needed.map((path) => this.#learn(path)));
-      return true;
+      const stored = await Promise.all(paths.map((path) => this.documents.read(path)));
+      const found = stored.flatMap((bytes) => (bytes && parseDocumentOrTombstone(bytes)) ?? []);
+      if (found.length === 0) return false;
+      // The account comes last: once it is in the directory, concurrent requests are decided, with or without its Deny.
+      for (const user of new Set(found.map((document) => accountOf(document, accessKey)?.parent || accessKey))) {
+        await Promise.all(
+          [pathOf.attachedToUser(user), pathOf.attachedToOutsider(user)].map((path) => this.#learn(path)),
+        );
+        if (user !== accessKey) await this.#learn(pathOf.user(user));
+      }
+      return (await Promise.all(paths.map((path) => this.#learn(path)))).includes(true);
     } finally {
       this.#looks--;
     }

@@ -73,6 +73,22 @@ it('retries an announced deletion until it can be read', async () => {
   expect(identities.directory().attachedTo('alice', [])).toEqual([]);
 });
 
+it('shows an account that it looks up only together with its owner and their policies', async () => {
+  const key = { credentials: { accessKey: 'key', secretKey: 'key-secret', parentUser: 'alice' } };
+  documents.stored.set('service-accounts/key/identity.json', JSON.stringify(key));
+  documents.stored.set(ALICE, JSON.stringify(alice('off')));
+  documents.stored.set('policydb/users/alice.json', JSON.stringify({ version: 1, policy: 'denials' }));
+  const directory = identities.directory();
+  const isIncomplete = (): boolean =>
+    (directory.account('key') !== undefined && !directory.isSuspended('alice')) ||
+    (directory.account('alice') !== undefined && directory.attachedTo('alice', []).length === 0);
+  const read = documents.read.bind(documents);
+  const seen: boolean[] = [];
+  vi.spyOn(documents, 'read').mockImplementation((path) => (seen.push(isIncomplete()), read(path)));
+  expect(await identities.look('key')).toBe(true);
+  expect([...new Set(seen), isIncomplete()]).toEqual([false, false]);
+});
+
 it('does not track access keys that were looked up and do not exist', async () => {
   expect(await identities.look('mistyped')).toBe(false);
   expect(await identities.refresh()).toEqual([]);
