@@ -10,6 +10,8 @@ export interface IamLosses {
   list(folder: string, isRefresh: boolean): Promise<readonly { readonly path: string; readonly tag: string }[]>;
   /** For a document that is missing or unreadable. */
   of(path: string): Promise<DocumentLoss | undefined>;
+  /** True if the latest read found the document, but the server lacks the key that decrypts it. */
+  isUndecryptable(path: string): boolean;
 }
 
 interface Source {
@@ -46,6 +48,8 @@ export async function readOrLoss(
       return { loss };
     throw error;
   }
+  // Ignoring an undecryptable Deny policy, for example after a start without the KMS key, would grant what it denies.
+  if (bytes === undefined && losses?.isUndecryptable(path) === true) return { loss: 'lost' };
   if (bytes !== undefined || !isSuspect || losses === undefined) return { bytes };
   const loss = await losses.of(path);
   // The document may have been restored between the two reads.

@@ -44,8 +44,9 @@ export function lostDocumentMessage(path: string): string {
         ? [`The group ${JSON.stringify(group)}, to which this user may belong,`, 'group add']
         : ['A policy attachment of this user', 'policy attach'];
   return (
-    `${subject} is lost from the drives, so all requests are denied. An administrator can restore it with ` +
-    `"mts admin ${command}", or accept its loss with "mts cluster losses --acknowledge ALIAS/.minio.sys/config/iam/${path}".`
+    `${subject} is lost from the drives or cannot be decrypted, so all requests are denied. An administrator can ` +
+    `start the server with the KMS key that encrypted it, restore it with "mts admin ${command}", or ` +
+    `accept its loss with "mts cluster losses --acknowledge ALIAS/.minio.sys/config/iam/${path}".`
   );
 }
 

@@ -76,11 +76,11 @@ it('retries an announced deletion until it can be read', async () => {
 it('shows an account that it looks up only together with its owner and their policies', async () => {
   const key = { credentials: { accessKey: 'key', secretKey: 'key-secret', parentUser: 'alice' } };
   documents.stored.set('service-accounts/key/identity.json', JSON.stringify(key));
-  documents.stored.set(ALICE, JSON.stringify(alice('off')));
+  documents.stored.set(ALICE, JSON.stringify(alice('on')));
   documents.stored.set('policydb/users/alice.json', JSON.stringify({ version: 1, policy: 'denials' }));
   const directory = identities.directory();
   const isIncomplete = (): boolean =>
-    (directory.account('key') !== undefined && !directory.isSuspended('alice')) ||
+    (directory.account('key') !== undefined && directory.account('alice') === undefined) ||
     (directory.account('alice') !== undefined && directory.attachedTo('alice', []).length === 0);
   const read = documents.read.bind(documents);
   const seen: boolean[] = [];

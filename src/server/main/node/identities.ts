@@ -137,17 +137,28 @@ export function identityDocuments(documents: Documents, lost: LostDocuments | un
   const whole = (path: string): string => IDENTITIES + path;
   const own = (path: string): string => path.slice(IDENTITIES.length);
   const following = (path: string): LostDocuments | undefined => (isRestricting(path) ? lost : undefined);
+  const undecryptable = new Set<string>();
   return {
     losses: lost && {
       scan: (matters) => lost.scan((path, isDeleted) => path.startsWith(IDENTITIES) && matters(own(path), isDeleted)),
       list: async (prefix, isRefresh) =>
         [...(await lost.list(whole(prefix), { isRefresh }))].map(([path, tag]) => ({ path: own(path), tag })),
       of: (path) => lost.lossOf(whole(path)),
+      isUndecryptable: (path) => undecryptable.has(path),
     },
     async *list(prefix) {
       for await (const { path, tag } of documents.list(whole(prefix))) yield { path: own(path), tag };
     },
-    read: (path) => documents.read(whole(path), (modTimeNs) => following(path)?.noteRead(whole(path), modTimeNs)),
+    async read(path) {
+      let isFound = false;
+      const bytes = await documents.read(whole(path), (modTimeNs) => {
+        isFound = true;
+        following(path)?.noteRead(whole(path), modTimeNs);
+      });
+      if (isFound && bytes === undefined) undecryptable.add(path);
+      else undecryptable.delete(path);
+      return bytes;
+    },
     write(path, bytes, lock) {
       const write = (): Promise<void> => documents.write(whole(path), bytes, lock);
       return following(path)?.restoring(whole(path), write) ?? write();
