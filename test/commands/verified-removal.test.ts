@@ -32,7 +32,10 @@ test.each(['during the copy', 'after the last check'])('mv keeps an object that 
   await h.put('source', 'old');
   const method = when === 'during the copy' ? 'head' : 'delete';
   const call = h.s3[method].bind(h.s3);
-  vi.spyOn(h.s3, method).mockImplementationOnce(async (bucket: string, key: string, options?: VersionChoice) => {
+  const spy = vi.spyOn(h.s3, method);
+  // The first HEAD precedes the copy.
+  if (method === 'head') spy.mockImplementationOnce(call);
+  spy.mockImplementationOnce(async (bucket: string, key: string, options?: VersionChoice) => {
     await h.put('source', 'new');
     return (await call(bucket, key, options)) as never;
   });

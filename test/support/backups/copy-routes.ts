@@ -95,7 +95,7 @@ interface Route {
 
 const PLAIN = 'origin class lock encryption checksum parts';
 const ROUTES: Readonly<Record<string, Route>> = {
-  cp: { lines: ['cp -r a/source/ b/$'], drops: PLAIN },
+  cp: { lines: ['cp -r a/source/ b/$'], drops: 'origin class lock checksum parts' },
   'cp --preserve': { lines: ['cp -r -a a/source/ b/$'], drops: 'origin' },
   'cp --preserve on one server': { lines: ['cp -r -a a/source/ a/$'], server: 'a', drops: 'origin parts' },
   'mirror and mv --preserve': {
@@ -104,7 +104,11 @@ const ROUTES: Readonly<Record<string, Route>> = {
     drops: 'origin',
   },
   'mirror --preserve onto equal content': {
-    lines: ['cp -r --attr artist=x --tags x=y a/source/ b/$', 'mirror -a --overwrite a/source b/$'],
+    lines: [
+      'mirror a/source ./plain',
+      'cp -r --attr artist=x --tags x=y plain/ b/$',
+      'mirror -a --overwrite a/source b/$',
+    ],
     drops: 'origin',
   },
   'mirror --preserve to a bucket without object lock': {

@@ -36,7 +36,7 @@ export class TargetExists extends Error {
 export class Unprotected extends Error {
   override readonly name = 'Unprotected';
 
-  constructor(target: string, property: string, reason: string) {
-    super(`The copy \`${target}\` does not keep the ${property}: ${reason}. Correct that, or copy without --preserve.`);
+  constructor(target: string, property: string, reason: string, remedy = 'Correct that, or copy without --preserve.') {
+    super(`The copy \`${target}\` does not keep the ${property}: ${reason}. ${remedy}`);
   }
 }

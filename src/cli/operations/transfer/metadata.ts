@@ -8,6 +8,7 @@ import {
   isS3Error,
   tagsOfHead,
   type VersionDescription,
+  type VersionEncryption,
 } from '../../../shared/client/index.js';
 import { ATTRIBUTES_HEADER, fileAttributes } from './file-attributes.js';
 import { readMetadataFile } from './metadata-files.js';
@@ -20,6 +21,7 @@ export interface CopyChanges {
   /** Value of the tagging header. */
   readonly tags?: string | undefined;
   readonly storageClass?: string | undefined;
+  readonly encryption?: VersionEncryption | undefined;
 }
 
 export interface PropertyOptions extends CopyChanges {
@@ -41,8 +43,12 @@ export interface LocalEntry {
   readonly stats: BigIntStats;
 }
 
-export const changedHeaders = ({ metadata, ...others }: CopyChanges): Record<string, string> =>
-  descriptionHeaders({ headers: metadata, tags: others.tags ?? '', storageClass: others.storageClass });
+export const changedHeaders = ({
+  metadata,
+  tags = '',
+  storageClass,
+  encryption,
+}: CopyChanges): Record<string, string> => descriptionHeaders({ headers: metadata, tags, storageClass, encryption });
 
 /** What a copy of `source` is meant to have, before the overrides. */
 export async function describeSource(

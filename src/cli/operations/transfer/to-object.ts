@@ -1,5 +1,5 @@
 /** Copies a source into an object with its description. A property that the bucket refuses is left out and reported. */
-import { getOrInsert, PUT_SIZE_MAX } from '../../../shared/base/index.js';
+import { getOrInsert, PUT_SIZE_MAX, shell, UsageError } from '../../../shared/base/index.js';
 import {
   checksumAlgorithmOf,
   descriptionHeaders,
@@ -15,6 +15,7 @@ import {
 import type { TransferContext } from './context.js';
 import { Unprotected } from './errors.js';
 import { storedAttributes, TIME_HEADER } from './file-attributes.js';
+import { defaultEncryption, isSameServer, keptEncryption } from './kept-encryption.js';
 import { locationName, type RemoteLocation } from './location.js';
 import { changedHeaders, describeSource, type LocalEntry, type PropertyOptions } from './metadata.js';
 import { ObjectSink } from './sink/object-sink.js';
@@ -49,6 +50,7 @@ interface Optional {
 
 /** The headers of SSE-C begin like it. */
 const ENCRYPTION_HEADER = 'x-amz-server-side-encryption';
+const ENCRYPTION_REFUSAL = /kms|encryption/i;
 
 export const LOCK_PROPERTY = 'retention or legal hold';
 
@@ -63,7 +65,7 @@ const OPTIONAL: readonly Optional[] = [
   },
   {
     name: 'KMS key',
-    refusal: /kms|encryption/i,
+    refusal: ENCRYPTION_REFUSAL,
     valueIn: ({ encryption }) => encryption?.kmsKey,
     without: { encryption: { kind: 'SSE-KMS' } },
   },
@@ -81,7 +83,7 @@ const OPTIONAL: readonly Optional[] = [
   },
   {
     name: 'encryption',
-    refusal: /kms|encryption/i,
+    refusal: ENCRYPTION_REFUSAL,
     valueIn: ({ encryption }) => encryption?.kind,
     without: { encryption: undefined },
     isProtection: true,
@@ -93,7 +95,6 @@ interface BucketFacts {
   readonly refused: Map<string, string>;
   /** The headers for which a copy was inspected, and whether it lacked them. */
   readonly inspected: Map<string, Promise<boolean>>;
-  encrypts?: Promise<boolean>;
 }
 
 const buckets = new WeakMap<S3, Map<string, BucketFacts>>();
@@ -115,18 +116,28 @@ export async function copyToObject(
     source instanceof ObjectSource && options.isOnOneServer && source.state !== '' && source.sizeBytes !== undefined;
   const { keepsExisting, origin } = options;
   if (!(source instanceof ObjectSource) || options.isPreserving !== true) {
-    const headers = isServerSide
-      ? {}
-      : { ...descriptionHeaders(await describeSource(source, options)), ...changedHeaders(options) };
-    const sink = isServerSide
-      ? new ServerCopy(source, target, options, context)
-      : new ObjectSink(target, { headers, keepsExisting, origin }, context);
-    const evidence = await transfer(source, sink, context, options);
-    await inspect(target, undefined, evidence, context);
+    const write = async ({ encryption }: Pick<Wanted, 'encryption'>): Promise<Evidence> => {
+      const own = { ...options, encryption };
+      if (isServerSide) return transfer(source, new ServerCopy(source, target, own, context), context, options);
+      const headers = { ...descriptionHeaders(await describeSource(source, options)), ...changedHeaders(own) };
+      return transfer(source, new ObjectSink(target, { headers, keepsExisting, origin }, context), context, options);
+    };
+    const encryption =
+      source instanceof ObjectSource ? await keptEncryption(source, target, context.signal) : undefined;
+    const wanted = encryption && { headers: {}, tags: '', encryption };
+    // Another server may have no KMS, which must not stop a copy that did not ask for one.
+    if (wanted && source instanceof ObjectSource && !isSameServer(source, target))
+      return withAccepted(wanted, target, 'warn', context, write);
+    const evidence = await write({ encryption }).catch((error: unknown) => {
+      throw encryption !== undefined && isS3Error(error) && ENCRYPTION_REFUSAL.test(`${error.code} ${error.message}`)
+        ? encryptionRefused(target, error)
+        : error;
+    });
+    await inspect(target, wanted, evidence, context);
     return evidence;
   }
   const all = await wantedOf(source, target, options, context);
-  return withAccepted(all, target, options.hasContent === true, context, async (wanted) => {
+  return withAccepted(all, target, options.hasContent === true ? 'refuse' : 'fail', context, async (wanted) => {
     if (isServerSide) {
       const copy = new ServerCopy(
         source,
@@ -165,6 +176,12 @@ export async function copyToObject(
   });
 }
 
+const encryptionRefused = ({ alias, bucket }: RemoteLocation, { message }: Error): UsageError =>
+  new UsageError(
+    `The server refuses a copy with the encryption of its source (${message}).`,
+    shell`To choose another, add --enc-s3 ${`${alias}/${bucket}`}, or --enc-kms with a key.`,
+  );
+
 async function withTime(source: ObjectSource | LocalEntry, options: ObjectCopy): Promise<ObjectCopy> {
   const { timeMs, metadata, isPreserving } = options;
   if (timeMs === undefined) return options;
@@ -193,19 +210,16 @@ async function wantedOf(
   const [description, head] = [await describeSource(source, options), await source.head()];
   const isSameBucket = options.isOnOneServer && source.location.bucket === bucket;
   const encrypts = async (): Promise<boolean> =>
-    s3.encryptionStamp(bucket, key) !== '' ||
-    (!isSameBucket &&
-      (factsOf(target).encrypts ??= s3.encryptionOf(bucket).then(
-        ({ algorithm }) => algorithm !== '',
-        () => false,
-      )));
+    s3.encryptionStamp(bucket, key) !== '' || (!isSameBucket && (await defaultEncryption(target)) !== undefined);
+  const despiteDefault = async (): Promise<Wanted['encryption']> =>
+    isSameServer(source, target) ? keptEncryption(source, target, context.signal) : undefined;
   const lacksKey = 'x-amz-server-side-encryption-customer-algorithm' in head.headers && !(await encrypts());
   const hidden = options.omitsLock ? undefined : await checkLockVisible(source, locationName(target), context);
   return {
     ...description,
     loss: lacksKey ? new Unprotected(locationName(target), 'encryption', '--enc-c has no key for it') : hidden,
     storageClass: options.storageClass === undefined ? description.storageClass : undefined,
-    encryption: description.encryption && !(await encrypts()) ? description.encryption : undefined,
+    encryption: description.encryption && ((await encrypts()) ? await despiteDefault() : description.encryption),
     checksum: context.checksum === undefined ? checksumAlgorithmOf(head) : undefined,
   };
 }
@@ -225,30 +239,35 @@ export async function checkLockVisible(
   return locks === 'hidden' ? new Unprotected(copy, LOCK_PROPERTY, reason) : undefined;
 }
 
-/** Calls `write` with fewer properties until the server accepts them. Throws Unprotected after it has succeeded. */
+/**
+ * Calls `write` with fewer properties until the server accepts them.
+ * @param ifUnprotected for a copy without its lock or encryption: `refuse` throws Unprotected instead of writing it, `fail`
+ * throws after writing it, and `warn` only reports it
+ */
 async function withAccepted(
   all: Wanted,
   target: RemoteLocation,
-  needsProtection: boolean,
+  ifUnprotected: 'refuse' | 'fail' | 'warn',
   context: TransferContext,
   write: (wanted: Wanted) => Promise<Evidence>,
 ): Promise<Evidence> {
   const { refused } = factsOf(target);
   const idOf = ({ name, valueIn }: Optional): string => `${name} ${valueIn(all)}`;
+  const isRequired = ({ isProtection }: Optional): boolean => isProtection === true && ifUnprotected !== 'warn';
   const dropped = OPTIONAL.flatMap((property) => {
     const reason = refused.get(idOf(property));
     return reason === undefined ? [] : { property, reason, isNamed: true };
   });
   for (;;) {
     const wanted = dropped.reduce((rest, { property }) => ({ ...rest, ...property.without }), all);
-    const lost = dropped.find(({ property }) => property.isProtection);
+    const lost = dropped.find(({ property }) => isRequired(property));
     const loss = lost ? new Unprotected(locationName(target), lost.property.name, lost.reason) : all.loss;
-    if (loss !== undefined && needsProtection) throw loss;
+    if (loss !== undefined && ifUnprotected === 'refuse') throw loss;
     try {
       const evidence = await write(wanted);
       for (const { property, reason, isNamed } of dropped) {
         if (isNamed) refused.set(idOf(property), reason);
-        if (!property.isProtection) context.onLoss(property.name, locationName(target), reason);
+        if (!isRequired(property)) context.onLoss(property.name, locationName(target), reason);
       }
       await inspect(target, wanted, evidence, context);
       if (loss !== undefined) throw loss;
@@ -290,7 +309,7 @@ async function inspect(
   const [copy, reason] = [locationName(target), 'the server accepted it, but does not return it'];
   for (const name of names) {
     if ((await inspected.get(name)) !== true) continue;
-    if (name === ENCRYPTION_HEADER) throw new Unprotected(copy, 'encryption', reason);
+    if (name === ENCRYPTION_HEADER) throw new Unprotected(copy, 'encryption', reason, "Check the server's KMS.");
     // A server also omits the lock for a user who may not read it.
     if (name.startsWith('x-amz-object-lock-') && ['none', 'visible'].includes(await locksOf({ location: target })))
       throw new Unprotected(copy, LOCK_PROPERTY, reason);

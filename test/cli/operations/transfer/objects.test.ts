@@ -375,7 +375,8 @@ it.each([
   ['x/b/k g', { partSizeBytes: 5 }, 'get'],
   ['x/b/k g', { partSizeBytes: 4 }, 'head get'],
   ['x/b/k g', { partSizeBytes: 4, isMultipartDisabled: true }, 'get'],
-  ['x/b/k x/b/l', {}, 'copy'],
+  // Only the HEAD shows whether the copy must be encrypted.
+  ['x/b/k x/b/l', {}, 'head copy'],
   ['x/b/parts g', {}, 'get head'],
   ['x/b/parts y/b/k', {}, 'head head get'],
 ])('copies a listed object, %s with %j, with the requests: %s', async (route, context, expected) => {

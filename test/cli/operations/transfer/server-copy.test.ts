@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { ServerCopy } from '../../../../src/cli/operations/transfer/sink/server-copy.js';
 import { ObjectSource } from '../../../../src/cli/operations/transfer/source/object-source.js';
-import { answer, withServer } from '../../../support/doubles/fake-server.js';
+import { answer, withServer, type Reply } from '../../../support/doubles/fake-server.js';
 import { temporaryFolder } from '../../../support/folders.js';
-import { contextIn } from '../../../support/clients/copy.js';
+import { contextIn, copy, remote } from '../../../support/clients/copy.js';
 
 const refused = answer(412);
 const head = (etag: string) =>
@@ -22,5 +22,21 @@ test.each([
     const sink = new ServerCopy(source, { s3, bucket: 'files', key: 'target' }, { metadata: {} }, context);
     expect(await sink.copy(() => {}).catch((error: Error) => error.name)).toBe(expected);
     expect(asked).toHaveLength(replies.length);
+  });
+});
+
+test('a copy above 5 GiB starts its multipart upload with the encryption of the source', async () => {
+  using config = temporaryFolder('server-copy');
+  const encryption = {
+    'x-amz-server-side-encryption': 'aws:kms',
+    'x-amz-server-side-encryption-aws-kms-key-id': 'photos',
+    'x-amz-server-side-encryption-context': 'e30=',
+  };
+  const source = answer(200, '', { etag: '"a"', 'content-length': String(6 * 2 ** 30), ...encryption });
+  const reply: Reply = (asked, response) => (asked.method === 'HEAD' ? source : answer(403))(asked, response);
+  await withServer([reply], async (s3, asked) => {
+    const planned = { etag: 'a', sizeBytes: 6 * 2 ** 30 };
+    await expect(copy(remote(s3, 'a'), remote(s3, 'b'), contextIn(String(config)), { planned })).rejects.toThrow();
+    expect(asked.find(({ method }) => method === 'POST')?.headers).toMatchObject(encryption);
   });
 });

@@ -1,0 +1,4 @@
+// @module-tag long
+import { testKeptEncryption } from '../support/backups/kept-encryption.js';
+
+testKeptEncryption();
