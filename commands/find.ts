@@ -69,7 +69,7 @@ export default class Find extends ObjectCommand<typeof Find> {
       description: 'match tags: key=regex, or key= for objects without a value',
     }),
     watch: Flags.boolean({
-      description: 'after the listing, keep matching objects and files as they are written',
+      description: 'keep matching objects and files as they are written, also during the listing',
       exclusive: ['versions', 'metadata', 'tags', 'copy-links'],
     }),
     exec: Flags.string({ description: 'run this command for each match (without a shell)' }),
@@ -165,7 +165,7 @@ export default class Find extends ObjectCommand<typeof Find> {
       const key = maxdepth === undefined ? full : cut(full, top, maxdepth);
       // A command on a prefix also affects the objects in it that do not match.
       if (key !== full && exec !== undefined && (hasObjectFilter || !fits(key, entry))) continue;
-      if (key !== full && key === last) continue;
+      if ((key !== full && key === last) || (entry.type === 'file' && filter?.spares?.(entry.name) === true)) continue;
       last = key;
       yield { key, entry };
     }
@@ -182,13 +182,22 @@ export default class Find extends ObjectCommand<typeof Find> {
       filter,
       signal,
     });
-    yield* omitsFolders ? (await loadFind()).withoutFilledFolders(listed, filter === undefined) : listed;
-    if (!flags.watch) return;
-    this.flushOutput();
-    const { newEntries } = await loadEvents();
-    for await (const entry of newEntries(location, signal, (message, reason) => this.itemFailed(message, reason))) {
-      if (filter?.selects(entry.name) !== false && !(omitsFolders && isFolderObject(entry))) yield entry;
+    const existing = omitsFolders ? (await loadFind()).withoutFilledFolders(listed, filter === undefined) : listed;
+    if (!flags.watch) {
+      yield* existing;
+      return;
+    }
+    const { NewEntries } = await loadEvents();
+    const written = await NewEntries.open(location, signal, (message, reason) => this.itemFailed(message, reason));
+    try {
+      for await (const entry of existing) if (!written.has(entry.name)) yield entry;
       this.flushOutput();
+      for await (const entry of written) {
+        if (filter?.selects(entry.name) !== false && !(omitsFolders && isFolderObject(entry))) yield entry;
+        this.flushOutput();
+      }
+    } finally {
+      written.close();
     }
   }
 

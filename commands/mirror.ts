@@ -33,8 +33,9 @@ const CLOCK_SKEW_MS = 15 * 60_000;
 export default class Mirror extends TransferCommand<typeof Mirror> {
   static override summary = 'Mirror (synchronize) a directory or bucket to another.';
   static override description =
-    'Copies files and objects that are missing from the target. Entries that differ are replaced only with ' +
-    '--overwrite, and entries that are not in the source are removed only with --remove.\n' +
+    'Copies files and objects that are missing from the target. An entry that differs is replaced with --overwrite, ' +
+    'kept with --no-overwrite, and otherwise a failure. Entries that are not in the source are removed only with ' +
+    '--remove.\n' +
     'Entries of equal size are compared by content, not by modification time. Objects whose ETag is not an MD5, as ' +
     'with SSE-KMS, are read. Results are cached in the configuration directory until an entry changes.\n' +
     'With --watch, changes are copied as they are reported. Everything is compared again after an error and every ' +
@@ -127,7 +128,16 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     const options = await this.#options(source, target);
     const context = await this.context(this.flags);
     const retrying = this.flags.retry ? { ...context, retry: { ...context.retry, attempts: 25 } } : context;
-    const totals = this.startProgress({ action: 'copy', noun: 'file', kind: this.flags.watch ? 'log' : 'bulk' });
+    const totals: TransferTotals = this.startProgress({
+      action: 'copy',
+      noun: 'file',
+      kind: this.flags.watch ? 'log' : 'bulk',
+      // If the only failures are entries that differ, the same command would achieve nothing.
+      remainder: (line) =>
+        totals.conflictCount > 0 && totals.conflictCount === totals.failedCount && !this.signal.aborted
+          ? undefined
+          : line,
+    });
     const { checkBackupDir, ListingError, mirrorVersions, runMirror, watchMirror } = await loadMirror();
     const withSide = (what: string, error: unknown): [what: string, cause: unknown] =>
       error instanceof ListingError
@@ -176,7 +186,8 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     // A rollback can be undone, so it is complete unless flags choose a part of it.
     const isComplete = isRollback && !flags.overwrite && !flags.remove && !flags['no-overwrite'] && !flags.update;
     if (isComplete) this.location(target.text, 'clear', flags.dangerous);
-    const [isOverwriting, isRemoving] = [flags.overwrite || flags.update || isComplete, flags.remove || isComplete];
+    const isOverwriting = flags.overwrite || flags.update || (isRollback && !flags['no-overwrite']);
+    const isRemoving = flags.remove || isComplete;
     this.filterUse = isRemoving ? 'sync' : 'copy';
     if (backupDir !== undefined && !isOverwriting && !isRemoving)
       throw new UsageError('--backup-dir has nothing to keep without --overwrite or --remove.');
@@ -339,12 +350,12 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
       },
       onRemoveFailed: (location, error) =>
         this.itemFailed(`Failed to remove from \`${locationName(location)}\`.`, error),
-      // Without --overwrite, the user intends to keep existing objects.
       onConflict: (location, reason) =>
-        this.mention(
+        this.itemFailed(
           `Failed to perform mirroring, with error condition (${reason}).`,
           new Error(
-            `Overwrite not allowed for \`${locationName(location)}\`. Use \`--overwrite\` to override this behavior.`,
+            `Overwrite not allowed for \`${locationName(location)}\`. Use \`--overwrite\` to replace it` +
+              `${this.flags.versions ? '' : ', or `--no-overwrite` to keep it'}.`,
           ),
         ),
       onVanished: (location) =>

@@ -16,7 +16,7 @@ export default class Pipe extends TransferCommand<typeof Pipe> {
   static override summary = 'Upload standard input as an object.';
   static override description =
     'Reads standard input until end of file and stores it as an object or a file. Nothing is stored if reading ' +
-    `the input fails or you press Ctrl-C. ${EXIT_HELP}`;
+    `the input fails or you press Ctrl-C. Empty input does not replace an object or file that has content. ${EXIT_HELP}`;
   static override usage = 'pipe [FLAGS] TARGET';
   static override args = { target: argument('ALIAS/BUCKET/KEY, or a local file') };
   static override examples = ['tar c photos | <%= config.bin %> pipe local/backups/photos.tar'];
@@ -52,7 +52,8 @@ export default class Pipe extends TransferCommand<typeof Pipe> {
   }
 
   async #store(target: Location): Promise<number> {
-    const { changedHeaders, copyFromInput, copyToStream, PART_SIZE_DEFAULT, PART_SIZE_MIN } = await loadTransfers();
+    const { changedHeaders, copyFromInput, copyToStream, permitEmptyInput, PART_SIZE_DEFAULT, PART_SIZE_MIN } =
+      await loadTransfers();
     const { 'part-size': partSize, concurrent } = this.flags;
     if (target.kind === 'remote' && (target.bucket === '' || target.key === ''))
       throw new UsageError('Object name cannot be empty.');
@@ -72,6 +73,7 @@ export default class Pipe extends TransferCommand<typeof Pipe> {
     await run.dryRun.checkTarget(target);
     let size = 0;
     await copyToStream(undefined, {}, ({ length }) => Promise.resolve(void (size += length)), context);
+    if (size === 0) await permitEmptyInput(target, this.signal);
     return size;
   }
 }

@@ -34,8 +34,8 @@ const STATS_PARALLEL = 16;
 export default class Stat extends ObjectCommand<typeof Stat> {
   static override summary = 'Show the metadata of objects, buckets and files.';
   static override description =
-    'For a bucket, shows its configuration and usage. With a trailing slash, shows the contents of the prefix or ' +
-    `directory. ${EXIT_HELP}`;
+    'For a bucket, shows its configuration and usage; a setting that cannot be read is "unknown". With a trailing ' +
+    `slash, shows the contents of the prefix or directory. ${EXIT_HELP}`;
   static override args = targetArguments();
   static override flags = {
     recursive: Flags.boolean({ char: 'r', description: 'show all objects under a prefix' }),

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../src/shared/base/index.js';
+import { plural, UsageError } from '../src/shared/base/index.js';
 import { loadUndo, type Listed } from '../src/cli/operations/index.js';
 import {
   argument,
@@ -17,8 +17,8 @@ export default class Undo extends ObjectCommand<typeof Undo> {
   static override summary = 'Permanently remove the latest version or delete marker of objects.';
   static override description =
     'The bucket must have versioning enabled. With --action DELETE, the command removes only delete markers. ' +
-    'Otherwise each run removes one more version, even the only one; on a terminal, it asks first unless --action, --last ' +
-    `or --force is given. To return to an earlier time and keep all versions, use "mts mirror --rewind". ${EXIT_HELP}`;
+    'Deleting an uploaded version requires --action PUT, --force, or a confirmation on a terminal. ' +
+    `To return to an earlier time and keep all versions, use "mts mirror --rewind". ${EXIT_HELP}`;
   static override args = { target: argument('ALIAS/BUCKET/KEY, or a prefix with -r') };
   static override flags = {
     last: Flags.integer({ min: 1, default: 1, description: 'number of changes to undo per object' }),
@@ -58,7 +58,7 @@ export default class Undo extends ObjectCommand<typeof Undo> {
     const folderLength = location.key.lastIndexOf('/') + 1;
     let isEmpty = true;
     // A script's repeated undo cannot be told from one that is meant to revert an upload.
-    const isAsked = this.canPrompt && !force && action === undefined && !this.hasFlag('last');
+    const isAsked = !force && action === undefined;
     const options = {
       count,
       isRecursive: recursive,
@@ -98,12 +98,16 @@ export default class Undo extends ObjectCommand<typeof Undo> {
     if (isEmpty) throw new Failure('Unable to find any object version to undo.');
   }
 
-  #confirmUpload({ key, versionId = '' }: Listed, isOnly: boolean): Promise<void> {
-    return this.warnOrAsk(
-      `\`${printable(key)}\` is not deleted, so undo would remove ${isOnly ? 'the only' : 'the latest'} version (vid=${versionId}).`,
-      'Permanently delete this version?',
-      'Nothing was deleted.',
-    );
+  async #confirmUpload(uploads: readonly Listed[], areAll: boolean): Promise<void> {
+    const [{ key = '', versionId = '' } = {}] = uploads;
+    const versions =
+      uploads.length > 1
+        ? plural(uploads.length, 'version')
+        : `${areAll ? 'the only' : 'the latest'} version (vid=${versionId})`;
+    const risk = `Undo would permanently delete ${versions} of \`${printable(key)}\`.`;
+    if (!this.canPrompt)
+      throw new UsageError(risk, `Add ${this.flags.last === 1 ? '--action PUT' : '--force'} to revert an upload.`);
+    if (!this.isDryRun) await this.warnOrAsk(risk, 'Continue?', 'Nothing was deleted.');
   }
 
   #action(): 'PUT' | 'DELETE' | undefined {

@@ -52,8 +52,8 @@ export default class Watch extends MtsCommand<typeof Watch> {
     const { followEvents, listenEvents } = await loadEvents();
     const wish = { bucket: location.bucket, prefix: prefix || location.key, suffix, events: listenEvents(words) };
     try {
-      for await (const event of followEvents(location.s3, wish, this.signal, (message) => this.itemFailed(message)))
-        this.#show({ ...event, path: pathOf(location, event) });
+      const events = await followEvents(location.s3, wish, this.signal, (message) => this.itemFailed(message));
+      for await (const event of events) this.#show({ ...event, path: pathOf(location, event) });
     } catch (error) {
       throw new Failure('Unable to watch on the specified bucket.', error);
     }

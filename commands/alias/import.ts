@@ -1,7 +1,14 @@
 import { UsageError } from '../../src/shared/base/index.js';
 import { checkAliasName, parseAlias, parseEndpoint, type Alias } from '../../src/shared/client/index.js';
 import { loadDocumentFile } from '../../src/cli/operations/index.js';
-import { argument, aliasObject, EXIT_HELP, Failure, MtsCommand } from '../../src/cli/framework/index.js';
+import {
+  argument,
+  aliasObject,
+  EXIT_HELP,
+  Failure,
+  MtsCommand,
+  withoutSecrets,
+} from '../../src/cli/framework/index.js';
 
 export default class AliasImport extends MtsCommand<typeof AliasImport> {
   static override summary = 'Import an alias from JSON.';
@@ -26,17 +33,22 @@ export default class AliasImport extends MtsCommand<typeof AliasImport> {
     const { readJsonFile, sourceName } = await loadDocumentFile();
     try {
       const document = await readJsonFile(file, 'alias');
-      const alias = readAlias(name, document, this.session.aliases.file);
-      this.session.aliases.set(alias);
-      this.say(aliasObject(alias), `Imported \`${name}\` successfully.`);
+      const { aliases } = this.session;
+      const alias = readAlias(name, document, aliases.file, aliases.storesCredentials(name));
+      aliases.set(alias);
+      this.say(aliasObject(withoutSecrets(alias)), `Imported \`${name}\` successfully.`);
     } catch (error) {
       throw new Failure(`Unable to import credentials from ${sourceName(file)} into alias \`${name}\`.`, error);
     }
   }
 }
 
-const readAlias = (name: string, document: unknown, source: string): Alias => {
-  const alias = parseAlias(name, objectIn(document), source, 'The alias');
+const readAlias = (name: string, document: unknown, source: string, replacesCredentials: boolean): Alias => {
+  const fields = objectIn(document);
+  const alias = parseAlias(name, fields, source, 'The alias');
+  const missing = ['accessKey', 'secretKey'].find((key) => typeof fields[key] !== 'string');
+  if (missing !== undefined && alias.credentialProvider === undefined && replacesCredentials)
+    throw new UsageError(`The input has no "${missing}".`, 'To erase the stored credentials, set both keys to "".');
   return { ...alias, url: parseEndpoint(alias.url) };
 };
 

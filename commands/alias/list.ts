@@ -5,11 +5,12 @@ import {
   EXIT_HELP,
   MtsCommand,
   unknownAlias,
+  withoutSecrets,
 } from '../../src/cli/framework/index.js';
 
 export default class AliasList extends MtsCommand<typeof AliasList> {
   static override summary = 'List aliases.';
-  static override description = `The list includes aliases defined by MC_HOST_* environment variables. ${EXIT_HELP}`;
+  static override description = `The list includes aliases defined by MC_HOST_* environment variables. Secret keys are shown only with --json. ${EXIT_HELP}`;
   static override hiddenAliases = ['alias:ls'];
   static override args = { alias: argument('show only this alias', 'optional') };
   static override examples = [{ description: 'List all aliases.', command: '<%= config.bin %> alias list' }];
@@ -19,7 +20,7 @@ export default class AliasList extends MtsCommand<typeof AliasList> {
     const name = wanted?.replace(/\/$/, '');
     const aliases = this.session.aliases.list().filter((alias) => name === undefined || alias.name === name);
     if (name !== undefined && aliases.length === 0) throw unknownAlias(name);
-    for (const alias of aliases) this.say(aliasObject(alias, true), aliasBlock(alias));
+    for (const alias of aliases) this.say(aliasObject(alias, true), aliasBlock(withoutSecrets(alias)));
     this.sayIfEmpty('No aliases.');
   }
 }

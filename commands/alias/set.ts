@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../src/shared/base/index.js';
+import { shell, UsageError } from '../../src/shared/base/index.js';
 import { checkAliasName, parseEndpoint, type Alias } from '../../src/shared/client/index.js';
 import { loadProbe } from '../../src/cli/operations/index.js';
 import {
@@ -11,20 +11,21 @@ import {
   Failure,
   MtsCommand,
   SECRET_KEY_PROMPT,
+  withoutSecrets,
 } from '../../src/cli/framework/index.js';
 
 export default class AliasSet extends MtsCommand<typeof AliasSet> {
   static override summary = 'Create or update an alias for a server and its credentials.';
   static override description =
     'The credentials are verified before the alias is saved. If you omit them, they are prompted for or read ' +
-    'from standard input, one per line. With --aws-profile or --aws-credentials, no credentials are stored: ' +
+    'from standard input, one per line. Only two empty arguments erase stored credentials. With --aws-profile or --aws-credentials, no credentials are stored: ' +
     `each command gets them from the AWS SDK. ${EXIT_HELP}`;
   static override hiddenAliases = ['alias:s'];
   static override args = {
     alias: argument('alias name: a letter followed by letters, digits, - or _'),
     url: argument('http(s)://host[:port]'),
     accessKey: argument('access key; prompted for if omitted', 'optional'),
-    secretKey: argument('secret key; prompted for if omitted', 'optional'),
+    secretKey: argument('secret key, visible to other users in the process list; prompted for if omitted', 'optional'),
   };
   static override flags = {
     api: Flags.string({
@@ -46,12 +47,12 @@ export default class AliasSet extends MtsCommand<typeof AliasSet> {
   };
   static override examples = [
     {
-      description: 'Create an alias.',
-      command: '<%= config.bin %> alias set mine https://s3.example.com ACCESSKEY SECRETKEY',
+      description: 'Create an alias, with prompts for the credentials.',
+      command: '<%= config.bin %> alias set mine https://s3.example.com',
     },
     {
-      description: 'Create an alias without leaving the credentials in the shell history.',
-      command: '<%= config.bin %> alias set mine https://s3.example.com',
+      description: 'In a script, read the access key and the secret key from the two lines of a file.',
+      command: '<%= config.bin %> alias set mine https://s3.example.com < credentials.txt',
     },
     {
       description: 'Create an alias that uses an AWS profile.',
@@ -72,7 +73,7 @@ export default class AliasSet extends MtsCommand<typeof AliasSet> {
     checkAliasName(alias);
     const endpoint = parseEndpoint(url);
     const [accessKey = '', secretKey = ''] =
-      isProvided || keys.length === 2 ? keys : await prompt([ACCESS_KEY_PROMPT, SECRET_KEY_PROMPT]);
+      isProvided || keys.length === 2 ? keys : await this.#askKeys(alias, endpoint);
     const wanted: Alias = {
       name: alias,
       url: endpoint,
@@ -89,6 +90,21 @@ export default class AliasSet extends MtsCommand<typeof AliasSet> {
       throw new Failure('Unable to initialize new alias from the provided credentials.', error);
     });
     this.session.aliases.set(working);
-    this.say(aliasObject(working), `Added \`${alias}\` successfully.`);
+    this.say(aliasObject(withoutSecrets(working)), `Added \`${alias}\` successfully.`);
+  }
+
+  async #askKeys(alias: string, url: string): Promise<string[]> {
+    const [accessKey = '', secretKey = ''] = await prompt([ACCESS_KEY_PROMPT, SECRET_KEY_PROMPT]);
+    if ((accessKey === '') !== (secretKey === ''))
+      throw new UsageError(
+        `The ${accessKey === '' ? 'access' : 'secret'} key is missing.`,
+        'Enter the access key and the secret key, one per line.',
+      );
+    if (accessKey === '' && this.session.aliases.storesCredentials(alias))
+      throw new UsageError(
+        `No credentials were entered, so \`${alias}\` is unchanged.`,
+        `To erase its credentials, run \`${shell`mts alias set ${alias} ${url} "" ""`}\`.`,
+      );
+    return [accessKey, secretKey];
   }
 }

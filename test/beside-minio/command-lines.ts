@@ -40,7 +40,7 @@ const nextQuarter = new Date(Date.now() + 100 * 86_400_000).toISOString().slice(
 
 const identityLines: readonly CommandLine[] = [
   line('admin user add m alice alice12345'),
-  line('admin user add --json m bob bob1234567'),
+  line('admin user add --json m bob bob1234567', { differs: 'Secrets in the output' }),
   line('admin user add m', { stdin: 'carl\ncarl123456\n' }),
   line('admin user add m carl', { stdin: 'carl654321\n' }),
   line('admin user add m x short', { hasOwnMessage: true }),

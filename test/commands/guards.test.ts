@@ -54,11 +54,11 @@ describe('undo', () => {
     expect(await exists('report')).toBe(false);
   });
 
-  it('does not ask in a script, or if a flag states the intention', async () => {
+  it('does not ask if a flag states the intention', async () => {
     for (const text of ['a', 'b', 'c']) await s3.put('kept', 'upload', Buffer.from(text));
     for (const flag of ['--dry-run', '--action PUT', '--force'])
       expect(await typed(`undo ${flag} a/kept/upload`), flag).toMatchObject({ code: 0 });
-    expect(await inScript('undo a/kept/upload')).toMatchObject({ code: 0, stderr: '' });
+    expect(await inScript('undo --force a/kept/upload')).toMatchObject({ code: 0, stderr: '' });
     expect(await exists('upload')).toBe(false);
   });
 });

@@ -78,6 +78,7 @@ test.each([
   ['--insecure admin inffo loc', '`admin inffo` is not a recognized command.'],
   ['config --no-color host ls', '`config host'],
   ['batch loc/bkt', '`batch loc/bkt` is not a recognized command.'],
+  ['policy set upload loc/bkt', '`policy` has been renamed. Use `mts anonymous`.'],
   ['policy set none loc/bkt', '`policy` has been renamed. Use `mts anonymous`.'],
   ['od if=x', 'mts does not support `od`. Use the MinIO client: `mc od`.'],
   ['config host add loc http://localhost a b', '`config host add` has been renamed. Use `mts alias set`.'],
@@ -245,12 +246,3 @@ test.each([
     stderr: 'mts: <ERROR> Unable to write to standard output. The disk is full: free some space or inodes.\n',
   });
 });
-
-test.each(['policy set upload loc/absent', '--quiet policy list loc/absent'])(
-  '%s succeeds with a warning',
-  async (typed) => {
-    const { code, stdout, stderr } = await harness.run(...typed.split(' '));
-    expect({ code, stdout }).toEqual({ code: 0, stdout: '' });
-    expect(stderr).toContain('access is unchanged. Use `mts anonymous`.');
-  },
-);

@@ -33,7 +33,7 @@ describe('mirror', () => {
     const kept = await h.run('mirror', 'src', 'loc/bkt/n');
     expect(kept.stderr).toMatch(/Overwrite not allowed for `loc\/bkt\/n\/a`\. Use `--overwrite`/);
     expect([kept.code, (await h.bytes('n/a')).toString(), await h.keys('bkt', 'n/deep/')]).toEqual([
-      0,
+      1,
       'a',
       ['n/deep/b.tmp', 'n/deep/c'],
     ]);

@@ -134,7 +134,7 @@ test('a watch follows new links and keeps backups', async () => {
 test.each([
   ['put src/a loc/locked/', '1 file copied (3 B)'],
   ['get loc/locked/a dst/a', '1 file copied (3 B)'],
-  ['pipe dst/a', '1 change'],
+  ['pipe dst/new', '1 change'],
   ['rb --force loc/locked dst', '5 changes (7 B)'],
   ['undo -r --force --exclude b loc/locked', '1 change (3 B)'],
   ['tag set -r loc/locked k=v', '2 changes'],

@@ -1,9 +1,10 @@
 import { Flags } from '@oclif/core';
-import { defaultAlias, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
+import { maskedLines } from '../../../src/shared/config/index.js';
+import { defaultAlias, EXIT_HELP, failWith, masked, SettingsCommand } from '../../../src/cli/framework/index.js';
 
 export default class AdminConfigHistory extends SettingsCommand<typeof AdminConfigHistory> {
   static override summary = 'Show the history of server configuration changes.';
-  static override description = `Changes are listed oldest first, exactly as they were entered, including secrets. ${EXIT_HELP}`;
+  static override description = `Changes are listed oldest first, as they were entered. Secrets are shown only with --json. ${EXIT_HELP}`;
   static override args = { target: defaultAlias(['count']) };
   static override flags = {
     count: Flags.integer({ char: 'n', description: 'number of recent changes to show', default: 10 }),
@@ -31,7 +32,7 @@ export default class AdminConfigHistory extends SettingsCommand<typeof AdminConf
       targets: data,
     }));
     const text = entries.map(
-      (entry) => `RestoreId: ${entry.restoreId}\nDate: ${entry.createTime}\n\n${entry.targets}\n`,
+      (entry) => `RestoreId: ${entry.restoreId}\nDate: ${entry.createTime}\n\n${maskedLines(entry.targets, masked)}\n`,
     );
     this.say({ status: 'success', entries }, text.length === 0 ? undefined : text.join('\n'));
     this.sayIfEmpty('No configuration changes.');

@@ -1,3 +1,4 @@
+import { UsageError } from '../../../src/shared/base/index.js';
 import { loadDocumentFile } from '../../../src/cli/operations/index.js';
 import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
 
@@ -18,9 +19,11 @@ export default class AdminConfigImport extends SettingsCommand<typeof AdminConfi
     const [alias = ''] = await this.given();
     const configuration = await this.configuration(alias);
     const { readDocumentFile } = await loadDocumentFile();
-    const applied = await configuration
-      .import(await readDocumentFile('-', 'configuration', (text) => text))
-      .catch(failWith('Unable to import the configuration.'));
+    const settings = await readDocumentFile('-', 'configuration', (text) => text);
+    // MinIO would reset every setting.
+    if (settings.trim() === '')
+      throw new UsageError('Standard input is empty.', 'To reset settings, use `mts admin config reset`.');
+    const applied = await configuration.import(settings).catch(failWith('Unable to import the configuration.'));
     this.sayApplied(
       applied,
       {},

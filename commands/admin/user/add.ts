@@ -7,6 +7,7 @@ import {
   EXIT_HELP,
   failWith,
   givenSecret,
+  masked,
   SECRET_KEY_PROMPT,
   secretFlags,
 } from '../../../src/cli/framework/index.js';
@@ -45,7 +46,7 @@ export default class AdminUserAdd extends AdminCommand<typeof AdminUserAdd> {
   async #add(users: Users, target: string, accessKey: string, secretKey: string): Promise<void> {
     const status = await users.add(accessKey, secretKey, this.peerWait).catch(failWith('Unable to add the user.'));
     this.say(
-      { status: 'success', accessKey, secretKey, userStatus: status ?? 'enabled' },
+      { status: 'success', accessKey, secretKey: masked(secretKey), userStatus: status ?? 'enabled' },
       `Added user \`${accessKey}\` successfully.${status === 'disabled' ? ' The user is still disabled.' : ''}`,
     );
     const keys = await users.visibleSshKeys(accessKey);

@@ -20,8 +20,8 @@ export * from './admin/marks.js';
 export { wrapWords } from './admin/wrap-words.js';
 export * from './admin/drive-names.js';
 export { restartEventText, stopText } from './admin/maintenance.js';
-export { aliasBlock, aliasObject } from './objects/alias.js';
-export { ACCESS_KEY_PROMPT, prompt, givenSecret, SECRET_KEY_PROMPT, secretFlags } from './command/secrets.js';
+export { aliasBlock, aliasObject, withoutSecrets } from './objects/alias.js';
+export { ACCESS_KEY_PROMPT, prompt, givenSecret, masked, SECRET_KEY_PROMPT, secretFlags } from './command/secrets.js';
 export * from './identities/access-key-flags.js';
 /** Users, groups, policies and access keys. */
 export * from './identities/users.js';

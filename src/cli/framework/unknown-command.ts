@@ -13,7 +13,7 @@ const MC_ONLY = ['od'];
 /** The commands of rclone and the AWS CLI that have another name here. */
 const FOREIGN: Readonly<Record<string, string>> = {
   sync: 'Use `mts mirror --overwrite`. With --remove, it also removes what the source lacks; try --dry-run first.',
-  copy: 'Use `mts cp --recursive`, or `mts mirror` to copy only what is missing.',
+  copy: 'Use `mts cp --recursive`, or `mts mirror --no-overwrite` to copy only what is missing.',
   check: 'Use `mts diff --exit-code`.',
 };
 
@@ -52,13 +52,6 @@ const RENAMED: Readonly<Record<string, string>> = {
 const unknownCommand: Hook<'command_not_found'> = function ({ id, config, argv = [] }) {
   const isTopic = (topic: string): boolean => topic === 'config:host' || config.findTopic(topic) !== undefined;
   const typed = commandWords(id.split(':'), isTopic);
-  // In mc this retired command succeeds and does nothing, and many setup scripts still contain it. A call that
-  // may be meant to revoke access must not appear to have worked.
-  const mayRevoke = [...id.split(':'), ...argv].some((word) => ['none', 'private', 'set-json'].includes(word));
-  if (typed === 'policy' && !mayRevoke) {
-    process.stderr.write('mts: `policy` has no effect, as in mc: access is unchanged. Use `mts anonymous`.\n');
-    return Promise.resolve();
-  }
   const names = config.commands
     .filter(({ id, hidden }) => hidden !== true && !DESTROYING.includes(id))
     .map((command) => command.id.replaceAll(':', ' '));

@@ -8,7 +8,7 @@ export { contentsOf, emptyBucket, isBucketEmpty, removeEmptiedBucket } from './b
 export { FirstLines } from './objects/first-lines.js';
 export { isFolderObject, kindOf, list, type Listed, type ListingOptions } from './objects/list.js';
 export { chooseVersion } from './objects/choose-version.js';
-export type { LocationUse } from './session/location-guard.js';
+export { refuseAmbiguousPreset, type LocationUse } from './session/location-guard.js';
 export { Session } from './session/session.js';
 export { saveRetryFile } from './input/retry-file.js';
 export { readSettings } from './input/settings-file.js';

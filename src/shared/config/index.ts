@@ -5,7 +5,7 @@
 export * from './stored.js';
 export { Settings, variablesOf, type Environment } from './settings.js';
 export { nameOf, parseConfigTarget, type ConfigTarget } from './config-target.js';
-export { resetLines, setLines, type Edit } from './lines.js';
+export { maskedLines, resetLines, setLines, type Edit } from './lines.js';
 export { exportedLines, exportedTarget, shownTarget } from './shown-lines.js';
 export { COMMENT, SUBSYSTEMS, settingNamed, subsystemNamed, type SettingName } from './table/index.js';
 export type { Setting, Subsystem } from './table/setting.js';

@@ -5,7 +5,7 @@
 import { closest, UsageError } from '../base/index.js';
 import { nameOf, parseConfigTarget, quoted, shown, type ConfigTarget } from './config-target.js';
 import { MAIN_TARGET, storedValue, withoutValues, withValues, type StoredSettings } from './stored.js';
-import { COMMENT, settingNamed } from './table/index.js';
+import { COMMENT, settingNamed, subsystemNamed } from './table/index.js';
 import type { Setting, Subsystem } from './table/setting.js';
 import { normalizedValue, expectedValues } from './value-types.js';
 
@@ -57,6 +57,19 @@ export function resetLines(stored: StoredSettings, text: string): Edit {
       ),
       idle: [],
     };
+  });
+}
+
+/** Replaces the value of each secret setting in lines as they were entered. */
+export function maskedLines(text: string, mask: (secret: string) => string): string {
+  return text.replace(/^[ \t]*([^\s:]+).*$/gm, (line, name: string) => {
+    const settings = [...(subsystemNamed(name)?.settings ?? []), COMMENT];
+    const keys = settings.map(({ key }) => key).join('|');
+    // As in `valuesIn`, a value extends to the next key outside its quotes.
+    const pair = new RegExp(String.raw`(?<=\s)(${keys})=((?:(["']).*?\3(?=\s|$))?.*?)(?=\s(?:${keys})=|$)`, 'g');
+    return line.replace(pair, (whole, key: string, value: string) =>
+      settings.some((setting) => setting.key === key && setting.isSecret === true) ? `${key}=${mask(value)}` : whole,
+    );
   });
 }
 

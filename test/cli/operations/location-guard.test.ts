@@ -1,7 +1,7 @@
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { Session } from '../../../src/cli/operations/session/session.js';
 import { refuseForeignSyntax, type LocationUse } from '../../../src/cli/operations/session/location-guard.js';
 
@@ -81,4 +81,29 @@ test('the remote paths of other tools do not become local names', () => {
     expect(check(text), text).toThrow('is not a valid');
   for (const text of ['./s3://bkt', '12:30.log', 'logs/12:30/x', 'backup-2026-01-31T12:30:00+00:00/', './-'])
     expect(check(text), text).not.toThrow();
+});
+
+describe('an alias with the name of a local directory', () => {
+  const PRESETS = {
+    play: { url: 'https://play.min.io', accessKey: 'Q3AM3UQ867SPQQA43P2F' },
+    s3: { url: 'https://s3.amazonaws.com', accessKey: 'YOUR-ACCESS-KEY-HERE' },
+    gcs: { url: 'https://storage.googleapis.com', accessKey: 'YOUR-ACCESS-KEY-HERE' },
+  };
+  const store = (aliases: object): void =>
+    writeFileSync(join(folder, 'config.json'), JSON.stringify({ version: '10', aliases }));
+
+  // Resolving a path sends no request.
+  test.each(Object.entries(PRESETS))('is ambiguous only if it is the unchanged preset %s', (name, preset) => {
+    store({ [name]: preset });
+    expect(session.location(`${name}/x`, 'target').kind).toBe('remote');
+    mkdirSync(name);
+    for (const use of CHANGES)
+      for (const text of [name, `${name}/x`]) expect(() => session.location(text, use)).toThrow(/is ambiguous/);
+    expect(session.location(`./${name}/x`, 'target').kind).toBe('local');
+    expect(session.location(`${name}/x`, 'look').kind).toBe('remote');
+    store({ [name]: { ...preset, accessKey: 'own' } });
+    const later = new Session({ configDir: folder });
+    onTestFinished(() => later.close());
+    expect(later.location(`${name}/x`, 'target').kind).toBe('remote');
+  });
 });

@@ -90,7 +90,7 @@ export function expectation(spec: Case, setting: Setting, state: State): Expecta
   const has = (option: string): boolean => spec.options.has(option);
   const [isRollback, isLocal] = [spec.route === 'rollback', ['download', 'local'].includes(spec.route)];
   const removes = has('remove') || isCompleteRollback(spec);
-  const overwrites = has('overwrite') || isCompleteRollback(spec) || (spec.command === 'cp' && !has('no-overwrite'));
+  const overwrites = has('overwrite') || ((isRollback || spec.command === 'cp') && !has('no-overwrite'));
   const isSelected = (name: string, { size }: Entry, by = spec): boolean =>
     isNamed(by, setting, name) && !(has('min-size') && size < SIZE_MIN) && !(has('max-size') && size > SIZE_MAX);
   const hasAge = (timeMs: number): boolean =>
@@ -122,7 +122,11 @@ export function expectation(spec: Case, setting: Setting, state: State): Expecta
       if (to && has('update') && to.fileMs === undefined && from.fileMs !== undefined && order !== 'newer')
         if (setting.originMs(name, to.id) === undefined) failing.add(name);
       if (to?.id === from.id) keep(name, 'equal');
-      else if (order === 'older' || (to && order === undefined && !overwrites)) skip('not to be overwritten');
+      else if (to && !overwrites && !has('no-overwrite') && !has('update')) {
+        skip('different');
+        rule(name, 'different, which is a failure without a flag', idAt(name), from.id);
+        excuses.push('a target differs');
+      } else if (order === 'older' || (to && order === undefined && !overwrites)) skip('not to be overwritten');
       else if (order === 'close') {
         rule(name, 'about as old', from.id, undefined);
         doubtful.add(from.id);

@@ -72,7 +72,7 @@ const EXCLUSIVE: readonly (readonly [readonly string[], readonly string[]])[] = 
   [['versions'], ['older-than', 'newer-than', 'min-size', 'max-size', 'exclude-bucket', 'exclude-storageclass']],
 ];
 
-/** A rollback overwrites and removes, unless an option chooses a part of that. */
+/** A rollback also removes, unless an option chooses a part of it. */
 export const isCompleteRollback = ({ options, route }: Pick<Case, 'options' | 'route'>): boolean =>
   route === 'rollback' && !['overwrite', 'no-overwrite', 'update', 'remove'].some((name) => options.has(name));
 

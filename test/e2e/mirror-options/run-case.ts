@@ -232,10 +232,7 @@ class Run {
     const isShared = (name: string): boolean =>
       after.target.versions.some(([each, id]) => each === name && scene.isForeign(name, id));
     const unequal = names.filter((name) => idAt(before.source.files, name) !== idAt(after.target.files, name));
-    const wrong = [
-      ...lacking(before.source.versions, after.target).filter(isSelected),
-      ...unequal.filter((name) => scene.has('overwrite') || !isShared(name)),
-    ];
+    const wrong = [...lacking(before.source.versions, after.target).filter(isSelected), ...unequal];
     require(code !== 0 || wrong.length === 0, 'exit code 0, but the target does not match', wrong.join(', '));
     require(code === 0 || names.length === 0 || unequal.some(isShared), 'a run fails without a cause');
   }

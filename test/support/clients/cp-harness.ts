@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { S3 } from '../../../src/shared/client/s3.js';
-import { startServer, type RunningServer } from '../../../src/server/main/index.js';
+import { startServer, type RunningServer, type StartServerOptions } from '../../../src/server/main/index.js';
 import { until } from '../wait.js';
 import { runInProcess, type CommandOutput } from './in-process.js';
 
@@ -42,9 +42,9 @@ export class Harness implements AsyncDisposable {
   }
 
   /** A server with the bucket `bkt`, known as `loc` and, as if it were another one, as `far`. */
-  static async start(): Promise<Harness> {
+  static async start(options?: StartServerOptions): Promise<Harness> {
     const root = mkdtempSync(join(tmpdir(), 'mts-test-transfers-'));
-    const server = await startServer();
+    const server = await startServer(options);
     const harness = new Harness(server, join(root, 'work'), join(root, 'config'));
     mkdirSync(harness.folder);
     mkdirSync(harness.configDir);

@@ -1,5 +1,12 @@
 /** How aliases are shown. */
 import type { Alias } from '../../../shared/client/index.js';
+import { masked } from '../command/secrets.js';
+
+export const withoutSecrets = (alias: Alias): Alias => ({
+  ...alias,
+  secretKey: masked(alias.secretKey),
+  sessionToken: masked(alias.sessionToken ?? '') || undefined,
+});
 
 /** mc's object: empty members are left out. `withSource` adds where the alias is defined. */
 export function aliasObject(alias: Alias, withSource = false): object {

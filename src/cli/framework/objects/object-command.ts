@@ -57,7 +57,14 @@ export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand
   /** All filter flags together; undefined if there are none. */
   protected async nameFilter(): Promise<Selection | undefined> {
     const patterns = await this.namePatterns();
-    return patterns && new (await loadFilters()).NameFilter(patterns, this.filterUse === 'remove');
+    const reported = new Set<string>();
+    const onSpared = (name: string, reason: Error & { readonly pattern: string }): void => {
+      if (!reported.has(reason.pattern)) this.itemFailed(`Skipped \`${name}\` and any similar name.`, reason);
+      reported.add(reason.pattern);
+    };
+    return (
+      patterns && new (await loadFilters()).NameFilter(patterns, this.filterUse === 'remove' ? onSpared : undefined)
+    );
   }
 
   /** Like `nameFilter`, for a command that walks a tree only with --recursive. */
@@ -80,7 +87,6 @@ export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand
       given: flags.map(({ name, value }) => ({ flag: name, input: String(value) })),
       paths,
       piped: this.pipedInput,
-      warn: (message, topic) => this.warnOnce(printable(message), topic),
     });
     if (patterns.rules instanceof filters.NameList) this.#names = patterns.rules;
     return patterns;

@@ -6,6 +6,7 @@ import { formatSize } from '../output/size.js';
 import { formatJsonTime, formatTime } from '../output/time.js';
 
 const LABEL_COLUMNS = 10;
+const UNKNOWN = 'unknown';
 const row = (label: string, value: string): string => `${label.padEnd(LABEL_COLUMNS)}: ${value}`;
 
 export function statBlock(stat: ObjectStat): string {
@@ -76,62 +77,77 @@ export function statObjectJson(stat: ObjectStat): object {
 }
 
 /** mc's names for anonymous access: none, readonly, writeonly, readwrite, custom. */
-function accessWord(bucket: string, policy: string | undefined): string {
+function accessWord(bucket: string, policy: BucketDetails['policy']): string {
   if (policy === undefined) return ACCESS_RULES.private;
+  if (policy === UNKNOWN) return policy;
   try {
-    const access = accessOf(JSON.parse(policy) as BucketPolicy, bucket, '');
+    const access = accessOf(JSON.parse(policy.json) as BucketPolicy, bucket, '');
     return access === 'custom' ? access : ACCESS_RULES[access];
   } catch {
     return 'custom';
   }
 }
 
-const lockOf = (info: BucketDetails): { enabled: string; mode: string; validity: string } => {
-  const retention = info.objectLock?.Rule?.DefaultRetention;
+const lockOf = ({ objectLock }: BucketDetails): { enabled: string; mode: string; validity: string } => {
+  if (objectLock === UNKNOWN) return { enabled: UNKNOWN, mode: UNKNOWN, validity: UNKNOWN };
+  const retention = objectLock?.Rule?.DefaultRetention;
   const validity =
     retention?.Days !== undefined
       ? `${retention.Days}DAYS`
       : retention?.Years !== undefined
         ? `${retention.Years}YEARS`
         : '';
-  return { enabled: info.objectLock?.ObjectLockEnabled ?? '', mode: retention?.Mode ?? '', validity };
+  return { enabled: objectLock?.ObjectLockEnabled ?? '', mode: retention?.Mode ?? '', validity };
 };
 
 export function bucketObject(name: string, info: BucketDetails): object {
   const { versioning, encryption, replication, policy, location, tags, lifecycle, notification, usage } = info;
-  const { LambdaFunctionConfigurations, TopicConfigurations, QueueConfigurations } = notification;
   return {
     status: 'success',
     name: `${name}/`,
     lastModified: formatJsonTime(new Date()),
     size: 0,
-    Versioning: { status: versioning.status, MFADelete: versioning.mfaDelete },
+    Versioning:
+      versioning === UNKNOWN
+        ? { status: UNKNOWN, MFADelete: UNKNOWN }
+        : { status: versioning.status, MFADelete: versioning.mfaDelete },
     Encryption:
       encryption === undefined
         ? {}
-        : {
-            algorithm: encryption.SSEAlgorithm,
-            ...(encryption.KMSMasterKeyID === undefined ? {} : { keyId: encryption.KMSMasterKeyID }),
-          },
+        : encryption === UNKNOWN
+          ? { algorithm: UNKNOWN }
+          : {
+              algorithm: encryption.SSEAlgorithm,
+              ...(encryption.KMSMasterKeyID === undefined ? {} : { keyId: encryption.KMSMasterKeyID }),
+            },
     ObjectLock: lockOf(info),
-    Replication: {
-      enabled: replication !== undefined,
-      config: { Rules: replication?.Rules ?? null, Role: replication?.Role ?? '' },
-    },
-    Policy: { type: accessWord(name, policy), ...(policy === undefined ? {} : { policy }) },
+    Replication:
+      replication === UNKNOWN
+        ? { enabled: UNKNOWN }
+        : {
+            enabled: replication !== undefined,
+            config: { Rules: replication?.Rules ?? null, Role: replication?.Role ?? '' },
+          },
+    Policy: { type: accessWord(name, policy), ...(typeof policy === 'object' && { policy: policy.json }) },
     location,
     ...(tags === undefined ? {} : { tagging: tags }),
-    ilm: lifecycle === undefined ? {} : { config: { Rules: lifecycle } },
-    notification: {
-      config: {
-        LambdaConfigs: LambdaFunctionConfigurations ?? null,
-        TopicConfigs: TopicConfigurations ?? null,
-        QueueConfigs: QueueConfigurations ?? null,
-      },
-    },
+    ilm: lifecycle === undefined ? {} : lifecycle === UNKNOWN ? UNKNOWN : { config: { Rules: lifecycle } },
+    notification:
+      notification === UNKNOWN
+        ? UNKNOWN
+        : {
+            config: {
+              LambdaConfigs: notification?.LambdaFunctionConfigurations ?? null,
+              TopicConfigs: notification?.TopicConfigurations ?? null,
+              QueueConfigs: notification?.QueueConfigurations ?? null,
+            },
+          },
     ...(usage === undefined ? {} : { Usage: usage }),
   };
 }
+
+const stateOf = (setting: object | typeof UNKNOWN | undefined): string =>
+  setting === UNKNOWN ? UNKNOWN : setting === undefined ? 'Disabled' : 'Enabled';
 
 export function bucketBlock(name: string, info: BucketDetails): string {
   const { versioning, encryption, replication, policy, location, tags, lifecycle, usage } = info;
@@ -143,22 +159,30 @@ export function bucketBlock(name: string, info: BucketDetails): string {
     row('Type', 'folder '),
     '',
     'Properties:',
-    `  Versioning: ${versioning.status === '' ? 'Un-versioned' : versioning.status}`,
-    ...(encryption === undefined ? [] : [`  Encryption: ${encryption.SSEAlgorithm ?? ''}`]),
+    `  Versioning: ${versioning === UNKNOWN ? UNKNOWN : versioning.status || 'Un-versioned'}`,
+    ...(encryption === undefined
+      ? []
+      : [`  Encryption: ${encryption === UNKNOWN ? UNKNOWN : (encryption.SSEAlgorithm ?? '')}`]),
     ...(lock.enabled === '' || lock.mode === ''
       ? []
-      : ['  LockConfiguration: ', `    RetentionMode: ${lock.mode}`, `    Retention Until Date: ${lock.validity}`]),
-    ...(replication === undefined ? [] : ['  Replication: Enabled']),
+      : lock.enabled === UNKNOWN
+        ? [`  LockConfiguration: ${UNKNOWN}`]
+        : ['  LockConfiguration: ', `    RetentionMode: ${lock.mode}`, `    Retention Until Date: ${lock.validity}`]),
+    ...(replication === undefined ? [] : [`  Replication: ${stateOf(replication)}`]),
     `  Location: ${location}`,
-    `  Anonymous: ${policy === undefined ? 'Disabled' : 'Enabled'}`,
+    `  Anonymous: ${stateOf(policy)}`,
     ...(tags === undefined
       ? []
       : [
-          `  Tagging: ${Object.entries(tags)
-            .map(([key, value]) => `${key}:${value}`)
-            .join(', ')}`,
+          `  Tagging: ${
+            tags === UNKNOWN
+              ? UNKNOWN
+              : Object.entries(tags)
+                  .map(([key, value]) => `${key}:${value}`)
+                  .join(', ')
+          }`,
         ]),
-    `  ILM: ${lifecycle === undefined ? 'Disabled' : 'Enabled'}`,
+    `  ILM: ${stateOf(lifecycle)}`,
     '',
   ];
   if (usage !== undefined) {

@@ -9,6 +9,7 @@ import {
   loadTransfers,
   parseCutoff,
   parseRewind,
+  refuseAmbiguousPreset,
   saveRetryFile,
   type CopyRun,
   type ReadChoice,
@@ -204,6 +205,7 @@ export abstract class TransferCommand<T extends typeof Command> extends Progress
     return async (argument, write) => {
       try {
         const location = argument === '-' ? undefined : this.location(argument);
+        if (location?.kind === 'remote') refuseAmbiguousPreset(location);
         const versionId = location?.kind === 'remote' ? await chooseVersion(location, version) : undefined;
         await copyToStream(location, { ...choice, versionId }, write, context);
       } catch (error) {

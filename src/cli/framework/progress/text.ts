@@ -86,11 +86,12 @@ export function summaryText(run: Run, ending: Ending, elapsedMs: number, paint: 
   const { doneCount, movedBytes, skippedCount, conflictCount, removedCount, backedUpCount, failedCount } = totals;
   const counts = present([
     `${counted(doneCount, run.noun)} ${DONE[action]} (${formatPreciseSize(movedBytes)})`,
-    action !== 'remove' &&
-      `${grouped(skippedCount)} skipped${conflictCount > 0 ? ` (${grouped(conflictCount)} different)` : ''}`,
+    action !== 'remove' && `${grouped(skippedCount)} skipped`,
     action === 'copy' && `${grouped(removedCount)} removed`,
     backedUpCount > 0 && `${grouped(backedUpCount)} backed up`,
-    (failedCount > 0 ? paint.bad : String)(`${grouped(failedCount)} failed`),
+    (failedCount > 0 ? paint.bad : String)(
+      `${grouped(failedCount)} failed${conflictCount > 0 ? ` (${grouped(conflictCount)} different)` : ''}`,
+    ),
   ]).join(', ');
   if (run.isDryRun)
     return `${ending === 'Interrupted' ? 'Interrupted dry run' : 'Dry run'}: ${counts}.\nNothing was changed.`;

@@ -20,22 +20,22 @@ import type {
   ReplicationConfiguration,
   ServerSideEncryptionByDefault,
 } from '@aws-sdk/client-s3';
-import { readText, silenceSdk, type S3 } from '../../../shared/client/index.js';
+import { isS3Error, readText, silenceSdk, type S3 } from '../../../shared/client/index.js';
 
-/**
- * A member is undefined if it is not configured, not supported by the server, or not readable with these credentials.
- */
+type Unknown = 'unknown';
+
+/** A member is undefined if it is not configured or not supported by the server, and `unknown` if its request has failed. */
 export interface BucketDetails {
   readonly location: string;
-  readonly versioning: { readonly status: string; readonly mfaDelete: string };
-  readonly encryption: ServerSideEncryptionByDefault | undefined;
-  readonly objectLock: ObjectLockConfiguration | undefined;
-  readonly replication: ReplicationConfiguration | undefined;
-  /** The policy's JSON. */
-  readonly policy: string | undefined;
-  readonly tags: Readonly<Record<string, string>> | undefined;
-  readonly lifecycle: readonly LifecycleRule[] | undefined;
-  readonly notification: Omit<NotificationConfiguration, 'EventBridgeConfiguration'>;
+  readonly versioning: { readonly status: string; readonly mfaDelete: string } | Unknown;
+  readonly encryption: ServerSideEncryptionByDefault | undefined | Unknown;
+  readonly objectLock: ObjectLockConfiguration | undefined | Unknown;
+  readonly replication: ReplicationConfiguration | undefined | Unknown;
+  readonly policy: { readonly json: string } | undefined | Unknown;
+  readonly tags: Readonly<Record<string, string>> | undefined | Unknown;
+  readonly lifecycle: readonly LifecycleRule[] | undefined | Unknown;
+  readonly notification: Omit<NotificationConfiguration, 'EventBridgeConfiguration'> | undefined | Unknown;
+  /** Undefined if the server does not report it to this user. */
   readonly usage: BucketUsage | undefined;
 }
 
@@ -52,42 +52,57 @@ export interface BucketUsage {
 
 /** Sends the requests concurrently. */
 export async function bucketDetails(s3: S3, bucket: string): Promise<BucketDetails> {
-  const location = await s3.locationOf(bucket).catch(() => s3.regionFor(bucket));
+  const location = await s3.locationOf(bucket).catch(() => 'unknown');
   const sdk = sdkFor(s3, bucket);
   const Bucket = bucket;
-  const orNone = <T>(answer: Promise<T>): Promise<T | undefined> => answer.catch(() => undefined);
   try {
-    const [versioning, encryption, lock, replication, policy, tagging, lifecycle, notification, usage] =
+    const [versioning, encryption, objectLock, replication, policy, tags, lifecycle, notification, usage] =
       await Promise.all([
-        orNone(sdk.send(new GetBucketVersioningCommand({ Bucket }))),
-        orNone(sdk.send(new GetBucketEncryptionCommand({ Bucket }))),
-        orNone(sdk.send(new GetObjectLockConfigurationCommand({ Bucket }))),
-        orNone(sdk.send(new GetBucketReplicationCommand({ Bucket }))),
-        orNone(sdk.send(new GetBucketPolicyCommand({ Bucket }))),
-        orNone(sdk.send(new GetBucketTaggingCommand({ Bucket }))),
-        orNone(sdk.send(new GetBucketLifecycleConfigurationCommand({ Bucket }))),
-        orNone(sdk.send(new GetBucketNotificationConfigurationCommand({ Bucket }))),
-        orNone(usageOf(s3, bucket)),
+        setting(sdk.send(new GetBucketVersioningCommand({ Bucket })), ({ Status, MFADelete }) => ({
+          status: Status ?? '',
+          mfaDelete: MFADelete ?? '',
+        })),
+        setting(
+          sdk.send(new GetBucketEncryptionCommand({ Bucket })),
+          (output) => output.ServerSideEncryptionConfiguration?.Rules?.[0]?.ApplyServerSideEncryptionByDefault,
+        ),
+        setting(
+          sdk.send(new GetObjectLockConfigurationCommand({ Bucket })),
+          (output) => output.ObjectLockConfiguration,
+        ),
+        setting(sdk.send(new GetBucketReplicationCommand({ Bucket })), (output) => output.ReplicationConfiguration),
+        setting(sdk.send(new GetBucketPolicyCommand({ Bucket })), ({ Policy: json }) =>
+          json === undefined ? undefined : { json },
+        ),
+        setting(
+          sdk.send(new GetBucketTaggingCommand({ Bucket })),
+          ({ TagSet }) => TagSet && Object.fromEntries(TagSet.map(({ Key = '', Value = '' }) => [Key, Value])),
+        ),
+        setting(sdk.send(new GetBucketLifecycleConfigurationCommand({ Bucket })), (output) => output.Rules),
+        setting(sdk.send(new GetBucketNotificationConfigurationCommand({ Bucket })), (output) => output),
+        usageOf(s3, bucket).catch(() => undefined),
       ]);
-    const { LambdaFunctionConfigurations, TopicConfigurations, QueueConfigurations } = notification ?? {};
     return {
       location,
-      versioning: { status: versioning?.Status ?? '', mfaDelete: versioning?.MFADelete ?? '' },
-      encryption: encryption?.ServerSideEncryptionConfiguration?.Rules?.[0]?.ApplyServerSideEncryptionByDefault,
-      objectLock: lock?.ObjectLockConfiguration,
-      replication: replication?.ReplicationConfiguration,
-      policy: policy?.Policy,
-      tags:
-        tagging?.TagSet === undefined
-          ? undefined
-          : Object.fromEntries(tagging.TagSet.map(({ Key = '', Value = '' }) => [Key, Value])),
-      lifecycle: lifecycle?.Rules,
-      notification: { LambdaFunctionConfigurations, TopicConfigurations, QueueConfigurations },
+      versioning: versioning ?? { status: '', mfaDelete: '' },
+      encryption,
+      objectLock,
+      replication,
+      policy,
+      tags,
+      lifecycle,
+      notification,
       usage,
     };
   } finally {
     sdk.destroy();
   }
+}
+
+function setting<Output, T>(response: Promise<Output>, read: (output: Output) => T): Promise<T | undefined | Unknown> {
+  return response.then(read, (error: unknown) =>
+    isS3Error(error) && [404, 501].includes(error.status) && error.code !== 'NoSuchBucket' ? undefined : 'unknown',
+  );
 }
 
 function sdkFor(s3: S3, bucket: string): S3Client {

@@ -6,25 +6,28 @@ import { EventStream, type ListenOptions, type RemoteEvent } from './listen.js';
 
 const RETRY_MS = 2000;
 
-/** Throws if the first connection fails. `onDisconnect` is called before each later attempt. */
-export async function* followEvents(
+/** Resolves when the server sends events, and rejects if it does not. `onDisconnect` is called before each later attempt. */
+export async function followEvents(
   s3: S3,
   options: ListenOptions,
   signal: AbortSignal,
   onDisconnect: (message: string) => void,
-): AsyncGenerator<RemoteEvent> {
-  let hasConnected = false;
-  for (;;) {
-    try {
-      const stream = await EventStream.open(s3, options, { signal });
-      if (stream === undefined)
-        throw new UsageError('This server does not support listening for events; only MinIO and mts do.');
-      hasConnected = true;
-      yield* stream.events();
-    } catch (error) {
-      if (!hasConnected || signal.aborted) throw error;
+): Promise<AsyncIterable<RemoteEvent>> {
+  const open = (): Promise<EventStream | undefined> => EventStream.open(s3, options, { signal });
+  const first = await open();
+  if (first === undefined)
+    throw new UsageError('This server does not support listening for events; only MinIO and mts do.');
+  async function* events(): AsyncGenerator<RemoteEvent> {
+    for (let isFirst = true; ; isFirst = false) {
+      try {
+        yield* (isFirst ? first : await open())?.events() ?? [];
+      } catch (error) {
+        if (signal.aborted) throw error;
+      }
+      signal.throwIfAborted();
+      onDisconnect('The server is unreachable; events resume after reconnecting.');
+      await sleep(RETRY_MS, undefined, { signal });
     }
-    onDisconnect('The server is unreachable; events resume after reconnecting.');
-    await sleep(RETRY_MS, undefined, { signal });
   }
+  return events();
 }

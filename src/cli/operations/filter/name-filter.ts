@@ -12,6 +12,11 @@ export interface Selection {
   selects(name: string, sizeBytes?: number): boolean;
   /** True if neither `directory`, which ends with a slash, nor any name below it can be selected. */
   skipsDirectory(directory: string): boolean;
+  /**
+   * True if a selected name must not be removed, which is then reported as a failure. Call it after all other tests, so
+   * that a name that stays anyway, as for its age, is no failure.
+   */
+  spares?(name: string): boolean;
 }
 
 /** The same selection, for a walk that starts in one of its directories. */
@@ -30,8 +35,19 @@ export interface NamePatterns {
   readonly sizes?: { readonly min: number; readonly max: number } | undefined;
   /** A link is matched by its own name, without the suffix of its object. */
   readonly keepsLinks?: boolean | undefined;
-  /** Receives the notice that a name is about to be removed although another tool would exclude it. */
-  readonly warn?: ((message: string, topic: string) => void) | undefined;
+}
+
+/** A name is not removed, because an exclude pattern misses it here, but would match it in rsync, rclone and tar. */
+export class AmbiguousExclusion extends UsageError {
+  constructor(readonly pattern: string) {
+    const rule = unescaped(pattern)
+      .replace(/[[\]{}\\]/g, '\\$&')
+      .replace(/\*+/g, '**');
+    super(
+      `It is kept, because --exclude '${pattern}' matches only at the top here, but in every directory in rsync and rclone.`,
+      `For every directory, add --exclude '*/${pattern}'. For only the top, replace it with --filter '- /${rule}'.`,
+    );
+  }
 }
 
 export class NameFilter implements Selection {
@@ -47,10 +63,10 @@ export class NameFilter implements Selection {
   /** The text of each include pattern before its first wildcard. */
   readonly #includedPrefixes: readonly string[];
 
-  /** @param isRemoving every selected name is removed, so `selects` throws like `requireRemovable` */
+  /** @param onSpared is given if every selected name is removed. Then `selects` throws like `requireRemovable`. */
   constructor(
     private readonly patterns: NamePatterns,
-    private readonly isRemoving = false,
+    private readonly onSpared?: (name: string, reason: AmbiguousExclusion) => void,
   ) {
     const { include = [], exclude = [], rules } = patterns;
     this.#rules = rules;
@@ -74,8 +90,14 @@ export class NameFilter implements Selection {
     if (this.#included.length > 0 && !matchesAny(this.#included, name)) return false;
     if (sizes && sizeBytes !== undefined && (name.endsWith('/') || !(sizeBytes >= sizes.min && sizeBytes <= sizes.max)))
       return false;
-    if (this.isRemoving) this.requireRemovable(name);
+    if (this.onSpared !== undefined) this.requireRemovable(name);
     return true;
+  }
+
+  spares(name: string): boolean {
+    const ambiguity = this.onSpared && this.ambiguity(name);
+    if (ambiguity !== undefined) this.onSpared?.(name, ambiguity);
+    return ambiguity !== undefined;
   }
 
   /** Throws UsageError if an exclude pattern is evidently written for another tool, in which it would protect `name`. */
@@ -87,7 +109,7 @@ export class NameFilter implements Selection {
         `Use --filter '- ${foreign.replace(/^\*\*\//, '')}' to exclude it, or a single * to remove it.`,
       );
     const pattern = this.patterns.exclude?.find((each) => `/${name}`.includes(`/${each}/`));
-    if (pattern === undefined) return this.#noteDeeperMatch(name);
+    if (pattern === undefined) return;
     const directory = name.slice(0, `/${name}`.indexOf(`/${pattern}/`) + pattern.length);
     throw new UsageError(
       `--exclude '${pattern}' does not exclude the contents of the directory \`${directory}\`, so the removal was stopped.`,
@@ -95,14 +117,11 @@ export class NameFilter implements Selection {
     );
   }
 
-  #noteDeeperMatch(name: string): void {
+  /** The reason why a selected name must not be removed, as `d/notes.txt` with `--exclude notes.txt`. */
+  ambiguity(given: string): AmbiguousExclusion | undefined {
+    const name = this.patterns.keepsLinks === true ? withoutLinkSuffix(given) : given;
     const [pattern] = this.#topOnly.find(([, expression]) => expression.test(name)) ?? [];
-    if (pattern === undefined) return;
-    this.patterns.warn?.(
-      `--exclude '${pattern}' matches only at the top, so it does not protect \`${name}\` from removal. To exclude the ` +
-        `name in every directory, add --exclude '*/${pattern}'.`,
-      `--exclude ${pattern}`,
-    );
+    return pattern === undefined ? undefined : new AmbiguousExclusion(pattern);
   }
 
   /** True if an exclude pattern matches. */

@@ -24,7 +24,6 @@ interface SelectionInput {
   readonly paths: readonly string[];
   /** Receives the content of the files that cannot be read twice. */
   readonly piped: Map<string, Uint8Array>;
-  readonly warn: (message: string, topic?: string) => void;
 }
 
 /** Throws UsageError. */
@@ -41,9 +40,8 @@ export async function readSelection(flags: Flags, input: SelectionInput): Promis
       if (meant.every((each) => flags[flag]?.includes(each))) continue;
       const spelling = meant.map((each) => `--${flag} '${each}'`).join(' ');
       const reason = 'a pattern matches a whole name below the argument, and only * and ? are special';
-      complain(
+      throw new UsageError(
         `--${flag} '${pattern}' does not ${flag} what it names: ${reason}. Use ${spelling}, or --filter.`,
-        input,
       );
     }
   return {
@@ -52,16 +50,10 @@ export async function readSelection(flags: Flags, input: SelectionInput): Promis
     rules: await rulesOf(flags, input),
     sizes: sizesOf(flags, input),
     keepsLinks: flags.links,
-    warn: input.warn,
   };
 }
 
 const removes = ({ use }: SelectionInput): boolean => use === 'remove' || use === 'sync';
-
-function complain(message: string, { use, warn }: SelectionInput, tolerant: readonly SelectionUse[] = ['look']): void {
-  if (!tolerant.includes(use)) throw new UsageError(message);
-  warn(message);
-}
 
 async function rulesOf(flags: Flags, input: SelectionInput): Promise<Selection | undefined> {
   const [rule, list, pattern] = [RULE_FLAGS, LIST_FLAGS, PATTERN_FLAGS].map((names) =>
@@ -83,9 +75,8 @@ async function rulesOf(flags: Flags, input: SelectionInput): Promise<Selection |
     onPattern(text) {
       const meant = respelledRule(text, input.paths);
       if (meant !== undefined)
-        complain(
+        throw new UsageError(
           `The pattern '${text}' cannot match, because names are relative to the argument. Write '${meant}'.`,
-          input,
         );
     },
     onEmptyFile(name) {
@@ -97,10 +88,7 @@ async function rulesOf(flags: Flags, input: SelectionInput): Promise<Selection |
     },
   });
   if (rules.isOnlyIncluding)
-    complain("Rules with only `+` select everything. To exclude the rest, add the rule '- **'.", input, [
-      'look',
-      'copy',
-    ]);
+    throw new UsageError("Rules with only `+` select everything. To exclude the rest, add the rule '- **'.");
   return rules;
 }
 

@@ -32,7 +32,7 @@ export type Outcome =
   | { readonly kind: 'postponed' | 'kept'; readonly pair: Pair }
   | { readonly kind: 'special'; readonly location: Location; readonly reason: Error }
   | { readonly kind: 'vanished'; readonly location: Location; readonly pair: Pair }
-  // Not made equal. As in mc, a conflict is no failure, because the user has not asked to overwrite.
+  // Not made equal. A conflict is a target that differs, in a run that was told neither to overwrite nor to keep it.
   | { readonly kind: 'conflict'; readonly location: Location; readonly pair?: Pair }
   | { readonly kind: 'unreadable'; readonly location: Location; readonly reason: Error; readonly name?: string }
   | { readonly kind: 'not-copied'; readonly item: CopyItem; readonly reason: unknown; readonly name: string }
@@ -82,6 +82,13 @@ export class Outcomes {
         totals.settle('failed', outcome.item.sizeBytes);
         this.#withhold(outcome.name, COPY_FAILED);
         return listener.onFailed(outcome.item, outcome.reason);
+      case 'conflict':
+        totals.settle('failed');
+        totals.conflictCount += 1;
+        return listener.onConflict(
+          outcome.location,
+          target && target.sizeBytes !== source?.sizeBytes ? 'size' : 'content',
+        );
       case 'not-removed':
         totals.settle('failed');
         return listener.onRemoveFailed(outcome.location, outcome.reason);
@@ -90,10 +97,6 @@ export class Outcomes {
     }
     if (outcome.kind === 'special') listener.onObstacle(outcome.location, outcome.reason);
     else if (outcome.kind === 'vanished') listener.onVanished?.(outcome.location);
-    else if (outcome.kind === 'conflict') {
-      totals.conflictCount += 1;
-      listener.onConflict(outcome.location, target && target.sizeBytes !== source?.sizeBytes ? 'size' : 'content');
-    }
   }
 
   /** Records that it is unknown what the source has at and below a name. */

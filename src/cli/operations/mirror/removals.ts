@@ -56,12 +56,15 @@ export class Removals {
   #keptName = '';
   /** The run creates this object before it lists anything. */
   readonly #startMs = Date.now() + 1;
+  readonly #filter: NameFilter;
 
   constructor(
     private readonly mirror: Mirror,
     private readonly parts: Parts,
     private readonly scope?: RemovalScope,
-  ) {}
+  ) {
+    this.#filter = new NameFilter(mirror.options);
+  }
 
   /** Checks the extras as a whole. Without that, `remove` does nothing. */
   async approve(listing: CompleteListing | undefined): Promise<void> {
@@ -69,12 +72,12 @@ export class Removals {
     const { options } = this.mirror;
     const { outcomes } = this.parts;
     await this.#attempt(async () => {
-      const [filter, isPermitted] = [new NameFilter(options), outcomes.permitRemovals()];
+      const isPermitted = outcomes.permitRemovals();
       const { removedCount: earlierCount = 0 } = this.scope ?? {};
       let count = 0;
       for (const { name } of listing.extras) {
-        filter.requireRemovable(name);
-        if (this.#isCounted(name) && isPermitted(name)) count += 1;
+        this.#filter.requireRemovable(name);
+        if (this.#isCounted(name) && isPermitted(name) && this.#filter.ambiguity(name) === undefined) count += 1;
       }
       if (count + earlierCount > (options.deleteMax ?? Infinity))
         throw new Error(
@@ -157,6 +160,8 @@ export class Removals {
     await forEachParallel(extras, ASK_PARALLEL, async ({ name }) => {
       options.signal.throwIfAborted();
       if (await hasTwin(source, target, name, options)) return void kept.set(name, undefined);
+      const ambiguity = this.#filter.ambiguity(name);
+      if (ambiguity !== undefined) return void kept.set(name, ambiguity);
       if (onlyCopies.has(name)) return void kept.set(name, onlyCopyError(onlyCopies.get(name)));
       const found = await isThere(source, name, options);
       if (found instanceof Error) return void kept.set(name, found);

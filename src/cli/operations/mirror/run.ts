@@ -44,15 +44,16 @@ export async function runMirror(
   const extras = new Spool<MirrorEntry>();
   const parts = { outcomes, content, tree, backup };
   const removals = new Removals(mirror, parts, watch);
-  const failedBefore = totals.failedCount;
+  // A conflict leaves no partial download.
+  const failedCount = (): number => totals.failedCount - totals.conflictCount;
+  const failedBefore = failedCount();
   let isWhole = false;
   try {
     const steps = planMirror(mirror, { content, properties }, extras, watch);
     const { listing, blocked, retry } = await copySteps(steps, mirror, parts, context, reporter);
     isWhole = listing !== undefined;
     // After a failure, the next run may resume them.
-    if (listing && dryRun === undefined && totals.failedCount === failedBefore)
-      await removeTemporaries(listing.temporaries);
+    if (listing && dryRun === undefined && failedCount() === failedBefore) await removeTemporaries(listing.temporaries);
     await removals.approve(listing);
     // Only the extras that are in the way of a copy are removed before all copies have ended.
     const isBlocking = blocking(blocked);

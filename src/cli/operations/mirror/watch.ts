@@ -176,7 +176,11 @@ class Watch {
       itemCount: totals.itemCount - itemCount,
       sizeBytes: totals.sizeBytes - sizeBytes,
     });
-    if (names === undefined) totals.skippedCount = totals.conflictCount = 0;
+    // A complete comparison counts these entries again.
+    if (names === undefined) {
+      totals.failedCount -= totals.conflictCount;
+      totals.skippedCount = totals.conflictCount = 0;
+    }
     const { removedCount } = totals;
     let hasFailed = false;
     const isNews = (location: Location, message: string): boolean => {

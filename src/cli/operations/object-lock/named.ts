@@ -33,7 +33,8 @@ export async function* selectedVersions(
   for await (const entry of list(location, { isRecursive: true, withVersions, rewindTo, signal })) {
     // A key sorts before all keys that have it as a prefix.
     if (!isRecursive && !isNamed(entry.key)) return;
-    if (wanted.filter?.selects(relativeName(location, location.bucket, entry.key)) === false) continue;
+    const name = relativeName(location, location.bucket, entry.key);
+    if (wanted.filter?.selects(name) === false || wanted.filter?.spares?.(name) === true) continue;
     if (entry.isDeleteMarker !== true && isNamed(entry.key)) yield { key: entry.key, versionId: entry.versionId };
   }
 }

@@ -30,7 +30,8 @@ export async function* taggables(location: RemoteLocation, choice: TagChoice): A
     if (!isRecursive && !isMeant(entry.key)) break;
     if (entry.isDeleteMarker === true || !isMeant(entry.key)) continue;
     isThere = true;
-    if (choice.filter?.selects(relativeName(location, location.bucket, entry.key)) === false) continue;
+    const name = relativeName(location, location.bucket, entry.key);
+    if (choice.filter?.selects(name) === false || choice.filter?.spares?.(name) === true) continue;
     if (excludesFolders && entry.key.includes('/')) continue;
     yield { ...location, key: entry.key, versionId: entry.versionId };
   }

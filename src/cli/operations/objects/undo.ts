@@ -11,8 +11,8 @@ export interface UndoOptions {
   /** Only objects whose last change was this. */
   readonly action: 'PUT' | 'DELETE' | undefined;
   readonly isDryRun: boolean;
-  /** Called before the latest version of an object is deleted, unless it is a delete marker. Rejects to keep it. */
-  readonly confirmUpload?: ((version: Listed, isOnly: boolean) => Promise<void>) | undefined;
+  /** Called before an object loses versions that are not delete markers, also in a dry run. Rejects to keep them. */
+  readonly confirmUpload?: ((uploads: readonly Listed[], areAll: boolean) => Promise<void>) | undefined;
   readonly filter?: Selection | undefined;
   readonly signal: AbortSignal;
 }
@@ -33,26 +33,26 @@ export async function* undo(location: RemoteLocation, options: UndoOptions): Asy
       if (isRecursive) continue;
       return;
     }
-    if (options.filter?.selects(relativeName(location, location.bucket, latest.key)) === false) continue;
+    const name = relativeName(location, location.bucket, latest.key);
+    if (options.filter?.selects(name) === false) continue;
     if (!isOrderCertain(versions, count)) {
       const message = 'The listing does not show which versions are the newest. Remove one with `mts rm --version-id`';
       yield { version: latest, error: { code: 'AmbiguousOrder', message } };
       continue;
     }
     const last = latest.isDeleteMarker === true ? 'DELETE' : 'PUT';
-    if (action !== undefined && action !== last) continue;
-    if (last === 'PUT' && !isDryRun)
-      await options.confirmUpload?.(
-        latest,
-        versions.filter(({ isDeleteMarker }) => isDeleteMarker !== true).length === 1,
-      );
+    if ((action !== undefined && action !== last) || options.filter?.spares?.(name) === true) continue;
     const made = versions.slice(0, count);
+    const uploads = made.filter(isUpload);
+    if (uploads.length > 0) await options.confirmUpload?.(uploads, !versions.slice(count).some(isUpload));
     const items = made.map(({ key, versionId }) => ({ key, versionId }));
     const outcomes = isDryRun ? [] : await location.s3.deleteMany(location.bucket, items, { signal });
     for (const version of made)
       yield { version, error: outcomes.find(({ versionId }) => versionId === version.versionId)?.error };
   }
 }
+
+const isUpload = ({ isDeleteMarker }: Listed): boolean => isDeleteMarker !== true;
 
 /** True if the first `count` versions are certainly the newest. A listing does not order equal times across kinds. */
 function isOrderCertain(versions: readonly Listed[], count: number): boolean {

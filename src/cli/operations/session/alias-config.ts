@@ -49,7 +49,7 @@ const PRESETS: Readonly<Record<string, readonly [url: RegExp, accessKey: RegExp]
   gcs: [/^https:\/\/storage\.googleapis\.com\/?$/, /^YOUR-ACCESS-KEY/],
 };
 
-function isPreset({ name, url, accessKey, credentialProvider, source }: Alias): boolean {
+export function isPreset({ name, url, accessKey, credentialProvider, source }: Alias): boolean {
   const preset = Object.hasOwn(PRESETS, name) ? PRESETS[name] : undefined;
   if (preset === undefined || source === 'env' || credentialProvider !== undefined) return false;
   return preset[0].test(url) && preset[1].test(accessKey);
@@ -85,6 +85,12 @@ export class AliasConfig {
     if (fromEnvironment !== undefined) return fromEnvironment;
     const entry = this.#entries().get(name);
     return entry && fromStored(name, entry.stored, entry.file);
+  }
+
+  /** True if `set` would replace credentials in a file, even if the environment overrides them or the entry is invalid. */
+  storesCredentials(name: string): boolean {
+    const { accessKey, secretKey, credentialProvider } = (this.#entries().get(name)?.stored ?? {}) as Partial<Alias>;
+    return Boolean(accessKey || secretKey || credentialProvider);
   }
 
   set(alias: Omit<Alias, 'source'>): void {

@@ -2,9 +2,10 @@
  * Rejects paths that are clearly mistakes before a command changes anything. In scripts, an empty variable turns
  * `S/$B/site` into `S//site` and `$DIR/` into `/`; a mistyped alias would create a local directory.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { belowRoot, fileNameProblem, IS_WINDOWS, resolve } from '../../../shared/platform/index.js';
 import { UsageError } from '../../../shared/base/index.js';
+import { isPreset } from './alias-config.js';
 import type { LocalLocation, Location, RemoteLocation } from '../transfer/location.js';
 
 /**
@@ -20,7 +21,22 @@ export type LocationUse = 'look' | 'source' | 'target' | 'remove' | 'clear';
 export function refuseUnsafeTarget(location: Location, use: LocationUse, isDangerous = false): void {
   if (location.text === '') throw new UsageError('An argument is empty.', EMPTY_VARIABLE);
   if (location.kind === 'local') refuseLocal(location, use);
-  else if (use !== 'look') refuseRemote(location, use, isDangerous);
+  else if (use !== 'look') {
+    refuseAmbiguousPreset(location);
+    refuseRemote(location, use, isDangerous);
+  }
+}
+
+/**
+ * mc writes aliases for public servers into every new configuration. A user who has never set up `play` and has a
+ * directory of that name would otherwise upload to a server that everybody can read.
+ */
+export function refuseAmbiguousPreset({ text, alias: name, s3: { alias } }: RemoteLocation): void {
+  if (name === 'local' || !isPreset(alias) || statSync(name, { throwIfNoEntry: false })?.isDirectory() !== true) return;
+  throw new UsageError(
+    `\`${text}\` is ambiguous: \`${name}\` is a local directory, and mc's preset alias for ${alias.url}.`,
+    `For the directory, write \`./${text}\`. For the server, run the command in another directory.`,
+  );
 }
 
 /** Rejects the remote paths of other tools, and `-`, which would otherwise become local names. */

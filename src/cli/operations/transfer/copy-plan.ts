@@ -105,6 +105,7 @@ export async function* planCopies(
         const isPartialMove = options.isMove === true && (options.filter ?? ages) !== undefined;
         if (isPartialMove && source.kind === 'remote' && item.sizeBytes === 0 && item.source.text.endsWith('/'))
           continue;
+        if (isPartialMove && options.filter?.spares?.(nameBelow(source, item.source)) === true) continue;
         observer?.onItem(selected);
         yield selected;
       }
@@ -113,6 +114,12 @@ export async function* planCopies(
   }
   yield* options.isMove === true && sources.length > 1 ? await withDistinctTargets(plan()) : plan();
 }
+
+/** The name by which filters know an entry of the argument `root`. */
+const nameBelow = (root: Location, entry: Location): string =>
+  root.kind === 'remote' && entry.kind === 'remote'
+    ? relativeName(root, entry.bucket, entry.key)
+    : entry.text.slice(join(resolve(root.text), '/').length);
 
 function selectByAge(item: CopyItem, ages: AgeLimits | undefined): CopyItem | undefined {
   // What cannot be read may be of any age.

@@ -3,6 +3,7 @@ export { parseChecksum } from './checksum.js';
 export { planCopies, type CopyItem } from './copy-plan.js';
 export { CopyRun } from './copy-run.js';
 export { DryRun } from './dry-run.js';
+export { permitEmptyInput } from './empty-input.js';
 export { parseAttributes, parseTags } from '../input/attributes.js';
 export { transferContext, type TransferContext } from './context.js';
 export { changedHeaders } from './metadata.js';

@@ -48,6 +48,7 @@ export interface RemovalOptions {
 interface RemoteRemoval extends RemovalOptions {
   /** The result of `filter` for an object. */
   readonly selects: (bucket: string, key: string, sizeBytes?: number) => boolean;
+  readonly spares: (bucket: string, key: string) => boolean;
 }
 
 /** One thing removed, or that would be (`isDryRun`), or that could not be (`error`). */
@@ -90,7 +91,9 @@ export async function* removeLocation(location: Location, options: RemovalOption
   }
   const selects = (bucket: string, key: string, sizeBytes?: number): boolean =>
     options.filter?.selects(relativeName(location, bucket, key), sizeBytes) ?? true;
-  yield* removeRemote(location, { ...options, selects });
+  const spares = (bucket: string, key: string): boolean =>
+    options.filter?.spares?.(relativeName(location, bucket, key)) ?? false;
+  yield* removeRemote(location, { ...options, selects, spares });
 }
 
 async function* removeRemote(location: RemoteLocation, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
@@ -203,7 +206,8 @@ async function* removeMany(location: RemoteLocation, options: RemoteRemoval): As
     const isMarker = (entry as Partial<VersionEntry>).isDeleteMarker === true;
     if (
       !options.selects(bucket, entry.key, isMarker ? NaN : entry.sizeBytes) ||
-      !passesAge(entry.modifiedAt.getTime(), options)
+      !passesAge(entry.modifiedAt.getTime(), options) ||
+      options.spares(bucket, entry.key)
     ) {
       folders = [];
       // Removing noncurrent versions must not bring a deleted object back.
@@ -273,7 +277,7 @@ async function* removeUploads(location: RemoteLocation, options: RemoteRemoval):
       isThere ||= isNamed(upload.key);
       other = upload.key;
       if (!isNamed(upload.key) || !options.selects(bucket, upload.key, NaN)) continue;
-      if (!passesAge(upload.startedAt.getTime(), options)) continue;
+      if (!passesAge(upload.startedAt.getTime(), options) || options.spares(bucket, upload.key)) continue;
       if (!options.isDryRun) await s3.abortUpload(bucket, upload.key, upload.uploadId, signal);
       yield {
         name: locationName(remoteAt(location, bucket, upload.key)),
@@ -307,6 +311,7 @@ async function* removeLocal(location: LocalLocation, options: RemovalOptions): A
       !((await passes(modifiedMs)) && (file === path || (await passes((await stat(file)).mtimeMs))))
     )
       return undefined;
+    if (options.filter?.spares?.(file.slice(join(path, '/').length)) === true) return undefined;
     await (options.isDryRun ? access(dirname(file), constants.W_OK) : rm(file));
     if (!options.isDryRun) await setMetadataFile(file, undefined);
     return { name, sizeBytes, versionId: '', isDeleteMarker: false, isDryRun: options.isDryRun };

@@ -6,6 +6,8 @@ import { addAbortSignal, type Readable } from 'node:stream';
 import { UsageError } from '../../../shared/base/index.js';
 import type { TransferContext } from './context.js';
 import { repeating } from './copy-item.js';
+import { emptyInputError, permitEmptyInput } from './empty-input.js';
+import { TargetExists } from './errors.js';
 import type { Location } from './location.js';
 import type { ByteRange } from './parts.js';
 import { FileSink } from './sink/file-sink.js';
@@ -93,18 +95,30 @@ function rangeOf({ name, sizeBytes, isRemote }: Source, { offset = 0, tail }: Re
   return { first: tail === undefined ? offset : Math.max(0, sizeBytes - tail), last: sizeBytes - 1 };
 }
 
-/** Stores all of standard input and resolves to its length. `options` apply to an object. */
+/** Stores all of standard input and resolves to its length. `options` apply to an object. Empty input replaces no content. */
 export async function copyFromInput(
   target: Location,
   options: ObjectSinkOptions,
   context: TransferContext,
 ): Promise<number> {
-  const sink = await openSink(target, options, context);
-  const source = standardInput(context.signal);
+  const own = { ...options, keepsExisting: false };
+  const sink = await openSink(target, own, context);
+  const input = standardInput(context.signal);
+  // The sink commits after the last chunk, so it sees a condition that is set here.
+  async function* open(range: ByteRange): AsyncGenerator<Uint8Array> {
+    let isEmpty = true;
+    for await (const chunk of input.open(range)) {
+      isEmpty = false;
+      yield chunk;
+    }
+    if (isEmpty) own.keepsExisting = (await permitEmptyInput(target, context.signal)) === 'ifAbsent';
+  }
   try {
-    return (await transfer(source, sink, context)).sizeBytes;
+    return (await transfer({ ...input, open }, sink, context)).sizeBytes;
+  } catch (error) {
+    throw error instanceof TargetExists ? emptyInputError(target, 'exists') : error;
   } finally {
-    await source.close();
+    await input.close();
     if (sink instanceof StreamSink) await sink.close();
   }
 }

@@ -23,7 +23,7 @@ export class TransferTotals {
   failedCount = 0;
   failedBytes = 0;
   skippedCount = 0;
-  /** Of the skipped entries, those that differ but may not be overwritten. */
+  /** Of the failed entries, those that differ but may not be overwritten. */
   conflictCount = 0;
   /** The removals that a mirror has planned, and those that are done. */
   extraCount = 0;

@@ -94,7 +94,7 @@ it.each<[string, string, Options, string | RegExp, string?]>([
     doneCount: count(/\+[\w/]+/g),
     removedCount: count(/ ?(?<![\w-])-(?:[xy]\/\S+|t\/\S*\w(?!\S))/g),
     conflictCount: count(/~/g),
-    failedCount: count(/!/g),
+    failedCount: count(/[!~]/g),
   });
   for (const [, name] of events.matchAll(/(?:^| )-(\S+)/g))
     expect(scene.state.split(' ').includes(name!) || existsSync(scene.path(name!))).toBe(false);
@@ -135,12 +135,12 @@ it('keeps an extra whose backup fails', async () => {
   expect(scene.state).toBe('k s/a t/a t/e');
 });
 
-it('counts a conflict as skipped, and removes more than one request takes', async () => {
+it('counts a conflict as failed, and removes more than one request takes', async () => {
   const extras = Array.from({ length: 1001 }, (_, index) => `y/b/${index}=3`).join(' ');
   const [scene, totals] = [new Scene(`x/b/a y/b/a=22 ${extras}`), new TransferTotals()];
   const deleteMany = vi.spyOn(scene.y, 'deleteMany');
   await mirror(scene, 'x/b y/b', REMOVE, totals);
-  expect([totals.skippedCount, deleteMany.mock.calls.map(([, { length }]) => length), scene.y.contents]).toEqual([
+  expect([totals.failedCount, deleteMany.mock.calls.map(([, { length }]) => length), scene.y.contents]).toEqual([
     1,
     [1000, 1],
     ['b/a=22'],

@@ -145,14 +145,11 @@ describe('filters and removals', () => {
     expect(await mirror(blocked, 's t', { ...BOTH, exclude: ['*.log'] })).toMatch(/^!t\(A copy has failed.* !t\/d\(/);
   });
 
-  it('gives notice that an exclusion at the top does not protect a deeper name', async () => {
-    const [scene, warn] = [new Scene('s/a t/a t/top.db t/d/top.db t/d/x.log t/stop.db'), vi.fn()];
-    expect(await mirror(scene, 's t', { ...REMOVE, exclude: ['top.db', '*.log'], warn })).toBe(
-      '-t/d/top.db -t/stop.db',
+  it('keeps a deeper name that an exclusion at the top would protect in other tools, and does not count it', async () => {
+    const scene = new Scene('s/a t/a t/top.db t/d/top.db t/d/x.log t/stop.db');
+    expect(await mirror(scene, 's t', { ...REMOVE, exclude: ['top.db', '*.log'], deleteMax: 1 })).toMatch(
+      /^!t\/d\/top.db\(.*--exclude 'top.db' matches only at the top.*\) -t\/stop.db$/,
     );
-    expect(warn.mock.calls).toEqual([
-      [expect.stringMatching(/`d\/top.db`.*--exclude '\*\/top.db'/), '--exclude top.db'],
-    ]);
   });
 
   it.each([

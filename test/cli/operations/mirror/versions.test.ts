@@ -97,7 +97,7 @@ describe('mirror --versions', () => {
 
   it('reports a later version of the target, and adds the current one again with --overwrite', async () => {
     await buckets('a=1 same=1', 'a=2 own=1 same=1');
-    expect(await run()).toBe('+a +same ~a:content 2/1/0');
+    expect(await run()).toBe('+a +same ~a:content 2/0/1');
     expect([await run(OVERWRITE), await run(OVERWRITE), await diff()]).toEqual([
       '+a 1/2/0',
       '0/2/0',
@@ -167,7 +167,7 @@ describe('mirror --versions', () => {
   it('copies unversioned buckets with their times, and replaces an object only with --overwrite', async () => {
     await buckets('a=1 b=1 c=1', 'b=2 c=1', false);
     expect([await run(), await run(OVERWRITE), await run(OVERWRITE)]).toEqual([
-      '+a ~b:content 1/2/0',
+      '+a ~b:content 1/1/1',
       '+b +c 2/1/0',
       '0/3/0',
     ]);

@@ -30,7 +30,8 @@ function effectOf(
     const [from, to] = [before[`data/${name}`], before[`copy/${name}`]];
     if (from === undefined && (to === undefined || !args.includes('--remove'))) continue;
     const keeps = args[0] === 'mirror' ? from === to || !args.includes('--overwrite') : args.includes('--no-overwrite');
-    if (from !== undefined && to !== undefined && keeps) counts.skipped++;
+    if (from !== undefined && to !== undefined && keeps)
+      counts[args[0] === 'mirror' && from !== to ? 'failed' : 'skipped']++;
     else if (from === undefined && keepsExtras) isRefused = true;
     else if (blocked.includes(name)) counts.failed++;
     else {
@@ -135,8 +136,10 @@ export async function checkChanges(trees: Trees): Promise<void> {
       .slice(0, -1),
   );
   const whole = effectOf(trees, args, before, []);
+  // A mirror without --overwrite still fails for the entries that differ.
+  const status = Math.min(1, whole.counts.failed);
   expect([retry.status, retry.summary['copied']], String(retry.cli)).toEqual([
-    0,
+    status,
     whole.counts.copied - effect.counts.copied,
   ]);
   expect(await trees.state()).toEqual(whole.state);
