@@ -84,9 +84,10 @@ export default class Rm extends TransferCommand<typeof Rm> {
       action: 'remove',
       noun: flags.versions ? 'version' : locations[0]?.kind === 'local' ? 'file' : 'object',
       kind: (flags.recursive || flags.versions) && !flags.stdin ? 'bulk' : 'log',
-      // With --rewind, a second run would remove the versions before those that the first one removed.
+      // With --rewind, a second run would remove the versions before those that the first one removed. If only an
+      // ambiguous --exclude has kept names, no argument remains.
       remainder: (line) =>
-        flags.rewind !== undefined && !flags.versions
+        (flags.rewind !== undefined && !flags.versions) || remaining.size === 0
           ? undefined
           : { ...line, args: [...remaining].map(({ text }) => text) },
     });

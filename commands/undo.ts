@@ -44,11 +44,20 @@ export default class Undo extends ObjectCommand<typeof Undo> {
     const { last: count, recursive, force, 'dry-run': isDryRun } = this.flags;
     const action = this.#action();
     const location = asBucket(this.location(target, recursive ? 'clear' : 'remove'));
-    if (recursive) confirmByFlag(force, 'A recursive undo can change many objects.', 'Add --force to confirm.');
+    if (recursive)
+      confirmByFlag(
+        force,
+        action === 'DELETE'
+          ? 'A recursive undo can change many objects.'
+          : 'A recursive undo permanently deletes the latest version of every object, even the only one.',
+        action === undefined
+          ? 'To restore only the deleted objects, add --action DELETE --force. For all objects, add --force.'
+          : 'Add --force to confirm.',
+      );
     if (!recursive && (location.key === '' || location.key.endsWith('/')))
       throw new UsageError(
         `\`${target}\` is not an object.`,
-        'To undo changes to all objects under it, use -r --force.',
+        'To restore the deleted objects under it, use -r --action DELETE --force.',
       );
     if (
       (await location.s3.versioningOf(location.bucket).catch(failWith(`Unable to access \`${target}\`.`))) !== 'Enabled'

@@ -65,7 +65,7 @@ const BY_FLAG: readonly (readonly [command: string, rest: string, refusal: strin
   ['ilm tier remove', 'a COLD --force', 'To confirm, add --dangerous.'],
   ['replicate remove', 'a/data --all', '--all and --force must be used together.'],
   ['rm', '-r a/data', 'Removal requires --force flag.'],
-  ['undo', '-r a/data', 'many objects. Add --force to confirm.'],
+  ['undo', '-r a/data', 'even the only one. To restore only the deleted objects, add --action DELETE --force.'],
 ];
 
 /** Their --force or --dangerous selects what the command does, or which paths it accepts. */

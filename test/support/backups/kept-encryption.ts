@@ -137,4 +137,13 @@ export function testKeptEncryption(program?: string): void {
     expect([code, stderr]).toEqual([0, expect.stringContaining('does not keep the encryption')]);
     expect(await mts('diff --exit-code a/$/in nokms/$')).toMatchObject({ code: 0 });
   });
+
+  it('a move to another server without a KMS leaves the encrypted objects where they are', async () => {
+    const { bucket, mts } = await scene();
+    await mts('mb nokms/$');
+    const { code, stderr } = await mts('mv -r a/$/in/ nokms/$/');
+    expect([code, stderr]).toEqual([1, expect.stringContaining('use `mts cp` and then `mts rm`')]);
+    expect((await mts('find nokms/$')).stdout).toBe(`nokms/${bucket}/plain\n`);
+    expect((await mts('find a/$')).stdout).toBe(`a/${bucket}/in/kms\na/${bucket}/in/s3\n`);
+  });
 }

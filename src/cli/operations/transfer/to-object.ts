@@ -27,6 +27,7 @@ import { transfer, type Evidence, type TransferOptions } from './transfer.js';
 interface ObjectCopy extends PropertyOptions, TransferOptions {
   readonly keepsExisting?: boolean | undefined;
   readonly isOnOneServer: boolean;
+  readonly isMove?: boolean;
   readonly origin: VersionOrigin | undefined;
   /** The modification time to store, unless the copy gets one from its source. */
   readonly timeMs?: number | undefined;
@@ -51,6 +52,8 @@ interface Optional {
 /** The headers of SSE-C begin like it. */
 const ENCRYPTION_HEADER = 'x-amz-server-side-encryption';
 const ENCRYPTION_REFUSAL = /kms|encryption/i;
+
+const MOVE_REMEDY = 'Give that server a KMS, or use `mts cp` and then `mts rm` to keep only an unencrypted copy.';
 
 export const LOCK_PROPERTY = 'retention or legal hold';
 
@@ -125,9 +128,9 @@ export async function copyToObject(
     const encryption =
       source instanceof ObjectSource ? await keptEncryption(source, target, context.signal) : undefined;
     const wanted = encryption && { headers: {}, tags: '', encryption };
-    // Another server may have no KMS, which must not stop a copy that did not ask for one.
+    // Another server may have no KMS. A copy there is like a download, but a move would leave only the plain object.
     if (wanted && source instanceof ObjectSource && !isSameServer(source, target))
-      return withAccepted(wanted, target, 'warn', context, write);
+      return withAccepted(wanted, target, options.isMove === true ? 'refuse' : 'warn', context, write, MOVE_REMEDY);
     const evidence = await write({ encryption }).catch((error: unknown) => {
       throw encryption !== undefined && isS3Error(error) && ENCRYPTION_REFUSAL.test(`${error.code} ${error.message}`)
         ? encryptionRefused(target, error)
@@ -250,6 +253,7 @@ async function withAccepted(
   ifUnprotected: 'refuse' | 'fail' | 'warn',
   context: TransferContext,
   write: (wanted: Wanted) => Promise<Evidence>,
+  remedy?: string,
 ): Promise<Evidence> {
   const { refused } = factsOf(target);
   const idOf = ({ name, valueIn }: Optional): string => `${name} ${valueIn(all)}`;
@@ -261,7 +265,7 @@ async function withAccepted(
   for (;;) {
     const wanted = dropped.reduce((rest, { property }) => ({ ...rest, ...property.without }), all);
     const lost = dropped.find(({ property }) => isRequired(property));
-    const loss = lost ? new Unprotected(locationName(target), lost.property.name, lost.reason) : all.loss;
+    const loss = lost ? new Unprotected(locationName(target), lost.property.name, lost.reason, remedy) : all.loss;
     if (loss !== undefined && ifUnprotected === 'refuse') throw loss;
     try {
       const evidence = await write(wanted);
