@@ -13,8 +13,8 @@ export default class AdminReplicateAdd extends ReplicationCommand<typeof AdminRe
   static override summary = 'Set up site replication, or add sites to it.';
   static override description =
     'List all sites, the existing ones first. The sites reach each other at the URLs of these aliases, and take ' +
-    'their names. The command first shows what each side gains and loses. A returning site can add object versions ' +
-    `and revoke access; in everything else it takes over the state of the members. ${EXIT_HELP}`;
+    'their names. The command first shows what each side gains and loses. A returning site can add object versions; ' +
+    `in everything else it takes over the state of the members. The first site is the primary, unless one runs MinIO. ${EXIT_HELP}`;
   static override args = { aliases: argument('ALIAS1 ALIAS2 [ALIAS3...]', 'list') };
   static override flags = {
     'replicate-ilm-expiry': Flags.boolean({ description: 'also replicate lifecycle expiration rules' }),

@@ -12,8 +12,9 @@ import {
 export default class AdminReplicateStatus extends ReplicationCommand<typeof AdminReplicateStatus> {
   static override summary = 'Compare the sites of a site replication.';
   static override description =
-    'It lists the buckets, policies, users and groups that differ. mts also reports the changes that each peer' +
-    ` lacks, and why. It fails if a site could not be compared. ${EXIT_HELP}`;
+    'It lists the buckets, policies, users and groups that differ. mts also names the primary, the lag of each follower, ' +
+    'and the command that ends a problem. It fails if a site could not be compared, if there is no primary, or if a ' +
+    `site has saved changes. ${EXIT_HELP}`;
   static override args = {
     alias: defaultAlias([
       'all',
@@ -63,6 +64,7 @@ export default class AdminReplicateStatus extends ReplicationCommand<typeof Admi
         : { entity: one.entity, entityvalue: this.flags[one.entity] ?? '' };
     const status = await admin.sitesStatus(query).catch(failWith('Unable to get the site replication status.'));
     this.say(status, sitesStatusText(status, query));
-    if (uncomparedSites(status).length > 0) process.exitCode = EXIT.failed;
+    const { problem, saved = [] } = status.mts?.primary ?? {};
+    if (uncomparedSites(status).length + saved.length > 0 || problem !== undefined) process.exitCode = EXIT.failed;
   }
 }

@@ -22,6 +22,18 @@ export default class AdminReplicateUpdate extends ReplicationCommand<typeof Admi
     'bucket-bandwidth': Flags.string({ description: 'default limit per bucket and second, e.g. 100MiB; 0 for none' }),
     'enable-ilm-expiry-replication': Flags.boolean({ description: 'replicate lifecycle expiration rules' }),
     'disable-ilm-expiry-replication': Flags.boolean({ description: 'stop replicating lifecycle expiration rules' }),
+    'clear-saved': Flags.boolean({
+      exclusive: [
+        'deployment-id',
+        'endpoint',
+        'mode',
+        'sync',
+        'bucket-bandwidth',
+        'enable-ilm-expiry-replication',
+        'disable-ilm-expiry-replication',
+      ],
+      description: 'clear the changes that ALIAS has saved after a forced promotion, which `status` lists',
+    }),
   };
   static override examples = [
     {
@@ -34,6 +46,11 @@ export default class AdminReplicateUpdate extends ReplicationCommand<typeof Admi
   async run(): Promise<void> {
     const [alias = ''] = await this.given();
     const admin = await this.site(alias);
+    if (this.flags['clear-saved'])
+      return this.sayResult(
+        await admin.clearSavedChanges().catch(failWith('Unable to clear the saved changes.')),
+        true,
+      );
     const { 'deployment-id': deploymentID = '', endpoint = '', mode, 'bucket-bandwidth': bandwidth } = this.flags;
     const { 'enable-ilm-expiry-replication': enables, 'disable-ilm-expiry-replication': disables } = this.flags;
     const sync = mode === undefined ? (this.flags.sync ?? '') : mode === 'sync' ? 'enable' : 'disable';

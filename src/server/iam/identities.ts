@@ -34,6 +34,8 @@ export interface IamDocuments {
   write(path: string, bytes: Uint8Array, guard: Guard): Promise<void>;
   /** Does nothing if the document does not exist. */
   remove(path: string, guard: Guard): Promise<void>;
+  /** Runs a change with the documents that it must use, and with no lock held. It may run the change more than once. */
+  routed?<T>(attempt: (documents: IamDocuments) => Promise<T>): Promise<T>;
   /** Called after a change, with no lock held, before the change is acknowledged. Never rejects. */
   settled?(): Promise<void>;
 }

@@ -26,7 +26,14 @@ export {
 export { newSecretKey } from './accounts/key-text.js';
 export { curveBits, parseKeyLine, readSshKey } from './accounts/ssh-keys.js';
 export { temporaryDocument } from './accounts/temporary.js';
-export { openToken, sessionPolicyOf, signToken, tokenClaims, type Claims } from './accounts/session-token.js';
+export {
+  openToken,
+  sessionPolicyIn,
+  sessionPolicyOf,
+  signToken,
+  tokenClaims,
+  type Claims,
+} from './accounts/session-token.js';
 export { Changes, type Draft } from './changes/draft.js';
 export * from './changes/access-keys.js';
 export * from './changes/archive.js';

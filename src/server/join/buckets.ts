@@ -1,27 +1,15 @@
 /** Aligns the buckets of a joining site and their settings with those of the members. */
 import { orUndefined } from '../../shared/base/index.js';
-import { bucketSiteState, NEW_VERSIONING_DOCUMENTS } from '../../shared/bucket/index.js';
+import { bucketLifecycle, bucketSiteState, NEW_VERSIONING_DOCUMENTS } from '../../shared/bucket/index.js';
 import { isS3Error, readText, type S3 } from '../../shared/client/index.js';
 import { parseJson } from '../../shared/encoding/index.js';
 import type { BucketDocumentName } from '../../shared/format/index.js';
-import { loadJoinParts, SiteError, type SettingType, type SiteContext } from '../sites/index.js';
+import { loadJoinParts, SiteError, type Setting, type SiteContext } from '../sites/index.js';
 import type { Alignment } from './alignment.js';
 import { alignVersions } from './versions.js';
 
 /** If the join fails, lifecycle expiration continues after this time. */
 const EXPIRY_PAUSE_MS = 24 * 3_600_000;
-
-const RESOURCES: Readonly<Record<SettingType, string>> = {
-  'version-config': 'versioning',
-  'object-lock-config': 'object-lock',
-  'public-access-block': 'publicAccessBlock',
-  'policy-config': 'policy',
-  tags: 'tagging',
-  'sse-config': 'encryption',
-  'quota-config': 'quota',
-  'lc-config': 'lifecycle',
-  'cors-config': 'cors',
-};
 
 /** For each bucket, the time from which a deletion applies to it. */
 export async function liveTimes({ store }: SiteContext): Promise<Record<string, number>> {
@@ -33,7 +21,8 @@ export async function liveTimes({ store }: SiteContext): Promise<Record<string, 
   return Object.fromEntries(times);
 }
 
-export async function alignBuckets(alignment: Alignment): Promise<void> {
+/** Gives the buckets that the members lack. */
+export async function alignBuckets(alignment: Alignment): Promise<string[]> {
   const { context, members, isDryRun, signal } = alignment;
   const { changeSiteState } = await loadJoinParts();
   const created = members.map(
@@ -58,9 +47,10 @@ export async function alignBuckets(alignment: Alignment): Promise<void> {
       }));
     await (originMs === undefined ? alignOwnBucket(alignment, name) : alignSharedBucket(alignment, name, originMs));
   }
+  return (await context.store.listBuckets()).flatMap(({ name }) => (created[0]?.has(name) === true ? [] : name));
 }
 
-/** A setting that differs is removed, and all are dated like the bucket, so that those of the members prevail. */
+/** A setting that differs is removed. The site copies that of the primary after the join. */
 async function alignSharedBucket(alignment: Alignment, bucket: string, originMs: number): Promise<void> {
   const {
     context,
@@ -68,14 +58,14 @@ async function alignSharedBucket(alignment: Alignment, bucket: string, originMs:
     members: [member],
     plan,
   } = alignment;
-  const { canonicalSetting, mergedLifecycle, SETTINGS } = await loadJoinParts();
+  const { canonicalSetting, SETTINGS, withExpiry } = await loadJoinParts();
   const settings = await context.store.bucketSettings(bucket);
   const documents = new Map<BucketDocumentName, Uint8Array>();
   for (const setting of SETTINGS) {
     const { type, document, isMtsOnly } = setting;
     documents.set(document, settings.documents.get(document) ?? new Uint8Array());
     if (isMtsOnly && member.history === undefined) continue;
-    const [own, theirs] = await Promise.all([joiner, member].map(({ s3 }) => readSetting(s3, bucket, type)));
+    const [own, theirs] = await Promise.all([joiner, member].map(({ s3 }) => readSetting(s3, bucket, setting)));
     if (canonicalSetting(setting, own) === canonicalSetting(setting, theirs)) continue;
     if (type === 'lc-config' && !alignment.replicatesExpiry) {
       if (canonicalSetting(setting, own) === '') continue;
@@ -91,9 +81,14 @@ async function alignSharedBucket(alignment: Alignment, bucket: string, originMs:
         `Its bucket ${bucket} has object lock, which the members' bucket has not and which cannot be turned off. ` +
           'Remove that bucket there, or add an empty deployment',
       );
-    plan.note(joiner.name, 'settingsReplaced', `${RESOURCES[type]} of ${bucket}`);
+    plan.note(joiner.name, 'settingsReplaced', `${setting.resource} of ${bucket}`);
     const isPermanent = type === 'version-config' || type === 'object-lock-config';
-    const rest = type === 'lc-config' ? mergedLifecycle(settings, undefined, false) : isPermanent ? theirs : undefined;
+    const rest =
+      type === 'lc-config'
+        ? withExpiry(bucketLifecycle(settings)?.rules ?? [], undefined, false)
+        : isPermanent
+          ? theirs
+          : undefined;
     documents.set(document, rest ?? new Uint8Array());
   }
   await alignVersions(alignment, bucket, member);
@@ -102,11 +97,11 @@ async function alignSharedBucket(alignment: Alignment, bucket: string, originMs:
 }
 
 /** Undefined where it is not set. The join enables versioning everywhere. */
-async function readSetting(s3: S3, bucket: string, type: SettingType): Promise<Uint8Array | undefined> {
+async function readSetting(s3: S3, bucket: string, { type, resource }: Setting): Promise<Uint8Array | undefined> {
   const where =
     type === 'quota-config'
       ? { plainPath: '/minio/admin/v3/get-bucket-quota', query: { bucket } }
-      : { bucket, query: { [RESOURCES[type]]: '' } };
+      : { bucket, query: { [resource]: '' } };
   try {
     const text = await readText((await s3.request({ method: 'GET', ...where })).body);
     return Buffer.from(

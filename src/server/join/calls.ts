@@ -41,7 +41,7 @@ export function prepareJoin(context: SiteContext, body: string, options: AddOpti
           '"mts admin replicate add --dry-run", then confirm it with --yes',
       );
     await join.align(options.limits);
-    return { candidates, replicatesExpiry: join.replicatesExpiry };
+    return { candidates, replicatesExpiry: join.replicatesExpiry, first: join.sides.members[0].deploymentID };
   });
 }
 
@@ -81,10 +81,12 @@ export async function* alignSite(
     const plan = new JoinPlan(options.isDoubtful ? [self.name] : [], options.limits);
     const joiner = { ...self, isReturning: options.isReturning };
     const alignment: Alignment = { ...options, context, joiner, members: [member, ...others], plan, lock };
-    await alignBuckets(alignment);
+    const buckets = await alignBuckets(alignment);
     // They come last, so that a revocation on the members during a long comparison is not missed.
-    await alignIdentities(alignment);
-    if (!options.isDryRun) await forgetDeletions(context, lock);
+    const identities = await alignIdentities(alignment);
+    if (options.isDryRun) return { changes: plan.changes };
+    await forgetDeletions(context, lock);
+    await context.standings.reset({ brings: [...identities, ...buckets.map((await loadJoinParts()).bucketSubject)] });
     return { changes: plan.changes };
   };
   const run = (lock: Guard): Promise<AlignmentResult> => withClients(context, body, (clients) => align(clients, lock));
@@ -118,7 +120,7 @@ export async function admitUnaligned(
 /** Without these records, nothing that was deleted here can be deleted on the members. */
 async function forgetDeletions({ outbox, deletions }: SiteContext, lock: Guard): Promise<void> {
   await deletions.clear();
-  for (const category of ['identities', 'buckets'] as const) await outbox.clearTombstones(category, lock);
+  await outbox.clearTombstones(lock);
 }
 
 async function withClients<T>(

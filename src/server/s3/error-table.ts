@@ -186,6 +186,11 @@ export const S3_ERRORS = {
     message: 'The object name contains unsupported characters or path components.',
   },
   XMinioServerNotInitialized: { status: 503, message: 'The server is still starting. Try again.' },
+  XMinioSiteReplicationNoPrimary: {
+    status: 503,
+    message: 'Identities and buckets cannot be changed without the primary site.',
+  },
+  XMinioSiteReplicationRefused: { status: 400, message: 'The primary site refused the change.' },
   MissingParameter: { status: 400, message: 'A required parameter for the specified action is not supplied.' },
   InvalidParameterValue: {
     status: 400,

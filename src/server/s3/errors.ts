@@ -64,6 +64,8 @@ const storageRows: Record<StorageErrorCode, S3ErrorCode> = {
   'storage-full': 'XMinioStorageFull',
   'store-read-only': 'MethodNotAllowed',
   'server-isolated': 'MethodNotAllowed',
+  'primary-unavailable': 'XMinioSiteReplicationNoPrimary',
+  'primary-refused': 'XMinioSiteReplicationRefused',
   'quota-exceeded': 'XMinioAdminBucketQuotaExceeded',
   'object-locked': 'AccessDenied',
   'bucket-locked': 'InvalidBucketState',
@@ -215,6 +217,8 @@ function messageOf(error: StorageError): string | undefined {
     case 'bucket-cross-device':
     case 'store-read-only':
     case 'server-isolated':
+    case 'primary-unavailable':
+    case 'primary-refused':
     case 'object-on-tier':
     case 'tier-away':
     case 'object-locked':

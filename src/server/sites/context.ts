@@ -1,15 +1,14 @@
 /** What the parts of site replication share in a node's main process. */
 import type { Clock, Log } from '../../shared/base/index.js';
 import type { Kms } from '../../engine/content/index.js';
-import type { Changes, IamDocuments, RetiredSecrets, Sources, SourceSettings } from '../iam/index.js';
+import type { Changes, IamDocuments, Sources, SourceSettings } from '../iam/index.js';
 import type { Replication } from '../replication/index.js';
 import type { Store, Documents, GuardedChanges } from '../../engine/store/index.js';
-import type { ChangeClock } from './change-clock.js';
 import type { DeletionLog } from './deletion-log.js';
 import type { Epochs } from './epochs.js';
-import type { KnownIdentities } from './identities/known.js';
 import type { Outbox } from './outbox.js';
 import type { PeerClients } from './peer.js';
+import type { Standings } from './primary/standings.js';
 import type { Problems } from './problems.js';
 import type { SiteRecorder } from './recorder.js';
 
@@ -21,11 +20,10 @@ export interface SiteOptions {
   readonly recorder: SiteRecorder;
   /** Without keys, because MinIO reads `state.json` as it is. */
   readonly documents: Documents;
-  /** Changes through `store`, `changes` and `identityDocuments` are not recorded for the peers. */
+  /** Changes through `store`, `changes` and `identityDocuments` apply only to this site. */
   readonly store: Omit<Store, keyof GuardedChanges>;
   readonly changes: Changes;
   readonly identityDocuments: Pick<IamDocuments, 'read'>;
-  readonly retiredSecrets: Pick<RetiredSecrets, 'of'>;
   readonly replication: Replication;
   readonly sources: () => Sources;
   readonly sourceSettings: () => SourceSettings;
@@ -39,9 +37,8 @@ export interface SiteOptions {
 
 export interface SiteContext extends SiteOptions {
   readonly outbox: Outbox;
-  readonly changeClock: ChangeClock;
   readonly clients: PeerClients;
-  readonly known: KnownIdentities;
+  readonly standings: Standings;
   readonly epochs: Epochs;
   readonly deletions: DeletionLog;
   readonly problems: Problems;

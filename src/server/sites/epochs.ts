@@ -3,7 +3,7 @@
  * with each join, and when a peer has lost a checkpoint that it once confirmed: its drives were restored from a backup.
  */
 import { storedDocument } from '../../shared/encoding/index.js';
-import { OWN_PREFIX, siteLock, type Site, type SiteState } from './state.js';
+import { OWN_PREFIX, siteLock, type Site } from './state.js';
 import type { Documents } from '../../engine/store/index.js';
 
 export interface Epoch {
@@ -23,12 +23,9 @@ export interface Epoch {
   readonly returnedMs?: number | undefined;
   /** Of a former peer: whether this site stayed or left when only one of the two was removed. */
   readonly parting?: 'stayed' | 'left' | undefined;
-  /** Of an mts peer while another one runs MinIO: how far its clock is ahead of this site's. */
-  readonly leadMs?: number | undefined;
-  /** Of a MinIO peer: the most that the conversion of its times has recently added to them. */
-  readonly shiftMs?: number | undefined;
 }
 
+/** Only release 0.6 has anything to send in `revocations`. */
 export const EXCHANGE_STEPS = ['revocations', 'deletions', 'versions'] as const;
 export type ExchangeStep = (typeof EXCHANGE_STEPS)[number];
 
@@ -47,8 +44,6 @@ const stored = storedDocument<Epoch>({
       joinedMs: v.optional(v.number()),
       returnedMs: v.optional(v.number()),
       parting: v.optional(v.oneOf(['stayed', 'left'])),
-      leadMs: v.optional(v.number()),
-      shiftMs: v.optional(v.number()),
     }),
 });
 
@@ -74,13 +69,6 @@ export class Epochs {
       const deploymentID = path.slice(path.lastIndexOf('/') + 1, -'.json'.length);
       yield [deploymentID, await this.of({ deploymentID })];
     }
-  }
-
-  /** The last join of any site, also of one that has left since. */
-  async lastJoinMs({ peers, updatedMs }: SiteState): Promise<number> {
-    const times = new Map(peers.map(({ deploymentID }) => [deploymentID, updatedMs]));
-    for await (const [id, { joinedMs }] of this.all()) if (joinedMs !== undefined) times.set(id, joinedMs);
-    return Math.max(...times.values());
   }
 
   update(peer: PeerId, change: (epoch: Epoch) => Partial<Epoch>): Promise<Epoch> {

@@ -2,29 +2,21 @@
 import { errorMessage, forEachParallel, isRejectionStatus, orUndefined, pause } from '../../shared/base/index.js';
 import { isS3Error } from '../../shared/client/index.js';
 import { isHidden, msToNs, NULL_VERSION_ID } from '../../shared/format/index.js';
-import { parseDocument, pathOf, type IdentityKind } from '../iam/index.js';
 import { keyPages, loadTransfer } from '../replication/index.js';
 import { findBucket, isLive } from './buckets/identity.js';
 import { siteArn } from './buckets/rules.js';
-import { sendRemoval } from './buckets/send-removal.js';
 import type { SiteContext } from './context.js';
 import type { DeletedVersion } from './deletion-log.js';
 import type { ExchangeStep } from './epochs.js';
-import { IDENTITY_QUERY, ownIdentities, peerIdentity } from './identities/heal.js';
-import type { IdentitySubject } from './identities/changes.js';
-import { sendIdentity } from './identities/send.js';
-import { FORWARDED } from './outbox.js';
 import type { Peer } from './peer.js';
-import type { SiteState } from './state.js';
 
 const CONCURRENCY = 16;
 const KEY_ATTEMPTS = 4;
 const KEY_RETRY_MS = 1000;
 
-type Step = (context: SiteContext, state: SiteState, peer: Peer, cursor: string) => AsyncIterable<string>;
+type Step = (context: SiteContext, peer: Peer, cursor: string) => AsyncIterable<string>;
 
-export const STEPS: Readonly<Record<ExchangeStep, Step>> = {
-  revocations: sendRevocations,
+export const STEPS: Readonly<Partial<Record<ExchangeStep, Step>>> = {
   deletions: sendDeletions,
   versions: sendVersions,
 };
@@ -40,60 +32,8 @@ const skipRefused =
     log.warn(`site ${site.name} refused a change; see "mts replicate verify"`, { name, reason: errorMessage(error) });
   };
 
-async function* sendRevocations(
-  context: SiteContext,
-  _: SiteState,
-  peer: Peer,
-  cursor: string,
-): AsyncGenerator<string, void> {
-  const { outbox, identityDocuments } = context;
-  for await (const [path, tombstone] of outbox.tombstones('identities', cursor)) {
-    const { kind, name, removedMs } = tombstone;
-    if (removedMs === undefined || kind === 'temporary') continue;
-    const exists = (await identityDocuments.read(pathOf[kind as IdentityKind](name))) !== undefined;
-    // Only this release can tell the removed identity from its successor.
-    if (!exists || peer.epoch !== undefined)
-      await sendIdentity(context, peer, { ...tombstone, atMs: removedMs, detail: FORWARDED }, undefined).catch(
-        skipRefused(context, peer, name),
-      );
-    yield (cursor = path);
-  }
-  for await (const subject of laterIdentities(context, peer)) {
-    const [pending, bytes] = await outbox.locked(subject, () =>
-      Promise.all([outbox.pending(peer.site, subject), identityDocuments.read(pathOf[subject.kind](subject.name))]),
-    );
-    const document = bytes && parseDocument(bytes);
-    const entry = pending ?? { ...subject, detail: FORWARDED, id: '', writtenMs: context.clock.now() };
-    if (document) await sendIdentity(context, peer, entry, document).catch(skipRefused(context, peer, subject.name));
-    yield cursor;
-  }
-}
-
-/**
- * A restored site sends the undelivered changes of its backup to MinIO as soon as this step has ended, and MinIO cannot
- * recognize them as outdated. So that site first gets each identity that has changed since.
- */
-async function* laterIdentities(
-  { changes, clock, recorder }: SiteContext,
-  { client, site, epoch }: Peer,
-): AsyncGenerator<IdentitySubject & { readonly atMs: number }, void> {
-  if (epoch === undefined) return;
-  const own = [...ownIdentities(await changes.directory(), changes.root, clock.now(), await recorder.secretKey())];
-  const info = await client.info(site, IDENTITY_QUERY);
-  for (const { content, ...subject } of own) {
-    const remote = peerIdentity(info, subject);
-    if (remote === undefined || (remote.content !== content && (remote.atMs ?? 0) < subject.atMs)) yield subject;
-  }
-}
-
-/** Versions first, because they would keep their bucket. */
-async function* sendDeletions(
-  context: SiteContext,
-  state: SiteState,
-  peer: Peer,
-  cursor: string,
-): AsyncGenerator<string, void> {
-  const { deletions, outbox } = context;
+async function* sendDeletions(context: SiteContext, peer: Peer, cursor: string): AsyncGenerator<string, void> {
+  const { deletions } = context;
   const { Buckets: remote } = await peer.client.info(peer.site, { buckets: 'true' });
   for await (const { path, versions } of deletions.segments(cursor)) {
     const applicable = versions.filter(({ bucket }) => isLive(remote.get(bucket)));
@@ -102,8 +42,6 @@ async function* sendDeletions(
     );
     yield path;
   }
-  for await (const [, tombstone] of outbox.tombstones('buckets'))
-    await sendRemoval(context, state, peer, tombstone).catch(skipRefused(context, peer, tombstone.name));
 }
 
 async function repeatDeletion({ store, signal }: SiteContext, peer: Peer, version: DeletedVersion): Promise<void> {
@@ -121,12 +59,7 @@ async function repeatDeletion({ store, signal }: SiteContext, peer: Peer, versio
 }
 
 /** Compares every version with the peer, whatever its status says. The cursor is `BUCKET/KEY`. */
-async function* sendVersions(
-  context: SiteContext,
-  _: SiteState,
-  peer: Peer,
-  cursor: string,
-): AsyncGenerator<string, void> {
+async function* sendVersions(context: SiteContext, peer: Peer, cursor: string): AsyncGenerator<string, void> {
   const { store, signal } = context;
   const [firstBucket = ''] = cursor.split('/', 1);
   if (!peer.isSettled) throw new Error('the site has not sent its deletions yet');

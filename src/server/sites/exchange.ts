@@ -1,10 +1,10 @@
 /** Detects restored sites, and runs the exchange of state with which each epoch begins. */
 import { errorMessage, getOrInsert, orUndefined } from '../../shared/base/index.js';
-import { changeSiteState } from './buckets/identity.js';
+import { changeSiteState, eachBucket } from './buckets/identity.js';
 import type { SiteContext } from './context.js';
-import { EXCHANGE_STEPS, type Epoch } from './epochs.js';
+import { type Epoch } from './epochs.js';
 import { STEPS } from './exchange-steps.js';
-import { adoptSites, eachBucket } from './membership.js';
+import { adoptSites } from './membership.js';
 import { checkpointReplySchema, readMessage, type Checkpoint } from './messages.js';
 import type { Peer } from './peer.js';
 import { timeMs, type Site, type SiteState } from './state.js';
@@ -77,26 +77,21 @@ export class Exchange {
     if (isFirst) this.#upToDate.delete(site.deploymentID);
     if (held >= confirmed)
       return (await epochs.update(site, (now) => ({ held: Math.max(now.held + 1, clock.now()) }))).held;
-    await this.#noteRestore(site, confirmed);
+    await this.#noteRestore(site);
     return held;
   }
 
   /** A peer's first deletions can arrive before its checkpoint, and must go to the quarantine too. */
   async noticeRestore(site: Site): Promise<void> {
     const confirmed = (await this.context.clients.connect(site)).epoch?.confirmed ?? 0;
-    if ((await this.context.epochs.of(site)).held < confirmed) await this.#noteRestore(site, confirmed);
+    if ((await this.context.epochs.of(site)).held < confirmed) await this.#noteRestore(site);
   }
 
-  /** @param lostMs the checkpoint that this site has lost, which is a time of its clock between the backup and the restore */
-  async #noteRestore(site: Site, lostMs: number): Promise<void> {
+  async #noteRestore(site: Site): Promise<void> {
     const { context } = this;
     context.log.warn(`this site was restored from a backup; site ${site.name} sends what has changed since`);
     const witness = await context.clients.connect(site);
     await adoptSites(context, witness);
-    // The peer was reachable after the backup and got its revocations, so they must not undo what was granted since.
-    for (const peer of (await context.recorder.state())?.peers ?? [])
-      await context.outbox.markOutdated(peer, Math.min(lostMs, context.replication.startedMs));
-    if (witness.takesGrantTimes) await context.outbox.markRestored(site);
     this.reset();
     await eachBucket(context, (bucket) =>
       changeSiteState(context, bucket, ({ awaited }) => ({
@@ -118,8 +113,7 @@ export class Exchange {
     const [latest] = responses.filter(({ isMts }) => isMts).sort((a, b) => listMs(b) - listMs(a));
     if (latest?.epoch === undefined || responses.length < sites.length) return;
     const isLater = listMs(latest) > ((await recorder.state())?.updatedMs ?? Infinity);
-    if (isLater && (await epochs.of(latest.site)).held < latest.epoch.confirmed)
-      await this.#noteRestore(latest.site, latest.epoch.confirmed);
+    if (isLater && (await epochs.of(latest.site)).held < latest.epoch.confirmed) await this.#noteRestore(latest.site);
   }
 
   async #checkCurrent(deploymentId: string): Promise<void> {
@@ -161,7 +155,7 @@ export class Exchange {
       if (epoch.steps.length === 0 || state === undefined) return true;
       const current = await clients.connect(site);
       await clients.removals.requireMembers(state, site);
-      if (!(await this.#runStep(state, current, epoch))) return false;
+      if (!(await this.#runStep(current, epoch))) return false;
       this.onProgress();
     }
   }
@@ -177,19 +171,19 @@ export class Exchange {
     if (held >= confirmed)
       return void (await epochs.update(site, (now) => (now.number === number ? { confirmed: held } : {})));
     log.warn(`site ${site.name} was restored from a backup; sending what has changed since`);
-    await epochs.begin(site, EXCHANGE_STEPS, { confirmed: held });
+    await epochs.begin(site, ['deletions', 'versions'], { confirmed: held });
     // The same backup can be restored again.
     await this.#checkpoint(peer);
   }
 
   /** False if the step was interrupted. */
-  async #runStep(state: SiteState, peer: Peer, { number, steps: [step, ...rest], cursor }: Epoch): Promise<boolean> {
+  async #runStep(peer: Peer, { number, steps: [step, ...rest], cursor }: Epoch): Promise<boolean> {
     const { epochs, clock, signal } = this.context;
     const save = async (progress: Partial<Epoch>): Promise<boolean> =>
       (await epochs.update(peer.site, (now) => (now.number === number ? progress : {}))).number === number;
     const startedMs = clock.monotonicMs();
     let savedMs = startedMs;
-    for await (const next of step === undefined ? [] : STEPS[step](this.context, state, peer, cursor)) {
+    for await (const next of (step && STEPS[step]?.(this.context, peer, cursor)) ?? []) {
       signal.throwIfAborted();
       if (clock.monotonicMs() - savedMs < CURSOR_GAP_MS) continue;
       savedMs = clock.monotonicMs();

@@ -1,17 +1,17 @@
 /** Adding, changing and removing sites. */
-import { errorMessage, orUndefined } from '../../shared/base/index.js';
+import { errorMessage } from '../../shared/base/index.js';
 import { isS3Error, requireJoinable, siteRemovalRefusal } from '../../shared/client/index.js';
 import { SITE_REPLICATION_PATH } from '../../shared/format/index.js';
 import { importAccessKey, newSecretKey, SITE_ACCESS_KEY, updateAccessKey, type Requester } from '../iam/index.js';
 import type { SchemaOutput } from '../../shared/encoding/index.js';
-import { changeSiteState } from './buckets/identity.js';
+import { eachBucket } from './buckets/identity.js';
 import { protectMarkerRules, recordBeforeJoin } from './buckets/join-record.js';
 import { linkBucket, replaceBandwidth } from './buckets/rules.js';
 import type { SiteContext } from './context.js';
-import type { ExchangeStep } from './epochs.js';
 import { RemovedSite, SiteError } from './errors.js';
 import type { editSchema, joinSchema, NewSite, removeSchema } from './messages.js';
 import type { Peer } from './peer.js';
+import { ownSubjects } from './primary/bring.js';
 import type { SenderChecks } from './senders.js';
 import { encodeState, sortedSites, stateOf, timeMs, wireSites, wireTime } from './state.js';
 import type { Site, SiteState } from './state.js';
@@ -24,6 +24,8 @@ export interface PreparedJoin {
   /** All sites, with the credentials of their administrators. */
   readonly candidates: readonly Candidate[];
   readonly replicatesExpiry: boolean;
+  /** The deployment ID of the site whose state the others take over. */
+  readonly first: string;
 }
 
 type Candidate = NewSite & { readonly endpoint: string; readonly deploymentID: string; readonly hasBuckets: boolean };
@@ -61,6 +63,7 @@ export async function addSites(context: Membership, who: Requester, prepared: Pr
     peers: wireSites(sites),
     mts: true,
     mtsAligned: true,
+    mtsFirst: before === undefined ? prepared.first : '',
   };
   const joined: Candidate[] = [];
   try {
@@ -81,6 +84,7 @@ export async function addSites(context: Membership, who: Requester, prepared: Pr
     if (before === undefined) await disableSiteKey(context);
     throw error;
   }
+  if (before === undefined) await enterGroup(context, prepared.first);
   await saveSites(context, before, sites, updatedMs, { wasMember });
   return sites.filter(({ deploymentID }) => added.some(hasId(deploymentID)));
 }
@@ -130,8 +134,16 @@ export async function joinSites(
   if (before === undefined) {
     if (!join.mtsAligned) await admit(join.peers, context.lock);
     await createSiteKey(context, who, join.svcAcctSecretKey);
+    await enterGroup(context, join.mtsFirst);
   }
   await saveSites(context, before, withOwnSettings(join.peers, before), timeMs(join.updatedAt), { wasMember });
+}
+
+/** The first site of a new group begins its first term. Any other brings what its alignment has left it, or all that it has. */
+async function enterGroup(context: SiteContext, first: string): Promise<void> {
+  const { standings, deploymentId } = context;
+  const { brings = await ownSubjects(context) } = await standings.read();
+  await standings.reset(first === deploymentId ? {} : { isJoining: true, brings });
 }
 
 /** A restored site takes over the sites that were added and removed since its backup. */
@@ -161,7 +173,7 @@ export async function saveSites(
   updatedMs: number,
   { wasMember = false, isAdopted = false } = {},
 ): Promise<void> {
-  const { documents, outbox, known, epochs, deploymentId, lock } = context;
+  const { documents, outbox, standings, epochs, deploymentId, lock } = context;
   const after = stateOf(sortedSites(sites), deploymentId, Math.max(updatedMs, (before?.updatedMs ?? 0) + 1));
   const lacking = (some: SiteState | undefined, others: SiteState | undefined): readonly Site[] =>
     some?.peers.filter(({ deploymentID }) => others?.peers.some(hasId(deploymentID)) !== true) ?? [];
@@ -172,18 +184,27 @@ export async function saveSites(
       await epochs.update(site, () => ({ joinedMs: before.updatedMs }));
   for (const site of added) {
     await outbox.clear(site, lock);
-    await known.clear(site, lock);
     await beginEpoch(context, site, { wasMember, joinedMs: updatedMs, isAdmitted: before !== undefined && !isAdopted });
   }
+  const [addedIds, changedIds] = [added, [...added, ...removed]].map((some) =>
+    some.map(({ deploymentID }) => deploymentID),
+  );
+  if (after !== undefined && added.length + removed.length > 0)
+    await standings.update((now) => ({
+      ...now,
+      newcomers:
+        now.term.source !== '' || now.isJoining || isAdopted ? now.newcomers : now.newcomers.concat(addedIds ?? []),
+      peers: Object.fromEntries(Object.entries(now.peers).filter(([id]) => changedIds?.includes(id) !== true)),
+    }));
   // A removed site may have sent a version to only some of the others.
   if (removed.length > 0) for (const site of after?.peers ?? []) await epochs.begin(site, ['versions']);
   if (added.length > 0 && !isAdopted) context.clients.removals.forget();
-  if (added.length > 0) await eachBucket(context, (bucket) => forgetPredecessor(context, before, bucket));
   if (after === undefined) {
     await documents.remove(SITE_REPLICATION_PATH, lock);
     await disableSiteKey(context);
+    await standings.reset();
   } else await documents.write(SITE_REPLICATION_PATH, encodeState(after, SITE_ACCESS_KEY), lock);
-  // A new peer gets its rules with each bucket, once it has that bucket.
+  // A new peer gets its rules once it has the buckets.
   if (added.length === 0) await eachBucket(context, (bucket) => linkBucket(context, bucket));
   for (const site of removed) {
     await outbox.clear(site, lock);
@@ -198,32 +219,17 @@ export async function saveSites(
 
 /** A join replays no deletion of data. A site that has had peers compares all versions, whatever their status says. */
 async function beginEpoch(
-  { epochs, outbox }: SiteContext,
+  { epochs }: SiteContext,
   site: Site,
   { wasMember, joinedMs, isAdmitted }: { wasMember: boolean; joinedMs: number; isAdmitted: boolean },
 ): Promise<void> {
   const { number, held } = await epochs.of(site);
-  const tombstones = outbox.tombstones('identities');
-  const steps: ExchangeStep[] = (await tombstones.next()).done === true ? [] : ['revocations'];
-  await tombstones.return();
-  if (wasMember || number + held > 0) steps.push('versions');
-  await epochs.begin(site, steps, {
+  await epochs.begin(site, wasMember || number + held > 0 ? ['versions'] : [], {
     confirmed: 0,
     parting: undefined,
     joinedMs,
     ...(isAdmitted && number > 0 && { returnedMs: joinedMs }),
   });
-}
-
-/** The bucket of a new site is merged with this one, however old it is. */
-async function forgetPredecessor(context: SiteContext, state: SiteState | undefined, name: string): Promise<void> {
-  for (const peer of state?.peers ?? [])
-    if ((await context.outbox.pending(peer, { kind: 'bucket-removal', name })) !== undefined) return;
-  await changeSiteState(context, name, () => ({ replacedMs: 0 }));
-}
-
-export async function eachBucket({ store }: SiteContext, work: (bucket: string) => Promise<void>): Promise<void> {
-  for (const { name } of await store.listBuckets()) await orUndefined(work(name), 'bucket-not-found');
 }
 
 /** Changes the endpoint, mode or bandwidth of one site, or the replication of expiration rules. Gives the changes. */

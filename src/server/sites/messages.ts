@@ -7,11 +7,12 @@ import {
   type SchemaBuilders,
   type SchemaOutput,
 } from '../../shared/encoding/index.js';
-import { SETTINGS, wireType } from './buckets/settings.js';
+import { STORAGE_ERROR_CODES } from '../../shared/base/index.js';
+import { SETTINGS } from './buckets/settings.js';
 import { EXCHANGE_STEPS } from './epochs.js';
 import { SiteError } from './errors.js';
+import { runField, standingFields, termField, type Run, type Term } from './primary/standing.js';
 import { ENDPOINT_FORMAT, isEndpoint, siteFields, SITES_MAX, sitesField, timeField, wireObject } from './state.js';
-import { retiredAccountSchema } from '../iam/index.js';
 
 /** Throws a SiteError that names the field and never quotes a secret. */
 export function readMessage<Output>(
@@ -34,7 +35,6 @@ const milliseconds = (v: SchemaBuilders) => v.pipe(v.number(), v.safeInteger(), 
 const identityFields = (v: SchemaBuilders) => ({
   originMs: milliseconds(v),
   replacedMs: milliseconds(v),
-  knownUntilMs: v.optional(milliseconds(v)),
 });
 /** Undefined where the message leaves it as it is. */
 const isEnabled = (v: SchemaBuilders) =>
@@ -68,6 +68,8 @@ export const joinSchema = defineSchema((v) =>
     updatedAt: timeField(v),
     /** The sender has aligned the joining sites with the members. */
     mtsAligned: flag(v),
+    /** The deployment ID of the site whose state a new group starts with. */
+    mtsFirst: text(v),
   }),
 );
 
@@ -118,8 +120,6 @@ export type MissingVersions = SchemaOutput<typeof missingSchema>;
 /** The index of the first of them that is still to be sent; -1 for none. */
 export const missingReplySchema = defineSchema((v) => wireObject(v, { firstPending: v.pipe(v.number(), v.integer()) }));
 
-export const userInfoSchema = defineSchema((v) => wireObject(v, { memberOf: names(v) }));
-
 const IDENTITY_TYPES = [
   'policy',
   'iam-user',
@@ -127,60 +127,27 @@ const IDENTITY_TYPES = [
   'policy-mapping',
   'service-account',
   'sts-account',
+  'external-user',
+  'ldap-user',
 ] as const;
 
+/** Only temporary credentials are applied. Any other item is a hint to read the primary, so its content is not read. */
 export const identityItemSchema = defineSchema((v) => {
-  const accessKey = required(v);
-  const keyFields = {
-    accessKey,
-    secretKey: text(v),
-    status: isEnabled(v),
-    name: text(v),
-    description: text(v),
-    sessionPolicy: v.optional(v.unknown()),
-    expiration: v.nullish(timeField(v).wrapped),
-  };
-  const owner = { parent: required(v), groups: names(v), claims: v.nullish(v.dictionary(v.string(), v.unknown()), {}) };
+  const key = v.nullish(wireObject(v, { accessKey: required(v) }));
   return wireObject(v, {
     type: v.oneOf(IDENTITY_TYPES),
-    updatedAt: timeField(v),
-    name: text(v),
-    policy: v.optional(v.unknown()),
-    iamUser: v.nullish(
-      wireObject(v, {
-        accessKey,
-        isDeleteReq: flag(v),
-        userReq: v.nullish(wireObject(v, { secretKey: text(v), status: isEnabled(v) })),
-      }),
-    ),
-    groupInfo: v.nullish(
-      wireObject(v, {
-        updateReq: wireObject(v, {
-          group: required(v),
-          members: names(v),
-          groupStatus: isEnabled(v),
-          isRemove: flag(v),
-        }),
-      }),
-    ),
     policyMapping: v.nullish(
       wireObject(v, {
         userOrGroup: required(v),
-        userType: v.nullish(v.pipe(v.number(), v.integer(), v.minValue(-1), v.maxValue(2)), 0),
+        userType: v.nullish(v.number(), 0),
         isGroup: flag(v),
         policy: text(v),
       }),
     ),
-    serviceAccountChange: v.nullish(
-      wireObject(v, {
-        crSvcAccCreate: v.nullish(wireObject(v, { ...keyFields, ...owner, secretKey: required(v) })),
-        crSvcAccUpdate: v.nullish(wireObject(v, keyFields)),
-        crSvcAccDelete: v.nullish(wireObject(v, { accessKey })),
-      }),
-    ),
+    serviceAccountChange: v.nullish(wireObject(v, { crSvcAccCreate: key, crSvcAccUpdate: key })),
     stsCredential: v.nullish(
       wireObject(v, {
-        accessKey,
+        accessKey: required(v),
         secretKey: required(v),
         sessionToken: required(v),
         parentUser: required(v),
@@ -189,24 +156,12 @@ export const identityItemSchema = defineSchema((v) => {
     ),
     mts: v.nullish(
       wireObject(v, {
-        /** The members of a group are its complete list, and a removal takes the members along. */
-        isComplete: flag(v),
-        /** The LDAP groups of temporary credentials. */
-        groups: v.nullish(v.array(v.string())),
-        /** All SSH public keys of a user. */
-        sshKeys: v.optional(v.array(v.string())),
-        /** The digests of the secret keys that the account has had there; empty if it has had no other. */
-        retired: v.optional(v.array(retiredAccountSchema(v))),
-        /** What the undelivered changes gave and revoked. MinIO and release 0.5 do not send it. */
-        grantTimes: v.optional(v.unknown()),
         /** The sender's deployment ID. */
         from: text(v),
-        /** The last removal of this identity that the sender knows. */
-        removedMs: v.nullish(milliseconds(v), 0),
-        /** When this user or access key was created. */
-        createdMs: v.optional(milliseconds(v)),
-        /** The same two times of the built-in user to whom these credentials belong. */
-        owner: v.optional(wireObject(v, { removedMs: milliseconds(v), createdMs: milliseconds(v) })),
+        /** The LDAP groups of temporary credentials. */
+        groups: v.nullish(v.array(v.string())),
+        /** Tells the user of temporary credentials from another one with the same name. */
+        userCreatedAt: v.optional(v.string()),
       }),
       {},
     ),
@@ -214,29 +169,82 @@ export const identityItemSchema = defineSchema((v) => {
 });
 export type IdentityItem = SchemaOutput<typeof identityItemSchema>;
 
-const membersOf = (input: unknown): Readonly<Record<string, unknown>> => input as Record<string, unknown>;
-
 export const bucketItemSchema = defineSchema((v) =>
-  v.pipe(
-    wireObject(v, {
-      ...Object.fromEntries(SETTINGS.map(({ member }) => [member, v.optional(v.unknown())])),
-      type: v.oneOf(SETTINGS.map(wireType)),
-      bucket: required(v),
-      updatedAt: timeField(v),
-      mts: v.optional(wireObject(v, { from: text(v), ...identityFields(v) })),
-    }),
-    v.transform((item) => ({ ...item, members: membersOf(item) })),
-  ),
+  wireObject(v, { bucket: required(v), mts: v.nullish(wireObject(v, { from: text(v) }), {}) }),
 );
-export type BucketItem = SchemaOutput<typeof bucketItemSchema>;
 
-/** The parameter `mts` of the bucket operations. */
-export const newBucketSchema = defineSchema((v) =>
-  wireObject(v, { ...identityFields(v), awaited: v.pipe(v.array(v.string()), v.maxLength(SITES_MAX + 1)) }),
+const removalField = (v: SchemaBuilders) =>
+  wireObject(v, { atMs: milliseconds(v), isForced: v.boolean(), by: v.pipe(v.string(), v.maxLength(64)) });
+
+/** The parameter `mts` with which release 0.6 sends the deletion of a bucket. */
+export const bucketRemovalSchema = defineSchema(removalField);
+
+export const hintSchema = defineSchema((v) =>
+  wireObject(v, {
+    /** The number of the sender's term. */
+    term: milliseconds(v),
+    /** A join has ended, so each bucket gets its rules for the new sites. */
+    links: flag(v),
+  }),
 );
-export const bucketRemovalSchema = defineSchema((v) =>
-  wireObject(v, { atMs: milliseconds(v), isForced: v.boolean(), by: v.pipe(v.string(), v.maxLength(64)) }),
+export type Hint = SchemaOutput<typeof hintSchema>;
+
+const documentField = (v: SchemaBuilders) => v.recordOf(v.unknown());
+
+export const snapshotSchema = defineSchema((v) =>
+  wireObject(v, {
+    term: v.string(),
+    runs: v.array(runField(v)),
+    /** What has changed; absent if the snapshot is complete. */
+    subjects: v.optional(v.array(v.string())),
+    identities: v.array(v.tuple([v.string(), documentField(v)])),
+    unknown: v.array(v.string()),
+  }),
 );
+
+/** A client's change on a follower. Bucket settings are in the form of `encodeSettings`. */
+export const changeRequestSchema = defineSchema((v) => {
+  const [path, bucket, settings] = [required(v), required(v), v.recordOf(v.string())];
+  /** Of a bucket that exists on the follower. */
+  const existing = v.optional(wireObject(v, { ...identityFields(v), liveMs: milliseconds(v) }));
+  return wireObject(v, {
+    term: v.string(),
+    position: v.optional(runField(v)),
+    change: v.union([
+      wireObject(v, { type: v.literal('identity'), path, before: v.string(), after: v.optional(documentField(v)) }),
+      wireObject(v, { type: v.literal('disable'), path }),
+      wireObject(v, { type: v.literal('create-bucket'), bucket, objectLock: v.boolean(), existing, settings }),
+      wireObject(v, { type: v.literal('bucket-settings'), bucket, settings }),
+      wireObject(v, { type: v.literal('delete-bucket'), bucket, isForced: v.boolean(), by: v.string() }),
+    ]),
+  });
+});
+export type ChangeRequest = SchemaOutput<typeof changeRequestSchema>;
+export type Change = ChangeRequest['change'];
+export type IdentityChange = Extract<Change, { path: string }>;
+export type BucketChange = Extract<Change, { bucket: string }>;
+
+export const changeReplySchema = defineSchema((v) =>
+  wireObject(v, {
+    runs: v.array(runField(v)),
+    refusal: v.optional(wireObject(v, { code: v.oneOf(STORAGE_ERROR_CODES), message: v.string() })),
+  }),
+);
+
+export const handoverSchema = defineSchema((v) =>
+  wireObject(v, { previous: required(v), position: runField(v), term: termField(v) }),
+);
+export interface Handover {
+  /** The ID of the term that ends. */
+  readonly previous: string;
+  /** The promoted site has all changes up to here. */
+  readonly position: Run;
+  readonly term: Term;
+}
+
+export const handoverReplySchema = defineSchema((v) => wireObject(v, { isDone: v.boolean() }));
+
+const membersOf = (input: unknown): Readonly<Record<string, unknown>> => input as Record<string, unknown>;
 
 /** The response of `metainfo`. */
 export const siteInfoSchema = defineSchema((v) => {
@@ -266,10 +274,19 @@ export const siteInfoSchema = defineSchema((v) => {
     ILMExpiryRules: each(wireObject(v, { 'ilm-rule': text(v), bucket: text(v) })),
     State: v.nullish(wireObject(v, { peers: sitesField(v), updatedAt }), {}),
     mts: v.optional(v.boolean(), false),
-    mtsTombstones: v.optional(v.boolean(), false),
     mtsNamesSender: flag(v),
-    mtsGrantTimes: flag(v),
-    mtsNowMs: v.optional(milliseconds(v)),
+    mtsStanding: v.optional(
+      wireObject(v, {
+        ...standingFields(v),
+        position: v.optional(runField(v)),
+        heldAccounts: v.number(),
+        copiedSecondsAgo: v.optional(v.number()),
+        error: v.optional(v.string()),
+      }),
+    ),
+    /** Of the one bucket that was asked for. */
+    mtsRemovals: v.nullish(v.array(removalField(v)), []),
+    mtsSaved: v.nullish(v.array(wireObject(v, { item: v.string(), states: v.recordOf(v.string()) })), []),
     mtsHasSender: v.optional(v.boolean()),
     mtsQuarantine: v.optional(v.string()),
     mtsEpochs: each(
@@ -280,9 +297,6 @@ export const siteInfoSchema = defineSchema((v) => {
         joinedMs: v.optional(milliseconds(v)),
         returnedMs: v.optional(milliseconds(v)),
       }),
-    ),
-    mtsAccounts: each(
-      wireObject(v, { kind: v.oneOf(['user', 'accessKey']), atMs: milliseconds(v), content: v.string() }),
     ),
   });
 });

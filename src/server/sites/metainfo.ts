@@ -1,23 +1,22 @@
 /**
- * `metainfo`: this site's buckets and identities as its peers compare them. MinIO overwrites whatever has an older time
- * than the one reported here, and force-deletes a bucket that is reported as deleted, so deletions are never reported.
+ * `metainfo`: this site's buckets and identities as its peers compare them. MinIO force-deletes a bucket that is reported
+ * as deleted, so deletions are reported only in a member that it does not read.
  */
+import { createHmac } from 'node:crypto';
 import { bucketLifecycle, bucketSiteState, storedLifecycle, type BucketSettings } from '../../shared/bucket/index.js';
-import { isExternalGroup } from '../../shared/policy/index.js';
-import { SITE_ACCESS_KEY, type Attachment, type Directory, type IdentityKind } from '../iam/index.js';
-import { findBucket, sentIdentity } from './buckets/identity.js';
-import { encodeMember, expiryRules, sharedDocument, sharedSettings } from './buckets/settings.js';
+import { canonicalJson, isExternalGroup } from '../../shared/policy/index.js';
+import { sessionPolicyOf, SITE_ACCESS_KEY, type Attachment, type Directory, type IdentityKind } from '../iam/index.js';
+import { findBucket } from './buckets/identity.js';
+import { encodeMember, expiryRules, settingsIn, sharedDocument, type Setting } from './buckets/settings.js';
 import type { SiteContext } from './context.js';
-import { ownIdentities } from './identities/heal.js';
-import { guardedIdentities } from './identities/minio-repairs.js';
-import { isCredential } from './identities/precedence.js';
-import { replicatesExpiry, wireSites, wireTime, type SiteState } from './state.js';
+import type { Published, Standing } from './primary/standing.js';
+import { replicatesExpiry, timeMs, wireSites, wireTime, type SiteState } from './state.js';
 import { quarantineNotice } from './waits.js';
 
 export type InfoQuery = Readonly<Record<string, string>>;
 
 /** The names that a query asks for, of one kind. */
-export function selection(query: InfoQuery, flag: string, entity: string): ((name: string) => boolean) | undefined {
+function selection(query: InfoQuery, flag: string, entity: string): ((name: string) => boolean) | undefined {
   if (query['entity'] === entity) return (name) => name === query['entityvalue'];
   return query[flag] === 'true' ? () => true : undefined;
 }
@@ -30,20 +29,45 @@ export async function metainfo(context: SiteContext, state: SiteState | undefine
     Name: self.name,
     DeploymentID: self.deploymentID,
     ...(await bucketInfo(context, state, query)),
-    ...(await identityInfo(context, state, query)),
+    ...(await identityInfo(context, query)),
     ...(query['peer-state'] === 'true' && {
       State: { name: self.name, peers: wireSites(sites), updatedAt: wireTime(updatedMs) },
       mtsEpochs: await epochInfo(context, state),
-      mtsNowMs: context.clock.now(),
+      mtsStanding: publishedStanding(context, await context.standings.read()),
     }),
     ...(query['mts-accounts'] === 'true' && { mtsAccounts: await accountInfo(context) }),
+    ...(query['mts-saved'] === 'true' && { mtsSaved: await context.standings.saved() }),
+    ...(query['entity'] === 'bucket' && { mtsRemovals: await removalsOf(context, query['entityvalue'] ?? '') }),
     mtsHasSender: query['mts-sender'] && (await context.replication.hasSender(query['mts-sender'])),
     mtsQuarantine: query['mts-quarantine'] && (await quarantineNotice(context, self.name)),
     mts: true,
-    mtsGrantTimes: true,
     mtsNamesSender: true,
+    // Without these two, release 0.6 would treat this site like release 0.4.
+    mtsGrantTimes: true,
     mtsTombstones: true,
   };
+}
+
+export function publishedStanding({ problems, clock }: SiteContext, standing: Standing): Published {
+  const { term, copied, followed, doubt, isJoining, savedChanges, runs, held } = standing;
+  const { copiedMs, copying } = problems;
+  return {
+    term,
+    copied,
+    followed,
+    doubt,
+    isJoining,
+    savedChanges,
+    position: runs.at(-1),
+    heldAccounts: held.length,
+    copiedSecondsAgo: copiedMs === undefined ? undefined : Math.floor((clock.monotonicMs() - copiedMs) / 1000),
+    error: copying.term ?? copying.primary ?? copying.leader,
+  };
+}
+
+async function removalsOf({ outbox }: SiteContext, name: string): Promise<object | undefined> {
+  const tombstone = await outbox.tombstone({ kind: 'bucket-removal', name });
+  return tombstone && (tombstone.removals ?? [{ atMs: tombstone.atMs, isForced: false, by: '' }]);
 }
 
 async function epochInfo({ epochs }: SiteContext, { peers, updatedMs }: SiteState): Promise<object> {
@@ -54,38 +78,42 @@ async function epochInfo({ epochs }: SiteContext, { peers, updatedMs }: SiteStat
   return Object.fromEntries(await Promise.all(entries));
 }
 
-async function accountInfo({ changes, clock, recorder }: SiteContext): Promise<object> {
-  const all = [...ownIdentities(await changes.directory(), changes.root, clock.now(), await recorder.secretKey())];
-  return Object.fromEntries(all.filter(({ kind }) => isCredential(kind)).map(({ name, ...info }) => [name, info]));
-}
-
-/**
- * How far this site's stored times can be ahead of MinIO's clock. Settings are listed that much earlier, because MinIO's
- * healing would otherwise take them over in spite of its own later change. It takes over no identities.
- */
-async function aheadOfMinio({ clients, epochs }: SiteContext, { peers }: SiteState): Promise<number> {
-  const shifts = clients
-    .possibleMinios(peers)
-    .map(async (site) => [(await epochs.of(site)).shiftMs ?? 0, clients.last(site)?.clock.shiftMs ?? 0]);
-  return Math.max(0, ...(await Promise.all(shifts)).flat());
+/** Release 0.6 sends each account every 30 seconds unless it finds this digest of it here. */
+async function accountInfo({ changes, recorder }: SiteContext): Promise<object> {
+  const [{ users, accessKeys }, siteSecret] = [await changes.directory(), await recorder.secretKey()];
+  const shared = [...users, ...accessKeys].filter(
+    ([name, { parent }]) => name !== SITE_ACCESS_KEY && parent !== changes.root,
+  );
+  const entries = shared.map(
+    ([name, { secretKey, isEnabled, parent, expiresMs = 0, sessionToken, sshKeys = [], updatedAt }]) => {
+      const policy = canonicalJson(sessionPolicyOf(sessionToken));
+      const text = JSON.stringify([name, secretKey, parent, Math.floor(expiresMs / 1000), policy, ...sshKeys]);
+      const content = `${Number(isEnabled)}${createHmac('sha256', siteSecret).update(text).digest('base64url').slice(0, 22)}`;
+      return [name, { kind: parent === '' ? 'user' : 'accessKey', atMs: timeMs(updatedAt), content }] as const;
+    },
+  );
+  return Object.fromEntries(entries);
 }
 
 async function bucketInfo(context: SiteContext, state: SiteState, query: InfoQuery): Promise<object> {
   const { store } = context;
   const isForMinio = query['minio-view'] === 'true';
+  // MinIO's healing takes over the settings of the site that lists the latest time, and keeps no time for removed tags or
+  // a removed encryption. It would restore those from a follower that has yet to copy the removal.
+  const isForHealing = isForMinio && query['showDeleted'] === 'true';
   const isOne = query['entity'] === 'bucket';
   const wantsBucket = selection(query, 'buckets', 'bucket');
-  const wantsRule = replicatesExpiry(state) ? selection(query, 'ilm-expiry-rules', 'ilm-expiry-rule') : undefined;
+  const wantsRule =
+    replicatesExpiry(state) && !isForHealing ? selection(query, 'ilm-expiry-rules', 'ilm-expiry-rule') : undefined;
   if (wantsBucket === undefined && wantsRule === undefined) return {};
   const names = isOne ? [query['entityvalue'] ?? ''] : (await store.listBuckets()).map(({ name }) => name);
-  const aheadMs = isForMinio ? await aheadOfMinio(context, state) : 0;
+  const listed = isForHealing ? [] : settingsIn(state, isForMinio ? 'shared' : 'all');
   const buckets = new Map<string, object>();
   const rules = new Map<string, object>();
   for (const bucket of names) {
     const settings = await findBucket(store, bucket);
     if (settings === undefined) continue;
-    if (wantsBucket !== undefined)
-      buckets.set(bucket, wireBucket(context, state, { bucket, settings, isForMinio, aheadMs }));
+    if (wantsBucket !== undefined) buckets.set(bucket, wireBucket(context, bucket, settings, listed));
     for (const rule of wantsRule === undefined ? [] : expiryRules(bucketLifecycle(settings)?.rules ?? [], isForMinio)) {
       const text = /<Rule>.*<\/Rule>/s.exec(storedLifecycle({ rules: [rule] }))?.[0];
       const updatedAt = wireTime(settings.updatedMs.get('LifecycleConfigXML'));
@@ -95,27 +123,20 @@ async function bucketInfo(context: SiteContext, state: SiteState, query: InfoQue
   return { Buckets: Object.fromEntries(buckets), ILMExpiryRules: Object.fromEntries(rules) };
 }
 
-interface ListedBucket {
-  readonly bucket: string;
-  readonly settings: BucketSettings;
-  readonly isForMinio: boolean;
-  readonly aheadMs: number;
-}
-
 function wireBucket(
   { problems }: SiteContext,
-  state: SiteState,
-  { bucket, settings, isForMinio, aheadMs }: ListedBucket,
+  bucket: string,
+  settings: BucketSettings,
+  listed: readonly Setting[],
 ): object {
-  const siteState = bucketSiteState(bucket, settings);
-  const { originMs, liveMs, awaited } = siteState;
-  const members = sharedSettings(state, !isForMinio).flatMap((setting): [string, unknown][] => {
+  const { originMs, replacedMs, liveMs, awaited } = bucketSiteState(bucket, settings);
+  const members = listed.flatMap((setting): [string, unknown][] => {
     const bytes = sharedDocument(setting, settings);
     const updatedMs = settings.updatedMs.get(setting.document) ?? 0;
     const isUnset = bytes === undefined && updatedMs <= originMs;
     return [
       [setting.listed, encodeMember(setting.listed, bytes)],
-      [setting.time, wireTime(isUnset ? 0 : updatedMs > originMs ? updatedMs - aheadMs : originMs)],
+      [setting.time, wireTime(isUnset ? 0 : Math.max(updatedMs, originMs))],
     ];
   });
   const waits = awaited
@@ -128,11 +149,11 @@ function wireBucket(
     replicationConfigTimestamp: wireTime(settings.updatedMs.get('ReplicationConfigXML')),
     bucketTimestamp: wireTime(liveMs),
     bucketDeletedTimestamp: wireTime(0),
-    mts: { ...sentIdentity(siteState), awaited, waits },
+    mts: { originMs, replacedMs, awaited, waits },
   };
 }
 
-async function identityInfo(context: SiteContext, state: SiteState, query: InfoQuery): Promise<object> {
+async function identityInfo(context: SiteContext, query: InfoQuery): Promise<object> {
   const { changes, clock } = context;
   const [policies, users, groups] = [
     selection(query, 'policies', 'policy'),
@@ -141,21 +162,21 @@ async function identityInfo(context: SiteContext, state: SiteState, query: InfoQ
   ];
   if (!policies && !users && !groups) return {};
   const directory = await changes.directory();
-  const isGuarded = query['minio-view'] === 'true' ? await guardedIdentities(context, state) : undefined;
-  const timeOf: ListedTime = (kind, name, otherwise) => (isGuarded?.(kind, name) ? wireTime(clock.now()) : otherwise);
+  // MinIO sends an identity only from the site that lists the latest time, which must never be a follower.
+  const timeOf: ListedTime = (own) => (query['minio-view'] === 'true' ? undefined : own) ?? wireTime(0);
   const chosen = (wants: (name: string) => boolean, all: readonly (readonly [string, object])[]): object =>
     Object.fromEntries(all.filter(([name]) => wants(name)));
   return {
-    ...(policies && { Policies: chosen(policies, wirePolicies(directory)) }),
+    ...(policies && { Policies: chosen(policies, wirePolicies(directory, timeOf)) }),
     ...(users && {
-      UserInfoMap: chosen(users, wireUsers(directory, changes.root, clock.now(), timeOf)),
+      UserInfoMap: chosen(users, wireUsers(directory, changes.root, clock.now())),
       UserPolicies: chosen(users, [
         ...wireMappings(directory.externalAttachments, 'attachedToOutsider', timeOf),
         ...wireMappings(directory.userAttachments, 'attachedToUser', timeOf),
       ]),
     }),
     ...(groups && {
-      GroupDescMap: chosen(groups, wireGroups(directory)),
+      GroupDescMap: chosen(groups, wireGroups(directory, timeOf)),
       GroupPolicies: chosen(groups, wireMappings(directory.groupAttachments, 'attachedToGroup', timeOf)),
     }),
   };
@@ -163,33 +184,21 @@ async function identityInfo(context: SiteContext, state: SiteState, query: InfoQ
 
 type Entries = readonly (readonly [name: string, info: object])[];
 
-const wirePolicies = (directory: Directory): Entries =>
+type ListedTime = (own: string | undefined) => string;
+
+const wirePolicies = (directory: Directory, timeOf: ListedTime): Entries =>
   directory.policyNames.map((name) => {
-    const { document, updatedAt = wireTime(0) } = directory.policy(name) ?? {};
-    return [name, { policy: document, updatedAt }];
+    const { document, updatedAt } = directory.policy(name) ?? {};
+    return [name, { policy: document, updatedAt: timeOf(updatedAt) }];
   });
 
-/** MinIO repairs an identity only from the site that lists the latest time, so the present time prevents that. */
-type ListedTime = (kind: IdentityKind, name: string, otherwise: string) => string;
-
-/** Without times, as in MinIO, which then repairs a user towards this site. */
-const wireUsers = (
-  { users, accessKeys, temporary }: Directory,
-  root: string,
-  nowMs: number,
-  timeOf: ListedTime,
-): Entries =>
+/** Without times, as in MinIO. */
+const wireUsers = ({ users, accessKeys, temporary }: Directory, root: string, nowMs: number): Entries =>
   [...users, ...accessKeys, ...temporary]
     .filter(
       ([name, { parent, expiresMs = Infinity }]) => name !== SITE_ACCESS_KEY && parent !== root && expiresMs > nowMs,
     )
-    .map(([name, { isEnabled }]) => [
-      name,
-      {
-        status: isEnabled ? 'on' : 'off',
-        updatedAt: timeOf(users.has(name) ? 'user' : 'accessKey', name, wireTime(0)),
-      },
-    ]);
+    .map(([name, { isEnabled }]) => [name, { status: isEnabled ? 'on' : 'off', updatedAt: wireTime(0) }]);
 
 const wireMappings = (all: ReadonlyMap<string, Attachment>, kind: IdentityKind, timeOf: ListedTime): Entries =>
   [...all].map(([name, { policies, updatedAt }]) => [
@@ -199,19 +208,23 @@ const wireMappings = (all: ReadonlyMap<string, Attachment>, kind: IdentityKind, 
       userType: kind === 'attachedToOutsider' ? 1 : 0,
       isGroup: kind === 'attachedToGroup',
       policy: policies.join(','),
-      updatedAt: timeOf(kind, name, updatedAt),
+      updatedAt: timeOf(updatedAt),
     },
   ]);
 
 /** MinIO also lists each LDAP group that has policies, without a status or members. */
-const wireGroups = ({ groups, groupAttachments }: Directory): Entries => [
+const wireGroups = ({ groups, groupAttachments }: Directory, timeOf: ListedTime): Entries => [
   ...[...groupAttachments]
     .filter(([name, { policies }]) => isExternalGroup(name) && policies.length > 0)
     .map(
-      ([name, { policies, updatedAt }]) => [name, { name, status: '', policy: policies.join(','), updatedAt }] as const,
+      ([name, { policies, updatedAt }]) =>
+        [name, { name, status: '', policy: policies.join(','), updatedAt: timeOf(updatedAt) }] as const,
     ),
   ...[...groups].map(([name, { isEnabled, members, updatedAt }]) => {
     const policy = groupAttachments.get(name)?.policies.join(',') ?? '';
-    return [name, { name, status: isEnabled ? 'enabled' : 'disabled', members, policy, updatedAt }] as const;
+    return [
+      name,
+      { name, status: isEnabled ? 'enabled' : 'disabled', members, policy, updatedAt: timeOf(updatedAt) },
+    ] as const;
   }),
 ];

@@ -1,23 +1,20 @@
 /** Calls to another site. */
-import { errorMessage, isolatedError, withLimit, type Clock } from '../../shared/base/index.js';
+import { errorMessage, isolatedError, type Clock } from '../../shared/base/index.js';
 import { SENDER_HEADER } from '../../shared/bucket/index.js';
 import { loadPolicyWrites, S3 } from '../../shared/client/index.js';
 import { SITE_ACCESS_KEY } from '../iam/index.js';
 import { sealPayload } from '../../shared/encoding/index.js';
-import { NO_OFFSET, type Offset } from './change-clock.js';
 import { isBehind, type Epoch, type Epochs } from './epochs.js';
 import { OutdatedSite, SiteError } from './errors.js';
 import { readMessage, siteInfoSchema, siteListSchema, type SiteInfo } from './messages.js';
 import { MissedRemovals } from './missed-removals.js';
-import { PeerClock } from './peer-clock.js';
+import type { Product, Published } from './primary/standing.js';
 import type { SiteRecorder } from './recorder.js';
-import { SetBacks } from './set-backs.js';
 import type { Site } from './state.js';
 
 const CALL_TIMEOUT_MS = 30_000;
 /** A site that does not respond to a trivial call within this time is offline. */
 export const PROBE_TIMEOUT_MS = 10_000;
-const CLOCK_WAIT_MS = 2000;
 const RESPONSE_BYTES_MAX = 128 * 1024 * 1024;
 
 type Query = Readonly<Record<string, string>>;
@@ -26,6 +23,8 @@ interface CallOptions {
   readonly query?: Query;
   readonly body?: Uint8Array;
   readonly timeoutMs?: number;
+  /** 1 for a call that must not be repeated. */
+  readonly attempts?: number;
 }
 
 interface Access {
@@ -52,8 +51,6 @@ export class PeerClient {
     { name, endpoint, accessKey, secretKey }: Access,
     { authorities, isIsolated, replication }: Network,
     readonly signal: AbortSignal,
-    private readonly clock: Clock,
-    readonly peerClock: PeerClock,
   ) {
     if (isIsolated === true) throw isolatedError('contact other sites');
     const url = new URL(endpoint).origin;
@@ -65,7 +62,7 @@ export class PeerClient {
 
   /** @param path below `/minio/admin/v3/`. Throws S3Error and ConnectionError. */
   async call(method: 'GET' | 'PUT' | 'DELETE', path: string, options: CallOptions = {}): Promise<Buffer> {
-    const { query, body, timeoutMs = CALL_TIMEOUT_MS } = options;
+    const { query, body, timeoutMs = CALL_TIMEOUT_MS, attempts = 2 } = options;
     const deadline = new AbortController();
     const stop = (): void => deadline.abort();
     const timer = setTimeout(stop, timeoutMs);
@@ -73,10 +70,12 @@ export class PeerClient {
     this.signal.addEventListener('abort', stop);
     try {
       const plainPath = `/minio/admin/v3/${path}`;
-      const request = { method, plainPath, query: { ...query, 'api-version': '1' }, body, attempts: 2 };
-      const sentMs = this.clock.now();
-      const response = await this.s3.stream({ ...request, signal: deadline.signal });
-      this.peerClock.observe(response.headers.date, sentMs, this.clock.now());
+      const request = { method, plainPath, query: { ...query, 'api-version': '1' }, body, attempts };
+      const response = await this.s3.stream({
+        ...request,
+        signal: deadline.signal,
+        isSlow: timeoutMs > CALL_TIMEOUT_MS,
+      });
       const chunks: Buffer[] = [];
       let size = 0;
       for await (const chunk of response.body as AsyncIterable<Buffer>) {
@@ -112,8 +111,8 @@ export class PeerClient {
     await this.call('PUT', `site-replication/${path}`, { body });
   }
 
-  async bucketOperation(bucket: string, operation: string, query: Query = {}): Promise<void> {
-    await this.call('PUT', 'site-replication/peer/bucket-ops', { query: { mts: '{}', ...query, bucket, operation } });
+  async bucketOperation(bucket: string, operation: string): Promise<void> {
+    await this.call('PUT', 'site-replication/peer/bucket-ops', { query: { mts: '{}', bucket, operation } });
   }
 
   /** `metainfo`, also of a server that is no member yet. */
@@ -141,16 +140,11 @@ export interface Peer {
   readonly site: Site;
   readonly client: PeerClient;
   readonly isMts: boolean;
-  /** False for MinIO and earlier releases of mts, which delete whichever bucket has the name. */
-  readonly takesTombstones: boolean;
+  readonly product: Product;
+  /** Undefined unless it runs this release. */
+  readonly published: Published | undefined;
   /** False for MinIO and earlier releases of mts. */
   readonly namesSender: boolean;
-  /** False for MinIO and earlier releases of mts, which keep the later of two states of an identity as a whole. */
-  readonly takesGrantTimes: boolean;
-  /** Converts the times of MinIO. An mts peer keeps the times that it is sent, so they need no conversion. */
-  readonly clock: PeerClock;
-  /** Of its clock during this connection. MinIO and earlier releases of mts do not report their time. */
-  readonly offset: Offset | undefined;
   /** Its view of the membership. */
   readonly state: SiteInfo['State'];
   /** Its epoch for this site. MinIO and earlier releases of mts have none. */
@@ -173,19 +167,18 @@ export async function policyFor({ isMts, client }: Peer, document: unknown, buck
 export class PeerClients {
   readonly #clients = new Map<string, PeerClient>();
   /** By deployment ID: the last connection to each peer. */
-  readonly #connected = new Map<string, Peer | undefined>();
-  readonly setBacks: SetBacks;
+  readonly #connected = new Map<string, Peer>();
+  #minioCalls = 0;
   readonly removals: MissedRemovals;
 
   constructor(
     private readonly deploymentId: string,
-    private readonly recorder: Pick<SiteRecorder, 'secretKey' | 'state' | 'changeClock'>,
+    private readonly recorder: Pick<SiteRecorder, 'secretKey' | 'state'>,
     private readonly epochs: Epochs,
     private readonly network: Network,
     private readonly signal: AbortSignal,
-    private readonly clock: Clock,
+    clock: Clock,
   ) {
-    this.setBacks = new SetBacks(clock, epochs);
     const isMts = async (site: Site): Promise<boolean> => this.last(site)?.isMts ?? (await epochs.of(site)).held > 0;
     const joinedMs = async (site: Site): Promise<number | undefined> => (await epochs.of(site)).joinedMs;
     this.removals = new MissedRemovals({ connect: (site) => this.connect(site), isMts, joinedMs }, clock);
@@ -193,7 +186,7 @@ export class PeerClients {
 
   /** The caller closes it. */
   open(access: Access): PeerClient {
-    return new PeerClient(access, this.network, this.signal, this.clock, new PeerClock(this.recorder.changeClock));
+    return new PeerClient(access, this.network, this.signal);
   }
 
   /** Runs work with a client that is closed afterwards. */
@@ -225,16 +218,10 @@ export class PeerClients {
     // A site that holds an older checkpoint than it has confirmed counts as restored from a backup. Checkpoints advance
     // during this call, so the confirmed one is read first; otherwise it could be newer than the held one.
     const own = await this.epochs.of(site);
-    const { info, state, offset } = await this.removals.observe(site, await this.recorder.state(), () =>
+    const { info, state } = await this.removals.observe(site, await this.recorder.state(), () =>
       this.#readState(site, client),
     );
-    const {
-      mtsEpochs,
-      mts: isMts,
-      mtsGrantTimes: takesGrantTimes,
-      mtsNamesSender: namesSender,
-      mtsTombstones: takesTombstones,
-    } = info;
+    const { mtsEpochs, mts: isMts, mtsNamesSender: namesSender, mtsStanding: published } = info;
     const self = state.peers.find(({ deploymentID }) => deploymentID === this.deploymentId);
     if (self === undefined)
       throw new SiteError('It has removed this site; run "mts admin replicate remove --all --force" here');
@@ -256,47 +243,19 @@ export class PeerClients {
     const isAhead =
       epoch !== undefined && isBehind(own.held, epoch) && isBehind((await this.epochs.of(site)).held, epoch);
     const isSettled = !isAhead && !isBehind(epoch?.held ?? Infinity, own);
-    const peer = {
-      site,
-      client,
-      isMts,
-      takesTombstones,
-      namesSender,
-      takesGrantTimes,
-      clock: isMts ? new PeerClock() : client.peerClock,
-      offset,
-      state,
-      epoch,
-      isAhead,
-      isSettled,
-    };
-    const isFirst = this.last(site) === undefined;
+    const product = published !== undefined ? 'mts' : isMts ? 'old' : 'minio';
+    const peer: Peer = { site, client, isMts, product, published, namesSender, state, epoch, isAhead, isSettled };
     this.#connected.set(site.deploymentID, peer);
-    await this.#followClocks(peer, isFirst);
     return peer;
   }
 
-  async #readState(site: Site, client: PeerClient): Promise<Pick<Peer, 'state' | 'offset'> & { info: SiteInfo }> {
-    const sentMs = this.clock.now();
+  async #readState(site: Site, client: PeerClient): Promise<Pick<Peer, 'state'> & { info: SiteInfo }> {
     const info = await client.info(site, { 'peer-state': 'true' }, PROBE_TIMEOUT_MS);
-    const { State, mtsNowMs: peerMs } = info;
-    const offset = peerMs === undefined ? undefined : { leastMs: peerMs - this.clock.now(), mostMs: peerMs - sentMs };
-    if (info.mts || State.peers.length > 0) return { info, offset, state: State };
+    const { State } = info;
+    if (info.mts || State.peers.length > 0) return { info, state: State };
     // Until November 2023, MinIO listed its sites only in another call.
     const { sites } = readMessage(siteListSchema, await client.call('GET', 'site-replication/info'));
-    return { info, offset, state: { ...State, peers: sites } };
-  }
-
-  /** A peer's first connection can show whether there is a MinIO site, so the earlier measurements then apply too. */
-  async #followClocks(measured: Peer, isFirst: boolean): Promise<void> {
-    const peers = (await this.recorder.state())?.peers ?? [];
-    const [hasMinio, connected] = [this.hasMinio(peers), peers.flatMap((site) => this.last(site) ?? [])];
-    if (!hasMinio && connected.length < peers.length) return;
-    for (const { site, offset } of connected.filter((peer) => isFirst || peer === measured))
-      if (offset !== undefined) await this.recorder.changeClock.observe(site, hasMinio ? offset : NO_OFFSET);
-    for (const peer of connected) if (!peer.isMts && (isFirst || peer === measured)) await this.setBacks.observe(peer);
-    for (const { isMts, site, clock } of connected)
-      if (!isMts) this.recorder.changeClock.observeMinio(site, clock.shiftMs);
+    return { info, state: { ...State, peers: sites } };
   }
 
   /** The peers that respond, optionally except one. A peer that another one has removed counts as offline. */
@@ -317,43 +276,14 @@ export class PeerClients {
     return peers.some(({ deploymentID }) => this.#connected.get(deploymentID)?.isMts === false);
   }
 
-  /** The peers that may have sent a message that names no sender. */
-  possibleMinios(peers: readonly Site[]): readonly Site[] {
-    const candidates = peers.filter(({ deploymentID }) => this.#connected.get(deploymentID)?.isMts !== true);
-    return candidates.length > 0 ? candidates : peers;
+  /** MinIO sends a change back to all its peers before it responds. This site must then not wait for its own locks. */
+  get isCallingMinio(): boolean {
+    return this.#minioCalls > 0;
   }
 
-  /** MinIO sites repair identities among themselves, so an outdated one can undo a revocation. */
-  hasSeveralMinios(peers: readonly Site[]): boolean {
-    return this.possibleMinios(peers).length > 1;
-  }
-
-  knownMinios(peers: readonly Site[]): readonly Site[] {
-    return peers.filter(({ deploymentID }) => this.#connected.get(deploymentID)?.isMts === false);
-  }
-
-  /** The peers that are known to take grant times. */
-  timed(peers: readonly Site[]): readonly Site[] {
-    return peers.filter(({ deploymentID }) => this.#connected.get(deploymentID)?.takesGrantTimes === true);
-  }
-
-  /** The sender of a message that names none, if only one peer can be it. */
-  soleMinio(peers: readonly Site[]): Site | undefined {
-    const candidates = this.possibleMinios(peers);
-    return candidates.length === 1 ? candidates[0] : undefined;
-  }
-
-  /** A time in a message from MinIO, by this site's clock for changes. With several MinIO peers, the smallest correction applies. */
-  async minioTime(peers: readonly Site[], sentMs: number): Promise<number> {
-    const unknown = peers.filter(({ deploymentID }) => !this.#connected.has(deploymentID));
-    for (const { deploymentID } of unknown) this.#connected.set(deploymentID, undefined);
-    if (unknown.length > 0)
-      await withLimit(Promise.allSettled(unknown.map((site) => this.connect(site))), CLOCK_WAIT_MS);
-    const clocks = this.knownMinios(peers).flatMap((site) => this.last(site)?.clock ?? []);
-    if (!this.hasSeveralMinios(peers)) clocks[0]?.observeMessage(sentMs, this.clock.now());
-    const ownMs = sentMs > 0 ? sentMs + this.recorder.changeClock.leadMs : sentMs;
-    const times = clocks.map((clock) => clock.latest(sentMs));
-    return times.sort((a, b) => Math.abs(a - ownMs) - Math.abs(b - ownMs))[0] ?? ownMs;
+  callingMinio(work: () => Promise<void>): Promise<void> {
+    this.#minioCalls++;
+    return work().finally(() => this.#minioCalls--);
   }
 
   close(): void {

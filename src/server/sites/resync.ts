@@ -3,10 +3,10 @@ import { randomUUID } from 'node:crypto';
 import { errorMessage } from '../../shared/base/index.js';
 import { nsToMs } from '../../shared/format/index.js';
 import type { ResyncStatus } from '../replication/index.js';
+import { eachBucket } from './buckets/identity.js';
 import { siteArn } from './buckets/rules.js';
 import type { SiteContext } from './context.js';
 import { SiteError } from './errors.js';
-import { eachBucket } from './membership.js';
 import { wireTime, type Site } from './state.js';
 
 async function bucketResyncs(context: SiteContext, peer: Site): Promise<ResyncStatus[]> {

@@ -1,17 +1,15 @@
 /** Site replication in a node's main process: the admin calls, the calls of peers, and the background loops. */
 import { setMaxListeners } from 'node:events';
-import { errorMessage, orUndefined, pause, scheduleByTimers, withLimit } from '../../shared/base/index.js';
+import { errorMessage, orUndefined, scheduleByTimers, withLimit } from '../../shared/base/index.js';
 import { SITE_ACCESS_KEY, type Requester } from '../iam/index.js';
 import { PeriodicTask } from '../../engine/jobs/index.js';
 import { S3Error } from '../s3/index.js';
 import type { RecordedChange } from '../../engine/store/index.js';
 import { CatchUp } from './buckets/catch-up.js';
-import { healBuckets } from './buckets/heal.js';
+import { findBucket } from './buckets/identity.js';
 import { restoreAfterJoin } from './buckets/join-record.js';
+import { linkOnMinio } from './buckets/minio-calls.js';
 import { indexOfPending } from './buckets/pending-versions.js';
-import { receiveBucket, receiveSetting } from './buckets/receive.js';
-import { checkForRecreation } from './buckets/recreation.js';
-import { receiveRemoval, receiveUndatedRemoval } from './buckets/removal.js';
 import { linkBucket } from './buckets/rules.js';
 import type { SiteContext, SiteOptions } from './context.js';
 import { DeletionLog } from './deletion-log.js';
@@ -19,12 +17,9 @@ import { Delivery, RETRY_MS } from './delivery.js';
 import { Epochs } from './epochs.js';
 import { SiteError } from './errors.js';
 import { Exchange } from './exchange.js';
-import { healIdentities, ownIdentities } from './identities/heal.js';
-import { awaitGroupsOf } from './identities/joined-groups.js';
-import { KnownIdentities } from './identities/known.js';
-import { receiveIdentity } from './identities/receive.js';
-import { healAccounts, type Findings } from './identities/undelivered-accounts.js';
+import { isTemporaryItem, receiveTemporary, UnknownUser } from './identities/temporary.js';
 import { idpSettings } from './idp-settings.js';
+import { completeJoin, linkBuckets } from './linking.js';
 import {
   addSites,
   editSite,
@@ -39,22 +34,28 @@ import {
 import { bucketItemSchema, editSchema, identityItemSchema, joinSchema, readMessage } from './messages.js';
 import {
   bucketRemovalSchema,
+  changeRequestSchema,
   checkpointSchema,
+  handoverSchema,
+  hintSchema,
   missingSchema,
-  newBucketSchema,
   removeSchema,
   stateEditSchema,
 } from './messages.js';
 import { metainfo, type InfoQuery } from './metainfo.js';
 import { PeerClients } from './peer.js';
+import { PrimarySite } from './primary/primary-site.js';
+import { primaryWarnings } from './primary/report.js';
+import { wireSnapshot } from './primary/snapshots.js';
+import { rolesOf, sourceOf } from './primary/standing.js';
+import { Standings } from './primary/standings.js';
 import { Problems } from './problems.js';
-import { settingItem, skippingRefusal } from './refusals.js';
 import { cancelResync, resyncProgress, startResync } from './resync.js';
 import { SenderChecks } from './senders.js';
-import { replicatesExpiry, siteSchema, SKEW_MS, timeMs, type Site, type SiteState } from './state.js';
+import { siteSchema, timeMs, type Site, type SiteState } from './state.js';
 import { siteStatus } from './status.js';
 import { waitWarnings } from './waits.js';
-import { requireCurrentTags, requireNoWaitingIdentities } from './witnesses.js';
+import { requireCurrentTags } from './witnesses.js';
 import type { Held } from '../../engine/cluster/index.js';
 
 const HEAL_MS = 30_000;
@@ -65,7 +66,8 @@ const CATCH_UP_WAIT_MS = 1000;
 const PRUNE_MS = 3_600_000;
 /** How long `add` waits for the first synchronization, which continues afterwards. */
 const FIRST_SYNC_WAIT_MS = 45_000;
-const SETTLE_POLL_MS = 200;
+/** MinIO ends its first synchronization if this site asks for a rule while it sets one itself. */
+const MINIO_JOIN_MS = 5 * 60_000;
 
 type Body = string | Uint8Array;
 
@@ -73,44 +75,47 @@ export class SiteService {
   readonly #closing = new AbortController();
   readonly context: SiteContext;
   readonly senders: SenderChecks;
+  readonly primary: PrimarySite;
   readonly #delivery: Delivery;
   readonly #exchange: Exchange;
   readonly #healing: PeriodicTask;
   readonly #retrying: PeriodicTask;
   readonly #catchUp: CatchUp;
   readonly #catchingUp: PeriodicTask;
-  /** Of the last comparison with each MinIO peer. */
-  readonly #findings = new Map<string, Findings>();
-  #missedPeer = false;
+  #hasLinked = false;
   #isCatchingUp = false;
   #prunedMs = -Infinity;
 
   constructor(options: SiteOptions) {
     const { recorder, documents, deploymentId, clock, log } = options;
     const { signal } = this.#closing;
-    const { outbox, changeClock } = recorder;
+    const { outbox } = recorder;
     setMaxListeners(0, signal);
     const epochs = new Epochs(documents);
     this.context = {
       ...options,
       outbox,
-      changeClock,
       epochs,
       signal,
       clients: new PeerClients(deploymentId, recorder, epochs, options, signal, clock),
-      known: new KnownIdentities(documents, signal, log),
+      standings: new Standings(documents, () => recorder.state()),
       deletions: new DeletionLog(options),
-      problems: new Problems(clock),
+      problems: new Problems(),
     };
     this.#exchange = new Exchange(this.context, () => this.#healing.wake());
     this.senders = new SenderChecks(this.context, (site) => this.#exchange.noticeRestore(site));
     this.#delivery = new Delivery(this.context, (id) => this.requireCurrent(id));
     const failed = (error: unknown): void =>
       log.warn('site replication healing failed; retrying', { reason: errorMessage(error) });
-    const pauseMs = (): number => (this.#missedPeer ? 2 * RETRY_MS : HEAL_MS);
-    this.#healing = new PeriodicTask(scheduleByTimers, pauseMs, () => this.#heal(), failed);
+    this.#healing = new PeriodicTask(scheduleByTimers, HEAL_MS, () => this.#heal(), failed);
     this.#retrying = new PeriodicTask(scheduleByTimers, RETRY_MS, () => this.#retry(), failed);
     this.#catchUp = new CatchUp(this.context);
+    this.primary = new PrimarySite(this.context, {
+      catchUp: this.#catchUp,
+      requireAcceptable: (id) => this.senders.requireAcceptable(id),
+      requireCurrent: (id) => this.#exchange.requireCurrent(id),
+      deliver: () => this.changed(),
+    });
     const catchUpMs = (): number => (this.#isCatchingUp ? CATCH_UP_MS : HEAL_MS);
     this.#catchingUp = new PeriodicTask(scheduleByTimers, catchUpMs, () => this.#checkCatchUp(), failed);
     this.#catchingUp.start();
@@ -122,8 +127,8 @@ export class SiteService {
     this.#closing.abort();
     this.context.clients.close();
     await Promise.all([this.#healing.close(), this.#retrying.close(), this.#catchingUp.close(), this.#delivery.idle()]);
-    await this.#exchange.idle();
-    await Promise.all([this.context.known.saved(), this.context.deletions.flush()]);
+    await Promise.all([this.#exchange.idle(), this.primary.idle()]);
+    await this.context.deletions.flush();
   }
 
   /** A version was written, received or deleted. */
@@ -138,15 +143,20 @@ export class SiteService {
     if (!isNew) await this.#exchange.requireCurrent(deploymentId);
   }
 
-  warnings(state: SiteState): Promise<string[]> {
-    return waitWarnings(this.context, state);
+  async warnings(state: SiteState): Promise<string[]> {
+    return [...primaryWarnings(await this.primary.lastStatus()), ...(await waitWarnings(this.context, state))];
   }
 
-  /** Sends what the recorder queued. A new bucket gets its rules first. */
-  async deliver(newBucket?: string): Promise<void> {
+  /** A bucket was created, deleted or restored here. */
+  changed(): void {
+    this.#wakeCatchUp();
+    this.deliver().catch(() => undefined);
+  }
+
+  /** Sends what is in the outbox. */
+  async deliver(): Promise<void> {
     const state = await this.context.recorder.state();
     if (state === undefined) return this.#delivery.reset();
-    if (newBucket !== undefined) await linkBucket(this.context, newBucket, state.peers);
     await this.#delivery.run(state);
     this.#exchange.touch();
   }
@@ -159,14 +169,9 @@ export class SiteService {
 
   async status(query: InfoQuery): Promise<object> {
     const state = await this.context.recorder.state();
-    return state === undefined ? { Enabled: false } : siteStatus(this.context, state, this.#delivery, query);
-  }
-
-  /** MinIO's healing copies the latest bucket settings that it reads here, and sends its own identities where they differ. */
-  async requireComparable({ entity, entityvalue = '' }: InfoQuery): Promise<void> {
-    await this.senders.requireCurrentDrives();
-    await requireNoWaitingIdentities(this.context);
-    if (entity === 'bucket') await checkForRecreation(this.context, entityvalue);
+    if (state === undefined) return { Enabled: false };
+    const primary = this.primary.status({ hasLists: true });
+    return (await Promise.all([siteStatus(this.context, state, this.#delivery, query, primary), primary]))[0];
   }
 
   async metainfo(query: InfoQuery): Promise<object> {
@@ -180,13 +185,15 @@ export class SiteService {
   /** @param prepare checks the sites and aligns them, under the membership lock */
   async add(who: Requester, prepare: () => Promise<PreparedJoin>): Promise<object> {
     await this.senders.refuseCopy();
-    const added = await this.#changing(async (context) => addSites(context, who, await prepare()));
+    if ((await this.context.recorder.state()) !== undefined) await this.primary.changes.reachPrimary();
+    await this.#changing(async (context) => addSites(context, who, await prepare()));
     let problems = ['It takes longer than this request waits, and continues in the background'];
-    const synced = this.#synchronize(added).then(
+    const synced = completeJoin(this.context, this.primary, FIRST_SYNC_WAIT_MS).then(
       (errors) => (problems = errors),
       (error: unknown) => (problems = [errorMessage(error)]),
     );
-    await withLimit(synced, FIRST_SYNC_WAIT_MS);
+    await withLimit(synced, FIRST_SYNC_WAIT_MS + 10_000);
+    this.#wakeCatchUp();
     return {
       success: true,
       status: 'Requested sites were configured for replication successfully.',
@@ -198,6 +205,8 @@ export class SiteService {
   async edit(body: Body, expiry: boolean | undefined): Promise<object> {
     const edit = readMessage(editSchema, body);
     await this.senders.refuseCopy();
+    // The endpoint of a primary that has moved can only be changed without it.
+    if (expiry !== undefined) await this.primary.changes.reachPrimary();
     const changes = await this.#changing(async (context) => editSite(context, await this.#state(), edit, expiry));
     await this.deliver();
     this.#healing.wake();
@@ -206,10 +215,12 @@ export class SiteService {
 
   async remove(body: Body): Promise<object> {
     const removal = readMessage(removeSchema, body);
+    await this.#prepareRemoval(removal.all ? undefined : removal.sites);
     const failures = await this.#changing(async (context) =>
       removeSites(context, await this.#state(), removal, this.senders),
     );
     await this.deliver();
+    if ((await this.context.recorder.state()) !== undefined) await this.primary.settle();
     const details = failures.map(({ site, reason }) => `Site ${site.name} was not notified: ${reason}`);
     return {
       // mc compares these texts.
@@ -218,6 +229,32 @@ export class SiteService {
         : 'Some site(s) could not be removed from cluster replication configuration.',
       ...(details.length > 0 && { errorDetail: details.join('\n') }),
     };
+  }
+
+  /**
+   * The sites that stay continue by themselves only if they are equal, so they first copy a primary that is removed. That
+   * needs no response, and neither does a site that leaves, or a group that has no primary. @param names undefined for all
+   */
+  async #prepareRemoval(names: readonly string[] | undefined): Promise<void> {
+    const { state, standing } = await this.context.standings.view();
+    const roles = rolesOf(state, standing);
+    if (roles.stop !== undefined) return;
+    if (names === undefined || names.includes(roles.primary.name) || names.includes(state.self.name))
+      await Promise.all([this.primary.readAll(), this.primary.notify()]);
+    else await this.primary.changes.reachPrimary();
+  }
+
+  async promote(options: { readonly isForced: boolean; readonly isDryRun: boolean }): Promise<object> {
+    await this.#state();
+    await this.senders.refuseCopy();
+    const plan = await this.primary.promotion.promote(options);
+    if (!options.isDryRun) await Promise.all([this.primary.catchUp(), this.primary.notify()]);
+    return { status: 'success', plan };
+  }
+
+  async clearSaved(): Promise<object> {
+    await this.#state();
+    return { success: true, status: `Saved changes cleared: ${await this.context.standings.clearSaved()}` };
   }
 
   async resync(operation: string, body: Body): Promise<object> {
@@ -239,24 +276,67 @@ export class SiteService {
   }
 
   async receiveIdentity(who: Requester, body: Body): Promise<void> {
+    const { context, primary } = this;
     const state = await this.#stateFor(who);
-    await receiveIdentity(
-      this.context,
-      state,
-      readMessage(identityItemSchema, body),
-      who.accessKey === SITE_ACCESS_KEY,
-    );
-    if (state.peers.length > 1) void this.#delivery.run(state);
+    const item = readMessage(identityItemSchema, body);
+    const { crSvcAccCreate, crSvcAccUpdate } = item.serviceAccountChange ?? {};
+    if (!isTemporaryItem(item)) {
+      await this.#refuseOldNode(item.mts.from);
+      return primary.receiveIdentityHint(state, (crSvcAccCreate ?? crSvcAccUpdate)?.accessKey);
+    }
+    try {
+      await receiveTemporary(context, item).catch(async (error: unknown) => {
+        if (!(error instanceof UnknownUser)) throw error;
+        await primary.readAll();
+        await receiveTemporary(context, item);
+      });
+    } catch (error) {
+      // An mts site repeats the message. MinIO would end its healing at a refusal.
+      if (!(error instanceof SiteError) || item.mts.from !== '' || who.accessKey !== SITE_ACCESS_KEY) throw error;
+      context.log.warn('temporary credentials from MinIO were skipped', { reason: error.message });
+    }
   }
 
   async receiveSetting(who: Requester, body: Body): Promise<void> {
+    await this.#stateFor(who);
+    const { bucket, mts } = readMessage(bucketItemSchema, body);
+    await this.#refuseOldNode(mts.from);
+    await this.primary.receiveBucketHint(bucket);
+  }
+
+  /**
+   * Release 0.6 takes a response for a delivery. While the nodes of a follower are upgraded one by one, such a node must keep
+   * its change queued, so that the site stops and shows it instead of undoing it.
+   */
+  async #refuseOldNode(sender: string): Promise<void> {
+    const { term, peers } = await this.context.standings.read();
+    const isPrimary = sender === (term.source || term.leader);
+    if (!isPrimary && peers[sender]?.product === 'mts')
+      throw new SiteError('Other nodes of the sending site already follow a primary; upgrade this node too');
+  }
+
+  async receiveHint(who: Requester, body: Body): Promise<void> {
     const state = await this.#stateFor(who);
-    const item = readMessage(bucketItemSchema, body);
-    const apply = (): Promise<void> => receiveSetting(this.context, state, item);
-    const isFromMinio = item.mts === undefined && who.accessKey === SITE_ACCESS_KEY;
-    const senders = this.context.clients.possibleMinios(state.peers);
-    await (isFromMinio ? skippingRefusal(this.context, senders, settingItem(item.type, item.bucket), apply) : apply());
-    if (state.peers.length > 1) void this.#delivery.run(state);
+    const hint = readMessage(hintSchema, body);
+    await this.primary.receiveHint(hint);
+    if (hint.links) await linkBuckets(this.context, state, false).then(() => this.#wakeCatchUp());
+  }
+
+  async receiveChange(who: Requester, body: Body): Promise<object> {
+    await this.#stateFor(who);
+    const request = readMessage(changeRequestSchema, body);
+    return this.primary.changes.accept(request).finally(() => 'bucket' in request.change && this.changed());
+  }
+
+  async receiveHandover(who: Requester, body: Body): Promise<object> {
+    await this.#stateFor(who);
+    return { isDone: await this.primary.promotion.handOver(readMessage(handoverSchema, body)) };
+  }
+
+  /** @param since the counter up to which the reader has all changes */
+  async snapshot(who: Requester, since: number): Promise<object> {
+    await this.#stateFor(who);
+    return wireSnapshot(this.context, Number.isSafeInteger(since) ? since : -1);
   }
 
   async receiveCheckpoint(who: Requester, body: Body): Promise<object> {
@@ -275,32 +355,31 @@ export class SiteService {
   }
 
   async receiveBucketOperation(who: Requester, query: InfoQuery): Promise<void> {
-    const context = this.context;
+    const { context, primary } = this;
     const state = await this.#stateFor(who);
     const { bucket = '', operation, mts } = query;
     switch (operation) {
       case 'make-with-versioning':
-        // A refusal would end MinIO's first synchronization, and healing repeats the check.
-        if (mts === undefined) await checkForRecreation(context, bucket).catch(() => this.#healing.wake());
-        return receiveBucket(context, state, bucket, {
-          ...(mts !== undefined && readMessage(newBucketSchema, mts)),
-          liveMs: timeMs(query['createdAt']),
-          objectLock: query['lockEnabled'] === 'true',
-        });
-      case 'configure-replication':
-        await linkBucket(context, bucket);
+        return primary.receiveBucketHint(bucket, { isNew: true });
+      case 'configure-replication': {
         // MinIO makes this call after it has reset the bucket on all sites.
-        if (mts === undefined && (await restoreAfterJoin(context, state, bucket))) await this.#delivery.run(state);
+        const source = mts === undefined ? sourceOf(state, await context.standings.read()) : undefined;
+        const minio = source && context.clients.last(source);
+        if (minio !== undefined) await restoreAfterJoin(context, minio, bucket).catch(() => undefined);
+        await primary.receiveBucketHint(bucket);
+        if ((await findBucket(context.store, bucket)) === undefined) return;
+        await linkBucket(context, bucket);
         await withLimit(
           this.#catchUp.check(state, bucket).catch(() => true),
           CATCH_UP_WAIT_MS,
         );
         return this.#wakeCatchUp();
+      }
       case 'delete-bucket':
       case 'force-delete-bucket':
-        return this.#removeBucket(state, bucket, operation === 'force-delete-bucket', mts).finally(
-          () => void this.#delivery.run(state),
-        );
+        return primary.receiveBucketHint(bucket, {
+          removal: mts === undefined ? undefined : readMessage(bucketRemovalSchema, mts),
+        });
       // MinIO's marker of a deleted bucket has no counterpart here.
       case 'purge-deleted-bucket':
         return;
@@ -308,14 +387,6 @@ export class SiteService {
       default:
         throw new SiteError(`Unknown bucket operation ${JSON.stringify(operation?.slice(0, 64) ?? '')}`);
     }
-  }
-
-  async #removeBucket(state: SiteState, bucket: string, isForced: boolean, mts: string | undefined): Promise<void> {
-    if (mts === undefined) return receiveUndatedRemoval(this.context, state, bucket, { isForced });
-    const removal = readMessage(bucketRemovalSchema, mts);
-    if (removal.atMs > this.context.clock.now() + SKEW_MS)
-      throw new SiteError('The deletion is dated in the future; check the clocks of the sites');
-    return receiveRemoval(this.context, state, bucket, { ...removal, isForced });
   }
 
   receiveEdit(who: Requester, body: Body): Promise<void> {
@@ -375,25 +446,6 @@ export class SiteService {
     throw new SiteError(`No peer site has the deployment ID ${JSON.stringify(deploymentId.slice(0, 64))}`);
   }
 
-  /** Sends all identities and buckets to new peers. Gives the failures. */
-  async #synchronize(added: readonly Site[]): Promise<string[]> {
-    const { changes, outbox, store, clients, clock, signal } = this.context;
-    for (const site of added) while (!(await clients.connect(site)).isSettled) await pause(SETTLE_POLL_MS, signal);
-    for (const { kind, name, atMs } of [...ownIdentities(await changes.directory(), changes.root, clock.now())]) {
-      signal.throwIfAborted();
-      await outbox.queue(added, { kind, name, atMs });
-    }
-    for (const { name, createdMs } of await store.listBuckets())
-      await outbox.queue(added, { kind: 'bucket', name, atMs: createdMs });
-    await this.#delivery.run(await this.#state(), { waitsForAll: true });
-    this.#wakeCatchUp();
-    this.#healing.wake();
-    const errors = added.flatMap((site) => this.#delivery.errorsOf(site).map((error) => `Site ${site.name}: ${error}`));
-    return errors.length > 0
-      ? errors
-      : (await Promise.all(added.map((site) => awaitGroupsOf(this.context, site)))).flat();
-  }
-
   /** A task that is running at its short interval is not woken, because a join calls this for each bucket. */
   #wakeCatchUp(): void {
     if (!this.#isCatchingUp) this.#catchingUp.wake();
@@ -412,14 +464,14 @@ export class SiteService {
     const state = await this.context.recorder.state();
     this.#exchange.run(state);
     if (state === undefined) return this.#delivery.reset();
+    this.primary.tick();
     // This records that the site reaches its endpoint, before its drives can be copied.
     this.senders.refuseCopy().catch(() => undefined);
     if (this.#delivery.hasFailures) await this.#delivery.run(state);
   }
 
   async #heal(): Promise<void> {
-    const { recorder, outbox, deletions, clock } = this.context;
-    this.#missedPeer = false;
+    const { recorder, outbox, deletions, clients, clock } = this.context;
     if (clock.monotonicMs() - this.#prunedMs >= PRUNE_MS) {
       this.#prunedMs = clock.monotonicMs();
       await Promise.all([outbox.pruneTombstones(), deletions.prune()]);
@@ -428,44 +480,21 @@ export class SiteService {
     if (state === undefined) return;
     // Entries that another node left behind, or this one before a restart.
     await this.deliver();
-    const compare = async (): Promise<void> => {
-      for (const site of state.peers) await this.#compare(site);
-    };
-    // A timeout means that another node is healing.
-    await orUndefined(outbox.exclusively('healing', compare, RETRY_MS), 'timed-out');
-    await this.deliver();
+    // A site that is joining may lack the buckets, and would refuse their objects.
+    if (state.peers.some((site) => clients.last(site)?.published?.isJoining === true)) return;
+    await linkBuckets(this.context, state, !this.#hasLinked);
+    this.#hasLinked = true;
     this.#wakeCatchUp();
+    if (state.peers.length === 1 && Math.abs(clock.now() - state.updatedMs) < MINIO_JOIN_MS) return;
+    for (const site of state.peers.filter((one) => clients.last(one)?.product !== 'mts'))
+      // The status reports a site that is offline, and a bucket that lacks a rule.
+      await this.#linkOn(state, site).catch(() => undefined);
   }
 
-  async #compare({ deploymentID }: Site): Promise<void> {
-    const context = this.context;
-    const state = await context.recorder.state();
-    const site = state?.peers.find((one) => one.deploymentID === deploymentID);
-    if (state === undefined || site === undefined) return;
-    const peer = await context.clients.connect(site).catch(() => undefined);
-    const isReady =
-      peer?.isSettled === true &&
-      (await this.requireCurrent(deploymentID).then(
-        () => true,
-        () => false,
-      ));
-    this.#missedPeer ||= !isReady;
-    if (!isReady) return;
-    try {
-      // Until both sites agree on it, one of them refuses expiration rules.
-      const agreed = peer.state.peers.some((one) => one['replicate-ilm-expiry']) && replicatesExpiry(state);
-      const sites = state.sites.map((one) => withExpiry(one, agreed));
-      await context.clients.setBacks.comparing(peer, async (clock) => {
-        const isComplete = await healIdentities(context, state, { ...peer, clock });
-        this.#missedPeer ||= !isComplete;
-        await healBuckets(context, { ...state, sites }, { ...peer, clock });
-        return isComplete;
-      });
-      if (!peer.isMts)
-        this.#findings.set(deploymentID, await healAccounts(context, state, peer, this.#findings.get(deploymentID)));
-    } catch (error) {
-      if (context.signal.aborted) throw error;
-      context.log.warn(`comparing this site with site ${site.name} failed; retrying`, { reason: errorMessage(error) });
-    }
+  async #linkOn(state: SiteState, site: Site): Promise<void> {
+    const peer = await this.context.clients.connect(site);
+    if (peer.product === 'mts' || !peer.isSettled) return;
+    await this.requireCurrent(site.deploymentID);
+    await linkOnMinio(this.context, state, peer);
   }
 }

@@ -1,11 +1,12 @@
 /** Loads the site replication service when this site has peers, or when an administrator calls it. */
 import { errorMessage, isStorageError, scheduleByTimers, StorageError, withLimit } from '../../shared/base/index.js';
 import { isSiteRule, replicationDocument, replicationRules, type ReplicationRule } from '../../shared/bucket/index.js';
-import { loadPolicyWrites } from '../../shared/client/index.js';
+import { loadPolicyWrites, type PrimaryStatus } from '../../shared/client/index.js';
 import { SITE_REPLICATION_PATH } from '../../shared/format/index.js';
 import { PeriodicTask } from '../../engine/jobs/index.js';
 import type { SenderRefusal } from '../s3/index.js';
 import type { SiteOptions } from './context.js';
+import type { BucketRequest, SharedWriter, SiteCalls } from './recorder.js';
 import type { SiteService } from './service.js';
 import { decodeState, type Site } from './state.js';
 
@@ -13,7 +14,7 @@ import { decodeState, type Site } from './state.js';
 const CHECK_MS = 30_000;
 const RELEASE_WAIT_MS = 2000;
 
-export class Sites {
+export class Sites implements SiteCalls {
   #service: Promise<SiteService> | undefined;
   #isStarted = false;
   #isClosed = false;
@@ -58,13 +59,23 @@ export class Sites {
     }));
   }
 
-  /** Never rejects: the change is durable in the outbox, and healing gives a new bucket its rules. */
-  async deliver(newBucket?: string): Promise<void> {
+  /** Never rejects: the change is durable in the outbox. */
+  async deliver(): Promise<void> {
     try {
-      await (await this.service()).deliver(newBucket);
+      await (await this.service()).deliver();
     } catch (error) {
       this.options.log.warn('starting the delivery to peer sites failed; retrying', { reason: errorMessage(error) });
     }
+  }
+
+  async changeBucket(request: BucketRequest): Promise<void> {
+    const service = await this.service();
+    await service.primary.changes.bucket(request);
+    service.changed();
+  }
+
+  async changeIdentities<T>(attempt: (write: SharedWriter) => Promise<T>): Promise<T> {
+    return (await this.service()).primary.changes.identities(attempt);
   }
 
   async peers(): Promise<readonly Site[]> {
@@ -72,12 +83,15 @@ export class Sites {
     return (await this.options.recorder.state())?.peers ?? [];
   }
 
-  /** Starts the delivery for a peer that is waiting for it. Returns the number of changes that the peer still lacks. */
-  async deliverTo(deploymentId: string): Promise<number> {
-    const site = (await this.peers()).find(({ deploymentID }) => deploymentID === deploymentId);
-    if (site === undefined) return 0;
-    await this.deliver();
-    return (await this.options.recorder.outbox.backlog(site)).pendingChanges;
+  /** Copies the primary now. False if this site may lack some of its changes. */
+  async catchUp(): Promise<boolean> {
+    return (await this.peers()).length === 0 || (await this.service()).primary.catchUp();
+  }
+
+  /** Undefined unless site replication is running. */
+  async primaryStatus(): Promise<PrimaryStatus | undefined> {
+    if (this.#service === undefined || (await this.options.recorder.state()) === undefined) return undefined;
+    return (await this.#service).primary.lastStatus();
   }
 
   async refusalOf(sender: string): Promise<SenderRefusal | undefined> {
@@ -129,7 +143,7 @@ export class Sites {
       .filter(({ oldestAgeSeconds }) => oldestAgeSeconds >= 60)
       .map(
         ({ site, pendingChanges, oldestAgeSeconds }) =>
-          `site ${JSON.stringify(site.name)} lacks ${pendingChanges} changes of identities or buckets, the oldest for ` +
+          `site ${JSON.stringify(site.name)} lacks ${pendingChanges} changes of temporary credentials, sites or restored buckets, the oldest for ` +
           `${Math.floor(oldestAgeSeconds / 60)} min; see "mts admin replicate status"`,
       );
     return [...lags, ...((await (await this.#service)?.warnings(state)) ?? [])];

@@ -1,20 +1,19 @@
 /** `site-replication/status`: where the sites differ, in the form that mc reads. */
 import { errorMessage, isOverload } from '../../shared/base/index.js';
 import { siteRuleId } from '../../shared/bucket/index.js';
-import { isS3Error } from '../../shared/client/index.js';
+import { isS3Error, type PrimaryStatus } from '../../shared/client/index.js';
 import { canonicalJson, canonicalPolicy } from '../../shared/policy/index.js';
 import { namesIn } from '../iam/index.js';
 import type { Level, Load, ReplicationStatus, TargetStatus } from '../replication/index.js';
-import { remoteDocument } from './buckets/compare.js';
+import { remoteDocument } from './buckets/documents.js';
 import { isLive } from './buckets/identity.js';
 import { canonicalSetting, SETTINGS, type SettingType } from './buckets/settings.js';
 import type { SiteContext } from './context.js';
 import type { Delivery } from './delivery.js';
 import { readMessage, siteInfoSchema, type BucketInfo, type SiteInfo } from './messages.js';
 import { metainfo, type InfoQuery } from './metainfo.js';
-import { refusalWaits } from './refusals.js';
 import { wireSites, wireTime, type Site, type SiteState } from './state.js';
-import { backlogWait, exchangeWait, unknownSiteWaits } from './waits.js';
+import { backlogWait, exchangeWait, skippedItems, unknownSiteWaits } from './waits.js';
 
 const EVERYTHING: InfoQuery = {
   buckets: 'true',
@@ -165,6 +164,7 @@ export async function siteStatus(
   state: SiteState,
   delivery: Delivery,
   asked: InfoQuery,
+  primary: Promise<PrimaryStatus>,
 ): Promise<object> {
   const isEmpty = !asked['entity'] && ![...Object.keys(EVERYTHING), 'metrics'].some((flag) => asked[flag] === 'true');
   const query: InfoQuery = {
@@ -187,9 +187,10 @@ export async function siteStatus(
     ...compared.reduce((all, one) => ({ ...all, ...one }), {}),
     Metrics: query['metrics'] === 'true' ? objectMetrics(context, objects, peers) : {},
     mts: {
+      primary: await primary,
       waits: [
         ...[...exchanges, ...backlogs].flatMap((wait) => wait ?? []),
-        ...(await refusalWaits(context, state)),
+        ...skippedItems(context),
         ...(await unknownSiteWaits(context, state)),
       ],
       quarantined: infos.flatMap(({ mtsQuarantine }) => mtsQuarantine ?? []),
@@ -254,7 +255,7 @@ interface PeerStatus {
   readonly info: SiteInfo | undefined;
   /** Overload, here or there, prevents the comparison but is no outage. */
   readonly online: boolean;
-  /** Changes of identities, buckets and their settings that the peer has not accepted yet. */
+  /** The entries of the outbox that the peer has not accepted yet. */
   readonly pendingChanges: number;
   readonly oldestAgeSeconds: number;
   readonly errors: readonly string[];

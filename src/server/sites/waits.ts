@@ -2,7 +2,6 @@
 import { plural } from '../../shared/base/index.js';
 import type { TargetStatus } from '../replication/index.js';
 import type { SiteContext } from './context.js';
-import { refusalWaits } from './refusals.js';
 import type { Site, SiteState } from './state.js';
 import { laterSites } from './witnesses.js';
 
@@ -43,6 +42,14 @@ export function backlogWait({ self }: SiteState, site: Site, targets: readonly T
   return `site ${site.name} has not accepted ${changes} of objects${example}; see "mts replicate status ${self.name}/${bucket}"`;
 }
 
+const SHOWN_ITEMS = 20;
+
+export function skippedItems({ problems: { skipped } }: SiteContext): string[] {
+  const texts = [...skipped.values()].slice(0, SHOWN_ITEMS);
+  if (skipped.size > SHOWN_ITEMS) texts.push(plural(skipped.size - SHOWN_ITEMS, 'further item'));
+  return texts.map((text) => `this site and the primary differ in ${text}; correct or remove that on the primary`);
+}
+
 export async function unknownSiteWaits(context: SiteContext, { self, peers }: SiteState): Promise<string[]> {
   const waits: string[] = [];
   for (const peer of peers.flatMap((site) => context.clients.last(site) ?? []))
@@ -65,7 +72,7 @@ export async function quarantineNotice({ store }: SiteContext, site: string): Pr
 
 export async function waitWarnings(context: SiteContext, state: SiteState): Promise<string[]> {
   const { problems, clock } = context;
-  const warnings = (await refusalWaits(context, state)).concat(
+  const warnings = skippedItems(context).concat(
     (await quarantineNotice(context, state.self.name)) ?? [],
     await unknownSiteWaits(context, state),
   );

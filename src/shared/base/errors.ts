@@ -68,6 +68,8 @@ const OBJECT_ERROR_CODES = [
   'storage-full',
   'store-read-only',
   'server-isolated',
+  'primary-unavailable',
+  'primary-refused',
   'quota-exceeded',
   'object-locked',
   'bucket-locked',

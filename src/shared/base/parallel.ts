@@ -98,3 +98,14 @@ export async function whileHeld<Lock extends { release(): void }, T>(
     lock.release();
   }
 }
+
+const ITEMS_PER_TURN = 250;
+
+/** Yields the items of a long computation, and lets other requests run in between. */
+export async function* inSlices<T>(items: Iterable<T>): AsyncGenerator<T, void> {
+  let count = 0;
+  for (const item of items) {
+    if (++count % ITEMS_PER_TURN === 0) await new Promise((resume) => setImmediate(resume));
+    yield item;
+  }
+}

@@ -5,6 +5,7 @@ import { storedData } from '../../../shared/health/status/stored-data.js';
 import { caveatsOf, summaryOf } from '../../../shared/health/status/summary.js';
 import type { ClusterState, StopDecision } from '../../operations/index.js';
 import { formatRoughDuration } from '../output/short-time.js';
+import { primarySentence } from '../replication/primary.js';
 import { detailSections } from './cluster-details.js';
 import { mapLines } from './cluster-map.js';
 import { drivesSentence, replicationSentence, usageSentence } from './cluster-summary.js';
@@ -74,6 +75,7 @@ function noteSentences(state: ClusterState, nowMs: number): string[][] {
     usage && `${usage}${isDated ? `, counted ${formatRoughDuration(nowMs - countedMs)} ago` : ''}.`,
     lost === 0 && state.losses?.countedMs !== undefined ? 'No lost versions are known.' : '',
     state.replication === undefined ? '' : `${replicationSentence(state).replace('r', 'R')}.`,
+    state.primarySite === undefined ? '' : primarySentence(state.primarySite),
   ];
   const jobs = (state.moves ?? []).map(
     ({ id, kind, percent }) =>

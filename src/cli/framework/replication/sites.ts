@@ -11,6 +11,7 @@ import { formatRoughDuration } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 import { renderTable } from '../output/table.js';
 import { amountText } from './bucket.js';
+import { primaryLines } from './primary.js';
 
 export const NOT_ENABLED = 'SiteReplication is not enabled';
 
@@ -122,7 +123,14 @@ export function sitesStatusText(status: SitesStatus, query: Readonly<Record<stri
       `  Replicated to ${status.Sites?.[id]?.name ?? id}: ${amountText(replicatedCount, replicatedSize)}`,
   );
   const backlog = `Objects: ${amountText(queued?.curr?.count, queued?.curr?.bytes, 'change')} queued`;
-  return [...peers, ...sections, ...incomplete, ...(query['metrics'] === 'true' ? [backlog, ...objects] : [])]
+  const primary = status.mts?.primary === undefined ? [] : primaryLines(status.mts.primary);
+  return [
+    ...primary,
+    ...peers,
+    ...sections,
+    ...incomplete,
+    ...(query['metrics'] === 'true' ? [backlog, ...objects] : []),
+  ]
     .map((line) => sanitize(line))
     .join('\n');
 }

@@ -16,9 +16,11 @@ export function unfinishedChanges(status: SitesStatus, names: readonly string[])
   const isRemoved = (name: string): boolean => names.length === 0 || names.includes(name);
   const isLeaving = mts !== undefined && names.some((name) => !peers.some((peer) => peer.name === name));
   const cutOff = peers.filter(({ name }) => (isLeaving || isRemoved(name)) && !offline.includes(name));
+  const lagOf = (name: string): number => mts?.primary?.followers.find((one) => one.name === name)?.lagChanges ?? 0;
   const settings = cutOff
-    .filter(({ pendingChanges }) => pendingChanges > 0)
-    .map(({ name, pendingChanges }) => `${name} lacks ${plural(pendingChanges, 'change')} of identities or buckets`);
+    .map(({ name, pendingChanges }) => ({ name, count: pendingChanges + lagOf(name) }))
+    .filter(({ count }) => count > 0)
+    .map(({ name, count }) => `${name} lacks ${plural(count, 'change')} of identities or buckets`);
   const buckets = (mts?.incomplete ?? [])
     .filter(({ site, awaited }) =>
       awaited.some((name) => (isRemoved(site) || isRemoved(name)) && !offline.includes(name)),

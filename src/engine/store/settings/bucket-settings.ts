@@ -69,11 +69,11 @@ export class BucketSettingsFile {
     const set = (name: BucketDocumentName, xml: string | Uint8Array): void => {
       documents.set(name, { bytes: Buffer.from(xml), updatedNs: msToNs(options.createdMs) });
     };
-    for (const [name, bytes] of options.documents ?? []) set(name, bytes);
     if (options.objectLock === true) set('ObjectLockConfigXML', OBJECT_LOCK_DOCUMENT);
     const versioning = options.objectLock === true ? 'enabled' : options.versioning;
     if (versioning !== undefined && versioning !== 'unversioned')
       set('VersioningConfigXML', NEW_VERSIONING_DOCUMENTS[versioning]);
+    for (const [name, bytes] of options.documents ?? []) set(name, bytes);
     const createdNs = msToNs(options.createdMs);
     return this.#write(bucket, { name: bucket, createdNs, isLockEnabled: false, documents }, lock);
   }

@@ -14,16 +14,18 @@ import { wireDrive, wireTime } from '../drive-json.js';
 import { kmsServers } from './kms.js';
 
 export async function serverInfo(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const [reports, buckets, kmsStatus, warnings, replication, { first, ...losses }, moves] = await Promise.all([
-    context.nodes.reports(),
-    context.store.listBuckets().catch(() => undefined),
-    kmsServers(context),
-    // Without a quorum the state of the drives must still be reported.
-    context.sites.warnings().catch(() => []),
-    context.replication.status().then(({ targets }) => replicationLags(targets)),
-    context.healing.losses.summary(),
-    runningMoves(context),
-  ]);
+  const [reports, buckets, kmsStatus, warnings, replication, { first, ...losses }, moves, primarySite] =
+    await Promise.all([
+      context.nodes.reports(),
+      context.store.listBuckets().catch(() => undefined),
+      kmsServers(context),
+      // Without a quorum the state of the drives must still be reported.
+      context.sites.warnings().catch(() => []),
+      context.replication.status().then(({ targets }) => replicationLags(targets)),
+      context.healing.losses.summary(),
+      runningMoves(context),
+      context.sites.primaryStatus().catch(() => undefined),
+    ]);
   const counted = context.healing.usage();
   const usage = totalUsage(counted);
   // A cycle that ended before any of the buckets existed has not counted their objects.
@@ -41,6 +43,7 @@ export async function serverInfo(context: AdminContext, request: AdminRequest): 
   const extensions = {
     storedParity,
     losses,
+    primarySite,
     ...(isResizing(context.deployment) && {
       poolParities: context.deployment.pools.map(({ sets }) => sets[0]?.defaultParity),
     }),

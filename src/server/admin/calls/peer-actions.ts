@@ -3,7 +3,7 @@
  * in its owner's policies applies. Removing or disabling an identity is never refused, so that revocations always arrive.
  */
 import { explain } from '../../../shared/policy/index.js';
-import { isOff } from '../../iam/index.js';
+import { identityAt, isOff } from '../../iam/index.js';
 import { S3Error } from '../../s3/index.js';
 import type { AdminRequest } from '../context.js';
 import { parseMembers, type Members } from '../sealed.js';
@@ -19,12 +19,17 @@ const SETTINGS: Readonly<Record<string, string>> = {
   'version-config': 's3:PutBucketVersioning',
   'object-lock-config': 's3:PutBucketObjectLockConfiguration',
   'public-access-block': 's3:PutBucketPolicy',
-  policy: 's3:PutBucketPolicy',
+  'policy-config': 's3:PutBucketPolicy',
   tags: 's3:PutBucketTagging',
   'sse-config': 's3:PutEncryptionConfiguration',
   'quota-config': 'admin:SetBucketQuota',
   'lc-config': 's3:PutLifecycleConfiguration',
   'cors-config': 's3:PutBucketCors',
+};
+
+const REMOVALS: Readonly<Record<string, string>> = {
+  'policy-config': 's3:DeleteBucketPolicy',
+  'cors-config': 's3:DeleteBucketCors',
 };
 
 /** The value at a path. The sites module validates the message; a malformed one stands for no action here. */
@@ -34,23 +39,15 @@ const at = (value: unknown, ...path: readonly string[]): unknown =>
 const entryOf = <T>(table: Readonly<Record<string, T>>, name: unknown): T | undefined =>
   typeof name === 'string' && Object.hasOwn(table, name) ? table[name] : undefined;
 
-/** For each type of identity change, its action if it grants something. */
-const GRANTS: Readonly<Record<string, (item: Members) => string | false>> = {
-  policy: (item) => at(item, 'policy', 'Statement', 'length') !== 0 && Boolean(item['policy']) && 'admin:CreatePolicy',
-  'iam-user': ({ iamUser }) =>
-    at(iamUser, 'isDeleteReq') !== true &&
-    !isOff(at(iamUser, 'userReq', 'status')) &&
-    (at(iamUser, 'userReq', 'secretKey') ? 'admin:CreateUser' : 'admin:EnableUser'),
-  'group-info': ({ groupInfo }) =>
-    at(groupInfo, 'updateReq', 'isRemove') !== true &&
-    !isOff(at(groupInfo, 'updateReq', 'groupStatus')) &&
-    'admin:AddUserToGroup',
-  'policy-mapping': ({ policyMapping }) => Boolean(at(policyMapping, 'policy')) && 'admin:AttachUserOrGroupPolicy',
-  'service-account': ({ serviceAccountChange: change }) => {
-    const [created, updated] = [at(change, 'crSvcAccCreate'), at(change, 'crSvcAccUpdate')];
-    if (!(created ?? updated) || isOff(at(created ?? updated, 'status'))) return false;
-    return created ? 'admin:CreateServiceAccount' : 'admin:UpdateServiceAccount';
-  },
+/** For each kind of identity, the action that stands for a change which grants something. */
+const GRANTS: Readonly<Record<string, string>> = {
+  policy: 'admin:CreatePolicy',
+  user: 'admin:CreateUser',
+  group: 'admin:AddUserToGroup',
+  attachedToUser: 'admin:AttachUserOrGroupPolicy',
+  attachedToOutsider: 'admin:AttachUserOrGroupPolicy',
+  attachedToGroup: 'admin:AttachUserOrGroupPolicy',
+  accessKey: 'admin:CreateServiceAccount',
 };
 
 async function refuseDenied(request: AdminRequest, actions: readonly string[], bucket = ''): Promise<void> {
@@ -73,20 +70,26 @@ export async function authorizePeerBucketOperation(
   await refuseDenied(request, [...(entryOf(BUCKET_OPERATIONS, query['operation']) ?? []), ...locking], query['bucket']);
 }
 
-export async function authorizePeerSetting(request: AdminRequest, body: Uint8Array): Promise<void> {
+/** A client's change that a follower makes on this site. */
+export async function authorizePeerChange(request: AdminRequest, body: Uint8Array): Promise<void> {
   if (request.who.isOwner) return;
-  const { type, bucket, policy, cors } = parseMembers(body);
-  let action = entryOf(SETTINGS, type);
-  if (type === 'policy' && !policy) action = 's3:DeleteBucketPolicy';
-  if (type === 'cors-config' && !cors) action = 's3:DeleteBucketCors';
-  if (action !== undefined && typeof bucket === 'string') await refuseDenied(request, [action], bucket);
-}
-
-export async function authorizePeerIdentity(request: AdminRequest, body: Uint8Array): Promise<void> {
-  if (request.who.isOwner) return;
-  const item = parseMembers(body);
-  const action = entryOf(GRANTS, item['type'])?.(item);
-  if (action) await refuseDenied(request, [action]);
+  const { change } = parseMembers(body);
+  const [type, path, after, bucket] = ['type', 'path', 'after', 'bucket'].map((name) => at(change, name));
+  const isGrant = Boolean(after) && !isOff(at(after, 'credentials', 'status') ?? at(after, 'status'));
+  const settings = Object.entries(at(change, 'settings') ?? {});
+  const actions = [
+    isGrant && entryOf(GRANTS, identityAt(String(path))?.kind),
+    ...settings.map(([name, value]) => (value === '' && entryOf(REMOVALS, name)) || entryOf(SETTINGS, name)),
+    type === 'create-bucket' && 's3:CreateBucket',
+    type === 'delete-bucket' && 's3:DeleteBucket',
+    at(change, 'objectLock') === true && 's3:PutBucketObjectLockConfiguration',
+    at(change, 'isForced') === true && 's3:ForceDeleteBucket',
+  ];
+  await refuseDenied(
+    request,
+    actions.filter((action) => typeof action === 'string'),
+    typeof bucket === 'string' ? bucket : '',
+  );
 }
 
 /** Aligning a site with the members can replace every setting of a bucket, drop its versions and remove it. */

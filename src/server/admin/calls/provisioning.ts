@@ -16,16 +16,16 @@ const listDifferences: AdminCall = async ({ provisioning }, { may }) => {
   return { json: { file, differences: isShown ? differences : [], hidden: isShown ? 0 : differences.length } };
 };
 
-/** A peer site starts with an edited file. It learns the retired secret keys of its accounts, and what it still lacks. */
-const preparePeerStart: AdminCall = async ({ sites, retiredSecrets }, request) => {
+/** A peer site starts with an edited file. It learns the retired secret keys of its accounts. */
+const preparePeerStart: AdminCall = async ({ retiredSecrets }, request) => {
   let names: readonly string[];
   try {
     names = validate(namesSchema, parseJson(await readLargeJson(request, BODY_BYTES_MAX)));
   } catch (error) {
     throw error instanceof SchemaError ? invalidArgument(error.message) : error;
   }
-  const pendingChanges = await sites.deliverTo(request.query.get('from') ?? '');
-  return { json: { pendingChanges, ...(await retiredSecrets.of(names)) } };
+  // Release 0.6 waits until this is 0.
+  return { json: { pendingChanges: 0, ...(await retiredSecrets.of(names)) } };
 };
 
 /** `mts apply` of release 0.5 reports the digests of its file. They are not stored, because IAM knows what they protected. */

@@ -9,12 +9,7 @@ import type { AdminCall, AdminRequest } from '../context.js';
 import { invalidArgument } from '../errors.js';
 import { jsonLines } from '../json-lines.js';
 import { readLargeJson, readSealedText } from '../sealed.js';
-import {
-  authorizeAlignment,
-  authorizePeerBucketOperation,
-  authorizePeerIdentity,
-  authorizePeerSetting,
-} from './peer-actions.js';
+import { authorizeAlignment, authorizePeerBucketOperation, authorizePeerChange } from './peer-actions.js';
 import { metricsStream } from './streams.js';
 
 /** A group with some ten thousand members, or the largest bucket setting in base64. */
@@ -80,6 +75,17 @@ const edit: SiteCall = async (sites, request) => {
   return sites.edit(await readSealedText(request), enables === disables ? undefined : enables);
 };
 
+/** The promoted site's identities replace those of all sites. */
+const promote: SiteCall = (sites, request) => {
+  demandAllIdentities(request);
+  return sites.promote({ isForced: isSet(request, 'force'), isDryRun: isSet(request, 'dryRun') });
+};
+
+const snapshot: SiteCall = (sites, request) => {
+  request.message.resume();
+  return sites.snapshot(request.who, Number(request.query.get('since') ?? -1));
+};
+
 const metainfo: SiteCall = async (sites, request) => {
   if (isSet(request, 'mts-history')) return { mtsHistory: await (await loadJoinCalls()).siteHistory(sites.context) };
   const isMinio = request.message.headers['user-agent']?.startsWith('MinIO') === true;
@@ -87,7 +93,6 @@ const metainfo: SiteCall = async (sites, request) => {
   const isProbe = !isMinio && (isSet(request, 'peer-state') || request.query.has('mts-sender'));
   if (request.who.accessKey === SITE_ACCESS_KEY && !isProbe)
     await sites.senders.requireMembers(String(request.message.headers[SENDER_HEADER] ?? ''));
-  if (isMinio) await sites.requireComparable(queryOf(request));
   return sites.metainfo({ 'minio-view': String(isMinio), ...queryOf(request) });
 };
 
@@ -96,6 +101,9 @@ const receiving =
     method:
       | 'receiveIdentity'
       | 'receiveSetting'
+      | 'receiveHint'
+      | 'receiveChange'
+      | 'receiveHandover'
       | 'receiveEdit'
       | 'receiveState'
       | 'receiveRemoval'
@@ -147,6 +155,8 @@ export const SITE_CALLS = [
   row('PUT', 'remove', 'SiteReplicationRemove', 'Remove', async (sites, request) =>
     sites.remove(await bodyOf(request)),
   ),
+  row('PUT', 'promote', 'SiteReplicationPromote', 'Add', promote),
+  row('PUT', 'clear-saved', 'SiteReplicationClearSaved', 'Add', (sites) => sites.clearSaved()),
   row('GET', 'info', 'SiteReplicationInfo', 'Info', (sites) => sites.info()),
   row('GET', 'status', 'SiteReplicationStatus', 'Info', (sites, request) => sites.status(queryOf(request))),
   row('GET', 'metainfo', 'SiteReplicationMetaInfo', 'Info', metainfo),
@@ -165,20 +175,12 @@ export const SITE_CALLS = [
   },
   row('PUT', 'peer/edit', 'SRPeerEdit', 'Add', receiving('receiveEdit')),
   row('PUT', 'peer/remove', 'SRPeerRemove', 'Remove', receiving('receiveRemoval')),
-  row(
-    'PUT',
-    'peer/iam-item',
-    'SRPeerReplicateIAMItem',
-    'Operation',
-    receiving('receiveIdentity', authorizePeerIdentity),
-  ),
-  row(
-    'PUT',
-    'peer/bucket-meta',
-    'SRPeerReplicateBucketItem',
-    'Operation',
-    receiving('receiveSetting', authorizePeerSetting),
-  ),
+  row('PUT', 'peer/iam-item', 'SRPeerReplicateIAMItem', 'Operation', receiving('receiveIdentity')),
+  row('PUT', 'peer/bucket-meta', 'SRPeerReplicateBucketItem', 'Operation', receiving('receiveSetting')),
+  row('PUT', 'peer/hint', 'SRPeerHint', 'Operation', receiving('receiveHint')),
+  row('PUT', 'peer/snapshot', 'SRPeerSnapshot', 'Operation', snapshot),
+  row('PUT', 'peer/change', 'SRPeerChange', 'Operation', receiving('receiveChange', authorizePeerChange)),
+  row('PUT', 'peer/handover', 'SRPeerHandover', 'Operation', receiving('receiveHandover')),
   row('PUT', 'peer/checkpoint', 'SRPeerCheckpoint', 'Operation', receiving('receiveCheckpoint')),
   row('PUT', 'peer/missing', 'SRPeerMissingVersions', 'Operation', receiving('receiveMissing')),
   row('PUT', 'peer/bucket-ops', 'SRPeerBucketOps', 'Operation', async (sites, request) => {

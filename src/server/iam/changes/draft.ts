@@ -77,6 +77,13 @@ export class Changes {
     return this.directory();
   }
 
+  /** Like `latest`, but only for these documents. `unusable` names those that cannot be read. */
+  async reloaded(paths: readonly string[]): Promise<Directory> {
+    const directory = await this.directory();
+    await this.options.identities.learn(paths);
+    return directory;
+  }
+
   /** Loads what ends with a user, and the user too if this node has missed their creation. Throws store errors. */
   async prepareRemoval(user: string): Promise<void> {
     await ((await this.directory()).users.has(user) ? this.latestDependents() : this.latest());
@@ -100,9 +107,17 @@ export class Changes {
 
   /** Resolves when the change is durable and in effect everywhere; writes made before a failure also take effect. */
   async make<T>(work: (draft: Draft) => Promise<T>): Promise<T> {
-    const { identities, documents, root, clock, exclusively, announce } = this.options;
+    const { documents } = this.options;
     const directory = await this.directory();
-    const result = await exclusively(async (lock) => {
+    const attempt = (through: IamDocuments): Promise<T> => this.#attempt(directory, through, work);
+    const result = await (documents.routed?.(attempt) ?? attempt(documents));
+    await documents.settled?.();
+    return result;
+  }
+
+  #attempt<T>(directory: Directory, documents: IamDocuments, work: (draft: Draft) => Promise<T>): Promise<T> {
+    const { identities, root, clock, exclusively, announce } = this.options;
+    return exclusively(async (lock) => {
       this.options.authorize?.();
       const nowMs = clock.now();
       const changed = new Set<string>();
@@ -130,7 +145,5 @@ export class Changes {
         if (changed.size > 0) await announce([...changed]);
       }
     });
-    await documents.settled?.();
-    return result;
   }
 }

@@ -39,7 +39,6 @@ export function syncLdapNames(changes: Changes, ldap: LdapSource, signal: AbortS
       if (signal.aborted) return;
       const names = await ldap.namesOf(typed || undefined, user);
       const stale = some.filter((account) => JSON.stringify(namesIn(account)) !== JSON.stringify(names));
-      // The time of the last change stays, so that a peer site's revocation is still the later change.
       if (names.length > 0 && stale.length > 0)
         await changes.make((draft) => amend(draft, stale, { mtsLdapNames: names }));
     }

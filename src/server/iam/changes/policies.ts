@@ -47,7 +47,7 @@ export async function removePolicy(draft: Draft, name: string): Promise<void> {
 }
 
 /** The common name in a certificate user's name may look like a DN. */
-const isLdapUser = (name: string): boolean => !/^tls[:/]/.test(name) && normalName(name) !== undefined;
+export const isLdapUser = (name: string): boolean => !/^tls[:/]/.test(name) && normalName(name) !== undefined;
 
 /** Users and groups that a policy is attached to. */
 export function holdersOf(

@@ -15,7 +15,7 @@ import {
   type RootUser,
   type Sources,
 } from '../../iam/index.js';
-import { SiteRecorder } from '../../sites/index.js';
+import { SiteRecorder, type SiteCalls } from '../../sites/index.js';
 import { isRootDisabled, regionIn } from '../settings/index.js';
 import { guardLocalPolicies } from './authorization-guard.js';
 import { followingRootName } from './root-keys.js';
@@ -48,12 +48,11 @@ interface Tools {
   readonly log: Log;
   readonly onPolicy?: PolicyListener | undefined;
   readonly deploymentId: string;
-  /** Makes the node's main process send recorded changes to the peer sites. Never rejects. */
-  readonly deliverToSites: (newBucket?: string) => Promise<void>;
+  readonly sites: () => SiteCalls;
 }
 
 export interface OpenIdentities {
-  /** Changes through these are recorded for the peer sites; those through `unrecorded` are not. */
+  /** Changes through these apply to all sites; those through `unrecorded` only to this one. */
   readonly documents: IamDocuments;
   readonly unrecorded: IamDocuments;
   readonly exclusively: <T>(work: (lock: Held) => Promise<T>) => Promise<T>;
@@ -65,7 +64,7 @@ export interface OpenIdentities {
 
 export function openIdentities(
   settings: IdentitySettings,
-  { documents: all, store, served, clock, log, onPolicy, deploymentId, deliverToSites }: Tools,
+  { documents: all, store, served, clock, log, onPolicy, deploymentId, sites }: Tools,
 ): OpenIdentities {
   const cachedSecret = (name: string): string | undefined => identities.directory().account(name)?.secretKey;
   const stored = new RetiredSecrets(all).following(
@@ -84,7 +83,7 @@ export function openIdentities(
     deploymentId,
     root: settings.accessKey,
     identities: () => identities,
-    deliver: deliverToSites,
+    sites,
   });
   const documents = recorder.identityDocuments(unrecorded);
   const identities: Identities = new Identities(documents, log, onPolicy);

@@ -4,7 +4,6 @@ import type { IdentitySync } from '../../admin/index.js';
 import type { Log } from '../../../shared/base/index.js';
 import { sourceSettings, type Authority, type Changes, type RootUser } from '../../iam/index.js';
 import type { Replication } from '../../replication/index.js';
-import { RetiredSecrets } from '../../iam/index.js';
 import { Sites } from '../../sites/index.js';
 import type { Store, Documents } from '../../../engine/store/index.js';
 import { Closing } from '../closing.js';
@@ -31,7 +30,7 @@ export interface NodeIdentities {
   readonly changes: Changes;
   readonly identitySync: () => IdentitySync;
   readonly sites: Sites;
-  /** The store for clients' requests: it records changes of buckets for the peer sites. */
+  /** The store for clients' requests: its changes of buckets apply to all sites. */
   readonly clientStore: Store;
   readonly onPolicy: PolicyListener | undefined;
   readonly adoptRoot: (former: RootUser) => Promise<AdoptedRoot>;
@@ -44,8 +43,7 @@ export function openNodeIdentities(settings: S3Settings, tools: Tools): NodeIden
   const onPolicy = policyWarnings(log, settings);
   if (settings.policyRules === 'minio')
     log.warn('MTS_POLICY_EVALUATION=minio: policies can grant more than they say; unset it once they are corrected');
-  const deliverToSites = (newBucket?: string): Promise<void> => sites.deliver(newBucket);
-  const open = openIdentities(settings, { ...tools, onPolicy, deliverToSites });
+  const open = openIdentities(settings, { ...tools, onPolicy, sites: () => sites });
   services.defer(open.close);
   const { changes, identitySync } = shareIdentities({ ...tools, open, root: settings.accessKey });
   const sites: Sites = new Sites({
@@ -55,7 +53,6 @@ export function openNodeIdentities(settings: S3Settings, tools: Tools): NodeIden
     recorder: open.recorder,
     changes: changes.through(open.unrecorded),
     identityDocuments: open.unrecorded,
-    retiredSecrets: new RetiredSecrets(tools.documents),
     sources: open.authority.sources,
     sourceSettings: () => sourceSettings(tools.served.atStart),
     region: () => regionIn(tools.served.atStart),

@@ -1,4 +1,4 @@
-/** Before a start applies an edit, it receives the changes of its peer sites. It would otherwise overwrite their revocations. */
+/** Before a start applies an edit, it copies the primary and asks its peers for retired secret keys. It would otherwise undo revocations. */
 import { errorMessage, pause, type Log } from '../../../shared/base/index.js';
 import { isUnknownAdminCall } from '../../../shared/client/index.js';
 import { defineSchema, parseJson, validate } from '../../../shared/encoding/index.js';
@@ -11,7 +11,6 @@ const POLL_MS = 200;
 
 const replySchema = defineSchema((v) =>
   v.openFields({
-    pendingChanges: v.number(),
     accounts: v.array(retiredAccountSchema(v)),
     unknown: v.array(v.string()),
   }),
@@ -28,15 +27,13 @@ export async function catchUpWithPeers(sites: Sites, names: readonly string[], l
   const body = Buffer.from(JSON.stringify(names));
   const deadlineMs = performance.now() + WAIT_MS;
   const replies = peers.map(async (site): Promise<PeerSecrets> => {
-    const { clients, deploymentId: from } = (await sites.service()).context;
-    let known: RetiredAccounts = { accounts: [], unknown: [] };
+    const { clients } = (await sites.service()).context;
     for (let reason = ''; ; await pause(POLL_MS, undefined)) {
       try {
-        const call = { query: { from }, body, timeoutMs: WAIT_MS };
+        const call = { body, timeoutMs: WAIT_MS };
         const bytes = await (await clients.of(site)).call('PUT', 'site-replication/peer/startup', call);
         const reply = validate(replySchema, parseJson(bytes));
-        if (reply.pendingChanges === 0) return { ...reply, isComplete: true };
-        [known, reason] = [reply, `it has ${reply.pendingChanges} changes left to send`];
+        return { ...reply, isComplete: true };
       } catch (error) {
         // MinIO and release 0.5 keep no retired secret keys.
         if (isUnknownAdminCall(error)) return { accounts: [], unknown: [], isComplete: true };
@@ -47,13 +44,14 @@ export async function catchUpWithPeers(sites: Sites, names: readonly string[], l
         `startup only takes away and creates buckets, because it lacks the latest changes of site ${site.name}`,
         { reason },
       );
-      return { ...known, isComplete: false };
+      return { accounts: [], unknown: [], isComplete: false };
     }
   });
   const all = await Promise.all(replies);
+  const isCurrent = await sites.catchUp();
   return {
     accounts: all.flatMap((reply) => reply.accounts),
     unknown: all.flatMap((reply) => reply.unknown),
-    isComplete: all.every((reply) => reply.isComplete),
+    isComplete: isCurrent && all.every((reply) => reply.isComplete),
   };
 }

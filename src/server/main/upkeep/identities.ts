@@ -53,7 +53,7 @@ export function startIdentityCleanup(
       completing = Promise.all([
         // A user whom Silo created again gets no credentials until a first change has completed its revocations.
         revocations.records.length > 0 &&
-          attempt('removing the identities that Silo revoked', () => changes.make(() => Promise.resolve(true))),
+          attempt('removing the identities that Silo revoked', () => unreplicated.make(() => Promise.resolve(true))),
         updateNames(),
       ]);
     },

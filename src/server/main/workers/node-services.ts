@@ -5,7 +5,7 @@ import type { EventTargets } from '../../events/index.js';
 import type { PeerService } from '../../../shared/net/index.js';
 import type { Replication } from '../../replication/index.js';
 import type { Admission } from '../../s3/index.js';
-import type { Sites } from '../../sites/index.js';
+import type { BucketRequest, Sites } from '../../sites/index.js';
 import type { RecordedChange, Store } from '../../../engine/store/index.js';
 import type { NodeDrives } from '../node/drives.js';
 import { shareQueryMemory } from '../../select/index.js';
@@ -47,7 +47,8 @@ export function serveWorkers(
   service.handle('replication.proxied', ({ payload }) =>
     replication.proxied(...(payload as Parameters<Replication['proxied']>)),
   );
-  service.handle('sites.deliver', ({ payload }) => sites.deliver((payload as string) || undefined));
+  service.handle('sites.deliver', () => sites.deliver());
+  service.handle('sites.bucket', ({ payload }) => sites.changeBucket(payload as BucketRequest));
   service.handle('sites.policy', ({ payload }) => sites.checkPolicy(...(payload as [unknown, string])));
   service.handle('sites.may-ask', ({ payload }) => replication.sites?.mayAsk(payload as string));
   service.handle('sites.sender', ({ payload }) => sites.refusalOf(payload as string));

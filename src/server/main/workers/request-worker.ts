@@ -71,7 +71,7 @@ import { nodeNotices } from './node-notices.js';
 import { nodeQueryTurn } from './node-queries.js';
 import { nodeQuotas } from './node-quotas.js';
 import { relayRequest } from './relay.js';
-import { reportingTo, workerProxy, workerSites } from './worker-replication.js';
+import { reportingTo, workerProxy, workerSiteCalls, workerSites } from './worker-replication.js';
 import { queryMemoryLimits } from './worker-count.js';
 import { WorkerDrives } from './worker-drives.js';
 
@@ -188,8 +188,7 @@ export class RequestWorker implements WorkerCalls {
       served,
       log: this.#log,
       deploymentId: this.#opened.deployment.id,
-      deliverToSites: async (newBucket = '') =>
-        void (await node.call('sites.deliver', newBucket).catch(() => undefined)),
+      sites: () => workerSiteCalls(node),
     });
     const { identities } = this.#identities;
     caches.follow(IDENTITIES, {

@@ -3,6 +3,10 @@ import type { Peer } from '../../../shared/net/index.js';
 import { senderName, TargetClients, TargetProxy, TRANSFER_WAIT_MS } from '../../replication/index.js';
 import type { RecordedChange } from '../../../engine/store/index.js';
 import type { RequestQueue, SenderRefusal, SiteChecks } from '../../s3/index.js';
+import type { SiteCalls } from '../../sites/index.js';
+
+/** A forced deletion of a bucket can go version by version. */
+const BUCKET_CHANGE_MS = 6 * 3_600_000;
 
 /** A change that does not reach the node is still marked on the drives, where the scanner finds it. */
 export function reportingTo(node: Peer, queue: RequestQueue): (change: RecordedChange) => Promise<void> {
@@ -31,5 +35,12 @@ export function workerSites(node: Peer): SiteChecks {
         | SenderRefusal
         | undefined,
     checkPolicy: async (...call) => void (await node.call('sites.policy', call, { deadlineMs: TRANSFER_WAIT_MS })),
+  };
+}
+
+export function workerSiteCalls(node: Peer): SiteCalls {
+  return {
+    deliver: async () => void (await node.call('sites.deliver', '').catch(() => undefined)),
+    changeBucket: async (request) => void (await node.call('sites.bucket', request, { deadlineMs: BUCKET_CHANGE_MS })),
   };
 }

@@ -3,18 +3,19 @@
  * read while it waits for the response to its join request, and restored afterwards.
  */
 import { forEachParallel } from '../../../shared/base/index.js';
-import { bucketSiteState, NEW_VERSIONING_DOCUMENTS, OBJECT_LOCK_DOCUMENT } from '../../../shared/bucket/index.js';
-import { isS3Error, readText } from '../../../shared/client/index.js';
+import { NEW_VERSIONING_DOCUMENTS, OBJECT_LOCK_DOCUMENT } from '../../../shared/bucket/index.js';
+import { isS3Error } from '../../../shared/client/index.js';
 import { SITE_ACCESS_KEY } from '../../iam/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
 import type { SiteContext } from '../context.js';
-import { readMessage, siteInfoSchema, type BucketInfo } from '../messages.js';
-import type { PeerClient } from '../peer.js';
-import { OWN_PREFIX, type Site, type SiteState } from '../state.js';
-import { remoteDocument } from './compare.js';
+import { readMessage, siteInfoSchema } from '../messages.js';
+import type { Peer, PeerClient } from '../peer.js';
+import { OWN_PREFIX, type Site } from '../state.js';
+import { remoteDocument } from './documents.js';
+import { bucketOn, isLive } from './identity.js';
 import { splitMarkerRules } from './marker-rules.js';
-import { settingDigest, weakens } from './precedence.js';
-import { SETTINGS, sharedDocument, type Setting } from './settings.js';
+import { putOnMinio, readOnMinio } from './minio-calls.js';
+import { canonicalSetting, SETTINGS, type Setting } from './settings.js';
 import { unshared, type Held } from '../../../engine/cluster/index.js';
 
 const PREFIX = `${OWN_PREFIX}before-join/`;
@@ -22,15 +23,14 @@ const CONCURRENT_READS = 16;
 /** MinIO has reset every bucket by then, or never will. */
 const RECORD_MS = 24 * 3_600_000;
 
-const RESOURCES: Readonly<Partial<Record<Setting['type'], string>>> = {
-  'version-config': 'versioning',
-  'object-lock-config': 'object-lock',
-};
-const RESET_DOCUMENTS: typeof RESOURCES = {
+const RESET_DOCUMENTS: Readonly<Partial<Record<Setting['type'], string>>> = {
   'version-config': NEW_VERSIONING_DOCUMENTS.enabled,
   'object-lock-config': OBJECT_LOCK_DOCUMENT,
 };
-const RESET_SETTINGS = SETTINGS.filter(({ type }) => type in RESOURCES);
+const RESET_SETTINGS = SETTINGS.filter(({ type }) => type in RESET_DOCUMENTS);
+
+const isReset = (setting: Setting, bytes: Uint8Array | undefined): boolean =>
+  canonicalSetting(setting, bytes) === canonicalSetting(setting, Buffer.from(RESET_DOCUMENTS[setting.type] ?? ''));
 
 interface JoinRecord {
   readonly atMs: number;
@@ -82,72 +82,43 @@ async function isMinio(client: PeerClient): Promise<boolean> {
 }
 
 async function record(
-  { documents, changeClock }: SiteContext,
-  { s3, signal }: PeerClient,
+  { documents, clock }: SiteContext,
+  client: PeerClient,
   bucket: string,
   lock: Held,
 ): Promise<void> {
   const settings: Record<string, string> = {};
   for (const setting of RESET_SETTINGS) {
-    try {
-      const query = { [RESOURCES[setting.type] ?? '']: '' };
-      const text = await readText((await s3.request({ method: 'GET', bucket, query, signal })).body);
-      if (/<Status>Enabled|<Rule>/.test(text) && weakens(setting, Buffer.from(text), undefined))
-        settings[setting.type] = text;
-    } catch (error) {
-      if (!isS3Error(error) || error.status !== 404) throw error;
-    }
+    const bytes = await readOnMinio(client, bucket, setting).catch((error: unknown) => {
+      if (!isS3Error(error, 'NoSuchBucket')) throw error;
+    });
+    if (bytes && /<Status>Enabled|<Rule>/.test(bytes.toString()) && !isReset(setting, bytes))
+      settings[setting.type] = bytes.toString();
   }
   if (Object.keys(settings).length > 0)
-    await documents.write(PREFIX + bucket, stored.encode({ atMs: changeClock.now(), settings }), lock);
-}
-
-/** The buckets whose settings may still be reset. */
-export async function recordedBuckets({ documents, clock }: SiteContext): Promise<Set<string>> {
-  const names = new Set<string>();
-  for await (const { path, changedMs } of documents.list(PREFIX)) {
-    if (clock.now() - changedMs < RECORD_MS) names.add(path.slice(PREFIX.length));
-    else await documents.remove(path, unshared('the record has expired'));
-  }
-  return names;
+    await documents.write(PREFIX + bucket, stored.encode({ atMs: clock.now(), settings }), lock);
 }
 
 /**
- * Restores the recorded settings here, and queues them for the peers. True if there were any.
- * @param remote without it, the bucket is known to have been reset
+ * Restores the recorded settings on MinIO where it has reset them. All sites then copy them from there.
+ * @param passed a bucket that MinIO's first synchronization has passed; without it, all are checked
  */
-export async function restoreAfterJoin(
-  context: SiteContext,
-  { peers }: SiteState,
-  name: string,
-  remote?: BucketInfo,
-): Promise<boolean> {
-  const { documents, store, outbox, changeClock } = context;
-  const path = PREFIX + name;
-  const before = await documents.load(path, stored);
-  if (before === undefined) return false;
-  const recorded = RESET_SETTINGS.flatMap((setting) => {
-    const text = before.settings[setting.type];
-    return text === undefined ? [] : [{ setting, document: Buffer.from(text) }];
-  });
-  if (remote && !recorded.some(({ setting, document }) => weakens(setting, document, remoteDocument(setting, remote))))
-    return false;
-  for (const { setting, document } of recorded) {
-    const subject = { kind: setting.type, name };
-    await outbox.locked(subject, async (lock) => {
-      const settings = await store.bucketSettings(name);
-      const own = sharedDocument(setting, settings);
-      const ownMs = settings.updatedMs.get(setting.document) ?? 0;
-      const isChanged = ownMs > Math.max(before.atMs, bucketSiteState(name, settings).originMs);
-      const atMs = Math.max(changeClock.now(), ownMs + 1);
-      const replaced = [settingDigest(setting, Buffer.from(RESET_DOCUMENTS[setting.type] ?? ''))];
-      await outbox.add(peers, { ...subject, atMs, replaced }, lock);
-      // A client's change since the join stays, and is sent instead.
-      await store
-        .under(lock)
-        .updateBucket(name, new Map([[setting.document, (isChanged ? own : undefined) ?? document]]), atMs);
-    });
-  }
-  await documents.remove(path, unshared('the recorded settings are restored'));
-  return true;
+export async function restoreAfterJoin(context: SiteContext, minio: Peer, passed?: string): Promise<void> {
+  const { documents, clients, clock } = context;
+  const restore = async (name: string, isFinal: boolean): Promise<void> => {
+    const before = await documents.load(PREFIX + name, stored);
+    if (before === undefined) return;
+    const remote = await bucketOn(minio, name);
+    let isRestored = false;
+    for (const setting of RESET_SETTINGS) {
+      const text = before.settings[setting.type];
+      if (text === undefined || !isLive(remote) || !isReset(setting, remoteDocument(setting, remote))) continue;
+      await clients.callingMinio(() => putOnMinio(minio, name, setting, Buffer.from(text)));
+      isRestored = true;
+    }
+    if (isRestored || isFinal) await documents.remove(PREFIX + name, unshared('the record has no further use'));
+  };
+  if (passed !== undefined) return restore(passed, true);
+  for await (const { path, changedMs } of documents.list(PREFIX))
+    await restore(path.slice(PREFIX.length), clock.now() - changedMs > RECORD_MS);
 }

@@ -1,145 +1,102 @@
-/**
- * Deletes a bucket that a peer has deleted. Versions that the deleting site never had are kept, and the bucket is
- * restored with them on all sites.
- */
+/** The deletion of a bucket on one site. Versions that the deleting site never had are kept, and keep the bucket. */
+import { forEachParallel, orUndefined, pause, StorageError } from '../../../shared/base/index.js';
 import {
-  errorMessage,
-  forEachParallel,
-  isStorageError,
-  orUndefined,
-  StorageError,
-} from '../../../shared/base/index.js';
-import {
+  awaitsDeletion,
   bucketSiteState,
   hasExcludedPrefix,
   isReplica,
   pendingSinceMs,
   quarantineReasonOf,
-  replaces,
   sentTimeNs,
-  siteStateDocuments,
   statusOf,
 } from '../../../shared/bucket/index.js';
 import { decodeVersion, isHidden, nsToMs, type Version } from '../../../shared/format/index.js';
 import { keyPages } from '../../replication/index.js';
+import type { Held } from '../../../engine/cluster/index.js';
 import type { VersionInfo } from '../../../engine/store/index.js';
 import type { SiteContext } from '../context.js';
-import { SiteError } from '../errors.js';
-import type { BucketInfo } from '../messages.js';
-import type { BucketRemoval } from '../outbox.js';
-import type { Peer } from '../peer.js';
-import { timeMs, type Site, type SiteState } from '../state.js';
-import { bucketOn, changeSiteState, findBucket, isLive, remoteIdentity } from './identity.js';
+import type { SiteState } from '../state.js';
 import { defaultArn, siteArn, withoutReplication } from './rules.js';
-import { SETTINGS, type Setting } from './settings.js';
-import type { Held } from '../../../engine/cluster/index.js';
 
 const CONCURRENT_DELETES = 32;
+const DRAIN_POLL_MS = 200;
+/** Deletions that have not advanced for this many polls wait for a site that is offline. */
+const DRAIN_POLLS = 50;
 
-/** The settings that grant access, delete objects or describe a bucket. Its successor starts without them. */
-export const NOT_INHERITED: readonly Setting[] = SETTINGS.filter(({ type }) =>
-  ['policy-config', 'lc-config', 'cors-config', 'tags', 'quota-config'].includes(type),
-);
+const notEmpty = (bucket: string, reason: string): StorageError =>
+  new StorageError('bucket-not-empty', `The bucket ${bucket} ${reason}`, { bucket });
 
-/** Throws bucket-not-empty if the bucket stays. */
-export function receiveRemoval(
-  context: SiteContext,
-  state: SiteState,
-  name: string,
-  removal: BucketRemoval,
-): Promise<void> {
-  const { store, outbox, clock, log } = context;
-  const { atMs, by } = removal;
-  const subject = { kind: 'bucket-removal', name, atMs } as const;
-  return outbox.locked(subject, async (lock) => {
-    const settings = await findBucket(store, name);
-    const isCovered = settings !== undefined && bucketSiteState(name, settings).liveMs <= atMs;
-    if (!isCovered && ((await outbox.tombstone(subject))?.atMs ?? 0) >= atMs) return;
-    let reason: string | undefined;
-    try {
-      if (isCovered) await deleteBucket(context, state, name, removal, lock);
-    } catch (error) {
-      if (!isStorageError(error, 'bucket-not-empty')) throw error;
-      reason = error.message;
-    }
-    await outbox.noteTombstone({ ...subject, removals: [removal] }, lock);
-    // A third site that is offline now would otherwise send the bucket back.
-    const others = state.peers.length > 1 ? state.peers.filter(({ deploymentID }) => deploymentID !== by) : [];
-    if (isCovered) await outbox.add(others, { ...subject, removals: [removal] }, lock);
-    if (reason === undefined) return;
-    log.warn(`another site deleted the bucket ${name}; it is kept and restored on all sites`, { bucket: name, reason });
-    await changeSiteState(context, name, () => ({ liveMs: atMs + 1 }));
-    await outbox.queue(state.peers, { kind: 'bucket', name, atMs: clock.now(), detail: 'resync' });
-    throw new StorageError('bucket-not-empty', reason, { bucket: name });
-  });
+async function hasVersions({ store }: SiteContext, bucket: string): Promise<boolean> {
+  return (await store.listVersions(bucket, { prefix: '', delimiter: '', after: '', limit: 1 })).versions.length > 0;
 }
 
-/**
- * The same for MinIO and earlier releases of mts, which name neither the bucket's identity nor the deleting site.
- * @param deletedMs if the peer shows when it deleted the bucket
- */
-export async function receiveUndatedRemoval(
-  context: SiteContext,
-  state: SiteState,
-  name: string,
-  { isForced, deletedMs = 0 }: { readonly isForced: boolean; readonly deletedMs?: number },
-): Promise<void> {
-  const { store, outbox } = context;
-  const settings = await findBucket(store, name);
-  if (settings === undefined) return;
-  const { liveMs, replacedMs } = bucketSiteState(name, settings);
-  const unsent = await Promise.all(
-    state.peers.map(async (peer) => (await outbox.pending(peer, { kind: 'bucket', name })) !== undefined),
-  );
-  // A peer that lacks this bucket means the previous one.
-  if (unsent.every(Boolean) || (replacedMs > 0 && unsent.some(Boolean) && isForced))
-    throw new SiteError(`The bucket ${name} was created again on this site, and the other sites do not have it yet`);
-  const mayForce = isForced && (await wasForced(context, state, name));
-  await receiveRemoval(context, state, name, { atMs: Math.max(liveMs, deletedMs), isForced: mayForce, by: '' });
+/** The first key with a deletion that a site has yet to get. Without the bucket here, that site would keep the version. */
+async function firstUnsentDeletion({ store, signal }: SiteContext, bucket: string): Promise<string | undefined> {
+  const settings = await store.bucketSettings(bucket);
+  for await (const page of keyPages(store, bucket, { signal }))
+    for (const { key, versions } of page)
+      if (
+        versions.some(
+          (one) => !one.header.isFreeVersion && isHidden(one) && awaitsDeletion(settings, decodeVersion(one)),
+        )
+      )
+        return key;
+  return undefined;
 }
 
-/**
- * No client can force the deletion of a replicated bucket on MinIO, but its healing forces every deletion that a peer
- * refused. So a forced one comes from an earlier release of mts. Throws while a current one may have it pending.
- */
-async function wasForced({ clients }: SiteContext, { peers }: SiteState, name: string): Promise<boolean> {
-  const origins = await Promise.all(
-    peers.map(async (site) => {
-      const peer = await clients.connect(site).catch(() => undefined);
-      if (peer === undefined) return 'unknown';
-      return peer.isMts && !peer.takesTombstones && !isLive(await bucketOn(peer, name));
-    }),
-  );
-  if (origins.includes(true)) return true;
-  if (!origins.includes('unknown')) return false;
-  throw new SiteError(
-    `The bucket ${name} is kept until all sites are online, because one may have forced its deletion`,
-  );
+/** Throws bucket-not-empty where a client's deletion without force would fail on this site. */
+export async function requireEmpty(context: SiteContext, bucket: string): Promise<void> {
+  if (await hasVersions(context, bucket)) throw notEmpty(bucket, 'is not empty');
+  if ((await firstUnsentDeletion(context, bucket)) !== undefined)
+    throw notEmpty(bucket, 'has deletions that are not replicated yet. Retry when all sites are online');
 }
 
-async function deleteBucket(
-  context: SiteContext,
-  state: SiteState,
-  bucket: string,
-  removal: BucketRemoval,
-  lock: Held,
-): Promise<void> {
-  const { store } = context;
-  if (removal.isForced) await deleteReplicated(context, state, bucket, removal.by, lock);
-  const [left] = (await store.listVersions(bucket, { prefix: '', delimiter: '', after: '', limit: 1 })).versions;
-  if (left !== undefined)
-    throw new StorageError(
-      'bucket-not-empty',
-      `The bucket ${bucket} holds versions that the deleting site did not have, such as ${JSON.stringify(left.key)}`,
+/** A bucket that is catching up may only seem to be empty. */
+export async function requireCaughtUp({ store }: SiteContext, { peers }: SiteState, bucket: string): Promise<void> {
+  const { awaited } = bucketSiteState(bucket, await store.bucketSettings(bucket));
+  const names = peers.flatMap(({ deploymentID, name }) => (awaited.includes(deploymentID) ? [name] : []));
+  if (names.length > 0)
+    throw notEmpty(
+      bucket,
+      `may hold objects on site ${names.join(' and ')} that have not been replicated here yet. See "mts admin replicate status"`,
     );
-  // Without rules, deletions that still wait for a site do not keep the bucket.
-  await withoutReplication(context, bucket, (rules) =>
-    store.under(rules.under(lock)).deleteBucket(bucket, { force: false }),
+}
+
+/** Deletes every version as a client would, and waits until the other sites have these deletions or stop taking them. */
+export async function deleteEverywhere(context: SiteContext, bucket: string, lock: Held): Promise<void> {
+  const { store, signal } = context;
+  for await (const page of keyPages(store, bucket, { signal }))
+    await forEachParallel(page, CONCURRENT_DELETES, async ({ key, versions }) => {
+      for (const { header } of versions.filter((one) => !one.header.isFreeVersion && !isHidden(one)).toReversed())
+        await store.under(lock).delete(bucket, key, { versionId: header.versionId });
+    });
+  for (let [last, polls] = ['', 0]; polls < DRAIN_POLLS; polls++) {
+    const key = await firstUnsentDeletion(context, bucket);
+    if (key === undefined) return;
+    if (key !== last) [last, polls] = [key, 0];
+    await pause(DRAIN_POLL_MS, signal);
+  }
+}
+
+/** False if the bucket has versions. Deletions that still wait for a site do not keep it, because it has no rules then. */
+export async function deleteIfEmpty(context: SiteContext, bucket: string, lock: Held): Promise<boolean> {
+  if (await hasVersions(context, bucket)) return false;
+  const deleting = withoutReplication(context, bucket, (rules) =>
+    context.store.under(rules.under(lock)).deleteBucket(bucket, { force: false }),
+  );
+  return (
+    (await orUndefined(
+      deleting.then(() => true),
+      'bucket-not-empty',
+    )) === true
   );
 }
 
-/** Version by version, so that a version that is written meanwhile keeps the bucket. */
-async function deleteReplicated(
+/**
+ * Deletes the versions that the site `by` has had. It goes version by version, so that one that is written meanwhile
+ * keeps the bucket.
+ */
+export async function deleteReplicated(
   { store, signal }: SiteContext,
   { peers }: SiteState,
   bucket: string,
@@ -189,58 +146,4 @@ async function deleteReplicated(
           .map((entry) => decodeVersion(entry)),
       ),
     );
-}
-
-/** False while one of the two sites has a bucket that the other has deleted and created again. */
-export async function reconcileIdentity(
-  context: SiteContext,
-  { site }: Peer,
-  name: string,
-  remote: BucketInfo,
-): Promise<boolean> {
-  const { store, outbox, deploymentId, log } = context;
-  const [own, theirs] = [bucketSiteState(name, await store.bucketSettings(name)), remoteIdentity(remote)];
-  if (replaces(own, theirs)) {
-    const subject = { kind: 'bucket-removal', name, atMs: own.replacedMs } as const;
-    const hasSurvived = timeMs(remote.bucketTimestamp) > own.replacedMs;
-    if (!hasSurvived && (await outbox.pending(site, subject)) === undefined)
-      await outbox.queue([site], {
-        ...subject,
-        removals: [{ atMs: own.replacedMs, isForced: false, by: deploymentId }],
-      });
-    return false;
-  }
-  if (!replaces(theirs, own)) return true;
-  // The deletion has yet to arrive.
-  if (own.liveMs <= theirs.replacedMs) return false;
-  log.warn(
-    `the bucket ${name} was created again on site ${site.name}; the versions that were kept here are now part of it`,
-  );
-  await outbox.exclusively(`state/${name}`, async (lock) => {
-    const current = bucketSiteState(name, await store.bucketSettings(name));
-    const { originMs, replacedMs } = theirs;
-    const state = siteStateDocuments({ ...current, originMs, replacedMs, liveMs: Math.max(current.liveMs, originMs) });
-    const cleared = NOT_INHERITED.map(({ document }) => [document, new Uint8Array()] as const);
-    await store.under(lock).updateBucket(name, new Map([...cleared, ...state]), originMs);
-  });
-  return true;
-}
-
-/** Sends all versions of a bucket to a site that has lost them. */
-export async function resyncBucket(
-  { store, replication, log }: SiteContext,
-  bucket: string,
-  peer: Site,
-): Promise<void> {
-  try {
-    const arn = siteArn(await store.bucketSettings(bucket), peer);
-    if (arn !== undefined) await replication.resync.start(bucket, { arn });
-  } catch (error) {
-    log.warn(
-      `the resync of bucket ${bucket} to site ${peer.name} did not start; run "mts admin replicate resync start"`,
-      {
-        reason: errorMessage(error),
-      },
-    );
-  }
 }

@@ -35,19 +35,11 @@ export async function linkBucket(context: SiteContext, bucket: string, empty: re
   const { store, recorder, replication, outbox } = context;
   // Under this lock, a bucket that is being deleted gets no rules back, and a removed site none at all.
   await outbox.exclusively(`rules/${bucket}`, async (lock) => {
-    const all = (await recorder.state())?.peers ?? [];
+    const peers = (await recorder.state())?.peers ?? [];
     const settings = await store.bucketSettings(bucket);
-    const peers: Site[] = [];
-    // A site that still has the previous bucket with this name would serve the new objects under the old policy.
-    for (const peer of all)
-      if (
-        siteArn(settings, peer) !== undefined ||
-        (await outbox.pending(peer, { kind: 'bucket-removal', name: bucket })) === undefined
-      )
-        peers.push(peer);
     const secretKey = peers.length === 0 ? '' : await recorder.secretKey();
     // Dated like the bucket, so that it does not override the exceptions of a peer's bucket.
-    if (all.length > 0 && settings.versioning !== 'enabled')
+    if (peers.length > 0 && settings.versioning !== 'enabled')
       await store
         .under(lock)
         .updateBucket(
@@ -62,7 +54,7 @@ export async function linkBucket(context: SiteContext, bucket: string, empty: re
           (peer) => !isEmpty(peer) && (siteArn(settings, peer) === undefined || awaited.includes(peer.deploymentID)),
         )
         .map(({ deploymentID }) => deploymentID),
-      isPartlyLinked: peers.length < all.length,
+      isPartlyLinked: false,
     }));
     const wanted = (current: BucketReplication): BucketReplication => linked(bucket, current, peers, secretKey);
     const current = await replication.configuration.read(bucket);

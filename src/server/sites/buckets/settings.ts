@@ -24,6 +24,7 @@ import {
 } from '../../../shared/bucket/index.js';
 import { canonicalPolicy } from '../../../shared/policy/index.js';
 import { SiteError } from '../errors.js';
+import type { Scope } from '../identities/shared.js';
 import { replicatesExpiry, wireTime, type SiteState } from '../state.js';
 
 const row = <const Row extends { readonly type: string; readonly canonical: (bytes: Uint8Array) => string }>(
@@ -31,30 +32,30 @@ const row = <const Row extends { readonly type: string; readonly canonical: (byt
 ): Row & { readonly isMtsOnly?: true; readonly isMinioView?: true } => fields;
 
 /**
- * In the order in which they are sent. `member` is the name in a change; `listed` and `time` are those in `metainfo`.
+ * In the order in which they are stored. `resource` is the name in a request; `listed` and `time` are those in `metainfo`.
  * `canonical` gives equal texts for equal settings, and the empty text for one that has no effect.
  */
 export const SETTINGS = [
   row({
     type: 'version-config',
+    resource: 'versioning',
     document: 'VersioningConfigXML',
-    member: 'versioningConfig',
     listed: 'versioningConfig',
     time: 'versioningTimestamp',
     canonical: (bytes) => versioningDocument(parseVersioning(bytes, 'stored')),
   }),
   row({
     type: 'object-lock-config',
+    resource: 'object-lock',
     document: 'ObjectLockConfigXML',
-    member: 'objectLockConfig',
     listed: 'objectLockConfig',
     time: 'olockTimestamp',
     canonical: (bytes) => objectLockDocument(parseObjectLock(bytes, 'stored')),
   }),
   row({
     type: 'public-access-block',
+    resource: 'publicAccessBlock',
     document: 'PublicAccessBlockXML',
-    member: 'publicAccessBlock',
     listed: 'publicAccessBlock',
     time: 'publicAccessBlockTimestamp',
     canonical: (bytes) => publicAccessBlockDocument(parsePublicAccessBlock(bytes)),
@@ -62,48 +63,48 @@ export const SETTINGS = [
   }),
   row({
     type: 'policy-config',
+    resource: 'policy',
     document: 'PolicyConfigJSON',
-    member: 'policy',
     listed: 'policy',
     time: 'policyTimestamp',
     canonical: (bytes) => canonicalPolicy(jsonOf(bytes), true),
   }),
   row({
     type: 'tags',
+    resource: 'tagging',
     document: 'TaggingConfigXML',
-    member: 'tags',
     listed: 'tags',
     time: 'tagTimestamp',
     canonical: (bytes) => taggingDocument(parseTagging(bytes, 'bucket')),
   }),
   row({
     type: 'sse-config',
+    resource: 'encryption',
     document: 'EncryptionConfigXML',
-    member: 'sseConfig',
     listed: 'sseConfig',
     time: 'sseTimestamp',
     canonical: (bytes) => encryptionDocument(parseEncryption(bytes, 'stored')),
   }),
   row({
     type: 'quota-config',
+    resource: 'quota',
     document: 'QuotaConfigJSON',
-    member: 'quota',
     listed: 'quotaConfig',
     time: 'quotaTimestamp',
     canonical: (bytes) => (quotaBytes(bytes) === 0 ? '' : String(quotaBytes(bytes))),
   }),
   row({
     type: 'lc-config',
+    resource: 'lifecycle',
     document: 'LifecycleConfigXML',
-    member: 'expLCConfig',
     listed: 'expLCConfig',
     time: 'expLCTimestamp',
     canonical: (bytes) => canonicalRules(bytes, false),
   }),
   row({
     type: 'cors-config',
+    resource: 'cors',
     document: 'CorsConfigXML',
-    member: 'cors',
     listed: 'corsConfig',
     time: 'corsTimestamp',
     canonical: (bytes) => corsDocument(parseCors(bytes)),
@@ -113,17 +114,27 @@ export const SETTINGS = [
 export type Setting = (typeof SETTINGS)[number];
 export type SettingType = Setting['type'];
 
-/** On the wire, a bucket policy has the same type as an IAM policy. */
-export const wireType = ({ type }: Setting): string => (type === 'policy-config' ? 'policy' : type);
+export const isInScope = ({ isMtsOnly }: Setting, scope: Scope): boolean =>
+  scope === 'all' || (isMtsOnly === true) === (scope === 'extras');
 
-export const sharedSettings = (state: SiteState, isMts: boolean): readonly Setting[] =>
+export const settingsIn = (state: SiteState, scope: Scope): readonly Setting[] =>
   SETTINGS.filter(
-    ({ type, isMtsOnly }) => (isMts || isMtsOnly !== true) && (type !== 'lc-config' || replicatesExpiry(state)),
+    (setting) => isInScope(setting, scope) && (setting.type !== 'lc-config' || replicatesExpiry(state)),
   ).map((setting) =>
-    isMts || setting.type !== 'lc-config'
+    scope !== 'shared' || setting.type !== 'lc-config'
       ? setting
       : { ...setting, isMinioView: true, canonical: (bytes: Uint8Array) => canonicalRules(bytes, true) },
   );
+
+/** Undefined stands for a setting that is removed. */
+type Values = readonly (readonly [Setting, Uint8Array | undefined])[];
+
+/** By type, in base64, as a follower sends them to the primary. */
+export const encodeSettings = (values: Values): Record<string, string> =>
+  Object.fromEntries(values.map(([{ type }, bytes]) => [type, Buffer.from(bytes ?? []).toString('base64')]));
+
+export const decodeSettings = (encoded: Readonly<Record<string, string>>): Values =>
+  SETTINGS.filter(({ type }) => type in encoded).map((setting) => [setting, decodeMember('', encoded[setting.type])]);
 
 function canonicalRules(bytes: Uint8Array, isMinioView: boolean): string {
   const rules = expiryRules(parseLifecycle(bytes, 'stored').rules, isMinioView).sort((a, b) => (a.id < b.id ? -1 : 1));
@@ -162,8 +173,8 @@ export function sharedDocument(
   return type === 'version-config' ? Buffer.from(NEW_VERSIONING_DOCUMENTS.enabled) : undefined;
 }
 
-/** The members `policy` and `quota` hold JSON as it is; all others hold base64. */
-const isJson = (member: string): boolean => member === 'policy' || member === 'quota';
+/** The member `policy` holds JSON as it is; all others hold base64. */
+const isJson = (member: string): boolean => member === 'policy';
 
 export function encodeMember(member: string, bytes: Uint8Array | undefined): unknown {
   return bytes && (isJson(member) ? jsonOf(bytes) : Buffer.from(bytes).toString('base64'));

@@ -2,6 +2,7 @@
  * Admin API responses from mts and MinIO. Either server may omit optional members; only mts sends `mts` members.
  * Durations are in nanoseconds, sizes in bytes, times in RFC 3339.
  */
+import type { PrimaryStatus } from '../replication/primary-types.js';
 import type { LossSummary, StoredParity } from './data-types.js';
 
 export interface WireCallCounts {
@@ -220,6 +221,8 @@ export interface ServerInfo {
     readonly isolated?: boolean;
     readonly warnings?: readonly string[];
     readonly replication?: readonly ReplicationLag[];
+    /** Only with site replication. Its lists of differences and saved changes are empty. */
+    readonly primarySite?: PrimaryStatus;
     /** By pool and set. */
     readonly storedParity?: readonly (readonly StoredParity[])[];
     readonly losses?: Omit<LossSummary, 'first'>;

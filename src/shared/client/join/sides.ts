@@ -11,12 +11,11 @@ import { JoinRefusal } from './plan.js';
 export interface SiteHistory {
   /** By deployment ID, or `*` for peers that an earlier release has not recorded: how this site parted from each. */
   readonly peers: Readonly<Record<string, 'stayed' | 'left' | ''>>;
-  /** Both by `KIND NAME`, with the kinds of `identitiesOf`. Built-in policies have no entry. */
+  /** Its keys are the stored identities, as `KIND NAME`. Only release 0.6 reads or sends times in these two. */
   readonly changedMs: Readonly<Record<string, number>>;
   readonly removedMs: Readonly<Record<string, number>>;
-  /** By bucket: the time from which a deletion applies to it. Release 0.5 sends neither this nor its clock. */
+  /** By bucket: the time from which a deletion applies to it. Release 0.5 does not send it. */
   readonly liveMs?: Readonly<Record<string, number>>;
-  readonly nowMs?: number;
 }
 
 export interface InspectedSite {
@@ -28,8 +27,6 @@ export interface InspectedSite {
   readonly buckets: readonly BucketEntry[];
   /** Undefined for MinIO and earlier releases of mts, which cannot be aligned. */
   readonly history: SiteHistory | undefined;
-  /** The bounds of the site's time minus that of this process, if the site has shown its clock. */
-  readonly clockOffset?: { readonly leastMs: number; readonly mostMs: number } | undefined;
 }
 
 export interface Joiner extends InspectedSite {
@@ -47,28 +44,12 @@ export async function inspectSite(s3: S3): Promise<InspectedSite> {
   if (!/^[\w-]{1,64}$/.test(deploymentID)) throw new JoinRefusal('It reports no deployment ID');
   const { enabled, sites } = await new ReplicationAdmin(s3).sites();
   const query = { 'mts-history': 'true', 'api-version': '1' };
-  const sentMs = Date.now();
   const info = await new IdentityCalls(s3).json<{ mtsHistory?: SiteHistory }>('GET', 'site-replication/metainfo', {
     query,
   });
   const history = info.mtsHistory;
-  const nowMs = history?.nowMs;
-  const clockOffset = nowMs === undefined ? undefined : { leastMs: nowMs - Date.now(), mostMs: nowMs - sentMs };
   const group = enabled ? (sites ?? []) : [];
-  return { name: s3.alias.name, s3, deploymentID, group, buckets: await s3.listBuckets(), history, clockOffset };
-}
-
-/** Synchronized clocks differ by less. */
-const CLOCK_TOLERANCE_MS = 1000;
-
-/** How far the clock of one of `sites` can be ahead of that of one of `others`; 0 unless it is known to be ahead. */
-export function clockLeadMs(sites: readonly InspectedSite[], others: readonly InspectedSite[]): number {
-  const leads = sites.flatMap(({ clockOffset: own }) =>
-    others.map(({ clockOffset: theirs }) =>
-      own && theirs && own.leastMs - theirs.mostMs > CLOCK_TOLERANCE_MS ? own.mostMs - theirs.leastMs : 0,
-    ),
-  );
-  return Math.max(...leads);
+  return { name: s3.alias.name, s3, deploymentID, group, buckets: await s3.listBuckets(), history };
 }
 
 const namesOf = (sites: readonly { name: string }[]): string => sites.map(({ name }) => name).join(', ');

@@ -5,6 +5,7 @@ import { IdentityCalls } from '../identities/calls.js';
 import { PeerSites, type PeerReach } from '../identities/peer-sites.js';
 import type { S3 } from '../s3.js';
 import type { Query } from '../sign.js';
+import type { PromotionPlan } from './primary-types.js';
 import type {
   BacklogEntry,
   RemoteTarget,
@@ -19,6 +20,7 @@ import type {
   TargetPart,
 } from './types.js';
 
+export type * from './primary-types.js';
 export type * from './types.js';
 
 /** The bit of the real-time metrics that selects a site's resync. */
@@ -139,14 +141,23 @@ export class ReplicationAdmin {
     return this.#site('PUT', 'remove', {}, Buffer.from(JSON.stringify({ sites, all })));
   }
 
-  resyncSite(operation: 'start' | 'cancel', site: Site): Promise<SiteResyncResult> {
-    return this.#site('PUT', 'resync/op', { operation }, Buffer.from(JSON.stringify(site)));
+  async planPromotion(): Promise<PromotionPlan> {
+    return (await this.#site<{ plan: PromotionPlan }>('PUT', 'promote', { dryRun: 'true' }, new Uint8Array())).plan;
   }
 
-  /** Sends an identity as a peer site does. Only the root user may, and only to a site that has peers. */
-  async sendIdentity(item: object): Promise<void> {
-    const body = Buffer.from(JSON.stringify(item));
-    await this.#calls.bytes('PUT', 'site-replication/peer/iam-item', { body, attempts: 1 });
+  /** Gives up changes only if the plan has shown that this needs force. */
+  async promote({ needsForce }: Confirmed<PromotionPlan>): Promise<PromotionPlan> {
+    return (
+      await this.#site<{ plan: PromotionPlan }>('PUT', 'promote', { force: String(needsForce) }, new Uint8Array())
+    ).plan;
+  }
+
+  clearSavedChanges(): Promise<SitesResult> {
+    return this.#site('PUT', 'clear-saved', {}, new Uint8Array());
+  }
+
+  resyncSite(operation: 'start' | 'cancel', site: Site): Promise<SiteResyncResult> {
+    return this.#site('PUT', 'resync/op', { operation }, Buffer.from(JSON.stringify(site)));
   }
 
   /** Undefined if there was no resync to this site. */

@@ -1,5 +1,6 @@
 /** Replication as the admin API of mts and MinIO reports it. Durations are nanoseconds. */
 import type { ReplicationTargetStatus } from '../admin/types.js';
+import type { PrimaryStatus } from './primary-types.js';
 
 export interface RemoteTarget {
   readonly arn?: string;
@@ -128,6 +129,8 @@ export interface SitesStatus {
   /** By deployment ID, for the sites that were compared. */
   readonly StatsSummary?: Readonly<Record<string, object>> | null;
   readonly mts?: {
+    /** Release 0.6 has none. */
+    readonly primary?: PrimaryStatus;
     /** Unfinished exchanges of state, and changes that this site or a peer has refused. */
     readonly waits?: readonly string[];
     /** For each site that has quarantined versions in a join or a restore, a text with the command that restores them. */

@@ -11,11 +11,7 @@ export interface Identity {
   readonly isLocal?: boolean;
   /** The values include secret keys, and are never shown. */
   readonly fields: Readonly<Record<string, string>>;
-  /** The message with which a peer site would send it. */
-  readonly item?: object;
 }
-
-const EXTERNAL_USER_TYPE = 1;
 
 const sorted = (names: readonly string[] | null | undefined): string => JSON.stringify([...new Set(names)].sort());
 const statusOf = ({ status = '' }: ExportedEntry): string =>
@@ -25,12 +21,11 @@ const statusOf = ({ status = '' }: ExportedEntry): string =>
 export async function identitiesOf(s3: S3): Promise<Identity[]> {
   const read = await new Identities(s3).exportedEntries();
   const users = new Map(read('users'));
-  const attachments = (all: readonly [string, ExportedEntry][], isGroup: boolean, userType = 0): Identity[] =>
+  const attachments = (all: readonly [string, ExportedEntry][], isGroup: boolean): Identity[] =>
     all.flatMap(([name, { policy = '' }]) => {
       const kind = `policies of ${isGroup ? 'group' : 'user'}`;
-      const item = { type: 'policy-mapping', policyMapping: { userOrGroup: name, userType, isGroup, policy } };
       const policies = sorted(policy.split(',').map((one) => one.trim()));
-      return policy === '' ? [] : { kind, name, fields: { policies }, item };
+      return policy === '' ? [] : { kind, name, fields: { policies } };
     });
   // The others belong to temporary credentials.
   const ldapUsers = read('stsuser_mappings', true).filter(([name]) => /^\w+=.+,/.test(name));
@@ -39,29 +34,20 @@ export async function identitiesOf(s3: S3): Promise<Identity[]> {
       kind: 'policy',
       name,
       fields: { statements: sorted(policyPermissions(comparablePolicy(policy, false))) },
-      item: { type: 'policy', name, policy },
     })),
     ...[...users].map(([name, user]) => ({
       kind: 'user',
       name,
       fields: { secretKey: user.secretKey ?? '', status: statusOf(user) },
-      item: {
-        type: 'iam-user',
-        iamUser: { accessKey: name, userReq: { secretKey: user.secretKey, status: statusOf(user) } },
-      },
     })),
     ...read('groups').map(([name, group]) => ({
       kind: 'group',
       name,
       fields: { members: sorted(group.members), status: statusOf(group) },
-      item: {
-        type: 'group-info',
-        groupInfo: { updateReq: { group: name, members: group.members, groupStatus: statusOf(group) } },
-      },
     })),
     ...read('svcaccts').flatMap(([name, key]) => accessKey(name, key, users)),
     ...attachments(read('user_mappings'), false),
-    ...attachments(ldapUsers, false, EXTERNAL_USER_TYPE),
+    ...attachments(ldapUsers, false),
     ...attachments(read('group_mappings'), true),
   ];
 }
@@ -80,8 +66,7 @@ function accessKey(name: string, key: ExportedEntry, users: ReadonlyMap<string, 
     policy: sorted(policyPermissions(comparablePolicy(sessionPolicy, false))),
     expiration: String(expirySeconds),
   };
-  const item = { type: 'service-account', serviceAccountChange: { crSvcAccCreate: { ...key, accessKey: name } } };
-  return [{ kind: 'access key', name, isLocal: isOfRoot, fields, item }];
+  return [{ kind: 'access key', name, isLocal: isOfRoot, fields }];
 }
 
 /** The commands that recreate an access key of the root user. Without its policy, it would have every permission. */

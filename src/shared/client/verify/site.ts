@@ -1,6 +1,5 @@
 /** Compares two deployments, to decide whether the old one can be switched off. Only a repair changes anything. */
-import { isDeepStrictEqual } from 'node:util';
-import { errorMessage, UsageError } from '../../base/index.js';
+import { errorMessage, shell, UsageError } from '../../base/index.js';
 import { readZip } from '../../encoding/index.js';
 import { Admin } from '../admin/admin.js';
 import type { ServerInfo } from '../admin/types.js';
@@ -8,9 +7,9 @@ import { isUnknownAdminCall } from '../errors.js';
 import { ReplicationAdmin } from '../replication/index.js';
 import type { S3 } from '../s3.js';
 import { TierCalls } from '../tiers/index.js';
-import { NO_REMEDY, REPAIR, unreadable } from './causes.js';
+import { NO_REMEDY, unreadable } from './causes.js';
 import { compareBuckets } from './compare.js';
-import { s3Repairs, withRepair } from './repair.js';
+import { s3Repairs } from './repair.js';
 import { s3Side } from './s3-side.js';
 import { identitiesOf, rootKeyRemedy, type Identity } from './site-identities.js';
 import { BUCKET_SETTINGS, type BucketSetting } from './site-settings.js';
@@ -127,7 +126,6 @@ class SiteComparison {
 
   async *#identities(read: (s3: S3) => Promise<Identity[]>): Lines {
     const idOf = ({ kind, name }: Identity): string => `${kind}\n${name}`;
-    const mayCopy = await this.#mayCopy();
     const [here, there] = await this.#both(read);
     const copies = new Map(there.map((copy) => [idOf(copy), copy]));
     for (const identity of here) {
@@ -139,36 +137,15 @@ class SiteComparison {
       if (copy !== undefined && fields.length === 0) continue;
       const difference =
         copy === undefined ? ({ difference: 'missing' } as const) : ({ difference: 'different', fields } as const);
-      const isReplaceable = (kind === 'user' || kind === 'access key') && !fields.includes('status');
-      const isRepairable = mayCopy && !isLocal && (copy === undefined || isReplaceable);
-      const repair = async (): Promise<void> => {
-        // A copy of what was revoked since the comparison would grant it again on all sites.
-        const current = (await this.#mayCopy()) ? await read(this.old) : [];
-        if (!current.some((one) => idOf(one) === idOf(identity) && isDeepStrictEqual(one.fields, identity.fields)))
-          throw new Error('an identity was changed meanwhile');
-        await new ReplicationAdmin(this.next).sendIdentity(identity.item ?? {});
-      };
       const remedy =
         isLocal && kind === 'access key'
           ? rootKeyRemedy(identity, this.old.alias.name, this.next.alias.name, copy !== undefined)
-          : isRepairable && REPAIR;
-      const line = { ...subject, ...difference, ...(remedy && { remedy }) };
-      yield await withRepair(line, this.options.repair, () => (isRepairable ? repair : undefined));
+          : this.#isKnownJoined &&
+            shell`run "mts admin replicate status ${this.next.alias.name}" to see why it is not copied`;
+      yield { ...subject, ...difference, ...(remedy && { remedy }) };
     }
     for (const { kind, name, isLocal } of copies.values())
       if (isLocal !== true) yield { kind, name, difference: 'extra', isLoss: this.#isJoined };
-  }
-
-  /** MinIO does not repeat a change of an identity. Copying it could undo a revocation that mts has yet to deliver. */
-  async #mayCopy(): Promise<boolean> {
-    if (!this.#isKnownJoined) return false;
-    const statuses = await this.#both((s3) =>
-      new ReplicationAdmin(s3).sitesStatus({ entity: 'policy', entityvalue: 'readonly' }),
-    ).catch(() => []);
-    const [old, next] = statuses.map(({ mts }) => mts);
-    return (
-      old === undefined && next?.peers.every(({ online, pendingChanges }) => online && pendingChanges === 0) === true
-    );
   }
 
   async *#buckets(): Lines {

@@ -68,6 +68,7 @@ export function clusterState({ info, storage, background, nowMs }: ClusterInfo):
       ...(info.mts?.waitingFor !== undefined && { waitingFor: info.mts.waitingFor }),
       ...(info.mts?.isolated === true && { isIsolated: true }),
       ...(info.mts?.warnings !== undefined && { warnings: info.mts.warnings }),
+      ...(info.mts?.primarySite !== undefined && { primarySite: info.mts.primarySite }),
       ...(info.mts?.replication !== undefined && { replication: info.mts.replication }),
       ...(info.mts?.losses !== undefined && { losses: info.mts.losses }),
       ...(info.mts?.moves !== undefined && { moves: info.mts.moves }),

@@ -131,6 +131,8 @@ export interface ClusterState {
   readonly warnings?: readonly string[];
   /** It does not affect `health` either. Absent where no bucket is replicated. */
   readonly replication?: NonNullable<ServerInfo['mts']>['replication'];
+  /** Absent without site replication. */
+  readonly primarySite?: NonNullable<ServerInfo['mts']>['primarySite'];
   /** Absent if the server keeps no list of lost versions. */
   readonly losses?: Omit<LossSummary, 'first'>;
   /** The running jobs that move or rewrite data. Absent where there are none. */

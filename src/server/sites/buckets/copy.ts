@@ -1,0 +1,254 @@
+/** Makes a bucket and its settings equal to those on the site that owns them. */
+import { isDeepStrictEqual } from 'node:util';
+import { orUndefined } from '../../../shared/base/index.js';
+import { bucketSiteState, replaces, siteStateDocuments, type BucketSettings } from '../../../shared/bucket/index.js';
+import { isS3Error } from '../../../shared/client/index.js';
+import type { Held } from '../../../engine/cluster/index.js';
+import type { SiteContext } from '../context.js';
+import { SiteError } from '../errors.js';
+import type { Scope } from '../identities/shared.js';
+import type { BucketChange, BucketInfo } from '../messages.js';
+import { RESTORED, type BucketRemoval } from '../outbox.js';
+import type { Peer } from '../peer.js';
+import { Forwarder } from '../primary/forward.js';
+import type { View } from '../primary/standings.js';
+import { timeMs, type SiteState } from '../state.js';
+import { afterDeletion, documentFor, isBlocked, mustStore, remoteDocument, withoutGrants } from './documents.js';
+import { bucketOn, changeSiteState, findBucket, isLive, lockingBucket, remoteIdentity } from './identity.js';
+import { deleteIfEmpty, deleteReplicated } from './removal.js';
+import { linkBucket } from './rules.js';
+import { canonicalSetting, encodeSettings, settingsIn, sharedDocument } from './settings.js';
+
+export interface BucketSource {
+  readonly view: View;
+  readonly peer: Peer;
+  readonly scope: Scope;
+  /** Throws while this site, after a restore, may hold versions that the peer has deleted. */
+  readonly requireCurrent: () => Promise<void>;
+  /** Runs after the bucket was created here. */
+  readonly created: (bucket: string) => Promise<void>;
+  /** Starts the delivery of the outbox, and the catch-up of a new bucket. */
+  readonly deliver: () => void;
+}
+
+/** False if a listing of the peer shows nothing to copy. */
+export async function needsCopy(
+  { store }: SiteContext,
+  { view, peer, scope }: BucketSource,
+  name: string,
+  remote: BucketInfo | undefined,
+): Promise<boolean> {
+  const settings = await findBucket(store, name);
+  if (settings === undefined || !isLive(remote))
+    return scope !== 'extras' && (settings !== undefined || isLive(remote));
+  if (scope === 'all' && !hasIdentity(name, settings, remote)) return true;
+  if (!peer.isMts && lostItsLock(settings, remote)) return true;
+  return settingsIn(view.state, scope).some((setting) => mustStore(setting, settings, remoteDocument(setting, remote)));
+}
+
+function hasIdentity(name: string, settings: BucketSettings, remote: BucketInfo): boolean {
+  const { originMs, replacedMs, liveMs } = bucketSiteState(name, settings);
+  return isDeepStrictEqual({ originMs, replacedMs, liveMs }, remoteIdentity(remote));
+}
+
+/** Only a new bucket can lack the object lock that its name has had. */
+const lostItsLock = (settings: BucketSettings, remote: BucketInfo): boolean =>
+  settings.objectLockEnabled && !remote.members['objectLockConfig'];
+
+/** @param announced the deletion that an old release of mts has sent, because it lists none */
+export function copyBucket(
+  context: SiteContext,
+  source: BucketSource,
+  name: string,
+  announced?: BucketRemoval,
+): Promise<void> {
+  return lockingBucket(context, name, (lock) => copyLockedBucket(context, source, name, lock, announced));
+}
+
+/** The peer is read under the bucket's lock, so that no earlier state replaces a later one. */
+export async function copyLockedBucket(
+  context: SiteContext,
+  source: BucketSource,
+  name: string,
+  lock: Held,
+  announced?: BucketRemoval,
+): Promise<void> {
+  const { store, outbox, standings } = context;
+  const { view, peer, scope } = source;
+  const info = await peer.client.info(peer.site, { entity: 'bucket', entityvalue: name });
+  const { term, doubt } = await standings.read();
+  if (term.id !== view.standing.term.id || doubt !== undefined)
+    throw new SiteError('The primary has changed meanwhile');
+  let remote = info.Buckets.get(name);
+  if (scope !== 'extras') {
+    const liveMs = isLive(remote) ? remoteIdentity(remote).liveMs : Infinity;
+    const removals = info.mtsRemovals
+      .concat(isLive(remote) ? [] : (announced ?? []))
+      .filter(({ atMs }) => atMs < liveMs);
+    const subject = { kind: 'bucket-removal', name } as const;
+    const deletedMs = Math.max((await outbox.tombstone(subject))?.atMs ?? 0, ...removals.map(({ atMs }) => atMs));
+    const isKept = await applyDeletion(context, source, { name, remote, removals }, lock);
+    if (isKept && !isLive(remote)) remote = await restore(context, source, name);
+    const isNew = isLive(remote) && (await findBucket(store, name)) === undefined;
+    // Each site may have deleted versions of this bucket that another one still has.
+    if (isLive(remote) && (isKept || (isNew && remoteIdentity(remote).originMs <= deletedMs))) {
+      const detail = peer.product === 'mts' ? RESTORED : 'resync';
+      await outbox.queue(view.state.peers, { kind: 'bucket', name, atMs: deletedMs, detail });
+    }
+    if (isLive(remote) && isNew) await create(context, source, name, remote, lock);
+    // After a promotion, this site's own record of a deletion would apply to a bucket that the new primary has kept.
+    await outbox.replaceTombstone(subject, removals, lock);
+    if (isNew) return source.created(name).then(source.deliver);
+    if (isKept) source.deliver();
+  }
+  const settings = await findBucket(store, name);
+  if (settings === undefined || !isLive(remote)) return;
+  await copySettings(context, source, name, remote, lock);
+  if (scope === 'all')
+    await changeSiteState(context, name, () => ({ ...remoteIdentity(remote), isPartlyLinked: false }));
+}
+
+interface Listed {
+  readonly name: string;
+  readonly remote: BucketInfo | undefined;
+  readonly removals: readonly BucketRemoval[];
+}
+
+/** True if the peer has deleted this site's bucket, and it stays for the versions that the deleting site never had. */
+async function applyDeletion(
+  context: SiteContext,
+  source: BucketSource,
+  { name, remote, removals }: Listed,
+  lock: Held,
+): Promise<boolean> {
+  const { store, log } = context;
+  const { view, peer } = source;
+  const settings = await findBucket(store, name);
+  if (settings === undefined) return false;
+  const own = bucketSiteState(name, settings);
+  // A joining site's bucket is not one that the members have deleted.
+  const removal = view.standing.isJoining ? undefined : removals.find(({ atMs }) => own.liveMs <= atMs);
+  const isGone = !isLive(remote) || replaces(remoteIdentity(remote), own);
+  if (!isGone && removal === undefined && (peer.isMts || !lostItsLock(settings, remote))) return false;
+  if (!isLive(remote) && !peer.isMts) await requireMissing(peer, name);
+  await source.requireCurrent();
+  if (removal?.isForced === true) await deleteReplicated(context, view.state, name, removal.by, lock);
+  if ((await deleteIfEmpty(context, name, lock)) || (!isGone && removal === undefined)) return false;
+  log.warn(
+    `site ${peer.site.name} has deleted the bucket ${name}; it is kept for the versions that only this site has`,
+  );
+  if (isGone) await store.under(lock).updateBucket(name, afterDeletion(settings));
+  return true;
+}
+
+/** MinIO leaves a bucket out of `metainfo` if it cannot read its settings. */
+async function requireMissing({ client, site }: Peer, name: string): Promise<void> {
+  try {
+    await client.s3.headBucket(name, client.signal);
+  } catch (error) {
+    if (isS3Error(error) && error.status === 404) return;
+    throw error;
+  }
+  throw new SiteError(`Site ${site.name} has the bucket ${name}, but does not list it`);
+}
+
+/** The change that gives the primary a bucket of this site, with the settings that are set. */
+export function creationOf(
+  state: SiteState,
+  bucket: string,
+  settings: BucketSettings,
+  scope: Scope,
+): Extract<BucketChange, { type: 'create-bucket' }> {
+  const { originMs, replacedMs, liveMs } = bucketSiteState(bucket, settings);
+  const all = [...settingsIn(state, scope), ...(scope === 'shared' ? settingsIn(state, 'extras') : [])];
+  const documents = all.map((setting) => [setting, sharedDocument(setting, settings)] as const);
+  const set = documents.filter(
+    ([setting, bytes]) =>
+      canonicalSetting(setting, bytes).includes(setting.type === 'version-config' ? 'Enabled' : '') &&
+      canonicalSetting(setting, bytes) !== '',
+  );
+  const { objectLockEnabled: objectLock } = settings;
+  return {
+    type: 'create-bucket',
+    bucket,
+    objectLock,
+    existing: { originMs, replacedMs, liveMs },
+    settings: encodeSettings(set),
+  };
+}
+
+async function restore(context: SiteContext, { view, peer, scope }: BucketSource, name: string): Promise<BucketInfo> {
+  const creation = creationOf(view.state, name, await context.store.bucketSettings(name), scope);
+  await orUndefined(new Forwarder(context, view, peer).bucket(creation), 'bucket-exists');
+  const remote = await bucketOn(peer, name);
+  if (isLive(remote)) return remote;
+  throw new SiteError(`Site ${peer.site.name} has not restored the bucket ${name}`);
+}
+
+/** The bucket has its settings from the start, so that no object is stored without its default encryption or retention. */
+async function create(
+  context: SiteContext,
+  { view, peer, scope }: BucketSource,
+  name: string,
+  remote: BucketInfo,
+  lock: Held,
+): Promise<void> {
+  const { peers } = view.state;
+  const identity = remoteIdentity(remote);
+  const ids = remote.mts === undefined ? undefined : [...remote.mts.awaited, peer.site.deploymentID];
+  const awaited = peers.map(({ deploymentID }) => deploymentID).filter((id) => ids?.includes(id) !== false);
+  const blank = {
+    documents: new Map(),
+    updatedMs: new Map(),
+    createdMs: 0,
+    versioning: 'unversioned',
+    objectLockEnabled: false,
+  } as const;
+  const documents = new Map(siteStateDocuments({ ...identity, awaited, isPartlyLinked: false }));
+  for (const setting of settingsIn(view.state, scope)) {
+    const bytes = remoteDocument(setting, remote);
+    if (mustStore(setting, blank, bytes)) documents.set(setting.document, documentFor(setting, blank, bytes));
+  }
+  const objectLock = documents.has('ObjectLockConfigXML');
+  await context.store
+    .under(lock)
+    .makeBucket(name, { versioning: 'enabled', objectLock, createdMs: identity.originMs, documents });
+  // At once, so that objects that clients write here from now on are replicated.
+  await linkBucket(
+    context,
+    name,
+    peers.filter(({ deploymentID }) => !awaited.includes(deploymentID)),
+  );
+}
+
+async function copySettings(
+  { store, problems }: SiteContext,
+  { view, peer, scope }: BucketSource,
+  name: string,
+  remote: BucketInfo,
+  lock: Held,
+): Promise<void> {
+  for (const setting of settingsIn(view.state, scope)) {
+    const settings = await store.bucketSettings(name);
+    let bytes = remoteDocument(setting, remote);
+    if (setting.type === 'policy-config') problems.skipped.delete(name);
+    if (
+      setting.type === 'policy-config' &&
+      !peer.isMts &&
+      mustStore(setting, settings, bytes) &&
+      isBlocked(name, settings, bytes)
+    ) {
+      problems.skipped.set(
+        name,
+        `the grants in the policy of bucket ${name} (its public access block allows no public policy)`,
+      );
+      bytes = withoutGrants(bytes);
+    }
+    if (!mustStore(setting, settings, bytes)) continue;
+    // An old release of mts would take over a setting with a later time than its own.
+    const updatedMs = Math.max(timeMs(String(remote.members[setting.time])), 1);
+    await store
+      .under(lock)
+      .updateBucket(name, new Map([[setting.document, documentFor(setting, settings, bytes)]]), updatedMs);
+  }
+}

@@ -1,0 +1,80 @@
+/** Makes the change of a bucket on MinIO, or on an old release of mts, with the requests of a client. */
+import { NEW_VERSIONING_DOCUMENTS, parseLifecycle } from '../../../shared/bucket/index.js';
+import { isS3Error, md5Header, readText } from '../../../shared/client/index.js';
+import type { SiteContext } from '../context.js';
+import type { BucketChange } from '../messages.js';
+import { policyFor, type Peer, type PeerClient } from '../peer.js';
+import type { SiteState } from '../state.js';
+import { remoteDocument, withExpiry } from './documents.js';
+import { findBucket, isLive } from './identity.js';
+import { hasSiteRule } from './rules.js';
+import { canonicalSetting, decodeSettings, SETTINGS, type Setting } from './settings.js';
+
+export async function changeOnMinio(peer: Peer, change: BucketChange): Promise<void> {
+  const { bucket } = change;
+  const send = async (method: 'PUT' | 'DELETE', headers = {}): Promise<void> => {
+    const { s3, signal } = peer.client;
+    await readText((await s3.request({ method, bucket, headers, signal, attempts: 1 })).body);
+  };
+  if (change.type === 'delete-bucket') return send('DELETE');
+  if (change.type === 'create-bucket')
+    await send('PUT', change.objectLock ? { 'x-amz-bucket-object-lock-enabled': 'true' } : {});
+  for (const [setting, bytes] of decodeSettings(change.settings)) await putOnMinio(peer, bucket, setting, bytes);
+}
+
+/** Undefined where it is not set. */
+export async function readOnMinio(
+  { s3, signal }: PeerClient,
+  bucket: string,
+  { resource }: Pick<Setting, 'resource'>,
+): Promise<Buffer | undefined> {
+  try {
+    return Buffer.from(
+      await readText((await s3.request({ method: 'GET', bucket, query: { [resource]: '' }, signal })).body),
+    );
+  } catch (error) {
+    if (isS3Error(error) && error.status === 404 && error.code !== 'NoSuchBucket') return undefined;
+    throw error;
+  }
+}
+
+/** @param wanted undefined removes the setting */
+export async function putOnMinio(
+  peer: Peer,
+  bucket: string,
+  setting: Setting,
+  wanted: Uint8Array | undefined,
+): Promise<void> {
+  const { client } = peer;
+  let body = wanted;
+  if (setting.type === 'quota-config')
+    return void (await client.call('PUT', 'set-bucket-quota', { query: { bucket }, body: body ?? Buffer.from('{}') }));
+  if (setting.type === 'lc-config') {
+    const own = await readOnMinio(client, bucket, setting);
+    body = withExpiry(own === undefined ? [] : parseLifecycle(own, 'stored').rules, wanted, !peer.isMts);
+  }
+  if (setting.type === 'policy-config' && body !== undefined)
+    body = Buffer.from(JSON.stringify(await policyFor(peer, JSON.parse(Buffer.from(body).toString()), bucket)));
+  const request = { bucket, query: { [setting.resource]: '' }, signal: client.signal };
+  const response = await client.s3.request(
+    body === undefined
+      ? { ...request, method: 'DELETE' }
+      : { ...request, method: 'PUT', body, headers: md5Header(body) },
+  );
+  await readText(response.body);
+}
+
+/** MinIO gives its buckets the rules for a new site only if it has added that site itself. */
+export async function linkOnMinio({ store, signal }: SiteContext, { sites }: SiteState, peer: Peer): Promise<void> {
+  const { Buckets: buckets } = await peer.client.info(peer.site, { buckets: 'true' });
+  const others = sites.filter(({ deploymentID }) => deploymentID !== peer.site.deploymentID);
+  const [versioning] = SETTINGS;
+  for (const [name, remote] of buckets) {
+    signal.throwIfAborted();
+    if (!isLive(remote) || others.every(({ deploymentID }) => hasSiteRule(remote, deploymentID))) continue;
+    if ((await findBucket(store, name)) === undefined) continue;
+    if (!canonicalSetting(versioning, remoteDocument(versioning, remote)).includes('Enabled'))
+      await putOnMinio(peer, name, versioning, Buffer.from(NEW_VERSIONING_DOCUMENTS.enabled));
+    await peer.client.bucketOperation(name, 'configure-replication');
+  }
+}

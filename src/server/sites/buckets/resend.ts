@@ -1,0 +1,34 @@
+/** Exchanges all versions of a bucket that was deleted on some sites, and restored for the versions that another has kept. */
+import { bucketSiteState } from '../../../shared/bucket/index.js';
+import { readText } from '../../../shared/client/index.js';
+import type { SiteContext } from '../context.js';
+import { RESTORED, type Entry } from '../outbox.js';
+import type { Peer } from '../peer.js';
+import type { SiteState } from '../state.js';
+import { bucketOn, findBucket, isLive, remoteIdentity } from './identity.js';
+import { defaultArn, siteArn } from './rules.js';
+
+/** Throws until the peer has the restored bucket, and while an earlier resync is running. */
+export async function resendBucket(
+  { store, replication }: SiteContext,
+  { self }: SiteState,
+  peer: Peer,
+  { name, detail }: Entry,
+): Promise<void> {
+  const settings = await findBucket(store, name);
+  if (settings === undefined) return;
+  const [remote, arn] = [await bucketOn(peer, name), siteArn(settings, peer.site)];
+  // A peer that has yet to apply the deletion would apply it to these versions too.
+  const isBehind =
+    !isLive(remote) ||
+    (detail === RESTORED && remoteIdentity(remote).liveMs !== bucketSiteState(name, settings).liveMs);
+  if (isBehind || arn === undefined) throw new Error('the site does not have the restored bucket yet');
+  const isRunning = (await replication.resync.status(name)).some((one) => one.arn === arn && one.state === 'Ongoing');
+  if (isRunning) throw new Error('an earlier resync is still running');
+  if (detail === RESTORED && peer.product === 'mts') {
+    const { s3, signal } = peer.client;
+    const query = { 'replication-reset': '', arn: defaultArn(name, self) };
+    await readText((await s3.request({ method: 'PUT', bucket: name, query, signal })).body);
+  }
+  await replication.resync.start(name, { arn });
+}

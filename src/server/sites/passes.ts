@@ -1,0 +1,38 @@
+/** Runs one kind of background work at a time. Requests that arrive during a pass share the next one. */
+import { withLimit } from '../../shared/base/index.js';
+
+export class Passes {
+  #running: Promise<void> | undefined;
+  #next: Promise<void> | undefined;
+  /** True from a wait that ran out until its pass ends, so that a peer that stalls delays only the first requests. */
+  #isOverdue = false;
+
+  /** Resolves after a pass that began after this call. @param pass must not reject */
+  run(pass: () => Promise<void>): Promise<void> {
+    if (this.#running === undefined) return (this.#running = pass().finally(() => (this.#running = undefined)));
+    return (this.#next ??= this.#running.then(() => {
+      this.#next = undefined;
+      return this.run(pass);
+    }));
+  }
+
+  /** @param limitsMs each further limit applies only if `isProgressing` */
+  async waitFor(pass: Promise<void>, limitsMs: readonly number[], isProgressing = (): boolean => true): Promise<void> {
+    if (this.#isOverdue) return;
+    let isDone = false;
+    const done = pass.then(() => {
+      isDone = true;
+      this.#isOverdue = false;
+    });
+    for (const [index, limitMs] of limitsMs.entries())
+      if (index === 0 || isProgressing()) await withLimit(done, limitMs);
+    if (!isDone) this.#isOverdue = true;
+  }
+
+  async idle(): Promise<void> {
+    while (this.#running !== undefined) await (this.#next ?? this.#running);
+  }
+}
+
+/** A client's change waits 1.5 seconds for a peer's first response, and 5 seconds in all. It succeeds either way. */
+export const PEER_WAITS_MS = [1500, 3500];

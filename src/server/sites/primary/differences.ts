@@ -1,0 +1,73 @@
+/** Where the identities and buckets of sites differ, in words that show no secret key. */
+import { createHmac } from 'node:crypto';
+import { inSlices } from '../../../shared/base/index.js';
+import type { ItemDifference } from '../../../shared/client/index.js';
+import { remoteDocument } from '../buckets/documents.js';
+import { canonicalSetting, settingsIn } from '../buckets/settings.js';
+import type { SiteContext } from '../context.js';
+import { fieldsOf, isLoginRecord, isOrphan, labelOf, sshKeysIn, subjectAt, type Scope } from '../identities/shared.js';
+import type { Site, SiteState } from '../state.js';
+import type { Snapshot } from './snapshots.js';
+
+const MISSING = 'missing';
+
+/** By item. Equal items have equal texts. */
+async function describe(
+  state: SiteState,
+  { identities, buckets }: Snapshot,
+  scope: Scope,
+  siteSecret: string,
+): Promise<Map<string, string>> {
+  const { documents, unknown } = identities;
+  const texts = new Map<string, string>();
+  // Keyed, because the permission to compare sites must not allow guessing secret keys.
+  const digest = (secret: string): string =>
+    `#${createHmac('sha256', siteSecret).update(secret).digest('hex').slice(0, 12)}`;
+  for await (const [path, document] of inSlices(documents)) {
+    const subject = subjectAt(path);
+    if (subject === undefined || isLoginRecord(path) || isOrphan(subject, document, (one) => documents.has(one)))
+      continue;
+    const keys = sshKeysIn(document);
+    if (scope !== 'shared' && keys.length > 0) texts.set(`SSH keys of ${labelOf(subject)}`, keys.join('; '));
+    if (scope === 'extras') continue;
+    const fields = Object.entries(fieldsOf(subject.kind, document)).filter(([, value]) => value !== '');
+    const words = fields.map(([field, value]) =>
+      field === 'secretKey'
+        ? `secret key ${digest(value)}`
+        : field === 'status' || fields.length === 1
+          ? value
+          : `${field} ${value}`,
+    );
+    texts.set(labelOf(subject), words.join(', '));
+  }
+  for (const subject of scope === 'extras' ? [] : [...unknown.keys()].map(subjectAt))
+    if (subject !== undefined) texts.set(labelOf(subject), 'unreadable');
+  for await (const [name, bucket] of inSlices(buckets)) {
+    if (scope !== 'extras') texts.set(`bucket ${name}`, 'exists');
+    for (const setting of settingsIn(state, scope)) {
+      const text = canonicalSetting(setting, bucket && remoteDocument(setting, bucket));
+      if (text !== '')
+        texts.set(`${setting.resource} of bucket ${name}`, text.replace(/^<\?xml.*?\?>\s*| xmlns="[^"]*"/g, ''));
+    }
+  }
+  return texts;
+}
+
+/** @param snapshots complete ones */
+export async function differencesOf(
+  { recorder }: SiteContext,
+  state: SiteState,
+  snapshots: readonly (readonly [Site, Snapshot])[],
+  scope: Scope,
+): Promise<ItemDifference[]> {
+  const siteSecret = await recorder.secretKey();
+  const all: (readonly [string, Map<string, string>])[] = [];
+  for (const [{ name }, snapshot] of snapshots) all.push([name, await describe(state, snapshot, scope, siteSecret)]);
+  const differences: ItemDifference[] = [];
+  for await (const item of inSlices(new Set(all.flatMap(([, texts]) => [...texts.keys()])))) {
+    const states = all.map(([name, texts]) => [name, texts.get(item) ?? MISSING] as const);
+    if (new Set(states.map(([, text]) => text)).size > 1)
+      differences.push({ item, states: Object.fromEntries(states) });
+  }
+  return differences;
+}

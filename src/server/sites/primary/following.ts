@@ -1,0 +1,323 @@
+/** Copies the primary. Between mts sites, a round in which nothing has changed costs one small request. */
+import { errorMessage, withLimit } from '../../../shared/base/index.js';
+import type { CatchUp } from '../buckets/catch-up.js';
+import { copyBucket, needsCopy, type BucketSource } from '../buckets/copy.js';
+import { restoreAfterJoin } from '../buckets/join-record.js';
+import type { SiteContext } from '../context.js';
+import { SiteError } from '../errors.js';
+import { copyIdentities } from '../identities/copy.js';
+import type { MinioExport } from '../identities/minio-export.js';
+import { accountIn, sharedIdentities, type Scope } from '../identities/shared.js';
+import { Passes } from '../passes.js';
+import type { Peer } from '../peer.js';
+import type { Site } from '../state.js';
+import { bring } from './bring.js';
+import { differencesOf } from './differences.js';
+import { Forwarder, scopeOf } from './forward.js';
+import { ownSnapshot, peerSnapshot, type Snapshot } from './snapshots.js';
+import { contains, reaching, rolesOf, type Doubt } from './standing.js';
+import type { View } from './standings.js';
+import { hasUnsentChanges, forgetUnsentChanges } from './upgrade.js';
+import { observe } from './watch.js';
+
+/** MinIO has no counter, so it is read completely this often, in case a message was lost. */
+const MINIO_READ_MS = 30_000;
+/** After an item has failed, the timer leaves the next attempt until then. */
+const FAILURE_PAUSE_MS = 10_000;
+/** The deletion of a large bucket continues in the background, so that it delays no revocation. */
+const BUCKETS_WAIT_MS = 4000;
+const CATCH_UP_WAIT_MS = 1000;
+
+export interface FollowingTools {
+  readonly minio: MinioExport;
+  /** Throws unless this site may exchange changes with the peer. */
+  readonly requireAcceptable: (deploymentId: string) => Promise<void>;
+  readonly requireCurrent: (deploymentId: string) => Promise<void>;
+  readonly catchUp: CatchUp;
+  /** Starts what a copy has left to do: the delivery of the outbox, and the catch-up of a new bucket. */
+  readonly deliver: () => void;
+}
+
+/** The copying from one site. */
+class Lane {
+  readonly passes = new Passes();
+  /** The first copy of a process reads everything, in case the drives were changed by another program. */
+  readsAll = true;
+  readAllMs = -Infinity;
+  failedMs = -Infinity;
+  buckets: Promise<void> | undefined;
+}
+
+export class Following {
+  /** The leader has a lane of its own beside a MinIO primary, so that its outage delays nothing else. */
+  readonly #lanes = { primary: new Lane(), leader: new Lane() };
+  #hasCheckedOutbox = false;
+
+  constructor(
+    private readonly context: SiteContext,
+    private readonly tools: FollowingTools,
+  ) {}
+
+  /** Resolves after a round that began after this call. Never rejects. */
+  run({ readsAll = false } = {}): Promise<void> {
+    this.#lanes.primary.readsAll ||= readsAll;
+    return this.#run('primary');
+  }
+
+  /** The same for what the leader owns beside a MinIO primary. */
+  runExtras(): Promise<void> {
+    return this.#run('leader');
+  }
+
+  waitFor(round: Promise<void>, limitMs: number): Promise<void> {
+    return this.#lanes.primary.passes.waitFor(round, [limitMs]);
+  }
+
+  tick(): void {
+    for (const name of ['primary', 'leader'] as const)
+      if (this.context.clock.monotonicMs() - this.#lanes[name].failedMs >= FAILURE_PAUSE_MS) void this.#run(name);
+  }
+
+  async idle(): Promise<void> {
+    for (const lane of Object.values(this.#lanes)) await lane.passes.idle().then(() => lane.buckets);
+  }
+
+  /** For the copy of a single bucket, which a client or MinIO waits for. */
+  sourceOf(view: View, peer: Peer, scope = scopeOf(peer)): BucketSource {
+    const { requireCurrent, catchUp, deliver } = this.tools;
+    const created = async (bucket: string): Promise<void> => {
+      this.#lanes.leader.readsAll = true;
+      // One check is all that a new, empty bucket needs.
+      await withLimit(
+        catchUp.check(view.state, bucket).catch(() => true),
+        CATCH_UP_WAIT_MS,
+      );
+    };
+    return { view, peer, scope, created, deliver, requireCurrent: () => requireCurrent(peer.site.deploymentID) };
+  }
+
+  #run(name: 'primary' | 'leader'): Promise<void> {
+    const { problems, log, signal } = this.context;
+    const lane = this.#lanes[name];
+    return lane.passes.run(() =>
+      this.#round(name, lane).catch((error: unknown) => {
+        if (signal.aborted) return;
+        const reason = errorMessage(error);
+        if (problems.copying[name] === undefined) log.warn('copying the primary site failed; retrying', { reason });
+        problems.copying[name] = reason;
+      }),
+    );
+  }
+
+  async #round(name: 'primary' | 'leader', lane: Lane): Promise<void> {
+    const { recorder, standings, clients, outbox, problems, clock } = this.context;
+    const owner = async (): Promise<(View & { readonly site: Site }) | undefined> => {
+      if ((await recorder.state()) === undefined) return undefined;
+      const view = await standings.view();
+      const roles = rolesOf(view.state, view.standing);
+      if (roles.stop !== undefined || roles[name] === view.state.self) return undefined;
+      const hasExtras =
+        view.standing.peers[roles.primary.deploymentID]?.product === 'minio' &&
+        view.standing.followed === view.standing.term.number &&
+        view.standing.brings === undefined;
+      return name === 'primary' || hasExtras ? { ...view, site: roles[name] } : undefined;
+    };
+    const { site } = (await owner()) ?? {};
+    if (site === undefined) return void (problems.copying[name] = undefined);
+    const peer = await clients.connect(site).catch((error: unknown) => {
+      // MinIO does not repeat a message that it could not deliver.
+      lane.readsAll ||= clients.last(site)?.product !== 'mts';
+      throw error;
+    });
+    await observe(this.context, peer);
+    const view = await owner();
+    if (view?.site.deploymentID !== site.deploymentID) return;
+    if (!this.#isDue(lane, view, peer)) {
+      if (lane.buckets === undefined) problems.copying[name] = undefined;
+      if (name === 'primary' && peer.product === 'mts') problems.copiedMs = clock.monotonicMs();
+      return;
+    }
+    await clients.removals.requireMembers(view.state, site);
+    // A promotion takes the same lock, so no copy of the former primary follows it.
+    await outbox.exclusively(`copy/${name}`, async () => {
+      const current = await owner();
+      if (current?.site.deploymentID === site.deploymentID) await this.#copy(name, lane, current, peer);
+    });
+    await withLimit(lane.buckets ?? Promise.resolve(), BUCKETS_WAIT_MS);
+  }
+
+  #isDue(lane: Lane, { standing }: View, { published }: Peer): boolean {
+    const { term, runs, copied, held, followed, isJoining } = standing;
+    if (lane.readsAll || followed < term.number) return true;
+    if (lane === this.#lanes.primary && (held.length > 0 || isJoining)) return true;
+    if (published === undefined) return this.context.clock.monotonicMs() - lane.readAllMs >= MINIO_READ_MS;
+    return published.position?.id !== runs.at(-1)?.id || published.position?.last !== copied;
+  }
+
+  async #copy(name: 'primary' | 'leader', lane: Lane, start: View, peer: Peer): Promise<void> {
+    const { context, tools } = this;
+    const { standings, changes, problems, clock } = context;
+    const scope: Scope = name === 'leader' ? 'extras' : scopeOf(peer);
+    const isFollowed = start.standing.followed === start.standing.term.number;
+    if (name === 'primary' && isFollowed) await this.#send(start, peer);
+    // Read before the peer, so that a change that a client makes meanwhile cannot look like one that the peer has lost.
+    const view = { ...start, standing: await standings.read() };
+    const { term, runs, copied } = view.standing;
+    if (term.id !== start.standing.term.id) return;
+    const hasPosition = runs.at(-1)?.term === term.number;
+    const own = sharedIdentities(await changes.directory(), changes.root);
+    const readsAll = lane.readsAll || !hasPosition || peer.product !== 'mts';
+    lane.readsAll = false;
+    const again = (): void => void (lane.readsAll ||= readsAll);
+    try {
+      const theirs = await peerSnapshot(peer, tools.minio, readsAll ? -1 : copied);
+      if (theirs.term !== undefined && theirs.term !== term.id) throw new SiteError('It is in another term');
+      if (!(await this.#begin(view, peer, theirs, scope))) return again();
+      if (name === 'primary' && !isFollowed && (await this.#send(await standings.view(), peer))) {
+        again();
+        return await this.#copy(name, lane, await standings.view(), peer);
+      }
+      const unaware = peer.product === 'mts' ? [] : view.state.peers;
+      const hasSameOrigin = scope === 'all' && peer.product === 'mts' && hasPosition && copied >= 0;
+      const isComplete = await copyIdentities(context, {
+        theirs: theirs.identities,
+        own,
+        scope,
+        hasSameOrigin,
+        unaware,
+      });
+      if (unaware.length > 0) tools.deliver();
+      if (!isComplete || lane.buckets !== undefined) again();
+      const finish = async (): Promise<void> => {
+        await this.#copyBuckets(this.sourceOf(view, peer, scope), theirs);
+        if (!isComplete) return;
+        const last = theirs.runs?.at(-1)?.last ?? -1;
+        await standings.updateInTerm(view.standing, (now) =>
+          last > now.copied || (name === 'primary' && now.isJoining)
+            ? { ...now, copied: Math.max(last, now.copied), isJoining: name === 'leader' && now.isJoining }
+            : now,
+        );
+        [lane.readAllMs, lane.failedMs, problems.copying[name]] = [clock.monotonicMs(), -Infinity, undefined];
+        if (name === 'primary') problems.copiedMs = clock.monotonicMs();
+        // The users and buckets to which the leader's part belongs may only just have arrived.
+        if (scope === 'shared') this.#lanes.leader.readsAll = true;
+      };
+      lane.buckets ??= finish()
+        .catch((error: unknown) => {
+          again();
+          [lane.failedMs, problems.copying[name]] = [clock.monotonicMs(), errorMessage(error)];
+        })
+        .finally(() => (lane.buckets = undefined));
+    } catch (error) {
+      again();
+      throw error;
+    }
+  }
+
+  /** Gives the primary what it must have before it is copied. True if there was anything. */
+  async #send(view: View, peer: Peer): Promise<boolean> {
+    const { context, tools } = this;
+    const { standings, changes, problems } = context;
+    const { held, brings } = view.standing;
+    if (held.length === 0 && brings === undefined) return false;
+    await tools.requireAcceptable(peer.site.deploymentID);
+    const to = new Forwarder(context, view, peer);
+    if (brings !== undefined) {
+      if (brings.length > 0) await bring(context, to, await peerSnapshot(peer, tools.minio), brings);
+      await standings.update((now) => ({ ...now, brings: undefined }));
+    }
+    for (const path of held)
+      // Under the lock of the identities, so that it cannot overtake a client that enables the account again.
+      await changes
+        .make(async () => {
+          if ((await standings.read()).held.includes(path)) await to.disable(path);
+          await standings.hold(path, false);
+          problems.skipped.delete(`held/${path}`);
+        })
+        // The account stays disabled here, and must not keep other revocations from arriving.
+        .catch((error: unknown) =>
+          problems.skipped.set(`held/${path}`, `the disabling in ${path} (${errorMessage(error)})`),
+        );
+    return true;
+  }
+
+  /**
+   * Decides whether this site may copy the snapshot. It first saves what it may lose by that, if an administrator has
+   * forced the promotion. Otherwise it stops all sites.
+   */
+  async #begin(view: View, peer: Peer, theirs: Snapshot, scope: Scope): Promise<boolean> {
+    const { context } = this;
+    const { standings, deploymentId, log } = context;
+    const { state, standing } = view;
+    const { term, runs, followed, isJoining } = standing;
+    const stop = (doubt: Doubt): Promise<false> => {
+      log.error('site replication has stopped copying identities and buckets; see "mts admin replicate status"');
+      return standings.updateInTerm(standing, (now) => ({ ...now, doubt })).then(() => false);
+    };
+    const isFirst = theirs.runs === undefined ? followed < term.number : runs.at(-1)?.term !== term.number;
+    const isKnown = theirs.runs !== undefined && contains(theirs.runs, runs.at(-1));
+    if (!isFirst && theirs.runs !== undefined && !isKnown) return stop('restored');
+    const hasUnsent =
+      scope !== 'extras' && (isFirst || !this.#hasCheckedOutbox) && (await hasUnsentChanges(context, state));
+    if (!isFirst && hasUnsent) return stop('differs');
+    const isVouchedFor = isJoining || term.equal.includes(deploymentId);
+    const isForced = term.forced > followed;
+    const isBlank = scope === 'extras' && runs.length === 0 && term.forced === 0;
+    // MinIO's changes are not counted, so without an outbox, a site has none that it could know to be its own.
+    const mayCopy =
+      !isFirst || isVouchedFor || (!hasUnsent && (isKnown || (peer.product === 'minio' && !isForced) || isBlank));
+    if (!mayCopy && !isForced && scope !== 'extras') return stop('differs');
+    if (!mayCopy) await this.#save(view, peer, theirs, scope);
+    if (isFirst && scope !== 'extras') await forgetUnsentChanges(context, state);
+    this.#hasCheckedOutbox ||= scope !== 'extras';
+    const after = await standings.updateInTerm(standing, (now) => {
+      const next = theirs.runs === undefined ? now : reaching(now, theirs.runs);
+      return scope === 'extras' || next.followed === term.number ? next : { ...next, followed: term.number };
+    });
+    return after.term.id === term.id && after.doubt === undefined;
+  }
+
+  async #save({ state }: View, { site }: Peer, theirs: Snapshot, scope: Scope): Promise<void> {
+    const { context } = this;
+    const own = await ownSnapshot(context, state);
+    const differences = await differencesOf(
+      context,
+      state,
+      [
+        [state.self, own],
+        [site, theirs],
+      ],
+      scope,
+    );
+    if (differences.length === 0) return;
+    await context.standings.save(differences);
+    context.log.warn(
+      `this site differs from the new primary ${site.name}; "mts admin replicate status" lists what it had`,
+    );
+    const disabled = [...(scope === 'extras' ? [] : own.identities.documents)].flatMap(([path, document]) =>
+      accountIn(document)?.isEnabled === false && accountIn(theirs.identities.documents.get(path))?.isEnabled === true
+        ? path
+        : [],
+    );
+    await context.standings.update((now) => ({ ...now, held: [...new Set([...now.held, ...disabled])] }));
+  }
+
+  /** One bucket that fails blocks no other. */
+  async #copyBuckets(source: BucketSource, { identities, buckets }: Snapshot): Promise<void> {
+    const { context } = this;
+    const isPartial = identities.paths !== undefined;
+    const own = isPartial ? [] : (await context.store.listBuckets()).map(({ name }) => name);
+    let failure: Error | undefined;
+    if (!source.peer.isMts) await restoreAfterJoin(context, source.peer);
+    for (const name of new Set([...buckets.keys(), ...own])) {
+      context.signal.throwIfAborted();
+      try {
+        if (isPartial || (await needsCopy(context, source, name, buckets.get(name))))
+          await copyBucket(context, source, name);
+      } catch (error) {
+        failure ??= new SiteError(`bucket ${name}: ${errorMessage(error)}`);
+      }
+    }
+    if (failure !== undefined) throw failure;
+  }
+}

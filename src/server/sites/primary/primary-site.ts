@@ -1,0 +1,262 @@
+/** Site replication's single writer in a node's main process: its timer, the hints of other sites, and its reports. */
+import { errorMessage, getOrInsert, pause, withLimit } from '../../../shared/base/index.js';
+import type { PrimaryStatus } from '../../../shared/client/index.js';
+import { copyBucket } from '../buckets/copy.js';
+import { findBucket } from '../buckets/identity.js';
+import type { SiteContext } from '../context.js';
+import { MinioExport } from '../identities/minio-export.js';
+import type { Hint } from '../messages.js';
+import type { BucketRemoval } from '../outbox.js';
+import { Passes, PEER_WAITS_MS } from '../passes.js';
+import type { Peer } from '../peer.js';
+import type { Site, SiteState } from '../state.js';
+import { ClientChanges } from './changes.js';
+import { Following, type FollowingTools } from './following.js';
+import { Promotion } from './promotion.js';
+import { primaryStatus, withLists } from './report.js';
+import { rolesOf, type Standing } from './standing.js';
+import { contact, survey, type Survey } from './watch.js';
+
+/** How long the first change after a start waits for a peer that may have been promoted meanwhile. */
+const CONTACT_WAIT_MS = 3000;
+const SETTLE_WAIT_MS = 5000;
+/** MinIO's client waits for the response to a hint. A longer read continues in the background. */
+const MINIO_HINT_WAIT_MS = 1000;
+const BUCKET_HINT_WAIT_MS = 10_000;
+/** A second MinIO site announces a new bucket here while it creates it on the primary. */
+const CREATION_POLLS = 10;
+const CREATION_POLL_MS = 200;
+
+/** The polls of one peer, and the hints to it. */
+class Link {
+  readonly polls = new Passes();
+  readonly hints = new Passes();
+  responses = 0;
+  /** The result of the last poll: the peer, or why it failed. */
+  last: Peer | string | undefined;
+}
+
+export class PrimarySite {
+  readonly changes: ClientChanges;
+  readonly promotion: Promotion;
+  readonly #following: Following;
+  readonly #minio: MinioExport;
+  readonly #links = new Map<string, Link>();
+  readonly #terms = new Passes();
+  #contacted: Promise<void> | undefined;
+  /** A second MinIO site sends its change here and to the primary at once, so the first read may have missed it. */
+  #readsAgain = false;
+
+  constructor(
+    private readonly context: SiteContext,
+    tools: Omit<FollowingTools, 'minio'>,
+  ) {
+    const minio = (this.#minio = new MinioExport(context));
+    const following = (this.#following = new Following(context, { ...tools, minio }));
+    this.promotion = new Promotion(context, { ...tools, minio, following });
+    this.changes = new ClientChanges(context, {
+      ...tools,
+      following,
+      contacted: () =>
+        (this.#contacted ??= withLimit(
+          this.#poll().catch(() => undefined),
+          CONTACT_WAIT_MS,
+        )),
+      settle: () => this.settle(),
+      notify: () => this.notify(),
+    });
+  }
+
+  /** The fallback for lost hints. It waits for no peer. */
+  tick(): void {
+    const polled = this.#poll().catch(() => undefined);
+    this.#contacted ??= withLimit(polled, CONTACT_WAIT_MS);
+    void this.#beginTerm();
+    if (this.#readsAgain) void this.#following.run({ readsAll: true });
+    this.#readsAgain = false;
+    this.#following.tick();
+  }
+
+  async idle(): Promise<void> {
+    await this.#terms.idle();
+    await this.#following.idle();
+    for (const { polls, hints } of this.#links.values()) await Promise.all([polls.idle(), hints.idle()]);
+  }
+
+  #link({ deploymentID }: Site): Link {
+    return getOrInsert(this.#links, deploymentID, () => new Link());
+  }
+
+  async #poll(): Promise<void> {
+    const state = await this.context.recorder.state();
+    if (state === undefined) return;
+    const poll = async (site: Site, link: Link): Promise<void> =>
+      void (link.last = await contact(this.context, state, site).catch(errorMessage));
+    await Promise.all(state.peers.map((site) => this.#link(site).polls.run(() => poll(site, this.#link(site)))));
+  }
+
+  #beginTerm(): Promise<void> {
+    const { recorder, standings, problems } = this.context;
+    const attempt = async (): Promise<void> => {
+      if ((await recorder.state()) === undefined) return;
+      const before = (await standings.read()).term.id;
+      await this.promotion.continueIfEqual();
+      problems.copying.term = undefined;
+      if ((await standings.read()).term.id === before) return;
+      void this.#following.run();
+      void this.notify();
+    };
+    return this.#terms.run(() =>
+      attempt().catch((error: unknown) => void (problems.copying.term = errorMessage(error))),
+    );
+  }
+
+  /** Another site may have to begin the term, so that one gets a hint. */
+  async settle(): Promise<void> {
+    const settling = async (): Promise<void> => {
+      await this.#beginTerm();
+      if (await this.#isStopped()) await this.notify().then(() => this.#poll());
+    };
+    await withLimit(
+      settling().catch(() => undefined),
+      SETTLE_WAIT_MS,
+    );
+  }
+
+  async #isStopped(): Promise<boolean> {
+    const { state, standing } = await this.context.standings.view();
+    return rolesOf(state, standing).stop !== undefined;
+  }
+
+  /** Tells the other mts sites to read the primary now. Waits a short time for those that are online; never rejects. */
+  async notify(): Promise<void> {
+    const { standings, clients } = this.context;
+    const view = await standings.view().catch(() => undefined);
+    if (view === undefined) return;
+    const { term, peers, doubt } = view.standing;
+    const hint: Hint = { term: term.number, links: false };
+    const isWorking = doubt === undefined && rolesOf(view.state, view.standing).stop === undefined;
+    const isPrimary = (id: string): boolean => isWorking && id === term.leader && term.source === '';
+    const sites = view.state.peers.filter(
+      ({ deploymentID: id }) => (peers[id]?.product ?? 'mts') === 'mts' && !isPrimary(id),
+    );
+    const send = async (site: Site, link: Link): Promise<void> => {
+      const peer = await clients.connect(site);
+      link.responses++;
+      if (peer.product === 'mts') await peer.client.put('peer/hint', hint);
+    };
+    await Promise.all(
+      sites.map(async (site) => {
+        const link = this.#link(site);
+        const before = link.responses;
+        const done = link.hints.run(() => send(site, link).catch(() => undefined));
+        await link.hints.waitFor(done, PEER_WAITS_MS, () => link.responses > before);
+      }),
+    );
+  }
+
+  /** The hint of an mts site. */
+  async receiveHint({ term }: Hint): Promise<void> {
+    const { standings } = this.context;
+    if (term > (await standings.read()).term.number) await this.#awaitTerm(term);
+    if (await this.#isStopped()) await withLimit(this.#beginTerm(), SETTLE_WAIT_MS);
+    await withLimit(Promise.all([this.#following.run(), this.#following.runExtras()]), SETTLE_WAIT_MS);
+  }
+
+  /** Polls the peers until one has shown the term, so that an offline one delays nothing. */
+  async #awaitTerm(number: number): Promise<void> {
+    const { context } = this;
+    const { state } = await context.standings.view();
+    const shows = async (site: Site): Promise<void> => {
+      if (((await contact(context, state, site)).published?.term.number ?? 0) < number) throw new Error('it is behind');
+    };
+    await Promise.any(state.peers.map(shows)).catch(() => undefined);
+  }
+
+  /** Resolves when this site has the primary's changes, or cannot get them now. True in the first case. */
+  async catchUp(): Promise<boolean> {
+    return this.changes.reachPrimary().then(
+      () => this.context.problems.copying.primary === undefined,
+      () => false,
+    );
+  }
+
+  /** A message of MinIO or of an old release about an identity. @param accessKey the key that it names, if any */
+  async receiveIdentityHint(state: SiteState, accessKey?: string): Promise<void> {
+    const following = this.#following;
+    if (accessKey !== undefined) this.#minio.changedKeys.add(accessKey);
+    this.#readsAgain ||= state.peers.filter((site) => this.context.clients.last(site)?.product !== 'mts').length > 1;
+    const round = following.run({ readsAll: true });
+    // MinIO sends this site's own change back before it responds, and the copy waits for that change.
+    if (!this.context.clients.isCallingMinio) await following.waitFor(round, MINIO_HINT_WAIT_MS);
+  }
+
+  /** Reads the primary completely, as for a user whose temporary credentials have arrived first. */
+  async readAll(): Promise<void> {
+    const isCounted = (await this.context.standings.read()).term.source === '';
+    await withLimit(this.#following.run({ readsAll: !isCounted }), SETTLE_WAIT_MS);
+  }
+
+  /** The same for a bucket. Never rejects: a refusal would end MinIO's first synchronization, and the timer repeats the copy. */
+  async receiveBucketHint(
+    name: string,
+    { isNew = false, removal }: { isNew?: boolean; removal?: BucketRemoval | undefined } = {},
+  ): Promise<void> {
+    const { context } = this;
+    const { store, clients, signal } = context;
+    const copy = async (): Promise<void> => {
+      for (let polls = 0; polls < CREATION_POLLS; polls++) {
+        const to = await this.#bucketPrimary();
+        if (to === undefined) return;
+        await copyBucket(context, this.#following.sourceOf(...to), name, removal);
+        if (!isNew || (await findBucket(store, name)) !== undefined) return;
+        await pause(CREATION_POLL_MS, signal);
+      }
+    };
+    const isEcho = clients.isCallingMinio && (await findBucket(store, name).catch(() => undefined)) !== undefined;
+    const copied = copy().catch(() => void this.#following.run({ readsAll: true }));
+    const { peers = [] } = (await context.recorder.state()) ?? {};
+    this.#readsAgain ||= peers.filter((site) => clients.last(site)?.product !== 'mts').length > 1;
+    if (!isEcho) await withLimit(copied, BUCKET_HINT_WAIT_MS);
+  }
+
+  /** Undefined unless this site copies a primary now. */
+  async #bucketPrimary(): Promise<Parameters<Following['sourceOf']> | undefined> {
+    const { context } = this;
+    if (await this.#isStopped()) await this.settle();
+    const isBegun = ({ followed, term, brings }: Standing): boolean => followed === term.number && brings === undefined;
+    if (!isBegun(await context.standings.read())) await this.#following.run();
+    const view = await context.standings.view();
+    const roles = rolesOf(view.state, view.standing);
+    if (roles.stop !== undefined || roles.primary === view.state.self || !isBegun(view.standing)) return undefined;
+    await context.clients.removals.requireMembers(view.state, roles.primary);
+    return [view, context.clients.last(roles.primary) ?? (await context.clients.connect(roles.primary))];
+  }
+
+  /** Contacts all sites. @param hasLists also compares stopped sites, and reads the saved changes */
+  async status({ hasLists }: { readonly hasLists: boolean }): Promise<PrimaryStatus> {
+    const { context } = this;
+    const found = await survey(context, (await context.standings.view()).state);
+    const view = await context.standings.view();
+    const status = primaryStatus(context, view, found);
+    return hasLists
+      ? withLists(context, view, found, status, () => this.promotion.differences(view, found.online))
+      : status;
+  }
+
+  /** Goes by the last polls, so that an offline site does not delay the caller. */
+  async lastStatus(): Promise<PrimaryStatus> {
+    await this.#contacted;
+    const view = await this.context.standings.view();
+    const results = view.state.peers.map(
+      (site) => [site, this.#link(site).last ?? 'it has not responded yet'] as const,
+    );
+    const found: Survey = {
+      online: results.flatMap(([site, last]) =>
+        typeof last === 'string' ? [] : (this.context.clients.last(site) ?? last),
+      ),
+      offline: new Map(results.flatMap(([site, last]) => (typeof last === 'string' ? [[site, last]] : []))),
+    };
+    return primaryStatus(this.context, view, found);
+  }
+}

@@ -1,0 +1,268 @@
+/** Begins a term: by `promote`, or by itself when the sites have no primary and are equal. */
+import { randomUUID } from 'node:crypto';
+import { plural, shell } from '../../../shared/base/index.js';
+import type { PromotionPlan, ItemDifference } from '../../../shared/client/index.js';
+import type { SiteContext } from '../context.js';
+import { SiteError } from '../errors.js';
+import type { MinioExport } from '../identities/minio-export.js';
+import { readMessage, handoverReplySchema, type Handover } from '../messages.js';
+import type { Peer } from '../peer.js';
+import type { Site } from '../state.js';
+import { bring, ownSubjects } from './bring.js';
+import { differencesOf } from './differences.js';
+import type { Following } from './following.js';
+import { Forwarder } from './forward.js';
+import { ownSnapshot, peerSnapshot, type Snapshot } from './snapshots.js';
+import { contains, inTerm, leaderOf, leading, rolesOf, sourceOf, type Standing, type Term } from './standing.js';
+import type { View } from './standings.js';
+import { forgetUnsentChanges, hasUnsentChanges } from './upgrade.js';
+import { survey, type Survey } from './watch.js';
+
+/** Sites that differ are compared again this often. */
+const COMPARE_MS = 10_000;
+const HANDOVER_ATTEMPTS = 5;
+
+interface Situation extends View, Survey {
+  /** The member that has to be the primary. */
+  readonly source: Site | undefined;
+}
+
+interface Tools {
+  readonly minio: MinioExport;
+  readonly following: Following;
+  readonly requireAcceptable: (deploymentId: string) => Promise<void>;
+}
+
+const isSite =
+  (site: Site | undefined) =>
+  (peer: Peer): boolean =>
+    peer.site.deploymentID === site?.deploymentID;
+
+export class Promotion {
+  #differedMs = -Infinity;
+
+  constructor(
+    private readonly context: SiteContext,
+    private readonly tools: Tools,
+  ) {}
+
+  /** Of the sites that respond. A joining site is left out, because it takes over the others' state anyway. */
+  async differences({ state, standing }: View, online: readonly Peer[]): Promise<ItemDifference[]> {
+    const { context } = this;
+    const source = online.find(isSite(sourceOf(state, standing)));
+    const read = async (peer: Peer): Promise<readonly [Site, Snapshot]> => [
+      peer.site,
+      await peerSnapshot(peer, this.tools.minio),
+    ];
+    const peers = online.filter(({ published }) => published?.isJoining === false);
+    if (peers.length + Number(!standing.isJoining) + Number(source !== undefined) < 2) return [];
+    const own = standing.isJoining ? [] : [[state.self, await ownSnapshot(context, state)] as const];
+    const ofMts = [...own, ...(await Promise.all(peers.map(read)))];
+    const all = source === undefined ? ofMts : [await read(source), ...ofMts];
+    if (source?.product !== 'minio') return differencesOf(context, state, all, 'all');
+    return [
+      ...(await differencesOf(context, state, all, 'shared')),
+      ...(await differencesOf(context, state, ofMts, 'extras')),
+    ];
+  }
+
+  /** Begins a term if the sites have no primary, if it is this site's turn, and if nothing can be lost. */
+  async continueIfEqual(): Promise<void> {
+    const { context, tools } = this;
+    const { standings, clock, deploymentId, log } = context;
+    const isOpen = ({ state, standing }: View): boolean =>
+      ['unsettled', 'differs'].includes(rolesOf(state, standing).stop ?? '');
+    if (!isOpen(await standings.view()) || clock.monotonicMs() - this.#differedMs < COMPARE_MS) return;
+    await this.#exclusively(async (situation) => {
+      const { state, standing, online, source } = situation;
+      if (!isOpen(situation) || candidateOf(situation) !== deploymentId) return;
+      const primary = online.find(isSite(source));
+      const isUnknown = (site: Site): boolean => standing.peers[site.deploymentID] === undefined;
+      if ((source !== undefined && primary === undefined) || state.peers.some(isUnknown)) return;
+      if (
+        primary !== undefined &&
+        !standing.isJoining &&
+        standing.newcomers.includes(primary.site.deploymentID) &&
+        standing.doubt === undefined
+      ) {
+        await tools.requireAcceptable(primary.site.deploymentID);
+        const theirs = await peerSnapshot(primary, tools.minio);
+        await bring(context, new Forwarder(context, situation, primary), theirs, await ownSubjects(context));
+        return this.#begin(situation, { equal: state.sites.map(({ deploymentID }) => deploymentID) });
+      }
+      // These sites have only copied MinIO, or were MinIO. What they may lack or have missed is not theirs to keep.
+      const hasFollowed = standing.term.number === 0 || standing.term.source !== '';
+      if (
+        primary?.product === 'minio' &&
+        hasFollowed &&
+        standing.doubt === undefined &&
+        !(await hasUnsentChanges(context, state))
+      )
+        return this.#begin(situation, { equal: [] });
+      if (offlineFollowers(situation).length > 0) return;
+      const differences = await this.differences(situation, online);
+      if (differences.length === 0) return this.#begin(situation, { equal: comparedSites(situation) });
+      if (this.#differedMs === -Infinity)
+        log.error(
+          `the sites have ${plural(differences.length, 'difference')}, and no primary; see "mts admin replicate status"`,
+        );
+      this.#differedMs = clock.monotonicMs();
+    });
+  }
+
+  /** Throws SiteError unless this site is the primary afterwards, or it is a dry run. */
+  async promote({
+    isForced,
+    isDryRun,
+  }: {
+    readonly isForced: boolean;
+    readonly isDryRun: boolean;
+  }): Promise<PromotionPlan> {
+    for (let attempt = 1; ; attempt++) {
+      await this.tools.following.waitFor(this.tools.following.run(), 5000);
+      const plan = await this.#exclusively((situation) => this.#promote(situation, isForced, isDryRun));
+      if (plan !== undefined) return plan;
+      if (attempt === HANDOVER_ATTEMPTS)
+        throw new SiteError(
+          'This site has not caught up with the primary. See "mts admin replicate status", then retry',
+        );
+    }
+  }
+
+  /** Undefined if the primary has changes that this site must copy first. */
+  async #promote(situation: Situation, isForced: boolean, isDryRun: boolean): Promise<PromotionPlan | undefined> {
+    const { state, standing, online, source } = situation;
+    const { self } = state;
+    const roles = rolesOf(state, standing);
+    const leader = roles.stop === undefined ? online.find(isSite(roles.leader)) : undefined;
+    const isLeader = roles.stop === undefined && roles.leader === self;
+    if (source !== undefined)
+      refuseBesideSource(situation, source, (isLeader || leader !== undefined) && !standing.isJoining);
+    const plan = { site: self.name, primary: (source ?? self).name, term: standing.term.number + 1, needsForce: false };
+    if (isLeader && source === undefined) return { ...plan, term: standing.term.number, offline: [], differences: [] };
+    if (leader !== undefined && source === undefined)
+      return isDryRun || (await this.#takeOver(situation, leader))
+        ? { ...plan, offline: [], differences: [] }
+        : undefined;
+    const offline = offlineFollowers(situation).map(({ name }) => name);
+    const differences = await this.differences({ state, standing: { ...standing, isJoining: false } }, online);
+    const needsForce = offline.length + differences.length > 0;
+    if (needsForce && !isForced && !isDryRun)
+      throw new SiteError(
+        (offline.length > 0
+          ? `The site ${offline.join(', ')} does not respond`
+          : `The sites have ${plural(differences.length, 'difference')}`) +
+          `, so changes could be lost. Review that with "${shell`mts admin replicate promote ${self.name} --force`}"`,
+      );
+    if (!isDryRun) {
+      await this.context.standings.update((now) => ({ ...now, isJoining: false, brings: undefined }));
+      await this.#begin(situation, { equal: needsForce ? [] : comparedSites(situation), isForced: needsForce });
+    }
+    return { ...plan, needsForce, offline, differences };
+  }
+
+  /** The primary stops under its own lock, and only if this site has its last change. So no acknowledged change is lost. */
+  async #takeOver({ standing }: Situation, { client }: Peer): Promise<boolean> {
+    const { standings } = this.context;
+    const term = this.#nextTerm(standing, undefined, { equal: [] });
+    // Under the lock, because this site would take the new term of the former primary for a sign of its own restore.
+    const after = await standings.updateInTerm(standing, async (now) => {
+      const position = now.runs.at(-1);
+      if (position === undefined || position.last !== now.copied || now.held.length > 0 || now.isJoining) return now;
+      const handover: Handover = { previous: now.term.id, position, term };
+      return readMessage(handoverReplySchema, await client.ask('peer/handover', handover)).isDone
+        ? leading(now, term)
+        : now;
+    });
+    return after.term.id === term.id;
+  }
+
+  /** The primary's side of a promotion without force. */
+  async handOver({ previous, position, term }: Handover): Promise<boolean> {
+    const after = await this.context.standings.update((now) => {
+      const isCurrent = now.term.id === previous && now.doubt === undefined && term.number === now.term.number + 1;
+      return isCurrent && contains(now.runs, position) && position.last === now.copied ? inTerm(now, term) : now;
+    });
+    return after.term.id === term.id;
+  }
+
+  #nextTerm(
+    { term }: Standing,
+    source: Site | undefined,
+    { equal, isForced = false }: { equal: readonly string[]; isForced?: boolean },
+  ): Term {
+    const number = term.number + 1;
+    const leader = this.context.deploymentId;
+    return {
+      number,
+      id: randomUUID(),
+      leader,
+      source: source?.deploymentID ?? '',
+      forced: isForced ? number : term.forced,
+      equal,
+    };
+  }
+
+  async #begin(
+    { state, standing, source }: Situation,
+    how: { equal: readonly string[]; isForced?: boolean },
+  ): Promise<void> {
+    const { context } = this;
+    const term = this.#nextTerm(standing, source, how);
+    const after = await context.standings.updateInTerm(standing, (now) => leading(now, term));
+    if (after.term.id !== term.id)
+      throw new SiteError('Another site has been promoted meanwhile. See "mts admin replicate status"');
+    this.#differedMs = -Infinity;
+    if (source === undefined) await forgetUnsentChanges(context, state);
+    context.log.info(
+      `site ${(source ?? state.self).name} is the primary for identities and buckets, in term ${term.number}`,
+    );
+  }
+
+  /** No copy runs meanwhile. The sites are contacted first, so that an offline one does not hold up the copies. */
+  async #exclusively<T>(work: (situation: Situation) => Promise<T>): Promise<T> {
+    const { context } = this;
+    const { outbox, standings } = context;
+    const found = await survey(context, (await standings.view()).state);
+    return outbox.exclusively('copy/primary', () =>
+      outbox.exclusively('copy/leader', async () => {
+        const view = await standings.view();
+        return work({ ...view, ...found, source: sourceOf(view.state, view.standing) });
+      }),
+    );
+  }
+}
+
+/** The sites that run this release, or may, and do not respond. */
+const offlineFollowers = ({ standing, offline }: Situation): Site[] =>
+  [...offline.keys()].filter(({ deploymentID }) => (standing.peers[deploymentID]?.product ?? 'mts') === 'mts');
+
+const comparedSites = ({ state, online }: Situation): string[] =>
+  [state.self, ...online.filter(({ product }) => product === 'mts').map(({ site }) => site)].map(
+    ({ deploymentID }) => deploymentID,
+  );
+
+/** The leader stays. Without one, it is the turn of the first mts site by name that is not just joining. */
+function candidateOf({ state, standing, online }: Situation): string | undefined {
+  const isJoining = (site: Site): boolean =>
+    (site === state.self ? standing : online.find(isSite(site))?.published)?.isJoining === true;
+  const able = state.sites.filter(
+    (site) => site === state.self || standing.peers[site.deploymentID]?.product === 'mts',
+  );
+  // Only MinIO can be the primary of sites that are all joining.
+  const fallback = sourceOf(state, standing) && able[0];
+  return (leaderOf(state, standing) ?? able.find((site) => !isJoining(site)) ?? fallback)?.deploymentID;
+}
+
+/** Beside MinIO, a promotion only ends a stop or replaces a lost leader. */
+function refuseBesideSource({ state, standing, online }: Situation, source: Site, isWorking: boolean): void {
+  const removal = shell`mts admin replicate remove ${state.self.name} ${source.name} --force`;
+  if (standing.peers[source.deploymentID]?.product === 'old')
+    throw new SiteError(
+      `The site ${source.name} runs a release of mts that cannot follow a primary. Upgrade it, or run "${removal}"`,
+    );
+  if (isWorking || !online.some(isSite(source)))
+    throw new SiteError(
+      `The site ${source.name} runs MinIO, so it is the primary while it is a member. To replace it, run "${removal}"`,
+    );
+}

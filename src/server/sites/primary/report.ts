@@ -1,0 +1,124 @@
+/** The primary, each follower's lag, and whatever keeps the sites from copying it, for `status` and `cluster status`. */
+import { errorMessage, plural, shell } from '../../../shared/base/index.js';
+import type { FollowerStatus, PrimaryStatus, ItemDifference } from '../../../shared/client/index.js';
+import type { SiteContext } from '../context.js';
+import { publishedStanding } from '../metainfo.js';
+import type { Peer } from '../peer.js';
+import type { Site } from '../state.js';
+import { joiningProblem, offlineProblem, problemText, stopProblem } from './refusal.js';
+import { rolesOf, sourceOf, type Published } from './standing.js';
+import type { View } from './standings.js';
+import type { Survey } from './watch.js';
+
+const clearCommand = (site: string): string => shell`mts admin replicate update ${site} --clear-saved`;
+
+/** Sends no request. The lists of differences and saved changes stay empty. */
+export function primaryStatus(context: SiteContext, view: View, { online, offline }: Survey): PrimaryStatus {
+  const { state, standing } = view;
+  const roles = rolesOf(state, standing);
+  const peerOf = (site: Site): Peer | undefined => online.find((peer) => peer.site.deploymentID === site.deploymentID);
+  const failureOf = (site: Site): string | undefined =>
+    [...offline].find(([one]) => one.deploymentID === site.deploymentID)?.[1];
+  const shownBy = (site: Site): Published | undefined =>
+    site === state.self ? publishedStanding(context, standing) : peerOf(site)?.published;
+  const copiedBy = (site: Site): number => {
+    const shown = shownBy(site);
+    if (shown === undefined) return standing.peers[site.deploymentID]?.copied ?? -1;
+    return shown.position?.term === standing.term.number ? shown.copied : -1;
+  };
+  const primary = roles.stop === undefined ? roles.primary : undefined;
+  const runsMts = (site: Site): boolean =>
+    site === state.self || (standing.peers[site.deploymentID]?.product ?? 'mts') === 'mts';
+  const followers = state.sites
+    .filter((site) => site !== primary && runsMts(site))
+    .map((site): FollowerStatus => {
+      const shown = shownBy(site);
+      const [counter, copied] = [primary !== undefined && runsMts(primary) ? copiedBy(primary) : -1, copiedBy(site)];
+      const isNew =
+        primary !== undefined && shown !== undefined && (shown.followed < standing.term.number || shown.isJoining);
+      const error =
+        shown?.error ?? (isNew || (counter >= 0 && copied < 0 && shown) ? 'its first copy is not complete' : undefined);
+      return {
+        name: site.name,
+        online: shown !== undefined,
+        lagChanges: counter < 0 || copied < 0 ? null : Math.max(counter - copied, 0),
+        copiedSecondsAgo: shown?.copiedSecondsAgo ?? null,
+        heldAccounts: shown?.heldAccounts ?? 0,
+        ...(error !== undefined && { error }),
+      };
+    });
+  const failure = primary && failureOf(primary);
+  const problem =
+    roles.stop !== undefined
+      ? stopProblem(
+          state,
+          standing,
+          roles.stop,
+          [...offline.keys()].filter(
+            (site) => runsMts(site) || site.deploymentID === sourceOf(state, standing)?.deploymentID,
+          ),
+        )
+      : failure !== undefined
+        ? offlineProblem(state, standing, roles.primary, failure)
+        : standing.isJoining
+          ? joiningProblem(state, roles.primary, context.problems.copying.primary)
+          : undefined;
+  const saved = state.sites.flatMap((site) =>
+    (shownBy(site)?.savedChanges ?? 0) > 0 ? [{ site: site.name, command: clearCommand(site.name), changes: [] }] : [],
+  );
+  const name = primary?.name ?? '';
+  return {
+    name,
+    term: standing.term.number,
+    online: primary !== undefined && failure === undefined,
+    followers,
+    ...(problem && { problem }),
+    differences: [],
+    saved,
+  };
+}
+
+/** Adds the lists. @param compare gives the differences between the sites that respond */
+export async function withLists(
+  { standings }: SiteContext,
+  { state }: View,
+  { online }: Survey,
+  status: PrimaryStatus,
+  compare: () => Promise<readonly ItemDifference[]>,
+): Promise<PrimaryStatus> {
+  const { problem } = status;
+  const saved = await Promise.all(
+    status.saved.map(async (one) => {
+      const peer = online.find(({ site }) => site.name === one.site);
+      const read =
+        one.site === state.self.name
+          ? standings.saved()
+          : peer?.client.info(peer.site, { 'mts-saved': 'true' }).then((info) => info.mtsSaved);
+      return { ...one, changes: (await read) ?? [] };
+    }),
+  );
+  if (problem === undefined || status.name !== '') return { ...status, saved };
+  try {
+    const differences = await compare();
+    const kind = problem.kind === 'unsettled' && differences.length > 0 ? 'differs' : problem.kind;
+    return { ...status, problem: { ...problem, kind }, differences, saved };
+  } catch (error) {
+    const reason = `${problem.reason} (the sites could not be compared: ${errorMessage(error)})`;
+    return { ...status, problem: { ...problem, reason }, saved };
+  }
+}
+
+export function primaryWarnings({ problem, followers, saved }: PrimaryStatus): string[] {
+  return [
+    ...(problem === undefined ? [] : [`identities and buckets cannot be changed, because ${problemText(problem)}`]),
+    ...followers.flatMap(({ name, online, lagChanges, error }) => {
+      if (problem !== undefined || (online ? error === undefined : lagChanges === 0)) return [];
+      const lack = lagChanges ? `lacks ${plural(lagChanges, 'change')}` : 'may lack changes';
+      return `site ${name} ${lack} of identities or buckets (${error ?? 'it is offline'}); see "mts admin replicate status"`;
+    }),
+    ...saved.map(
+      ({ site, command }) =>
+        `site ${site} had changes that the new primary lacks; "mts admin replicate status" lists them. Repeat those that must stay, then run "${command}"`,
+    ),
+  ];
+}

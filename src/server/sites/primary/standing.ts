@@ -1,0 +1,235 @@
+/** Which site is the primary, and how much of its history this site has. No I/O, and no clock. */
+import type { SchemaBuilders } from '../../../shared/encoding/index.js';
+import type { Site, SiteState } from '../state.js';
+
+/** `old` is a release of mts before 0.7. Like MinIO, it can be followed, but it cannot follow. */
+export const PRODUCTS = ['mts', 'minio', 'old'] as const;
+export type Product = (typeof PRODUCTS)[number];
+
+const DOUBTS = ['differs', 'restored', 'two-primaries'] as const;
+export type Doubt = (typeof DOUBTS)[number];
+
+/** The period in which one site is the primary. Sites are named by deployment ID. */
+export interface Term {
+  /** 0 until the first term: after an upgrade, a conversion from MinIO, or a join. */
+  readonly number: number;
+  /** Random, so that two promotions with the same number can be told apart. */
+  readonly id: string;
+  /** The mts site that began the term. It is the primary, or owns what MinIO cannot store. */
+  readonly leader: string;
+  /** The site with MinIO or an old release that is the primary instead; empty if there is none. */
+  readonly source: string;
+  /** The number of the last term that began with `promote --force`. */
+  readonly forced: number;
+  /** The sites that were equal to the primary when the term began. */
+  readonly equal: readonly string[];
+}
+
+/**
+ * The changes that the leader has counted since one of its processes started. The counter alone cannot show a restore,
+ * because a restored leader can count past its followers. It does so in a run that they do not know.
+ */
+export interface Run {
+  readonly id: string;
+  readonly term: number;
+  /** The counter after the last change of the run. */
+  readonly last: number;
+}
+
+export interface Standing {
+  readonly term: Term;
+  /** Oldest first. The last run is this site's position: the site has no later change. */
+  readonly runs: readonly Run[];
+  /** This site has all changes up to this counter; -1 before its first complete copy in a term. */
+  readonly copied: number;
+  /** On the leader: what its last changes have touched, as paths of identities and as `bucketSubject`. */
+  readonly recent: readonly string[];
+  /** The number of the last term in which this site has begun to copy the primary. */
+  readonly followed: number;
+  /** It lasts until the next term. */
+  readonly doubt?: Doubt | undefined;
+  /** The paths of the accounts that were disabled here, until the primary has that. */
+  readonly held: readonly string[];
+  /** How many changes it has saved that no administrator has cleared. */
+  readonly savedChanges: number;
+  /** True from a join until the first complete copy. */
+  readonly isJoining: boolean;
+  /** What a joining site has yet to add to the primary, named as in `recent`. */
+  readonly brings?: readonly string[] | undefined;
+  /** The sites that have joined in this term. MinIO among them gets everything before it is followed. */
+  readonly newcomers: readonly string[];
+  /** By deployment ID: what each peer ran and had copied when it last responded. */
+  readonly peers: Readonly<Record<string, { readonly product: Product; readonly copied: number }>>;
+}
+
+/** What a site shows its peers. */
+export interface Published extends Pick<
+  Standing,
+  'term' | 'copied' | 'followed' | 'doubt' | 'isJoining' | 'savedChanges'
+> {
+  readonly position?: Run | undefined;
+  readonly heldAccounts: number;
+  readonly copiedSecondsAgo?: number | undefined;
+  /** Why its last attempt to copy failed. */
+  readonly error?: string | undefined;
+}
+
+export const NO_STANDING: Standing = {
+  term: { number: 0, id: '', leader: '', source: '', forced: 0, equal: [] },
+  runs: [],
+  copied: -1,
+  recent: [],
+  followed: 0,
+  held: [],
+  savedChanges: 0,
+  isJoining: false,
+  newcomers: [],
+  peers: {},
+};
+
+/** A follower that has missed more starts of the leader counts as diverged. */
+const RUNS_MAX = 256;
+/** A follower that has missed more changes reads everything. */
+const RECENT_MAX = 100;
+
+const counterField = (v: SchemaBuilders) => v.pipe(v.number(), v.safeInteger(), v.minValue(-1));
+
+export const runField = (v: SchemaBuilders) =>
+  v.openFields({ id: v.string(), term: counterField(v), last: counterField(v) });
+
+export const termField = (v: SchemaBuilders) =>
+  v.openFields({
+    number: counterField(v),
+    id: v.string(),
+    leader: v.string(),
+    source: v.string(),
+    forced: counterField(v),
+    equal: v.array(v.string()),
+  });
+
+/** The fields that are both stored and published. */
+export const standingFields = (v: SchemaBuilders) => ({
+  term: termField(v),
+  copied: counterField(v),
+  followed: counterField(v),
+  doubt: v.optional(v.oneOf(DOUBTS)),
+  isJoining: v.boolean(),
+  savedChanges: counterField(v),
+});
+
+const BUCKET_PREFIX = 'buckets/';
+export const bucketSubject = (name: string): string => BUCKET_PREFIX + name;
+/** Undefined for the path of an identity. */
+export const bucketIn = (subject: string): string | undefined =>
+  subject.startsWith(BUCKET_PREFIX) ? subject.slice(BUCKET_PREFIX.length) : undefined;
+
+/** True if a site with this history has every change up to the position. */
+export const contains = (runs: readonly Run[], position: Run | undefined): boolean =>
+  position !== undefined && runs.some(({ id, last }) => id === position.id && last >= position.last);
+
+/** The member that has to be the primary because it cannot follow; undefined if all run this release. */
+export function sourceOf({ peers }: SiteState, { term, peers: seen, newcomers }: Standing): Site | undefined {
+  const running = (product: Product): Site[] =>
+    peers.filter(({ deploymentID: id }) => (seen[id]?.product ?? (id === term.source && 'minio')) === product);
+  const able = running('minio').length > 0 ? running('minio') : running('old');
+  return (
+    able.find(({ deploymentID }) => deploymentID === term.source) ??
+    able.find(({ deploymentID }) => !newcomers.includes(deploymentID)) ??
+    able[0]
+  );
+}
+
+/** Undefined if the leader was removed, or no longer runs this release. */
+export const leaderOf = ({ sites }: SiteState, { term, peers }: Standing): Site | undefined =>
+  sites.find(({ deploymentID: id }) => id === term.leader && (peers[id]?.product ?? 'mts') === 'mts');
+
+/** `unsettled`: the members have changed or were upgraded, and no term has begun since. */
+export type Stop = Doubt | 'unsettled';
+
+export interface Roles {
+  readonly stop?: undefined;
+  readonly primary: Site;
+  /** The same site, unless MinIO or an old release is the primary. */
+  readonly leader: Site;
+}
+
+export function rolesOf(state: SiteState, standing: Standing): Roles | { readonly stop: Stop } {
+  const [leader, source] = [leaderOf(state, standing), sourceOf(state, standing)];
+  if (standing.doubt !== undefined) return { stop: standing.doubt };
+  if (leader === undefined || (source?.deploymentID ?? '') !== standing.term.source) return { stop: 'unsettled' };
+  return { primary: source ?? leader, leader };
+}
+
+/** Adopts a later term. The site keeps its position until it copies the new leader. */
+export function inTerm(standing: Standing, term: Term, doubt?: Doubt): Standing {
+  // A peer may have been upgraded since this site last reached it.
+  const peers = Object.entries(standing.peers).filter(([id, { product }]) =>
+    id === term.source ? product !== 'mts' : product === 'mts',
+  );
+  return { ...standing, term, doubt, newcomers: [], peers: Object.fromEntries(peers) };
+}
+
+export interface Observation {
+  readonly id: string;
+  readonly product: Product;
+  readonly published: Published | undefined;
+}
+
+/** Returns its argument if nothing has changed. @param standing must have been read after the peer responded */
+export function observed(standing: Standing, self: string, { id, product, published }: Observation): Standing {
+  let next = standing;
+  if (published !== undefined && published.term.number > standing.term.number)
+    // A site that does not know of its own promotion runs on a backup.
+    next = inTerm(standing, published.term, published.term.leader === self ? 'restored' : published.doubt);
+  else if (published !== undefined && standing.doubt === undefined) {
+    const doubt = doubtFrom(standing, self, published);
+    if (doubt !== undefined) next = { ...standing, doubt };
+  }
+  const copied = published?.position?.term === next.term.number ? published.copied : -1;
+  if (next.peers[id]?.product === product && next.peers[id].copied === copied) return next;
+  const newcomers = next.newcomers.filter((one) => one !== id || product !== 'mts');
+  return { ...next, newcomers, peers: { ...next.peers, [id]: { product, copied } } };
+}
+
+function doubtFrom({ term, runs }: Standing, self: string, theirs: Published): Doubt | undefined {
+  if (term.number === 0 || theirs.term.number !== term.number) return undefined;
+  if (theirs.term.id !== term.id) return 'two-primaries';
+  const isAhead = term.leader === self && theirs.position?.term === term.number && !contains(runs, theirs.position);
+  return isAhead ? 'restored' : theirs.doubt;
+}
+
+/** The leader's standing with one more change. @param newRun the ID of a run that begins with this change */
+export function counted(standing: Standing, subject: string, newRun: string | undefined): Standing {
+  const { runs, term, recent } = standing;
+  const last = standing.copied + 1;
+  const run = { id: newRun ?? runs.at(-1)?.id ?? '', term: term.number, last };
+  return {
+    ...standing,
+    runs: [...(newRun === undefined ? runs.slice(0, -1) : runs), run].slice(-RUNS_MAX),
+    copied: last,
+    recent: [...recent, subject].slice(-RECENT_MAX),
+  };
+}
+
+/** A follower's standing once it may have changes up to the end of the leader's runs. */
+export function reaching(standing: Standing, runs: readonly Run[]): Standing {
+  const isFirst = standing.runs.at(-1)?.term !== standing.term.number;
+  if (!isFirst && contains(standing.runs, runs.at(-1))) return standing;
+  return { ...standing, runs, ...(isFirst && { copied: -1 }) };
+}
+
+/** The standing of a site that begins a term. */
+export function leading(standing: Standing, term: Term): Standing {
+  const { copied } = standing;
+  // MinIO's changes are not counted, so no position shows whether a follower has some that this site lacks.
+  const hasHistory = copied >= 0 && (standing.term.source === '' || term.forced < term.number);
+  const runs = hasHistory ? standing.runs.map((run) => ({ ...run, last: Math.min(run.last, copied) })) : [];
+  const last = Math.max(copied, 0);
+  return {
+    ...inTerm(standing, term),
+    runs: [...runs, { id: term.id, term: term.number, last }].slice(-RUNS_MAX),
+    copied: last,
+    recent: [],
+    ...(term.source === '' && { followed: term.number, held: [], isJoining: false, brings: undefined }),
+  };
+}

@@ -1,0 +1,45 @@
+/** Learns from the other sites what they run, and which term they are in. */
+import { errorMessage } from '../../../shared/base/index.js';
+import type { SiteContext } from '../context.js';
+import type { Peer } from '../peer.js';
+import type { Site, SiteState } from '../state.js';
+import { observed, type Standing } from './standing.js';
+
+export async function observe(
+  { standings, deploymentId, log }: SiteContext,
+  { site, product, published }: Peer,
+): Promise<void> {
+  const edit = (standing: Standing): Standing =>
+    observed(standing, deploymentId, { id: site.deploymentID, product, published });
+  const before = await standings.read();
+  if (edit(before) === before) return;
+  const { term, doubt } = await standings.update(edit);
+  if (doubt !== undefined && before.doubt === undefined)
+    log.error('site replication has stopped copying identities and buckets; see "mts admin replicate status"');
+  else if (term.id !== before.term.id)
+    log.info(`site replication is in term ${term.number}, as site ${site.name} has shown`);
+}
+
+export interface Survey {
+  readonly online: readonly Peer[];
+  /** With the reasons. */
+  readonly offline: ReadonlyMap<Site, string>;
+}
+
+/** Contacts one peer. A site that another one has removed counts as offline, so that its term does not count. */
+export async function contact(context: SiteContext, state: SiteState, site: Site): Promise<Peer> {
+  const { clients } = context;
+  const peer = await clients.connect(site);
+  const removal = clients.removals.removalOf(state, site);
+  if (removal !== undefined) throw removal;
+  await observe(context, peer);
+  return peer;
+}
+
+export async function survey(context: SiteContext, state: SiteState): Promise<Survey> {
+  const offline = new Map<Site, string>();
+  const contacts = state.peers.map((site) =>
+    contact(context, state, site).catch((error: unknown) => void offline.set(site, errorMessage(error))),
+  );
+  return { online: (await Promise.all(contacts)).filter((peer) => peer !== undefined), offline };
+}

@@ -1,0 +1,51 @@
+/** The primary of a site replication, as the admin API of mts reports it. */
+
+/** An identity, bucket or bucket setting that differs between sites. */
+export interface ItemDifference {
+  /** Such as `user alice` or `policy of bucket photos`. */
+  readonly item: string;
+  /** By site name: `missing`, or a description without secret keys. */
+  readonly states: Readonly<Record<string, string>>;
+}
+
+export interface FollowerStatus {
+  readonly name: string;
+  readonly online: boolean;
+  /** The changes that it lacks; null if that is unknown, as with a MinIO primary. */
+  readonly lagChanges: number | null;
+  /** Since it last had all changes. */
+  readonly copiedSecondsAgo: number | null;
+  /** The accounts that were disabled there, and not yet on the primary. */
+  readonly heldAccounts: number;
+  readonly error?: string;
+}
+
+export interface PrimaryStatus {
+  /** Empty while the sites have no primary. */
+  readonly name: string;
+  readonly term: number;
+  readonly online: boolean;
+  readonly followers: readonly FollowerStatus[];
+  /** Why this site refuses changes of identities and buckets. */
+  readonly problem?: { readonly kind: string; readonly reason: string; readonly command: string };
+  /** Only while the sites have no primary. */
+  readonly differences: readonly ItemDifference[];
+  /** What sites had before they copied a new primary, with the command that clears each list. */
+  readonly saved: readonly {
+    readonly site: string;
+    readonly command: string;
+    readonly changes: readonly ItemDifference[];
+  }[];
+}
+
+export interface PromotionPlan {
+  /** The promoted site. */
+  readonly site: string;
+  /** The same site, unless MinIO is a member. */
+  readonly primary: string;
+  readonly term: number;
+  readonly needsForce: boolean;
+  /** The mts sites that could not be compared. */
+  readonly offline: readonly string[];
+  readonly differences: readonly ItemDifference[];
+}
