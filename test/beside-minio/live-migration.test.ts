@@ -1,4 +1,4 @@
-/** Runs the commands of docs/live-migration.md against a real MinIO, while a client writes and reads. */
+/** Runs the commands of docs/live-migration.md against a real MinIO, while a client writes and reads, and users change. */
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 
 import { plural } from '../../src/shared/base/index.js';
-import { readText, requireJoinable, type S3 } from '../../src/shared/client/index.js';
+import { isS3Error, readText, requireJoinable, type S3 } from '../../src/shared/client/index.js';
 import { runMts } from '../support/clients/mts.js';
 import { temporaryFolder } from '../support/folders.js';
 import { expectPermissions } from '../support/sites/scenarios.js';
@@ -66,6 +66,49 @@ class Application {
         expect(await readText((await this.s3.get(BUCKET, key)).body)).toBe(key);
       } while (this.#isReadOnly && !this.#isStopped);
     }
+  }
+}
+
+const REVOCATIONS: readonly ((site: TestSite, user: string) => Promise<unknown>)[] = [
+  ({ iam }, user) => iam.users.remove(user),
+  ({ iam }, user) => iam.users.setStatus(user, 'disabled'),
+  ({ iam }, user) => iam.policies.detach(['readwrite'], { user }),
+];
+
+/** The users whom administrators add and revoke during the migration. */
+class Users {
+  readonly #valid: string[] = [];
+  readonly #revoked: string[] = [];
+
+  async add(site: TestSite): Promise<void> {
+    const name = `user-${this.#valid.length + this.#revoked.length}`;
+    await site.addUser(name, 'readwrite');
+    this.#valid.push(name);
+  }
+
+  /** Revokes the oldest valid user, in the next of the ways. */
+  async revoke(site: TestSite): Promise<void> {
+    await REVOCATIONS[this.#revoked.length % REVOCATIONS.length]!(site, this.#valid[0]!);
+    this.#revoked.push(this.#valid.shift()!);
+  }
+
+  /** Each site adds a user, and revokes one. */
+  async changeOn(...sites: TestSite[]): Promise<void> {
+    for (const site of sites) await this.add(site).then(() => this.revoke(site));
+    for (const site of sites) await expect.poll(() => this.acceptedBy(site), WAIT).toEqual(this.#valid);
+  }
+
+  private async acceptedBy(site: TestSite): Promise<string[]> {
+    const accepted: string[] = [];
+    for (const name of [...this.#revoked, ...this.#valid]) {
+      try {
+        await site.client(keyOf(name)).listObjects(BUCKET);
+        accepted.push(name);
+      } catch (error) {
+        if (!isS3Error(error) || error.status !== 403) throw error;
+      }
+    }
+    return accepted;
   }
 }
 
@@ -165,10 +208,14 @@ async function migrate(program: string, nodeCount: number, replicatesExpiry: boo
     }
   };
 
+  const users = new Users();
+  await users.add(old);
   const application = new Application(onOld);
   try {
     await application.use(onOld);
-    for (const heading of ['1. Join the sites', '2. Copy the existing objects']) await follow(heading);
+    await Promise.all([follow('1. Join the sites'), users.add(old).then(() => users.revoke(old))]);
+    await users.changeOn(next, old);
+    await follow('2. Copy the existing objects');
     const early = await runMts(['replicate', 'verify', '--json', 'old', 'new'], aliases);
     expect(early.code).toBe(1);
     expect(early.objects.filter((line) => line['isNotReplicated'] === true)).toMatchObject([
@@ -181,13 +228,16 @@ async function migrate(program: string, nodeCount: number, replicatesExpiry: boo
     await application.use(onNew);
     await follow('5. Switch the clients');
     await expectChangesToReturn(old, next);
+    await users.changeOn(old, next);
     await follow('Rollback');
     await application.use(onOld);
+    await users.changeOn(next, old);
     const beforeRollback = [...existing, ...application.written];
     await expect.poll(() => old.keys(BUCKET), WAIT).toEqual(expect.arrayContaining(beforeRollback));
     await application.use(onNew);
     await follow('6. Remove MinIO');
     await old.kill();
+    await users.changeOn(next);
     await application.use(onNew);
   } finally {
     await application.stop();

@@ -1,76 +1,59 @@
-/** The states that sites may end in, derived only from the requests that they acknowledged. */
+/** The oracle of a history: what sites may hold, derived only from the requests and whether they were acknowledged. */
 
 export const NONE = 'none';
 
-interface Candidate {
-  readonly value: string;
-  /** Undefined once every site had it. */
-  readonly site: string | undefined;
+/**
+ * The identities and bucket settings of a site, by subject, such as `status of ann`. A subject that is left out has the
+ * value `NONE`.
+ */
+export type State = Readonly<Record<string, string>>;
+
+export class Expected {
+  /** The value of the last acknowledged change, and those of later changes whose outcome is unknown. */
+  readonly #values = new Map<string, Set<string>>();
+  /** Values that can still arrive after later changes, such as a disabled status from a follower that is cut off. */
+  readonly #underWay = new Map<string, Set<string>>();
+
+  acknowledge(effect: State): void {
+    for (const [subject, value] of Object.entries(effect)) this.#values.set(subject, new Set([value]));
+  }
+
+  /** For a request that has failed in a way that does not show whether it was applied. */
+  mayHaveApplied(effect: State): void {
+    for (const [subject, value] of Object.entries(effect))
+      this.#values.set(subject, new Set([...(this.#values.get(subject) ?? [NONE]), value]));
+  }
+
+  mayArriveLater(effect: State): void {
+    for (const [subject, value] of Object.entries(effect))
+      this.#underWay.set(subject, new Set([...(this.#underWay.get(subject) ?? []), value]));
+  }
+
+  permitted(subject: string): string[] {
+    return [...(this.#values.get(subject) ?? [NONE]), ...(this.#underWay.get(subject) ?? [])];
+  }
+
+  /** The subjects whose values in this state are not permitted. */
+  violatedBy(state: State): string[] {
+    const subjects = new Set([...this.#values.keys(), ...Object.keys(state)]);
+    return [...subjects].filter((subject) => !this.permitted(subject).includes(state[subject] ?? NONE));
+  }
+
+  /** All sites have this state, and nothing is under way. */
+  settle(state: State): void {
+    this.#values.clear();
+    this.#underWay.clear();
+    this.acknowledge(state);
+  }
 }
 
-/** A value that any site can overwrite. Of concurrent writes any may win, but never one that a later write has seen. */
-export class Register {
-  #candidates: readonly Candidate[];
-
-  constructor(
-    value: string,
-    /** Reads the value on a site. */
-    readonly read: (site: string) => Promise<string>,
-    private readonly isGrantList = false,
-  ) {
-    this.#candidates = [{ value, site: undefined }];
-  }
-
-  get values(): string[] {
-    return this.#candidates.map(({ value }) => value);
-  }
-
-  /** For a list of grants, concurrent writes may also leave a part of one value: each keeps its own revocations. */
-  permits(value: string): boolean {
-    const isMerged = this.isGrantList && this.#candidates.length > 1;
-    const isPartOf = (whole: string): boolean => value.split(',').every((entry) => whole.includes(entry));
-    return this.values.some((one) => one === value || (isMerged && isPartOf(one)));
-  }
-
-  /** @param seen the value that the site showed before */
-  write(site: string, value: string, seen: string): void {
-    const isSeen = (one: Candidate): boolean => one.value === seen && seen !== NONE && seen !== 'ON';
-    const concurrent = this.#candidates.filter((one) => one.site !== undefined && one.site !== site && !isSeen(one));
-    this.#candidates = [...concurrent, { value, site }];
-  }
-
-  settle(value: string): void {
-    this.#candidates = [{ value, site: undefined }];
-  }
-}
-
-export interface Written {
+export interface Version {
   readonly bucket: string;
   readonly key: string;
   readonly versionId: string;
-  readonly etag: string;
-  /** `either`: a forced deletion of the bucket may or may not have covered it. */
-  disposition: 'kept' | 'deleted' | 'either';
-  /** Every site has had it. */
-  isSettled: boolean;
-  /** A later DeleteObject of its key, by the clock of the deleting site. */
-  hiddenAtMs?: number;
 }
 
-export interface Listed {
-  readonly key: string;
-  readonly versionId: string;
-  readonly etag: string;
-  readonly isLatest: boolean;
-  readonly modifiedAt: Date;
-}
+export const nameOf = ({ bucket, key, versionId }: Version): string => `${bucket}/${key} ${versionId}`;
 
-export function versionViolations(written: readonly Written[], listed: readonly Listed[]): string[] {
-  return written.flatMap(({ bucket, key, versionId, etag, disposition, hiddenAtMs = 0 }) => {
-    const found = listed.find((one) => one.key === key && one.versionId === versionId && one.etag === etag);
-    const name = `${bucket}/${key} (${versionId})`;
-    if (found === undefined) return disposition === 'kept' ? [`lost: ${name}`] : [];
-    if (disposition === 'deleted') return [`deleted version exists: ${name}`];
-    return found.isLatest && found.modifiedAt.getTime() < hiddenAtMs ? [`deleted object is current: ${name}`] : [];
-  });
-}
+export const differences = (one: State, other: State): string[] =>
+  [...new Set([...Object.keys(one), ...Object.keys(other)])].filter((subject) => one[subject] !== other[subject]);
