@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 
 import { temporaryFolder } from '../support/folders.js';
 import { replicateCommands } from '../support/sites/replicate-commands.js';
@@ -116,6 +116,38 @@ it('mts continues a site that MinIO set up, and MinIO continues it afterwards', 
     await expect.poll(() => b.buckets(), WAIT).toContain(`bucket-${round}`);
   }
 });
+
+it.each([
+  ['a', 'b', 'c'],
+  ['c', 'b', 'a'],
+])(
+  'converts three MinIO sites in place in the order %s, %s, %s, while users change on each',
+  EXHAUSTIVE,
+  async (...order) => {
+    await using a = await TestSite.start('a', { program: MINIO });
+    await using b = await TestSite.start('b', { program: MINIO });
+    await using c = await TestSite.start('c', { program: MINIO });
+    const sites = [a, b, c];
+    await a.s3.createBucket(BUCKET);
+    await a.join(b, c);
+    let revoked = await a.addUser('first', 'readwrite');
+    for (const name of order) {
+      await sites.find((site) => site.name === name)!.restartAs(undefined);
+      // MinIO takes a restarted peer for offline until its next health check, and never repeats a revocation.
+      for (const { admin } of sites)
+        await expect
+          .poll(async () => (await admin.targets(BUCKET)).map(({ isOnline }) => isOnline), WAIT)
+          .toEqual([true, true]);
+      for (const site of sites) {
+        const added = await vi.waitFor(() => site.addUser(`${name}-by-${site.name}`, 'readwrite'), WAIT);
+        await site.iam.users.remove(revoked.accessKey);
+        for (const other of sites) await expectPermissions(other, added, ['list', 'tags']);
+        for (const other of sites) await expectPermissions(other, revoked, []);
+        revoked = added;
+      }
+    }
+  },
+);
 
 it('the replicate commands work against MinIO', EXHAUSTIVE, async () => {
   await using source = await TestSite.start('source', { program: MINIO });
