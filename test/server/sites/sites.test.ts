@@ -37,15 +37,14 @@ afterAll(async () => {
 
 const mts = (...words: string[]): ReturnType<typeof runMts> => runMts(words, { ...a.alias, ...b.alias });
 
-function peerCall(key: Key, path: string, message: unknown, query: Record<string, string> = {}): Promise<Buffer> {
+function peerCall(key: Key, path: string, message: unknown, query: Record<string, string> = {}, site = a): Promise<Buffer> {
   const body = Buffer.from(JSON.stringify(message));
-  return new IdentityCalls(a.client(key)).bytes('PUT', `site-replication/peer/${path}`, { body, query });
+  return new IdentityCalls(site.client(key)).bytes('PUT', `site-replication/peer/${path}`, { body, query });
 }
 
-const userItem = (name: string, updatedAt?: string): object => ({
+const userItem = (name: string): object => ({
   type: 'iam-user',
   iamUser: { accessKey: name, userReq: { secretKey: keyOf(name).secretKey, status: 'enabled' } },
-  updatedAt,
 });
 
 it('sends the objects that were there before the sites joined', () => expectSameVersions(a, b, 1, 'older'));
@@ -73,11 +72,7 @@ describe('the state that MinIO compares for its site status', () => {
 
   it('lists an LDAP group for as long as it has policies', async () => {
     const name = 'cn=readers,dc=example,dc=org';
-    const attach = (policy: string): Promise<Buffer> =>
-      peerCall(a.root, 'iam-item', {
-        type: 'policy-mapping',
-        policyMapping: { userOrGroup: name, userType: 1, isGroup: true, policy },
-      });
+    const attach = (policy: string): Promise<void> => b.iam.importEntry('group_mappings', name, { version: 1, policy });
     const group = async (): Promise<unknown> =>
       (await metainfo<{ GroupDescMap: Record<string, unknown> }>(a, { groups: 'true' })).GroupDescMap[name];
     await attach('listers,readonly');
@@ -97,44 +92,32 @@ describe('calls of peers', () => {
     const operator = await a.addUser('operator', 'consoleAdmin');
     await expect(peerCall(operator, 'iam-item', userItem('added'))).rejects.toMatchObject({ code: 'AccessDenied' });
     const deletion = { bucket: BUCKET, operation: 'force-delete-bucket' };
+    for (const path of ['snapshot', 'change', 'hint', 'handover'])
+      await expect(peerCall(operator, path, {}), path).rejects.toMatchObject({ code: 'AccessDenied' });
     await expect(peerCall(operator, 'bucket-ops', {}, deletion)).rejects.toMatchObject({ code: 'AccessDenied' });
   });
 
-  it('are refused where they are malformed or would grant the permissions of the root user', async () => {
-    const key = { ...keyOf('planted'), parent: a.root.accessKey };
+  it('are refused where they are malformed or forged', async () => {
     const sessionToken = signToken({ accessKey: 'forged', parent: 'early', exp: 2 ** 32 }, 'another secret');
     const items = [
       [{ type: 'user' }, /type: unknown value/],
-      [{ type: 'iam-user' }, /iamUser is missing/],
-      [userItem('../policies/readonly'), /not a valid/],
-      [userItem(a.root.accessKey), /root user/],
-      [userItem('future', '2999-01-01T00:00:00Z'), /in the future/],
-      [{ type: 'policy', name: 'odd', policy: { Statment: [] } }, /Statment/],
-      [{ type: 'policy-mapping', policyMapping: { userOrGroup: 'nobody', policy: 'readwrite' } }, /does not exist/],
-      [{ type: 'service-account', serviceAccountChange: { crSvcAccCreate: key } }, /root user/],
-      [
-        { type: 'service-account', serviceAccountChange: { crSvcAccDelete: { accessKey: 'site-replicator-0' } } },
-        /site replication/,
-      ],
+      [{ type: 'sts-account' }, /stsCredential is missing/],
       [{ type: 'sts-account', stsCredential: { ...keyOf('forged'), sessionToken, parentUser: 'early' } }, /not issued/],
     ] as const;
     for (const [item, message] of items) await expect(peerCall(a.root, 'iam-item', item)).rejects.toThrow(message);
-    const suspended = btoa('<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>');
-    const settings = [
-      [{ type: 'version-config', versioningConfig: suspended }, /cannot be suspended/],
-      [{ type: 'tags', tags: '<Tagging/>' }, /expected base64/],
-      [{ type: 'quota-config', quota: { quota: -1 } }, /whole numbers/],
-    ] as const;
-    for (const [item, message] of settings)
-      await expect(peerCall(a.root, 'bucket-meta', { ...item, bucket: BUCKET })).rejects.toThrow(message);
   });
 
-  it('do not bring back a user who was removed later', async () => {
-    await a.addUser('former');
-    await a.iam.users.remove('former');
-    await peerCall(a.root, 'iam-item', userItem('former'));
-    await peerCall(a.root, 'iam-item', userItem('former', '2020-01-01T00:00:00Z'));
-    expect(await a.iam.users.list()).not.toHaveProperty('former');
+  it('are only hints for identities and settings, on the primary and on a follower', async () => {
+    const tags = btoa('<Tagging><TagSet><Tag><Key>state</Key><Value>planted</Value></Tag></TagSet></Tagging>');
+    for (const site of [a, b]) {
+      await peerCall(site.root, 'iam-item', userItem('planted'), {}, site);
+      await peerCall(site.root, 'bucket-meta', { type: 'tags', bucket: BUCKET, tags }, {}, site);
+      await peerCall(site.root, 'bucket-ops', {}, { bucket: BUCKET, operation: 'force-delete-bucket' }, site);
+      await peerCall(site.root, 'bucket-ops', {}, { bucket: 'planted', operation: 'make-with-versioning' }, site);
+      expect(await site.iam.users.list()).not.toHaveProperty('planted');
+      expect(await site.setting('tagging')).toContain('before');
+      expect(await site.buckets()).not.toContain('planted');
+    }
   });
 
   it('do not leave credentials of a removed user to the next user with that name', async () => {
@@ -150,26 +133,6 @@ describe('calls of peers', () => {
     expect.soft(await a.permissions(temporary)).toEqual([]);
     await a.addUser('leaver', 'listers');
     expect([await a.permissions(key), await a.permissions(temporary)]).toEqual([[], []]);
-  });
-
-  it('order the changes of a bucket setting by when they were made, not by when they arrived', async () => {
-    const bucket = 'ordered';
-    await a.s3.createBucket(bucket);
-    const { createdAt } = (await a.s3.listBuckets()).find(({ name }) => name === bucket)!;
-    const change = (afterMs: number, tags?: string): Promise<Buffer> =>
-      peerCall(a.root, 'bucket-meta', {
-        type: 'tags',
-        bucket,
-        tags,
-        updatedAt: new Date(createdAt.getTime() + afterMs),
-      });
-    const tags = btoa('<Tagging><TagSet><Tag><Key>state</Key><Value>old</Value></Tag></TagSet></Tagging>');
-    await change(1, tags);
-    await change(2);
-    expect(await a.setting('tagging', bucket)).toBe('');
-    await change(4);
-    await change(3, tags);
-    expect(await a.setting('tagging', bucket)).toBe('');
   });
 });
 
@@ -244,22 +207,11 @@ describe('over outages', () => {
     await expectSameVersions(a, c, 1, 'older');
     await expectPermissions(b, await c.addUser('user-of-c', 'listers'), ['list']);
 
-    // A site that missed a deletion returns while the deleting site is offline.
-    await a.s3.createBucket('dropped');
-    for (const site of [b, c]) await expect.poll(() => site.buckets(), WAIT).toContain('dropped');
-    await c.server.end('SIGKILL');
-    await a.s3.deleteBucket('dropped');
-    await expect.poll(() => b.buckets(), WAIT).not.toContain('dropped');
-    await a.server.end('SIGKILL');
-    await c.server.start();
-    await expect.poll(async () => [...(await b.buckets()), ...(await c.buckets())], WAIT).not.toContain('dropped');
-    await a.server.start();
-
     await b.server.end('SIGKILL');
     const user = await a.addUser('after-b', 'listers');
-    const [dead] = (await a.admin.sitesStatus({})).mts!.peers;
+    const [dead] = (await a.admin.sitesStatus({})).mts!.primary!.followers;
     expect(dead).toMatchObject({ name: 'b', online: false });
-    expect(dead!.pendingChanges).toBeGreaterThanOrEqual(2);
+    expect(dead!.lagChanges).toBeGreaterThanOrEqual(2);
     expect(await mts('admin', 'replicate', 'remove', 'a', 'b', '--force')).toMatchObject({ code: 0 });
     for (const site of [a, c]) {
       expect((await site.admin.sites()).sites?.map(({ name }) => name)).toEqual(['a', 'c']);

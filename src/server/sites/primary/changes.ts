@@ -185,7 +185,7 @@ export class ClientChanges {
     const [{ state }, before] = [await standings.view(), await store.bucketSettings(bucket)];
     const after = {
       ...before,
-      documents: new Map([...before.documents, ...documents].filter(([, bytes]) => bytes.length > 0)),
+      documents: new Map([...new Map([...before.documents, ...documents])].filter(([, bytes]) => bytes.length > 0)),
     };
     // Transitions name the tiers of one site, so a change of only those needs no primary.
     const changed = settingsIn(state, 'all').filter(
