@@ -86,6 +86,8 @@ export class Administrator {
   async #run(line: string, forPeers = false): Promise<string> {
     const { code, stdout, stderr } = await runMts(line.split(' '), this.#aliases(forPeers));
     this.note(`mts ${line}: ${(stdout + stderr).trim().replaceAll('\n', '\n    ')}`);
+    // The plan of a promotion changes if the site learns of another one meanwhile.
+    if (stderr.includes('Run the command again')) return this.#run(line, forPeers);
     if (code !== 0) throw new Error(`"mts ${line}" has failed: ${stderr}`);
     return stdout + stderr;
   }
