@@ -110,7 +110,7 @@ it("restores a null version without replacing the members' one that has not arri
   for (const site of [a, b]) expect(await contentsOf(site, 'key'), site.name).toEqual(['of a', 'of b']);
 });
 
-it('takes over the revocations of a returning site, but not the removal of a Deny statement', async () => {
+it('gives a returning site the identities of the members, whatever it has changed', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   const denial = { Effect: 'Deny', Action: 's3:*', Resource: 'arn:aws:s3:::*' };
@@ -126,16 +126,21 @@ it('takes over the revocations of a returning site, but not the removal of a Den
   await b.iam.groups.remove('barred', ['bert']);
   await setPolicy(b.s3, 'cleo', 'consoleAdmin');
   await expect(b.join([a], true)).rejects.toThrow('b is listed first, but was removed');
-  await expect(a.join([b])).rejects.toThrow('(policy readwrite is detached from user cleo)');
+  await b.iam.users.remove('dora');
+  await b.putUser(keyOf('emil'));
   await a.join([b], true);
   await settled(a, b);
   for (const site of [a, b])
     expect(await Promise.all(Object.keys(policies).map((name) => site.accepts(keyOf(name))))).toEqual([
       false,
       false,
-      false,
+      true,
       true,
     ]);
+  for (const { iam } of [a, b]) {
+    expect(await iam.users.list()).not.toHaveProperty('emil');
+    expect(await iam.users.info('cleo')).toMatchObject({ policyName: 'readwrite' });
+  }
 });
 
 it('shows the locks that a returning site adds, and drops the rule that emptied it', async () => {

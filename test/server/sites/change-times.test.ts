@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { publicPolicy, retentionOf } from '../../support/models/sites/documents.js';
 import { Member, shortenTimers, skewClocks, skipArgon2 } from '../../support/models/sites/member.js';
 import { pendingWork } from '../../support/models/sites/progress.js';
-import { keyOf, WAIT } from '../../support/sites/site.js';
+import { WAIT } from '../../support/sites/site.js';
 
 const settled = (...sites: Member[]): Promise<void> => expect.poll(() => pendingWork(sites), WAIT).toEqual([]);
 
@@ -50,45 +50,6 @@ it('keeps the changes that a site with a slow clock makes after it has joined ag
   const expected = { tags: { state: 'new' }, hold: 'ON', policy: '', days: '20' };
   await expect.poll(() => Promise.all([a, b].map(stateOf)), WAIT).toEqual([expected, expected]);
   await settled(a, b);
-});
-
-it('keeps the revocations that a site with a slow clock makes after it has joined again', async () => {
-  skewClocks();
-  shortenTimers();
-  skipArgon2();
-  await using a = await Member.start('a');
-  await using b = await Member.start('b');
-  const users = ['anna', 'bert', 'cleo', 'dora'].map((name) => keyOf(name));
-  const grant = async (): Promise<void> => {
-    for (const user of users) await a.putUser(user);
-    for (const user of ['anna', 'bert', 'cleo']) await a.iam.policies.attach(['readwrite'], { user });
-    await a.iam.groups.add('team', ['dora']);
-  };
-  const revoke = async ({ iam }: Member): Promise<void> => {
-    await iam.users.setStatus('anna', 'disabled');
-    await iam.users.remove('bert');
-    await iam.policies.detach(['readwrite'], { user: 'cleo' });
-    await iam.groups.remove('team', ['dora']);
-  };
-  a.skewMs = b.skewMs = -600_000;
-  await grant();
-  await a.iam.policies.attach(['readwrite'], { group: 'team' });
-  await a.join([b]);
-  await settled(a, b);
-  await a.sites.removeSites(['b'], false);
-  [a.skewMs, b.skewMs] = [0, -300_000];
-  await revoke(a);
-  await a.iam.policies.detach(['readwrite'], { user: 'anna' });
-  await grant();
-  await a.iam.users.setStatus('anna', 'enabled');
-  await a.join([b], true);
-  await settled(a, b);
-  const accepted = (site: Member): Promise<boolean[]> => Promise.all(users.map((user) => site.accepts(user)));
-  expect(await accepted(b)).toEqual([true, true, true, true]);
-
-  await revoke(b);
-  await settled(a, b);
-  for (const site of [a, b]) expect(await accepted(site), site.name).toEqual([false, false, false, false]);
 });
 
 it('deletes a bucket on a returning site that had created it again by a faster clock', async () => {

@@ -10,6 +10,7 @@ import { ReplicationAdmin } from '../../../src/shared/client/replication/index.j
 import { TestCluster } from '../../support/cluster/harness.js';
 import { Site } from '../../support/servers/replication-site.js';
 import { Member, ROOT, shortenTimers } from '../../support/models/sites/member.js';
+import { promote } from '../../support/sites/promote.js';
 import { keyOf, WAIT } from '../../support/sites/site.js';
 
 it('exchanges deletions after a restore of either site, and after a rejoin', async () => {
@@ -70,6 +71,10 @@ it('exchanges deletions after a restore of either site, and after a rejoin', asy
   await create('fred');
   await settled();
   await copyCluster('-backup', '');
+  // The restored cluster is the primary, so the sites stop until the one with the later state is promoted.
+  await expect.poll(async () => (await admin.sitesStatus({})).mts?.primary?.problem?.kind, WAIT).toBe('restored');
+  await promote(single.sites);
+  await promote(admin);
   await settled();
 
   expect(await new Admin(second.s3).listQuarantine()).toMatchObject([{ object: 'anna' }]);

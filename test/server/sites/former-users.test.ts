@@ -4,7 +4,6 @@ import { expect, it } from 'vitest';
 
 import { Member, shortenTimers, skipArgon2 } from '../../support/models/sites/member.js';
 import { pendingWork } from '../../support/models/sites/progress.js';
-import { rotated } from '../../support/sites/concurrent-revocations.js';
 import { assumeRole, keyOf, WAIT } from '../../support/sites/site.js';
 
 it.each(['an outage', 'a restore'])(
@@ -15,57 +14,28 @@ it.each(['an outage', 'a restore'])(
     await using site = await Member.start('site');
     await using peer = await Member.start('peer');
     const settled = (): Promise<void> => expect.poll(() => pendingWork([site, peer]), WAIT).toEqual([]);
-    await site.join([peer]);
+    await peer.join([site]);
     await site.putUser(keyOf('ada'));
     await settled();
     if (cause === 'a restore') await site.backUp();
-    else site.gateway.isCut = true;
+    else site.gateway.isCut = peer.gateway.isCut = true;
     await peer.iam.users.remove('ada');
-    await peer.putUser(rotated('ada'));
+    // Even the secret key is the same.
+    await peer.putUser(keyOf('ada'));
     await peer.iam.policies.attach(['readwrite'], { user: 'ada' });
     if (cause === 'a restore') {
       await settled();
-      site.gateway.isCut = true;
+      site.gateway.isCut = peer.gateway.isCut = true;
       await site.restore();
     }
 
-    await site.addKey('ada', keyOf('former'));
-    const issued = [keyOf('former'), await assumeRole(site.address.url, keyOf('ada'))];
-    for (const key of issued) expect.soft(await peer.accepts(key), key.accessKey).toBe(false);
-    site.gateway.isCut = false;
+    const former = await assumeRole(site.address.url, keyOf('ada'));
+    site.gateway.isCut = peer.gateway.isCut = false;
     await settled();
 
-    await site.addKey('ada', keyOf('current'));
-    const keys = [...issued, keyOf('current'), await assumeRole(site.address.url, rotated('ada'))];
+    const keys = [former, await assumeRole(site.address.url, keyOf('ada'))];
     await settled();
     for (const one of [site, peer])
-      expect(await Promise.all(keys.map((key) => one.accepts(key))), one.name).toEqual([false, false, true, true]);
+      expect(await Promise.all(keys.map((key) => one.accepts(key))), one.name).toEqual([false, true]);
   },
 );
-
-it("keeps the new user's key and policy when an outdated site has edited those of the former user", async () => {
-  shortenTimers();
-  skipArgon2();
-  await using site = await Member.start('site');
-  await using peer = await Member.start('peer');
-  const settled = (): Promise<void> => expect.poll(() => pendingWork([site, peer]), WAIT).toEqual([]);
-  await site.join([peer]);
-  await site.putUser(keyOf('ada'));
-  await site.addKey('ada', keyOf('key'));
-  await settled();
-  site.gateway.isCut = peer.gateway.isCut = true;
-  await peer.iam.users.remove('ada');
-  await peer.putUser(rotated('ada'));
-  await peer.iam.policies.attach(['readwrite'], { user: 'ada' });
-  await peer.addKey('ada', rotated('key'));
-  await site.iam.accessKeys.edit('key', { newDescription: 'edited' });
-  await site.iam.policies.attach(['diagnostics'], { user: 'ada' });
-
-  site.gateway.isCut = false;
-  await expect.poll(async () => (await pendingWork([peer, site])).join(), WAIT).not.toMatch(/peer has changes/);
-  peer.gateway.isCut = false;
-  await settled();
-  const keys = [keyOf('ada'), keyOf('key'), rotated('ada'), rotated('key')];
-  for (const one of [site, peer])
-    expect(await Promise.all(keys.map((key) => one.accepts(key))), one.name).toEqual([false, false, true, true]);
-});

@@ -24,15 +24,14 @@ it('applies deletions to what arrives later, and refuses those that it cannot ch
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   await a.join([b]);
-  for (const bucket of ['docs', 'empty']) await a.makeBucket(bucket);
+  await a.makeBucket('docs');
   await a.makeBucket('vault', true);
-  await a.putDocument('empty', '', { policy: '' }, publicPolicy('empty'));
   await expect.poll(() => pendingWork([a, b]), WAIT).toEqual([]);
   expect(await a.mark('docs', 'never-written')).toBe('');
-  let [hidden, deleted, locked, kept] = ['', '', '', ''];
+  let [hidden, deleted, locked] = ['', '', ''];
   await unseen(a, b, async () => {
     [hidden, deleted] = [await a.put('docs', 'hidden'), await a.put('docs', 'deleted')];
-    [locked, kept] = [await a.put('vault', 'locked'), await a.put('empty', 'kept')];
+    locked = await a.put('vault', 'locked');
     await a.put('docs', 'folder/', '');
   });
   const marker = await b.mark('docs', 'hidden');
@@ -40,7 +39,6 @@ it('applies deletions to what arrives later, and refuses those that it cannot ch
   await b.s3.delete('docs', 'folder/');
   const refused = b.call({ method: 'DELETE', bucket: 'vault', key: 'locked', query: { versionId: locked } });
   await expect(refused).rejects.toMatchObject({ code: 'ServiceUnavailable' });
-  await b.s3.deleteBucket('empty');
 
   const alias = b.address.url.replace('//', `//${ROOT.accessKey}:${ROOT.secretKey}@`);
   const status = await runMts(['admin', 'replicate', 'status', 'b'], { MC_HOST_b: alias });
@@ -50,8 +48,6 @@ it('applies deletions to what arrives later, and refuses those that it cannot ch
   await a.start();
   for (const site of [a, b]) {
     await expect.poll(() => ids(site, 'docs'), WAIT).toEqual([marker, hidden]);
-    await expect.poll(() => ids(site, 'empty'), WAIT).toEqual([kept]);
-    await expect.poll(() => site.setting('empty', 'policy'), WAIT).toContain('public');
   }
 });
 
@@ -60,6 +56,7 @@ it('gives neither a new bucket nor a new user anything of the deleted one', LONG
   await using b = await Member.start('b');
   await a.join([b]);
   await a.makeBucket('share');
+  await a.putDocument('share', '', { policy: '' }, publicPolicy('share'));
   await a.put('share', 'deleted');
   await a.iam.users.add('anna', 'first-secret');
   await expect.poll(() => a.isDrained('share'), WAIT).toBe(true);
@@ -72,9 +69,7 @@ it('gives neither a new bucket nor a new user anything of the deleted one', LONG
     await a.iam.users.add('anna', keyOf('anna').secretKey);
     await a.iam.policies.attach(['readwrite'], { user: 'anna' });
   });
-  await b.putDocument('share', '', { policy: '' }, publicPolicy('share'));
   const survivor = await b.put('share', 'survivor');
-  await b.iam.users.add('anna', 'second-secret');
 
   await a.start();
   for (const site of [a, b]) {
@@ -100,25 +95,4 @@ it('replaces a folder object that a site with a fast clock has written', LONG, a
       (await reader.s3.head('docs', 'dir/', { headers: UNPROXIED })).headers['x-amz-meta-writer'];
     await expect.poll(read, WAIT).toBe(writer.name);
   }
-});
-
-it('keeps the group of a user who is created again after a removal on a site with a fast clock', LONG, async () => {
-  skewClocks();
-  await using a = await Member.start('a');
-  await using b = await Member.start('b');
-  const anna = keyOf('anna');
-  await a.putUser(anna);
-  await a.iam.groups.add('team', ['anna']);
-  await a.iam.policies.attach(['readwrite'], { group: 'team' });
-  await a.join([b]);
-  await expect.poll(() => b.accepts(anna), WAIT).toBe(true);
-  a.skewMs = 600_000;
-  await b.sites.removeSites(['a'], false);
-  await a.iam.users.remove('anna');
-  await b.join([a], true);
-  await expect.poll(() => b.accepts(anna), WAIT).toBe(false);
-
-  await b.putUser(anna);
-  await b.iam.groups.add('team', ['anna']);
-  for (const site of [a, b]) await expect.poll(() => site.accepts(anna), WAIT).toBe(true);
 });

@@ -1,13 +1,10 @@
 // @module-tag long
 /** What a site does while it waits for a peer, and how it reports the wait. */
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it } from 'vitest';
 
-import { SenderChecks } from '../../../src/server/sites/senders.js';
-import { Admin } from '../../../src/shared/client/admin/admin.js';
 import { runMts } from '../../support/clients/mts.js';
-import { Site } from '../../support/servers/replication-site.js';
 import { Member, shortenTimers } from '../../support/models/sites/member.js';
-import { allowing, WAIT } from '../../support/sites/site.js';
+import { TestSite, WAIT } from '../../support/sites/site.js';
 
 it(
   'names what a catch-up waits for, and does not take an object that has yet to arrive for a missing one',
@@ -43,30 +40,18 @@ it(
   },
 );
 
-it('lists a refused change until the item is changed here or is gone', async () => {
-  await using a = await Member.start('a');
-  await using b = await Member.start('b');
-  await a.join([b]);
-  // As MinIO sends it: with the sites' key, and without naming the sender.
-  const check = vi.spyOn(SenderChecks.prototype, 'refusalOf').mockResolvedValue(undefined);
-  onTestFinished(() => check.mockRestore());
-  const peer = new Site({ url: b.address.url, ...b.siteKey });
-  const send = (path: string, message: object) =>
-    peer.admin('PUT', `site-replication/peer/${path}`, {}, Buffer.from(JSON.stringify(message)));
-  const refused = async () =>
-    (await b.sites.sitesStatus({})).mts!.waits!.flatMap((wait) => /^(.*) from another site/.exec(wait)?.[1] ?? []);
-  for (const bucket of ['changed', 'deleted']) {
-    await b.s3.createBucket(bucket);
-    await send('bucket-meta', { type: 'quota-config', bucket, quota: { quota: -1 } });
-  }
-  await send('iam-item', { type: 'policy', name: 'odd', policy: { Statment: [] } });
-  peer.close();
-  expect(await refused()).toHaveLength(3);
-  await new Admin(b.s3).setQuota('changed', 1000);
-  await b.s3.deleteBucket('deleted');
-  expect(await refused()).toEqual(['the policy "odd"']);
-  await b.iam.policies.create('odd', JSON.stringify(allowing('ListBucket')));
-  expect(await refused()).toEqual([]);
+it("lists a user of the primary who has the name of this site's root user, until it is gone", async () => {
+  await using a = await TestSite.start('a');
+  await using b = await TestSite.start('b');
+  await a.join(b);
+  const namesake = { accessKey: b.root.accessKey, secretKey: 'secret-of-a-namesake' };
+  await a.iam.users.add(namesake.accessKey, namesake.secretKey);
+  const key = await a.addAccessKey(namesake.accessKey, 'key-of-namesake');
+  const waits = async (): Promise<string> => (await b.admin.sitesStatus({})).mts!.waits!.join();
+  await expect.poll(waits, WAIT).toMatch(/differ in the user root-of-b .*differ in the access key key-of-namesake/);
+  for (const one of [namesake, key]) await expect(b.client(one).listBuckets()).rejects.toMatchObject({ status: 403 });
+  await a.iam.users.remove(namesake.accessKey);
+  await expect.poll(waits, WAIT).toBe('');
 });
 
 it("replaces the marker of a lifecycle rule with a peer's, so that one undo restores the object", async () => {

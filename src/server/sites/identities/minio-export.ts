@@ -7,6 +7,8 @@ import {
   pathOf,
   sessionPolicyIn,
   signToken,
+  tokenClaims,
+  type Claims,
   SITE_ACCESS_KEY,
   type Account,
   type Document,
@@ -114,8 +116,9 @@ export class MinioExport {
           known !== undefined && known.secretKey === key.secretKey && !isDue
             ? { ...known, expiration: wireTime(known.expiresMs) }
             : await new Identities(client.s3).accessKeys.serviceAccount(accessKey);
-        keys.set(accessKey, {
-          ...key,
+        // Nor did it have the claims of an OpenID user's key, so those stay as this site has them.
+        const claims = key.claims ?? (known !== undefined && known.parent === key.parent ? withoutPolicy(tokenClaims(known.sessionToken)) : null);
+        keys.set(accessKey, { ...key, claims,
           name: name ?? '',
           description: description ?? '',
           expiration: expiration ?? null,
@@ -127,6 +130,8 @@ export class MinioExport {
     });
   }
 }
+
+const withoutPolicy = ({ sessionPolicy: _, ...claims }: Claims): Claims => claims;
 
 function accountFrom(accessKey: string, entry: ExportedEntry, updatedAt: string): Account {
   const { secretKey, status, parent = '', groups, name = '', description = '', expiration } = entry;

@@ -25,6 +25,8 @@ import { contact } from './watch.js';
 const CONTACT_MS = 5000;
 /** For a change that concurrent ones on other sites keep overtaking. */
 const ATTEMPTS = 8;
+/** A follower that is behind must not refuse with these. A client takes most of them for "already revoked". */
+const STATE_ERRORS = ['user-not-found', 'group-not-found', 'policy-not-found', 'access-key-not-found', 'policy-unchanged'] as const;
 
 interface Tools {
   readonly following: Following;
@@ -92,7 +94,7 @@ export class ClientChanges {
   async identities<T>(attempt: (write: SharedWriter) => Promise<T>): Promise<T> {
     const { following, contacted, notify } = this.tools;
     let forwarder: Forwarder | undefined;
-    let [isChanged, isHeld] = [false, false];
+    let [isChanged, isHeld, hasRead] = [false, false, false];
     const write: SharedWriter = async (change) => {
       const outcome = await this.#writeIdentity(change, forwarder);
       isChanged = true;
@@ -104,12 +106,15 @@ export class ClientChanges {
         try {
           return await attempt(write);
         } catch (error) {
-          const isOutdated = isStorageError(error, 'precondition-failed');
+          const isOutdated =
+            isStorageError(error, 'precondition-failed') ||
+            (!hasRead && isStorageError(error, ...STATE_ERRORS) && !(await this.#isPrimary()));
+          hasRead ||= isOutdated;
           if (!isOutdated && !(error instanceof NeedsPrimary)) throw error;
           if (attempts === ATTEMPTS)
             throw new StorageError('timed-out', 'Other sites keep changing the same identity on the primary; retry');
-          if (isOutdated) await following.run({ readsAll: forwarder?.primary.product !== 'mts' });
           forwarder = await this.reachPrimary();
+          if (isOutdated && forwarder?.primary.product !== 'mts') await following.run({ readsAll: true });
         }
     } finally {
       if (isHeld) await following.waitFor(following.run(), CONTACT_MS);
@@ -118,19 +123,23 @@ export class ClientChanges {
     }
   }
 
+  async #isPrimary(): Promise<boolean> {
+    const { state, standing } = await this.context.standings.view();
+    const roles = rolesOf(state, standing);
+    return roles.stop === undefined && roles.primary === state.self;
+  }
+
   async #writeIdentity(change: IdentityWrite, forwarder: Forwarder | undefined): Promise<'held' | undefined> {
     const { standings } = this.context;
     const { path, before, after, apply } = change;
-    const { state, standing } = await standings.view();
-    const [roles, subject] = [rolesOf(state, standing), subjectAt(path)];
-    if (subject === undefined || (roles.stop === undefined && roles.primary === state.self))
-      return void (await standings.count(path, apply));
+    const subject = subjectAt(path);
+    if (subject === undefined || (await this.#isPrimary())) return void (await standings.count(path, apply));
     if (isDisabling(change)) {
       await standings.hold(path, true);
       await apply();
       return 'held';
     }
-    if (forwarder?.view.standing.term.id !== standing.term.id) throw new NeedsPrimary();
+    if (forwarder?.view.standing.term.id !== (await standings.read()).term.id) throw new NeedsPrimary();
     await forwarder.identity({ ...subject, before, after });
     if (accountIn(after)?.isEnabled !== false) await standings.hold(path, false);
     const changesExtras = contentOf(subject.kind, before, 'extras') !== contentOf(subject.kind, after, 'extras');

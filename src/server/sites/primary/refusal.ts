@@ -35,9 +35,10 @@ export function stopProblem(state: SiteState, standing: Standing, stop: Stop, of
 }
 
 export function offlineProblem({ self }: SiteState, { term }: Standing, site: Site, failure: string): Problem {
+  const isPrimary = site.deploymentID === (term.source || term.leader);
   return {
     kind: 'offline',
-    reason: `the primary site ${site.name} is unavailable (${failure}). Start it, or replace it`,
+    reason: `the ${isPrimary ? 'primary site' : 'owner of SSH keys, CORS and public access blocks, site'} ${site.name} is unavailable (${failure}). Start it, or replace it`,
     command:
       site.deploymentID === term.source
         ? shell`mts admin replicate remove ${self.name} ${site.name} --force`

@@ -17,7 +17,10 @@ export async function untilPeersAreSeenOnline(minio: Member): Promise<void> {
 export async function pendingWork(members: readonly Member[]): Promise<string[]> {
   const found: string[] = [];
   for (const site of members.filter(({ isMts }) => isMts && members.length > 1)) {
-    const { peers, incomplete = [], waits = [] } = (await site.sites.sitesStatus({ buckets: 'true' })).mts!;
+    const { peers, primary, incomplete = [], waits = [] } = (await site.sites.sitesStatus({ buckets: 'true' })).mts!;
+    if (primary?.problem !== undefined) found.push(`${site.name}: ${primary.problem.reason}`);
+    for (const { name, lagChanges, heldAccounts, error } of primary?.followers ?? [])
+      if (lagChanges || heldAccounts > 0 || error !== undefined) found.push(`${name} is behind the primary: ${error}`);
     found.push(...[...waits, ...incomplete].map((wait) => `${site.name} waits: ${JSON.stringify(wait)}`));
     if (peers.length !== members.length - 1) found.push(`${site.name} has ${peers.length} peers`);
     for (const { name, pendingChanges, errors } of peers)
