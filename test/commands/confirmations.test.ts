@@ -38,6 +38,7 @@ const PROMPTING: readonly Prompting[] = [
   { ...RECLAIM, variant: 'of 0.5', open: scenes.orphanScene, request: /dry-run=false/, unknown: /reclaim-shown/ },
   { command: 'apply', open: scenes.pruneScene, request: /remove-user/ },
   { command: 'admin replicate add', open: scenes.joinScene, request: /align\?.*dryRun=false/ },
+  { command: 'admin replicate promote', open: scenes.promotionScene },
   {
     command: 'format rebuild',
     open: () =>

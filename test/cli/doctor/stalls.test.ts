@@ -121,7 +121,7 @@ it('reports a job that waits for an offline tier', async () => {
     .toContainEqual(matching(/^warning jobs: the tier-recall job is stalled: ./));
 });
 
-it('reports a site that has lacked changes for a minute', async () => {
+it('reports a site that lacks changes of the primary', async () => {
   await using first = await startServer(KEYS);
   await using second = await startServer(KEYS);
   const client = clientOf(first);
@@ -130,8 +130,7 @@ it('reports a site that has lacked changes for a minute', async () => {
   await new ReplicationAdmin(client).addSites(sites, { replicateILMExpiry: false, force: false });
   await second.close();
   await client.createBucket('missed');
-  advanceClock(2);
   await expect
     .poll(() => findings(60_000, first.url), WAIT)
-    .toContainEqual(matching(/^warning site-replication: site "second" lacks \d+ changes .* the oldest for \d+ min/));
+    .toContainEqual(matching(/^warning site-replication: site "second" (lacks 1 change|may lack changes) .*it is offline/));
 });

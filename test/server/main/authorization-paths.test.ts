@@ -377,15 +377,19 @@ it('refuses the calls of a peer site that the owner of its service account is de
   const sealed = await sealPayload(scene.user.secretKey, Buffer.from(JSON.stringify(join)));
   expect((await call('join', sealed, scene.user)).status).toBe(200);
 
-  const setting = (type: string): [string, object] => ['bucket-meta', { type, bucket: 'shared' }];
-  const user = { type: 'iam-user', iamUser: { accessKey: 'bob', userReq: { secretKey: 'bob-secret', status: 'on' } } };
+  const change = (fields: object): [string, object] => ['change', { term: '', change: fields }];
+  const setting = (type: string): [string, object] =>
+    change({ type: 'bucket-settings', bucket: 'shared', settings: { [type]: '' } });
+  const bob = { type: 'identity', path: 'users/bob/identity.json', before: '' };
   const calls: readonly (readonly [actions: readonly string[], path: string, body?: object])[] = [
     [actionsOf('CreateBucket'), 'bucket-ops?bucket=shared&operation=make-with-versioning'],
-    [actionsOf('DeleteBucketPolicy'), ...setting('policy')],
+    [actionsOf('DeleteBucketPolicy'), ...setting('policy-config')],
     [actionsOf('DeleteBucketTagging'), ...setting('tags')],
     [actionsOf('DeleteBucketEncryption'), ...setting('sse-config')],
     [['admin:SetBucketQuota'], ...setting('quota-config')],
-    [['admin:CreateUser'], 'iam-item', user],
+    [['admin:CreateUser'], ...change({ ...bob, after: { credentials: { secretKey: 'bob-secret', status: 'on' } } })],
+    [actionsOf('CreateBucket'), ...change({ type: 'create-bucket', bucket: 'shared', objectLock: false, settings: {} })],
+    [[...actionsOf('DeleteBucket'), 's3:ForceDeleteBucket'], ...change({ type: 'delete-bucket', bucket: 'shared', isForced: true, by: '' })],
     [[...actionsOf('DeleteBucket'), 's3:ForceDeleteBucket'], 'bucket-ops?bucket=shared&operation=force-delete-bucket'],
   ];
   const faults: string[] = [];
@@ -398,8 +402,7 @@ it('refuses the calls of a peer site that the owner of its service account is de
 
   // Nothing may keep a revocation from arriving.
   await scene.deny('admin:DeleteUser', 'admin:CreateUser');
-  const removal = { type: 'iam-user', iamUser: { accessKey: 'bob', isDeleteReq: true } };
-  expect((await call('iam-item', JSON.stringify(removal))).status).toBe(200);
+  expect((await call('change', JSON.stringify(change(bob)[1]))).status).toBe(200);
   const changes = [
     { newPolicy: policyOf(ALLOW_ALL[0] ?? {}) },
     { newSecretKey: 'another-secret' },

@@ -1,5 +1,4 @@
 /** Contract: a change of the server's configuration commits only while it holds the lock under which it read the old one. */
-import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
@@ -50,21 +49,20 @@ const USER = {
 const SITE_USER = { ...USER, given: ['admin replicate add t r', ...USER.given] };
 const disableUser = admin('PUT', 'set-user-status?accessKey=alice&status=disabled');
 
-/** The lock that site replication holds while it records a change of this subject and makes it. */
-const subjectLock = (file: string, subject: string): string =>
-  `config/site-replication/mts/locks/${file}-${createHash('sha256').update(subject).digest('hex').slice(0, 32)}`;
+/** The primary site holds it while it counts a change and makes it. */
+const COUNTER_LOCK = 'config/site-replication/mts/locks/standing';
 const REPLICATED = ['mb --with-versioning t/docs r/docs', 'replicate add t/docs --remote-bucket r/docs'];
 
 const WRITERS: Record<string, Writer> = {
-  'a change of a user that is recorded for other sites': {
+  'a change of a user that is counted for other sites': {
     ...SITE_USER,
     write: disableUser,
-    lock: subjectLock('identities/2', 'user/alice'),
+    lock: COUNTER_LOCK,
   },
-  'a change of a bucket that is recorded for other sites': {
+  'a change of a bucket that is counted for other sites': {
     given: ['admin replicate add t r', 'mb t/docs'],
     write: admin('PUT', 'set-bucket-quota?bucket=docs', '{"size":1000000,"quotatype":"hard"}'),
-    lock: subjectLock('buckets/2', 'quota-config/docs'),
+    lock: COUNTER_LOCK,
     document: 'buckets/docs/.metadata.bin',
   },
   'a removal of sites': {

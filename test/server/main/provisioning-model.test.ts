@@ -63,6 +63,8 @@ class History implements AsyncDisposable {
       await request(this.ports.one, { ...ROOT, method: 'PUT', target: `/data/${prefix}/key`, timeMs: Date.now() });
     this.#two = await startServer({ drives: [join(String(this.#folder), 'two')], port: this.ports.two });
     await this.#mts('admin replicate add one two');
+    // The site that restarts is the follower, so that the other one accepts changes meanwhile.
+    await this.#mts('admin replicate promote two');
     await this.#check();
   }
 
@@ -213,7 +215,7 @@ class History implements AsyncDisposable {
       const { body } = await request(port, { ...ROOT, method: 'GET', target, timeMs: Date.now() });
       const observed = await this.#observed(port);
       last = `port ${port}: ${observed.join('; ')}\nexpected: ${this.#expected().join('; ')}`;
-      return !/"pendingChanges":[1-9]/.test(String(body)) && isDeepStrictEqual(observed, this.#expected());
+      return !/"(pendingChanges|lagChanges|heldAccounts)":[1-9]/.test(String(body)) && isDeepStrictEqual(observed, this.#expected());
     };
     for (const port of [this.ports.one, this.ports.two])
       await until(() => isSettled(port), 'the access of the model', {

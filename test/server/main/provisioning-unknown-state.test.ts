@@ -133,7 +133,6 @@ it('revokes access and creates buckets while a peer site is offline, but overwri
       async () => JSON.stringify(await mts({ two }, 'export two')).match(/"readwrite"\]/g)?.length === 2,
       'the users',
     );
-    await one.close();
     await mts({ two }, 'admin policy detach two readwrite --user ann');
   }
   const edited = { buckets: [{ name: 'more' }], users: [user('ann', ['readonly', 'readwrite']), user('bob')] };

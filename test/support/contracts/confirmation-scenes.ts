@@ -13,7 +13,7 @@ import { unpackFixture } from '../fixtures/fixture.js';
 import { temporaryFolder } from '../folders.js';
 import { Member, shortenTimers } from '../models/sites/member.js';
 import { openAdmin, type AdminFixture } from '../servers/admin-server.js';
-import { WAIT } from '../sites/site.js';
+import { keyOf, WAIT } from '../sites/site.js';
 
 export const NAMES = ['first', 'second', 'third'] as const;
 
@@ -162,6 +162,23 @@ export async function joinScene(): Promise<Scene> {
     proxy,
     add: (name) => a.s3.deleteBucket(name, { force: true }).then(() => deleted.push(name)),
     remaining: async () => (await onB()).filter((name) => deleted.includes(name)),
+  };
+}
+
+/** The site `b` cannot reach the primary `a`. Its promotion undoes the users that `c` has copied from there. */
+export async function promotionScene(): Promise<Scene> {
+  shortenTimers();
+  const [a, b, c] = await Promise.all([Member.start('a'), Member.start('b'), Member.start('c')]);
+  onTestFinished(async () => void (await Promise.all([a, b, c].map((site) => site[Symbol.asyncDispose]()))));
+  await a.join([b, c]);
+  const { deploymentID } = (await a.sites.sites()).sites!.find(({ name }) => name === 'b')!;
+  a.gateway.refuses = new RegExp(`x-mts-sender: ${deploymentID}`);
+  const onC = async (): Promise<string[]> => Object.keys(await c.iam.users.list()).sort();
+  return {
+    words: 'admin replicate promote b --force'.split(' '),
+    environment: b.alias,
+    add: (name) => a.putUser(keyOf(name)).then(() => expect.poll(onC, WAIT).toContain(name)),
+    remaining: onC,
   };
 }
 

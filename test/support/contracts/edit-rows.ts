@@ -182,7 +182,7 @@ export const WITHOUT_ROW: Readonly<Record<string, string>> = {
     admin:user:remove admin:user:svcacct:remove alias:remove cors:remove encrypt:clear idp:ldap:accesskey:sts-revoke
     idp:ldap:remove idp:openid:remove ilm:tier:remove legalhold:clear quota:clear retention:clear tag:remove website:remove`,
   'reads, or acts on data, jobs or processes': `admin:decommission:* admin:heal admin:jobs:* admin:logs admin:policy:simulate
-    admin:profile admin:prometheus:* admin:quarantine:* admin:rebalance:* admin:replicate:resync:* admin:root:adopt
+    admin:profile admin:prometheus:* admin:quarantine:* admin:rebalance:* admin:replicate:promote admin:replicate:resync:* admin:root:adopt
     admin:service:* admin:support-bundle admin:top:* admin:trace admin:user:policy anonymous:links autocomplete:* batch:*
     cluster:* config:convert event:dead-letter:* format:* ilm:restore ilm:tier:recall replicate:backlog
     replicate:resync:* rescue:* share:* autocomplete cat convert cp dashboard diff doctor du export find get head inspect ls mb

@@ -114,7 +114,7 @@ export function primaryWarnings({ problem, followers, saved }: PrimaryStatus): s
     ...followers.flatMap(({ name, online, lagChanges, error }) => {
       if (problem !== undefined || (online ? error === undefined : lagChanges === 0)) return [];
       const lack = lagChanges ? `lacks ${plural(lagChanges, 'change')}` : 'may lack changes';
-      return `site ${name} ${lack} of identities or buckets (${error ?? 'it is offline'}); see "mts admin replicate status"`;
+      return `site ${JSON.stringify(name)} ${lack} of identities or buckets (${error ?? 'it is offline'}); see "mts admin replicate status"`;
     }),
     ...saved.map(
       ({ site, command }) =>

@@ -64,12 +64,15 @@ const TABLE = `
   KMSCreateKey: POST kms/key/create
   SiteReplicationAdd: PUT site-replication/add, PUT site-replication/edit, GET site-replication/peer/idp-settings
   SiteReplicationAdd: PUT site-replication/peer/join, PUT site-replication/peer/edit, PUT site-replication/peer/align
+  SiteReplicationAdd: PUT site-replication/promote, PUT site-replication/clear-saved
   SiteReplicationRemove: PUT site-replication/remove, PUT site-replication/peer/remove
   SiteReplicationInfo: GET site-replication/info, GET site-replication/status, GET site-replication/metainfo
   SiteReplicationResync: PUT site-replication/resync/op
   SiteReplicationOperation: PUT site-replication/state/edit, PUT site-replication/peer/iam-item
   SiteReplicationOperation: PUT site-replication/peer/bucket-meta, PUT site-replication/peer/bucket-ops
   SiteReplicationOperation: PUT site-replication/peer/checkpoint, PUT site-replication/peer/missing
+  SiteReplicationOperation: PUT site-replication/peer/hint, PUT site-replication/peer/snapshot
+  SiteReplicationOperation: PUT site-replication/peer/change, PUT site-replication/peer/handover
   ServerInfo Decommission: GET pools/list, GET pools/status
   Decommission: POST pools/decommission, POST pools/cancel, GET mts/decommission-plan, POST mts/resize-plan, POST mts/resize
   Rebalance: POST rebalance/start, GET rebalance/status, POST rebalance/stop, GET mts/rebalance-plan
