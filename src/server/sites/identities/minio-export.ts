@@ -117,8 +117,12 @@ export class MinioExport {
             ? { ...known, expiration: wireTime(known.expiresMs) }
             : await new Identities(client.s3).accessKeys.serviceAccount(accessKey);
         // Nor did it have the claims of an OpenID user's key, so those stay as this site has them.
-        const claims = key.claims ?? (known !== undefined && known.parent === key.parent ? withoutPolicy(tokenClaims(known.sessionToken)) : null);
-        keys.set(accessKey, { ...key, claims,
+        const claims =
+          key.claims ??
+          (known !== undefined && known.parent === key.parent ? withoutPolicy(tokenClaims(known.sessionToken)) : null);
+        keys.set(accessKey, {
+          ...key,
+          claims,
           name: name ?? '',
           description: description ?? '',
           expiration: expiration ?? null,
