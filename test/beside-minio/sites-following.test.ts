@@ -2,18 +2,17 @@
 import { expect, it } from 'vitest';
 
 import { runMts } from '../support/clients/mts.js';
-import { publicPolicy } from '../support/models/sites/documents.js';
+import { oddPolicy, publicPolicy } from '../support/models/sites/documents.js';
 import { Member, shortenTimers } from '../support/models/sites/member.js';
 import { pendingWork } from '../support/models/sites/progress.js';
 import { tagging } from '../support/sites/scenarios.js';
-import { allowing, keyOf, setPolicy, WAIT, type Key } from '../support/sites/site.js';
+import { allowing, keyOf, rotated, setPolicy, WAIT, type Key } from '../support/sites/site.js';
 import { RELEASES } from './releases.js';
 import { MINIO } from './servers.js';
 
 const POLL = { ...WAIT, interval: 500 };
 const MESSAGES = /site-replication\/peer\//;
 
-const rotated = (accessKey: string): Key => ({ accessKey, secretKey: 'a-new-secret' });
 const inDays = (days: number): Date => new Date((Math.floor(Date.now() / 1000) + days * 86_400) * 1000);
 const settled = (...sites: Member[]): Promise<void> => expect.poll(() => pendingWork(sites), POLL).toEqual([]);
 
@@ -62,6 +61,7 @@ it.each(RELEASES)('copies the changes and removals that MinIO $date has not deli
   for (const accessKey of ['reassigned', 'dropped']) await old.admin('DELETE', 'delete-service-account', { accessKey });
   await old.addKey('rotated', rotated('reassigned'));
   await old.addKey('ada', keyOf('added'));
+  await old.admin('PUT', 'add-canned-policy', { name: 'odd' }, Buffer.from(JSON.stringify(oddPolicy('edited'))));
   for (const bucket of ['deleted', 'recreated']) await old.s3.deleteBucket(bucket, { force: false });
   await old.s3.createBucket('recreated');
   await old.call({ method: 'DELETE', bucket: 'edited', query: { tagging: '' } });
@@ -72,7 +72,7 @@ it.each(RELEASES)('copies the changes and removals that MinIO $date has not deli
     revoked: await accepted(site, ...revoked),
     granted: await accepted(site, ...granted),
     narrowed: await limitsOf(site, 'narrowed'),
-    hasPolicy: (await site.iam.policies.list()).includes('unused'),
+    policies: (await site.iam.policies.list()).filter((name) => ['unused', 'odd'].includes(name)),
     buckets: (await site.s3.listBuckets()).map(({ name }) => name),
     settings: [await site.setting('recreated', 'policy'), await site.setting('edited', 'tagging')],
   });
@@ -83,7 +83,7 @@ it.each(RELEASES)('copies the changes and removals that MinIO $date has not deli
         revoked: revoked.map(() => false),
         granted: granted.map(() => true),
         narrowed: { accountStatus: 'on', parentUser: 'ada', actions: ['s3:ListBucket'], expiration },
-        hasPolicy: false,
+        policies: ['odd'],
         buckets: ['edited', 'recreated'],
         settings: ['', ''],
       });

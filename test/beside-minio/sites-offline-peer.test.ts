@@ -7,8 +7,7 @@ import { runMts, type Ended } from '../support/clients/mts.js';
 import { temporaryFolder } from '../support/folders.js';
 import { Member } from '../support/models/sites/member.js';
 import { sampled } from '../support/soak.js';
-import { rotated } from '../support/sites/concurrent-revocations.js';
-import { keyOf, WAIT } from '../support/sites/site.js';
+import { keyOf, rotated, WAIT } from '../support/sites/site.js';
 import { RELEASES } from './releases.js';
 
 const POLL = { ...WAIT, interval: 1000 };

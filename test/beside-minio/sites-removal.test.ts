@@ -5,7 +5,7 @@ import { publicPolicy } from '../support/models/sites/documents.js';
 import { Member, shortenTimers } from '../support/models/sites/member.js';
 import { pendingWork } from '../support/models/sites/progress.js';
 import { Site } from '../support/servers/replication-site.js';
-import { keyOf, setPolicy, WAIT } from '../support/sites/site.js';
+import { keyOf, WAIT } from '../support/sites/site.js';
 import { MINIO } from './servers.js';
 
 const REMOVED = 'Site old has removed the site far';
@@ -26,17 +26,19 @@ async function removeDuringOutage(minio: Member, name: string, offline: readonly
   await Promise.all(offline.map((site) => site.start()));
 }
 
-/** Deletes that version, and grants access by a user and by a bucket policy. */
+/** Deletes that version. The site has no primary that it may use, so it refuses a new user and a bucket policy. */
 async function changeOn(site: Member, versionId: string): Promise<void> {
   await site.s3.delete('docs', 'kept', { versionId });
-  await site.putUser(keyOf('anna')).then(() => setPolicy(site.s3, 'anna', 'readwrite'));
-  await site.putDocument('docs', '', { policy: '' }, publicPolicy('docs'));
+  await expect(site.putUser(keyOf('anna'))).rejects.toMatchObject({ status: 503 });
+  await expect(site.putDocument('docs', '', { policy: '' }, publicPolicy('docs'))).rejects.toMatchObject({
+    status: 503,
+  });
 }
 
 async function expectUnchanged(...sites: Member[]): Promise<void> {
   for (const site of sites) {
-    const state = [await site.keys('docs'), await site.accepts(keyOf('anna')), await site.setting('docs', 'policy')];
-    expect(state).toEqual([['kept'], false, '']);
+    const state = [await site.keys('docs'), await site.iam.users.list(), await site.setting('docs', 'policy')];
+    expect(state).toEqual([['kept'], {}, '']);
   }
 }
 
@@ -213,7 +215,7 @@ it('exchanges nothing with a MinIO site that has removed itself while the others
   const versionId = await joinWithVersion(old, near, far);
   await removeDuringOutage(old, 'old', [near, far]);
   await changeOn(far, versionId);
-  await expect.poll(async () => [await near.keys('docs'), await near.accepts(keyOf('anna'))], WAIT).toEqual([[], true]);
+  await expect.poll(() => near.keys('docs'), WAIT).toEqual([]);
   const removed = 'Site old has removed itself';
   await expect.poll(async () => JSON.stringify(await far.targets('docs')), WAIT).toContain(removed);
   const peer = new Site({ url: far.address.url, ...far.siteKey });
@@ -224,7 +226,7 @@ it('exchanges nothing with a MinIO site that has removed itself while the others
   await expectUnchanged(old);
 });
 
-it('replicates between mts sites while MinIO does not respond', async () => {
+it('replicates objects between mts sites while MinIO does not respond', async () => {
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');
   await using far = await Member.start('far');
@@ -234,7 +236,4 @@ it('replicates between mts sites while MinIO does not respond', async () => {
   await changeOn(far, versionId);
   for (let index = 0; index < 200; index++) await far.put('docs', `log/${index}`);
   await expect.poll(() => near.keys('docs'), WAIT).toEqual(await far.keys('docs'));
-  await expect.poll(() => near.accepts(keyOf('anna')), WAIT).toBe(true);
-  await far.iam.users.remove('anna');
-  await expect.poll(() => near.accepts(keyOf('anna')), WAIT).toBe(false);
 });

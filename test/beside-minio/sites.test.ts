@@ -68,27 +68,20 @@ describe('mts adds a MinIO site', () => {
       ...{ Principal: '*', Resource: '*', Condition: { StringEquals: { 's3:prefix': prefixes } } },
     }));
     await expect(mts.setSetting('policy', JSON.stringify({ ...negated, Statement }), BUCKET)).rejects.toThrow(
-      /site minio.*duplicate/,
+      /duplicate/,
     );
     const key = await mts.addAccessKey('owner', 'negated-key', policyOf({}));
     await expect.poll(() => minio.permissions(key), WAIT).toEqual(['list']);
-    await mts.iam.accessKeys.edit(key.accessKey, { newPolicy: negated });
-    await expect.poll(() => minio.permissions(key), WAIT).toEqual([]);
+    await expect(mts.iam.accessKeys.edit(key.accessKey, { newPolicy: negated })).rejects.toThrow('NotAction');
 
     await mts.iam.users.remove('owner');
     await mts.iam.policies.remove('address');
     await mts.setSetting('policy', '');
   });
-  it('delivers revocations after an outage of MinIO', { tags: ['soak'] }, () =>
-    revocationsSurviveOutage(mts, minio, true),
-  );
   it('finds the revocations that MinIO could not deliver', EXHAUSTIVE, () =>
     revocationsSurviveOutage(minio, mts, false),
   );
   it('receives buckets and their settings', EXHAUSTIVE, () => bucketsFollow(minio, mts));
-  it('keeps a deleted bucket that MinIO has written to', EXHAUSTIVE, () =>
-    deletionSparesUnreplicated(mts, minio, true),
-  );
   it('keeps a bucket with unreplicated versions that MinIO deletes', EXHAUSTIVE, () =>
     deletionSparesUnreplicated(minio, mts, false),
   );

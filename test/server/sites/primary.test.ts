@@ -60,7 +60,13 @@ it('refuses changes without the primary, but disables an account at once and for
   await settled(a, b);
   const keys = ['anna', 'key-of-bert', 'bert', 'cleo', 'dora'].map((name) => keyOf(name));
   for (const site of [a, b])
-    expect(await Promise.all(keys.map((key) => site.accepts(key))), site.name).toEqual([false, false, true, true, false]);
+    expect(await Promise.all(keys.map((key) => site.accepts(key))), site.name).toEqual([
+      false,
+      false,
+      true,
+      true,
+      false,
+    ]);
   await b.iam.users.setStatus('anna', 'enabled');
   expect([await a.accepts(keyOf('anna')), await b.accepts(keyOf('anna'))]).toEqual([true, true]);
 });
@@ -82,7 +88,9 @@ it('fails over, lists what the former primary had, and fails back', async () => 
   const mts = commandOf(a, b);
   await a.join([b]);
   for (const name of ['anna', 'bert']) await addUser(a, name);
-  expect((await mts('cluster status b')).stdout.replaceAll(/\s+/g, ' ')).toContain('Primary site: a (term 1); b: 0 changes');
+  expect((await mts('cluster status b')).stdout.replaceAll(/\s+/g, ' ')).toContain(
+    'Primary site: a (term 1); b: 0 changes',
+  );
   cut(true, a, b);
   await a.iam.users.setStatus('anna', 'disabled');
   await a.iam.users.remove('bert');
@@ -91,8 +99,14 @@ it('fails over, lists what the former primary had, and fails back', async () => 
   await a.put('docs', 'note');
   await a.stop();
 
-  expect(await mts('admin replicate promote b')).toMatchObject({ code: 1, stderr: expect.stringContaining('--force') as string });
-  expect(await mts('admin replicate promote b --force')).toMatchObject({ code: 1, stderr: expect.stringContaining('--yes') as string });
+  expect(await mts('admin replicate promote b')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('--force') as string,
+  });
+  expect(await mts('admin replicate promote b --force')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('--yes') as string,
+  });
   await expect(b.admin('PUT', 'site-replication/promote')).rejects.toThrow('The site a does not respond');
   expect(await mts('admin replicate promote b --force --yes')).toMatchObject({ code: 0 });
   await addUser(b, 'cleo');
@@ -103,7 +117,9 @@ it('fails over, lists what the former primary had, and fails back', async () => 
   const status = await mts('admin replicate status b');
   expect(status.code).toBe(1);
   expect(status.stdout).toMatch(/^Primary: b \(term 2\)\nFollower a: 0 changes behind\nSaved/);
-  expect(status.stdout).toMatch(/ {2}user bert\n {4}a: missing\n {4}b: enabled[^]*policy of bucket docs|policy of bucket docs[^]*user bert/);
+  expect(status.stdout).toMatch(
+    / {2}user bert\n {4}a: missing\n {4}b: enabled[^]*policy of bucket docs|policy of bucket docs[^]*user bert/,
+  );
   expect(status.stdout).not.toContain('secret-of-');
   for (const site of [a, b]) {
     expect([await usersOf(site), await site.accepts(keyOf('anna'))]).toEqual([['anna', 'bert', 'cleo'], false]);
@@ -112,7 +128,10 @@ it('fails over, lists what the former primary had, and fails back', async () => 
   }
   const [, clear = ''] = /^ {2}mts (.*--clear-saved)$/m.exec(status.stdout) ?? [];
   expect(await mts(clear)).toMatchObject({ code: 0 });
-  expect(await mts('admin replicate promote a')).toMatchObject({ code: 0, stdout: 'Site a is the primary, in term 3.\n' });
+  expect(await mts('admin replicate promote a')).toMatchObject({
+    code: 0,
+    stdout: 'Site a is the primary, in term 3.\n',
+  });
   await addUser(b, 'dora');
   expect(await usersOf(a)).toContain('dora');
   expect(await mts('admin replicate status b')).toMatchObject({ code: 0 });
@@ -149,7 +168,8 @@ it('stops when two sites claim one term', async () => {
   cut(true, a, b, c);
   for (const site of [b, c]) await promote(site.sites).then(() => site.putUser(keyOf(`of-${site.name}`)));
   cut(false, a, b, c);
-  for (const site of [a, b, c]) await expect.poll(async () => (await statusOf(site)).problem?.kind, WAIT).toBe('two-primaries');
+  for (const site of [a, b, c])
+    await expect.poll(async () => (await statusOf(site)).problem?.kind, WAIT).toBe('two-primaries');
   expect([await usersOf(b), await usersOf(c)]).toEqual([['of-b'], ['of-c']]);
   await promote(c.sites);
   await settled(a, b, c);
@@ -159,7 +179,11 @@ it('stops when two sites claim one term', async () => {
 it('reads nothing while nothing changes, and otherwise only what has changed', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
-  await forEachParallel(Array.from({ length: 20 }, (_, index) => `user-${index}`), 4, (name) => a.putUser(keyOf(name)));
+  await forEachParallel(
+    Array.from({ length: 20 }, (_, index) => `user-${index}`),
+    4,
+    (name) => a.putUser(keyOf(name)),
+  );
   await a.join([b]);
   await settled(a, b);
   const requests: string[] = [];

@@ -37,7 +37,13 @@ afterAll(async () => {
 
 const mts = (...words: string[]): ReturnType<typeof runMts> => runMts(words, { ...a.alias, ...b.alias });
 
-function peerCall(key: Key, path: string, message: unknown, query: Record<string, string> = {}, site = a): Promise<Buffer> {
+function peerCall(
+  key: Key,
+  path: string,
+  message: unknown,
+  query: Record<string, string> = {},
+  site = a,
+): Promise<Buffer> {
   const body = Buffer.from(JSON.stringify(message));
   return new IdentityCalls(site.client(key)).bytes('PUT', `site-replication/peer/${path}`, { body, query });
 }

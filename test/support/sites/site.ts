@@ -35,6 +35,7 @@ interface SiteOptions {
 }
 
 export const keyOf = (name: string): Key => ({ accessKey: name, secretKey: `secret-of-${name}` });
+export const rotated = (accessKey: string): Key => ({ accessKey, secretKey: 'a-new-secret' });
 
 export function allowing(...actions: readonly string[]): { Version: string; Statement: object[] } {
   const Resource = [`arn:aws:s3:::${BUCKET}`, `arn:aws:s3:::${BUCKET}/*`];
