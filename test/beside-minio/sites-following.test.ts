@@ -121,6 +121,15 @@ it.each(RELEASES)("makes a follower's changes on MinIO $date before it acknowled
   await next.editKey('job', { newPolicy: { Version: '2012-10-17', Statement: [] } });
   expect((await old.iam.accessKeys.serviceAccount('job')).policy).toContain('Deny');
 
+  // MinIO's usual calls take a disabled user for a missing one.
+  await next.iam.users.setStatus('ada', 'disabled');
+  await next.addKey('ada', keyOf('later'));
+  for (const policy of ['readonly', '']) {
+    await setPolicy(next.s3, 'ada', policy);
+    expect((await old.iam.users.info('ada')).policyName?.replace(',', '') ?? '').toBe(policy);
+  }
+  expect((await old.iam.accessKeys.serviceAccount('later')).parentUser).toBe('ada');
+
   await next.iam.users.remove('ada');
   for (const site of sites) expect(await accepted(site, keyOf('ada'), keyOf('job')), site.name).toEqual([false, false]);
 });
@@ -169,6 +178,7 @@ it('removes nothing from mts sites that add an empty MinIO site, even if it cann
   await using far = await Member.start('far');
   await near.join([far]);
   await addUsers(near, 'ada', 'bob');
+  await near.addKey('bob', keyOf('of-bob'));
   await near.iam.users.setStatus('bob', 'disabled');
   for (const name of ['job', 'paused']) await near.addKey('ada', keyOf(name));
   await near.editKey('paused', { newStatus: 'off' });

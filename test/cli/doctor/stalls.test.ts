@@ -132,5 +132,7 @@ it('reports a site that lacks changes of the primary', async () => {
   await client.createBucket('missed');
   await expect
     .poll(() => findings(60_000, first.url), WAIT)
-    .toContainEqual(matching(/^warning site-replication: site "second" (lacks 1 change|may lack changes) .*it is offline/));
+    .toContainEqual(
+      matching(/^warning site-replication: site "second" (lacks 1 change|may lack changes) .*it is offline/),
+    );
 });

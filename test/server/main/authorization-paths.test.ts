@@ -388,8 +388,14 @@ it('refuses the calls of a peer site that the owner of its service account is de
     [actionsOf('DeleteBucketEncryption'), ...setting('sse-config')],
     [['admin:SetBucketQuota'], ...setting('quota-config')],
     [['admin:CreateUser'], ...change({ ...bob, after: { credentials: { secretKey: 'bob-secret', status: 'on' } } })],
-    [actionsOf('CreateBucket'), ...change({ type: 'create-bucket', bucket: 'shared', objectLock: false, settings: {} })],
-    [[...actionsOf('DeleteBucket'), 's3:ForceDeleteBucket'], ...change({ type: 'delete-bucket', bucket: 'shared', isForced: true, by: '' })],
+    [
+      actionsOf('CreateBucket'),
+      ...change({ type: 'create-bucket', bucket: 'shared', objectLock: false, settings: {} }),
+    ],
+    [
+      [...actionsOf('DeleteBucket'), 's3:ForceDeleteBucket'],
+      ...change({ type: 'delete-bucket', bucket: 'shared', isForced: true, by: '' }),
+    ],
     [[...actionsOf('DeleteBucket'), 's3:ForceDeleteBucket'], 'bucket-ops?bucket=shared&operation=force-delete-bucket'],
   ];
   const faults: string[] = [];

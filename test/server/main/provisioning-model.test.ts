@@ -215,7 +215,10 @@ class History implements AsyncDisposable {
       const { body } = await request(port, { ...ROOT, method: 'GET', target, timeMs: Date.now() });
       const observed = await this.#observed(port);
       last = `port ${port}: ${observed.join('; ')}\nexpected: ${this.#expected().join('; ')}`;
-      return !/"(pendingChanges|lagChanges|heldAccounts)":[1-9]/.test(String(body)) && isDeepStrictEqual(observed, this.#expected());
+      return (
+        !/"(pendingChanges|lagChanges|heldAccounts)":[1-9]/.test(String(body)) &&
+        isDeepStrictEqual(observed, this.#expected())
+      );
     };
     for (const port of [this.ports.one, this.ports.two])
       await until(() => isSettled(port), 'the access of the model', {

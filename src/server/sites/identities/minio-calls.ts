@@ -85,7 +85,8 @@ async function editGroup({ groups }: Identities, { name, before, after }: Identi
     await groups.setStatus(name, to.isEnabled ? 'enabled' : 'disabled');
 }
 
-async function editAttachment({ policies }: Identities, { kind, name, before, after }: IdentityEdit): Promise<void> {
+async function editAttachment(iam: Identities, { kind, name, before, after }: IdentityEdit): Promise<void> {
+  const { policies, users } = iam;
   const [from, to] = [attachmentOf(before ?? {}).policies, attachmentOf(after ?? {}).policies];
   const [added, removed] = [lacking(to, from), lacking(from, to)];
   const isGroup = kind === 'attachedToGroup';
@@ -96,8 +97,13 @@ async function editAttachment({ policies }: Identities, { kind, name, before, af
     if (removed.length > 0) await policies.detach(removed, holder, directory);
   } catch (error) {
     // Only the older call changes the policies of a disabled group.
-    if (!isS3Error(error, 'XMinioAdminGroupDisabled')) throw error;
-    await policies.replace(to, holder);
+    if (isS3Error(error, 'XMinioAdminGroupDisabled')) return policies.replace(to, holder);
+    if (!isS3Error(error, 'XMinioAdminNoSuchUser') || directory === 'ldap') throw error;
+    // Only an import changes those of a disabled user. It would also accept a removed one, for whom this read fails.
+    const current = (await users.info(name)).policyName?.split(',').filter(Boolean) ?? [];
+    // MinIO deletes the record of an empty text, and the healing of another MinIO site would then restore the policies.
+    const policy = [...lacking(current, [...added, ...removed]), ...added].join() || ',';
+    await iam.importEntry('user_mappings', name, { version: 1, policy });
   }
 }
 
@@ -138,11 +144,12 @@ async function editKey(context: SiteContext, peer: Peer, iam: Identities, edit: 
 async function createKey(context: SiteContext, peer: Peer, iam: Identities, key: Account): Promise<void> {
   const { accessKey, secretKey, parent, groups, name, description, expiresMs } = key;
   const fields = { accessKey, secretKey, name, description };
-  if ((await context.changes.directory()).users.has(parent)) {
+  if ((await context.changes.directory()).users.get(parent)?.isEnabled === true) {
     const expiration = expiresMs === undefined ? undefined : new Date(expiresMs);
     return void (await iam.accessKeys.create({ ...fields, targetUser: parent, policy: policyOf(key), expiration }));
   }
-  // Only the message of a peer carries the claims of an identity provider. MinIO does not pass it on.
+  // Only the message of a peer carries the claims of an identity provider, or works for a disabled user. MinIO does not
+  // pass it on.
   const { sessionPolicy: _, ...claims } = tokenClaims(key.sessionToken);
   const send = async (to: Peer): Promise<void> => {
     const sessionPolicy = await policyFor(to, policyOf(key));

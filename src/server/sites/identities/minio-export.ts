@@ -81,7 +81,7 @@ export class MinioExport {
     }
     for (const [file, kind] of ATTACHMENTS)
       for (const [name, { policy }] of read(file))
-        if (policy) documents.set(pathOf[kind](name), { version: 1, policy, updatedAt });
+        if (policy?.replaceAll(',', '')) documents.set(pathOf[kind](name), { version: 1, policy, updatedAt });
     const keys = new Map(read('svcaccts').filter(([name]) => name !== SITE_ACCESS_KEY));
     if (!peer.isMts) await this.#addDetails(peer, keys, changedKeys, unknown);
     for await (const [name, key] of inSlices(keys))
@@ -117,8 +117,12 @@ export class MinioExport {
             ? { ...known, expiration: wireTime(known.expiresMs) }
             : await new Identities(client.s3).accessKeys.serviceAccount(accessKey);
         // Nor did it have the claims of an OpenID user's key, so those stay as this site has them.
-        const claims = key.claims ?? (known !== undefined && known.parent === key.parent ? withoutPolicy(tokenClaims(known.sessionToken)) : null);
-        keys.set(accessKey, { ...key, claims,
+        const claims =
+          key.claims ??
+          (known !== undefined && known.parent === key.parent ? withoutPolicy(tokenClaims(known.sessionToken)) : null);
+        keys.set(accessKey, {
+          ...key,
+          claims,
           name: name ?? '',
           description: description ?? '',
           expiration: expiration ?? null,

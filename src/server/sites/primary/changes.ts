@@ -26,7 +26,13 @@ const CONTACT_MS = 5000;
 /** For a change that concurrent ones on other sites keep overtaking. */
 const ATTEMPTS = 8;
 /** A follower that is behind must not refuse with these. A client takes most of them for "already revoked". */
-const STATE_ERRORS = ['user-not-found', 'group-not-found', 'policy-not-found', 'access-key-not-found', 'policy-unchanged'] as const;
+const STATE_ERRORS = [
+  'user-not-found',
+  'group-not-found',
+  'policy-not-found',
+  'access-key-not-found',
+  'policy-unchanged',
+] as const;
 
 interface Tools {
   readonly following: Following;

@@ -1,8 +1,4 @@
 /** The lifecycle rules, retention rules and policies of the tests of sites. */
-export const EXPIRE_MARKERS =
-  '<LifecycleConfiguration><Rule><ID>markers</ID><Status>Enabled</Status><Filter></Filter><Expiration>' +
-  '<ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration></Rule></LifecycleConfiguration>';
-
 export const EXPIRE_NONCURRENT =
   '<LifecycleConfiguration><Rule><ID>old</ID><Status>Enabled</Status><Filter></Filter><NoncurrentVersionExpiration>' +
   '<NoncurrentDays>1</NoncurrentDays></NoncurrentVersionExpiration></Rule></LifecycleConfiguration>';
@@ -27,9 +23,4 @@ export const oddPolicy = (bucket: string, more: object = {}): object => ({
       ...more,
     },
   ],
-});
-
-export const DENY_ALL = JSON.stringify({
-  Version: '2012-10-17',
-  Statement: [{ Effect: 'Deny', Action: ['s3:*'], Resource: ['arn:aws:s3:::*'] }],
 });

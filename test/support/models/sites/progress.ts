@@ -1,18 +1,6 @@
-/** What the sites of a history have yet to do. */
-import { expect, vi } from 'vitest';
-
+/** What sites have yet to do. */
 import { compareSites } from '../../../../src/shared/client/verify/site.js';
 import type { Member } from './member.js';
-
-export const SETTLED = { timeout: Number(process.env['MTS_TEST_SETTLE_MS'] ?? 200_000), interval: 500 };
-
-/** MinIO treats a peer that has returned as offline until its next health check. */
-export async function untilPeersAreSeenOnline(minio: Member): Promise<void> {
-  await vi.waitFor(async () => {
-    const targets = await minio.admin('GET', 'list-remote-targets', { bucket: 'vault', type: '' });
-    expect(targets).not.toMatch(/"isOnline":\s*false/);
-  }, SETTLED);
-}
 
 export async function pendingWork(members: readonly Member[]): Promise<string[]> {
   const found: string[] = [];
