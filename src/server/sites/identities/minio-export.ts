@@ -81,7 +81,7 @@ export class MinioExport {
     }
     for (const [file, kind] of ATTACHMENTS)
       for (const [name, { policy }] of read(file))
-        if (policy) documents.set(pathOf[kind](name), { version: 1, policy, updatedAt });
+        if (policy?.replaceAll(',', '')) documents.set(pathOf[kind](name), { version: 1, policy, updatedAt });
     const keys = new Map(read('svcaccts').filter(([name]) => name !== SITE_ACCESS_KEY));
     if (!peer.isMts) await this.#addDetails(peer, keys, changedKeys, unknown);
     for await (const [name, key] of inSlices(keys))
