@@ -10,7 +10,6 @@ export { applyEdit } from './startup/apply-edit.js';
 export { findDifferences, resolutionOf, type Difference } from './startup/differences.js';
 export { withoutCreated } from './startup/identities.js';
 export { fileDigest, recordedFile, recordedSecrets, type OldRecord } from './startup/old-record.js';
-export { commonPolicy, isCoveredBy, withStatement } from './startup/policies.js';
 export {
   ACCOUNT_SECTIONS,
   differingSecrets,

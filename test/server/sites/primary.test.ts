@@ -107,7 +107,7 @@ it('fails over, lists what the former primary had, and fails back', async () => 
     code: 1,
     stderr: expect.stringContaining('--yes') as string,
   });
-  await expect(b.admin('PUT', 'site-replication/promote')).rejects.toThrow('The site a does not respond');
+  await expect(b.admin('PUT', 'site-replication/promote', {})).rejects.toThrow('The site a does not respond');
   expect(await mts('admin replicate promote b --force --yes')).toMatchObject({ code: 0 });
   await addUser(b, 'cleo');
   cut(false, a, b);

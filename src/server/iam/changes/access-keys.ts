@@ -4,7 +4,6 @@ import {
   checkAccessKey,
   checkKeyAttributes,
   checkSecretKey,
-  heldPolicy,
   isNoPolicy,
   KEY_POLICY_LENGTH_MAX,
   validatePolicy,
@@ -28,8 +27,6 @@ export interface AccessKeyInfo {
   readonly expires?: { readonly ms: number | undefined } | undefined;
   /** The policy that restricts the key; with an empty document, it inherits all of the user's permissions. */
   readonly policy?: unknown;
-  /** The policy is in effect on a peer site, so the limits for new policies do not apply. */
-  readonly isFromPeer?: boolean;
 }
 
 export interface NewAccessKey extends AccessKeyInfo {
@@ -128,12 +125,12 @@ function changed(before: Document, claims: Claims, attributes: AccessKeyInfo): D
   };
 }
 
-function narrowed(before: Claims, { policy, isFromPeer = false }: AccessKeyInfo): Claims {
+function narrowed(before: Claims, { policy }: AccessKeyInfo): Claims {
   const { sessionPolicy: _, ...claims } = before;
   // Validated first: a document whose only field is misspelt would pass for an empty one.
-  const text = JSON.stringify((isFromPeer ? heldPolicy : validatePolicy)(policy ?? {}));
+  const text = JSON.stringify(validatePolicy(policy ?? {}));
   if (isNoPolicy(policy)) return { ...claims, 'sa-policy': 'inherited-policy' };
-  if (!isFromPeer && Math.min(text.length, JSON.stringify(policy).length) > KEY_POLICY_LENGTH_MAX)
+  if (Math.min(text.length, JSON.stringify(policy).length) > KEY_POLICY_LENGTH_MAX)
     throw new StorageError(
       'policy-too-large',
       `The policy of an access key must not exceed ${KEY_POLICY_LENGTH_MAX} characters`,

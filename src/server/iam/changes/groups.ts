@@ -38,16 +38,6 @@ export async function leaveGroup(draft: Draft, group: string, members: readonly 
   await draft.remove(pathOf.group(group));
 }
 
-/** Creates the group if it does not exist. The members must be users. */
-export async function replaceGroup(
-  draft: Draft,
-  group: string,
-  now: Pick<Group, 'isEnabled' | 'members'>,
-): Promise<void> {
-  if (!draft.directory.groups.has(group)) checkGroupName(group);
-  await write(draft, group, now);
-}
-
 export async function setGroupStatus(draft: Draft, group: string, isEnabled: boolean): Promise<void> {
   knownGroup(draft, group);
   await write(draft, group, { ...(await memberDocument(draft, group)), isEnabled });

@@ -119,7 +119,7 @@ export class MinioExport {
         // Nor did it have the claims of an OpenID user's key, so those stay as this site has them.
         const claims =
           key.claims ??
-          (known !== undefined && known.parent === key.parent ? withoutPolicy(tokenClaims(known.sessionToken)) : null);
+          (known !== undefined && known.parent === key.parent ? withoutPolicy(known.sessionToken) : null);
         keys.set(accessKey, {
           ...key,
           claims,
@@ -135,7 +135,10 @@ export class MinioExport {
   }
 }
 
-const withoutPolicy = ({ sessionPolicy: _, ...claims }: Claims): Claims => claims;
+function withoutPolicy(token: string): Claims {
+  const { sessionPolicy: _, ...claims } = tokenClaims(token);
+  return claims;
+}
 
 function accountFrom(accessKey: string, entry: ExportedEntry, updatedAt: string): Account {
   const { secretKey, status, parent = '', groups, name = '', description = '', expiration } = entry;

@@ -2,7 +2,6 @@
 import { errorMessage, isStorageError, StorageError, withLimit } from '../../../shared/base/index.js';
 import type { BucketSettings } from '../../../shared/bucket/index.js';
 import type { Held } from '../../../engine/cluster/index.js';
-import type { Document } from '../../iam/index.js';
 import { acceptBucket } from '../buckets/accept.js';
 import { copyBucket, copyLockedBucket } from '../buckets/copy.js';
 import { findBucket, lockingBucket } from '../buckets/identity.js';
@@ -52,7 +51,7 @@ function isDisabling({ path, before, after }: IdentityWrite): boolean {
   const subject = subjectAt(path);
   if (subject === undefined || before === undefined || accountIn(after)?.isEnabled !== false) return false;
   return (
-    contentOf(subject.kind, withStatus(before, false), 'all') === contentOf(subject.kind, after as Document, 'all')
+    contentOf(subject.kind, withStatus(before, false), 'all') === contentOf(subject.kind, after, 'all')
   );
 }
 

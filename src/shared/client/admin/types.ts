@@ -2,7 +2,7 @@
  * Admin API responses from mts and MinIO. Either server may omit optional members; only mts sends `mts` members.
  * Durations are in nanoseconds, sizes in bytes, times in RFC 3339.
  */
-import type { PrimaryStatus } from '../replication/primary-types.js';
+import type { PrimaryStatus } from './primary-types.js';
 import type { LossSummary, StoredParity } from './data-types.js';
 
 export interface WireCallCounts {

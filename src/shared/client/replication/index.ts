@@ -5,7 +5,7 @@ import { IdentityCalls } from '../identities/calls.js';
 import { PeerSites, type PeerReach } from '../identities/peer-sites.js';
 import type { S3 } from '../s3.js';
 import type { Query } from '../sign.js';
-import type { PromotionPlan } from './primary-types.js';
+import type { PromotionPlan } from '../admin/primary-types.js';
 import type {
   BacklogEntry,
   RemoteTarget,
@@ -20,7 +20,7 @@ import type {
   TargetPart,
 } from './types.js';
 
-export type * from './primary-types.js';
+export type * from '../admin/primary-types.js';
 export type * from './types.js';
 
 /** The bit of the real-time metrics that selects a site's resync. */

@@ -1,6 +1,6 @@
 /** Replication as the admin API of mts and MinIO reports it. Durations are nanoseconds. */
 import type { ReplicationTargetStatus } from '../admin/types.js';
-import type { PrimaryStatus } from './primary-types.js';
+import type { PrimaryStatus } from '../admin/primary-types.js';
 
 export interface RemoteTarget {
   readonly arn?: string;

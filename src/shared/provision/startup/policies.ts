@@ -131,19 +131,6 @@ export function editedPolicy(versions: Versions<Json>, bucket?: string): Json {
   return statements.length > 0 ? policyOf(statements) : {};
 }
 
-/** True if the texts show that the policy allows nothing more, and denies nothing less, than the limit. */
-export function isCoveredBy(policy: Json, limit: Json): boolean {
-  if (grantsMore(policyOf(denialsOf(policy)), policyOf(realDenialsOf(limit)))) return false;
-  const [known, outer] = [new Set(policyPermissions(limit)), permissionsOf(grantsOf(limit))];
-  const isKnown = (one: Permission): boolean =>
-    policyPermissions({ Statement: statementsFor([one]) }).every((text) => known.has(text));
-  return permissionsOf(grantsOf(policy)).every((one) => isKnown(one) || outer.some((other) => covers(other, one)));
-}
-
-/** Allows what both policies allow, and denies what either denies. It is `{}` if no statement is left. */
-export const commonPolicy = (one: Json, other: Json): Json =>
-  editedPolicy({ current: other, previous: one, next: one });
-
 /** For an existing named policy or access key, where `{}` is invalid or allows everything. */
 export const withStatement = (policy: Json): Json => (isEmpty(policy) ? policyOf([NO_EFFECT]) : policy);
 
