@@ -130,8 +130,9 @@ async function checkIsolation(workers: number, isThorough: boolean): Promise<voi
 
   // Without the flag, the same drives have these effects.
   await original.start();
-  for (const path of ['/NOTIFY', '/AUDIT', '/data/pending', '/peer/iam-item'])
+  for (const path of ['/NOTIFY', '/AUDIT', '/data/pending'])
     await expect.poll(() => site.keys('data').then(() => received.join()), WAIT).toContain(path);
+  await expect.poll(() => mts('admin user list peer'), WAIT).toContain('tester');
   await expect.poll(() => toTier.writes.join(), WAIT).toContain('PUT');
   await expect.poll(() => site.keys('data'), WAIT).not.toContain('expiring');
 }

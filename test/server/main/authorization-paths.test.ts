@@ -376,6 +376,7 @@ it('refuses the calls of a peer site that the owner of its service account is de
     scene.signed({ method: 'PUT', target: `/minio/admin/v3/site-replication/peer/${path}`, headers: {}, body }, keys);
   const sealed = await sealPayload(scene.user.secretKey, Buffer.from(JSON.stringify(join)));
   expect((await call('join', sealed, scene.user)).status).toBe(200);
+  expect((await scene.server.admin('PUT', 'site-replication/promote?force=true')).status).toBe(200);
 
   const change = (fields: object): [string, object] => ['change', { term: '', change: fields }];
   const setting = (type: string): [string, object] =>

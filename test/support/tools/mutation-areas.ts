@@ -67,8 +67,8 @@ export const AREAS: Readonly<Record<string, Area>> = {
     processes: 'commands/mirror commands/safe-backups e2e/backups/ e2e/transfers/flags/',
   },
   sites: {
-    sources: /^src\/server\/sites\/(?:buckets|identities)\//,
-    quick: 'server/sites/decisions/ server/sites/precedence',
+    sources: /^src\/server\/sites\/(?:buckets|identities|primary)\//,
+    quick: 'server/sites/standing',
     slow: 'server/sites/',
   },
   sftp: {

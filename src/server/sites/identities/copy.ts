@@ -12,6 +12,7 @@ import {
   labelOf,
   merged,
   sharedAt,
+  sharedIdentities,
   subjectAt,
   withStatus,
 } from './shared.js';
@@ -62,6 +63,18 @@ async function stepsOf({ theirs, own, scope, hasSameOrigin }: IdentityCopy): Pro
   return steps.sort((a, b) => rankOf(a) - rankOf(b));
 }
 
+/**
+ * A change that this site has passed on during the read can have been undone on the primary before it was read. The
+ * identity then needs no step, although it differs now. MinIO is read again anyway.
+ */
+async function hasChangedHere({ changes }: SiteContext, { theirs, own }: IdentityCopy): Promise<boolean> {
+  // Such a change holds the lock until it is stored here.
+  const now = await changes.make((draft) => Promise.resolve(sharedIdentities(draft.directory, draft.root)));
+  for await (const path of inSlices(theirs.paths ?? new Set([...own.keys(), ...now.keys()])))
+    if (JSON.stringify(now.get(path)?.()) !== JSON.stringify(own.get(path)?.())) return true;
+  return false;
+}
+
 /** False if an identity has changed here meanwhile, so that it must be read again. */
 export async function copyIdentities(context: SiteContext, copy: IdentityCopy): Promise<boolean> {
   const { changes, standings, problems, outbox, clock, signal } = context;
@@ -74,7 +87,7 @@ export async function copyIdentities(context: SiteContext, copy: IdentityCopy): 
   const steps = await stepsOf(copy);
   // Other processes do not announce the temporary credentials that they issue.
   if (steps.some(({ endsSessions, before }) => endsSessions && before !== undefined)) await changes.latestDependents();
-  let isComplete = true;
+  let isComplete = !theirs.hasOrigins || !(await hasChangedHere(context, copy));
   const apply = async (draft: Draft, held: ReadonlySet<string>, step: Step): Promise<void> => {
     const { path, name, before, after } = step;
     if (JSON.stringify(sharedAt(draft.directory, draft.root, path)) !== JSON.stringify(before)) {

@@ -44,7 +44,7 @@ export class PeerSites {
       if (!isDisabling)
         throw new UsageError(
           `Nothing was changed, because the revocation could be lost: ${before.obstacle}.`,
-          'Start the missing site, remove it with "mts admin replicate remove", or make the change on an mts site. ' +
+          'Start the missing site, or remove it with "mts admin replicate remove". ' +
             'To block an account on the other sites now, use "mts admin user disable" or "mts admin accesskey disable".',
         );
       // MinIO's response can take minutes, so the user may not wait for the error.

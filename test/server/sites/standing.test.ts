@@ -1,0 +1,54 @@
+/** The decisions about terms and positions. */
+import { expect, it } from 'vitest';
+
+import { contains, counted, leading, NO_STANDING, observed, reaching } from '../../../src/server/sites/primary/standing.js';
+import type { Standing, Term } from '../../../src/server/sites/primary/standing.js';
+
+const termOf = (number: number, leader: string, more: Partial<Term> = {}): Term => ({
+  ...NO_STANDING.term,
+  number,
+  id: `${leader}${number}`,
+  leader,
+  ...more,
+});
+
+/** What the site `self` makes of the standing of the site `id`. */
+const seeing = (own: Standing, self: string, id: string, theirs: Standing): Standing =>
+  observed(own, self, { id, product: 'mts', published: { ...theirs, position: theirs.runs.at(-1), heldAccounts: 0 } });
+
+function afterChanges(standing: Standing, run: string, count: number): Standing {
+  let next = counted(standing, 'subject', run);
+  for (let left = count - 1; left > 0; left--) next = counted(next, 'subject', undefined);
+  return next;
+}
+
+const copyOf = (leader: Standing): Standing => ({
+  ...reaching(seeing(NO_STANDING, 'b', 'a', leader), leader.runs),
+  copied: leader.copied,
+});
+
+const backup = afterChanges(leading(NO_STANDING, termOf(1, 'a')), 'first', 2);
+const later = counted(backup, 'subject', undefined);
+
+it.each([0, 1, 5])('a restored leader is in doubt after %i further changes, and its follower then too', (count) => {
+  const restored = seeing(count === 0 ? backup : afterChanges(backup, 'second', count), 'a', 'b', copyOf(later));
+  expect([restored.doubt, seeing(copyOf(later), 'b', 'a', restored).doubt]).toEqual(['restored', 'restored']);
+});
+
+it('a leader that was only restarted is not in doubt, however far its follower is behind', () => {
+  expect(seeing(afterChanges(later, 'second', 500), 'a', 'b', copyOf(backup)).doubt).toBeUndefined();
+});
+
+it('a site adopts a later term, and doubts one that it has begun itself or that has the number of its own', () => {
+  const promoted = leading(copyOf(later), termOf(2, 'b'));
+  expect(seeing(later, 'a', 'b', promoted)).toMatchObject({ term: { leader: 'b' }, doubt: undefined });
+  expect(seeing(copyOf(later), 'b', 'a', promoted).doubt).toBe('restored');
+  expect(seeing(leading(later, termOf(2, 'a')), 'a', 'b', promoted).doubt).toBe('two-primaries');
+});
+
+it('a promoted site vouches only for what it has copied completely, and for nothing that came from MinIO by force', () => {
+  const { runs } = leading(reaching(copyOf(backup), later.runs), termOf(2, 'b', { forced: 2 }));
+  expect([backup, later].map((one) => contains(runs, one.runs.at(-1)))).toEqual([true, false]);
+  const besideMinio = { ...later, term: termOf(1, 'a', { source: 'minio' }) };
+  expect(contains(leading(besideMinio, termOf(2, 'a', { forced: 2 })).runs, backup.runs.at(-1))).toBe(false);
+});
