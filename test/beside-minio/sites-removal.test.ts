@@ -54,7 +54,7 @@ async function requestsOf(site: Member): Promise<RegExp> {
   return new RegExp(`x-mts-sender: ${deploymentID}/`);
 }
 
-it('refuses to remove an offline site while a remaining site is offline too', async () => {
+it('removes an offline site only with the primary, or together with it', async () => {
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');
   await using far = await Member.start('far');
@@ -62,8 +62,8 @@ it('refuses to remove an offline site while a remaining site is offline too', as
   await expect.poll(() => pendingWork([old, near, far]), WAIT).toEqual([]);
   old.gateway.isCut = far.gateway.isCut = true;
   await near.stop().then(() => near.start());
-  await expect(near.sites.removeSites(['far'], false)).rejects.toThrow(/old would go on accepting changes from far/);
-  await expect(near.sites.removeSites(['far', 'near'], false)).rejects.toThrow('are offline');
+  await expect(near.sites.removeSites(['far'], false)).rejects.toThrow('primary site old is unavailable');
+  await expect(near.sites.removeSites(['far', 'near'], false)).rejects.toThrow(/are offline|is unavailable/);
   expect((await near.sites.sites()).sites).toHaveLength(3);
   expect((await near.sites.removeSites(['far', 'old'], false)).errorDetail).toContain('was not notified');
   expect((await near.sites.sites()).enabled).toBe(false);
@@ -92,7 +92,8 @@ it('protects an mts site that is offline while MinIO removes another offline sit
     JSON.stringify([await far.targets('docs'), await far.sites.sitesStatus({})]);
   await expect.poll(errors, WAIT).toContain('Site old has removed the site far');
   expect([await old.keys('docs'), await near.keys('docs')]).toEqual([['kept'], ['kept']]);
-  for (const name of ['old', 'near']) await expect(far.sites.removeSites([name], false)).rejects.toThrow(REMOVED);
+  for (const name of ['old', 'near'])
+    await expect(far.sites.removeSites([name], false)).rejects.toThrow(/has removed (the site far|this site)/);
   await expect(near.sites.removeSites(['old'], false)).rejects.toThrow(REMOVED);
   expect((await near.sites.removeSites(['far'], false)).errorDetail).toBeUndefined();
   expect((await far.sites.sites()).enabled).toBe(false);

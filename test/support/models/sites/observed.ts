@@ -30,7 +30,8 @@ async function identitiesOf(site: SiteProcess): Promise<[string, string][]> {
     ),
     ...entries<{ policy: string }>('user_mappings').map(([name, { policy }]): [string, string] => [
       `policies of ${name}`,
-      policy || NONE,
+      // MinIO keeps an empty list as a single comma.
+      policy.replace(/^,$/, '') || NONE,
     ]),
     ...entries('policies').map(([name, document]): [string, string] => [`document of ${name}`, markIn(document)]),
   ];

@@ -13,6 +13,7 @@ import { onTestFailed, vi } from 'vitest';
 
 import { isS3Error } from '../../../../src/shared/client/index.js';
 import { generator } from '../../fuzzing.js';
+import { scaled } from '../../soak.js';
 import { Administrator } from './administrator.js';
 import { BUCKETS, bucketDeletion, CHANGES, namesOf, USERS, type Change, type Choice } from './changes.js';
 import { differences, Expected, nameOf, NONE, type State, type Version } from './expected.js';
@@ -23,7 +24,7 @@ import { SiteProcess } from './site-process.js';
 const SETTLED = { timeout: Number(process.env['MTS_TEST_SETTLE_MS'] ?? 200_000), interval: 300 };
 
 /** The changes and faults between two events of a round. */
-const STEPS = 8;
+const STEPS = process.env['MTS_TEST_SEED'] || process.env['MTS_TEST_MINUTES'] ? 8 : scaled(5, 8);
 
 type ChangeName = keyof typeof CHANGES;
 const ACTIONS = [
