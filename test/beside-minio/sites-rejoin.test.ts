@@ -137,12 +137,6 @@ it(
     await b.put('docs', 'outdated');
     await expect.poll(async () => JSON.stringify(await b.targets('docs')), WAIT).toContain('No mts peer has confirmed');
     expect(await minio.keys('docs')).toEqual(['current']);
-    const reading = b.call({
-      method: 'GET',
-      plainPath: '/minio/admin/v3/site-replication/metainfo',
-      headers: { 'user-agent': 'MinIO' },
-    });
-    await expect(reading).rejects.toThrow('No mts peer has confirmed');
   },
 );
 

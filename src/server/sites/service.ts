@@ -241,7 +241,13 @@ export class SiteService {
     if (roles.stop !== undefined) return;
     if (names === undefined || names.includes(roles.primary.name) || names.includes(state.self.name))
       await Promise.all([this.primary.readAll(), this.primary.notify()]);
-    else await this.primary.changes.reachPrimary();
+    else
+      await this.primary.changes.reachPrimary().catch((error: unknown) => {
+        // If the primary and a named site have removed each other, this removal is the administrator's choice between them.
+        const { removals } = this.context.clients;
+        const isRemoved = (except?: Site): boolean => removals.removalOf(state, roles.primary, except) !== undefined;
+        if (!isRemoved() || state.peers.filter(({ name }) => names.includes(name)).every(isRemoved)) throw error;
+      });
   }
 
   async promote(options: { readonly isForced: boolean; readonly isDryRun: boolean }): Promise<object> {

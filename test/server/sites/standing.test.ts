@@ -1,7 +1,14 @@
 /** The decisions about terms and positions. */
 import { expect, it } from 'vitest';
 
-import { contains, counted, leading, NO_STANDING, observed, reaching } from '../../../src/server/sites/primary/standing.js';
+import {
+  contains,
+  counted,
+  leading,
+  NO_STANDING,
+  observed,
+  reaching,
+} from '../../../src/server/sites/primary/standing.js';
 import type { Standing, Term } from '../../../src/server/sites/primary/standing.js';
 
 const termOf = (number: number, leader: string, more: Partial<Term> = {}): Term => ({

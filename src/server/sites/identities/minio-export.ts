@@ -118,8 +118,7 @@ export class MinioExport {
             : await new Identities(client.s3).accessKeys.serviceAccount(accessKey);
         // Nor did it have the claims of an OpenID user's key, so those stay as this site has them.
         const claims =
-          key.claims ??
-          (known !== undefined && known.parent === key.parent ? withoutPolicy(known.sessionToken) : null);
+          key.claims ?? (known !== undefined && known.parent === key.parent ? withoutPolicy(known.sessionToken) : null);
         keys.set(accessKey, {
           ...key,
           claims,

@@ -50,9 +50,7 @@ class NeedsPrimary extends Error {}
 function isDisabling({ path, before, after }: IdentityWrite): boolean {
   const subject = subjectAt(path);
   if (subject === undefined || before === undefined || accountIn(after)?.isEnabled !== false) return false;
-  return (
-    contentOf(subject.kind, withStatus(before, false), 'all') === contentOf(subject.kind, after, 'all')
-  );
+  return contentOf(subject.kind, withStatus(before, false), 'all') === contentOf(subject.kind, after, 'all');
 }
 
 export class ClientChanges {
