@@ -5,6 +5,9 @@ export type SiteErrorCode =
   | 'XMinioSiteReplicationConfigMissingError'
   | 'XMinioSiteReplicationIAMConfigMismatch';
 
+/** Said of a peer that no longer lists this site. */
+export const REMOVED_BY_PEER = 'It has removed this site; run "mts admin replicate remove --all --force" here';
+
 export class SiteError extends Error {
   override readonly name = 'SiteError';
   /** Never 5xx, which MinIO's client would retry for minutes. */

@@ -5,7 +5,7 @@ import { loadPolicyWrites, S3 } from '../../shared/client/index.js';
 import { SITE_ACCESS_KEY } from '../iam/index.js';
 import { sealPayload } from '../../shared/encoding/index.js';
 import { isBehind, type Epoch, type Epochs } from './epochs.js';
-import { OutdatedSite, SiteError } from './errors.js';
+import { OutdatedSite, REMOVED_BY_PEER, SiteError } from './errors.js';
 import { readMessage, siteInfoSchema, siteListSchema, type SiteInfo } from './messages.js';
 import { MissedRemovals } from './missed-removals.js';
 import type { Product, Published } from './primary/standing.js';
@@ -223,8 +223,7 @@ export class PeerClients {
     );
     const { mtsEpochs, mts: isMts, mtsNamesSender: namesSender, mtsStanding: published } = info;
     const self = state.peers.find(({ deploymentID }) => deploymentID === this.deploymentId);
-    if (self === undefined)
-      throw new SiteError('It has removed this site; run "mts admin replicate remove --all --force" here');
+    if (self === undefined) throw new SiteError(REMOVED_BY_PEER);
     const epoch = mtsEpochs.get(this.deploymentId);
     if ((own.returnedMs ?? 0) > (epoch?.joinedMs ?? Infinity)) throw new OutdatedSite(site.name);
     if (

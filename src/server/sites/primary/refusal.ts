@@ -1,5 +1,6 @@
 /** Why a site accepts no changes, and the command that ends it. Site names stand for aliases. */
 import { shell, StorageError } from '../../../shared/base/index.js';
+import { REMOVED_BY_PEER } from '../errors.js';
 import type { Site, SiteState } from '../state.js';
 import { sourceOf, type Standing, type Stop } from './standing.js';
 
@@ -35,6 +36,12 @@ export function stopProblem(state: SiteState, standing: Standing, stop: Stop, of
 }
 
 export function offlineProblem({ self }: SiteState, { term }: Standing, site: Site, failure: string): Problem {
+  if (failure.includes(REMOVED_BY_PEER))
+    return {
+      kind: 'offline',
+      reason: `site ${site.name} has removed this site. Leave the group`,
+      command: shell`mts admin replicate remove ${self.name} --all --force`,
+    };
   const isPrimary = site.deploymentID === (term.source || term.leader);
   return {
     kind: 'offline',
