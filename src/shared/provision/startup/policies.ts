@@ -1,6 +1,6 @@
 /** The policy documents of a start: they allow what both the server and the file allow, and what the edit added. */
 import { getOrInsert, matchesWildcard, unlessStorageError } from '../../base/index.js';
-import { grantsMore, policyPermissions, validatePolicy } from '../../policy/index.js';
+import { policyPermissions, validatePolicy } from '../../policy/index.js';
 import { denialsOf, isSamePolicy, notAmong, statementsOf, unordered } from '../documents.js';
 import { isEmpty, withoutField, type Json } from '../types.js';
 import type { Versions } from './versions.js';
