@@ -256,6 +256,9 @@ class History {
     if (meanwhile === undefined && isWithoutPrimary && status !== (disables === undefined ? 503 : 200))
       throw new Error('without its primary, a follower must disable accounts, and refuse other changes with 503');
 
+    // A follower that is cut off can disable an account that the primary has removed. That account stays removed.
+    if (disables !== undefined && this.#expected.permitted(`status of ${disables}`).includes(NONE) && round.hadFault)
+      this.#expected.mayArriveLater({ [`status of ${disables}`]: NONE });
     if (status === 200) this.#expected.acknowledge(effect);
     else if (!isWithoutPrimary || disables !== undefined) this.#expected.mayHaveApplied(effect);
     if (disables !== undefined && round.hadFault) this.#expected.mayArriveLater(effect);
