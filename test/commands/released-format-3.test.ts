@@ -97,7 +97,9 @@ it('a dead letter is replayed', async () => {
   await expect.poll(() => webhook.messages.map(({ Key }) => Key), WAIT).toEqual(['watched/rejected']);
 });
 
-it('the site outbox is delivered', async () => {
+it('the changes in the site outbox are shown, and a promotion applies them', async () => {
+  await expect.poll(() => output('admin replicate status berlin'), WAIT).toMatch(/user joiner/);
+  await output('admin replicate promote berlin --force --yes');
   await expect.poll(() => output('cat paris/later/key', 'joiner:joiner-secret'), WAIT).toBe('hello');
   await expect.poll(() => output('admin user list paris'), WAIT).toMatch(/^enabled +joiner +readwrite\s*$/);
 });

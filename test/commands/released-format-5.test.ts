@@ -20,11 +20,13 @@ it('serves its website, and the later of two changes that equally many drives ha
   expect(await shell.run('get 9000/locked/key; curl -s -H Host:site.localhost 127.0.0.1:8080/')).toBe('content\nhome');
 });
 
-it('delivers the removals that a site missed, and keeps the rest', async () => {
+it('applies the removals that a site missed, that of a user after a promotion, and keeps the rest', async () => {
   await using shell = new Shell();
   await shell.run(`${SET_UP}; serve 9001 "$PWD/two"`);
   expect(await shell.run('get 9001/shared/removed')).toBe('removed');
   await shell.run(`serve 9000 "$PWD/one"
+    until mts admin replicate status one | grep 'user removed'; do sleep 1; done
+    mts admin replicate promote one --force --yes
     until get 9001/shared/removed | grep NoSuchKey && ! mts admin user info two removed; do sleep 1; done`);
   for (const site of ['one', 'two'])
     expect(

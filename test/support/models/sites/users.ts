@@ -1,18 +1,7 @@
 /** A user who is created, changed, removed and created again, with all the credentials that were ever issued. */
 import type { Key } from '../../sites/site.js';
-import type { Member } from './member.js';
 
 export const USER_CHANGES = ['remove', 'recreate', 'recreate', 'disable', 'rotate', 'detach'] as const;
-
-/** The credentials of a user that a site accepts although they were revoked, or refuses although they are valid. */
-export async function wrongAccess(sites: readonly Member[], { expected }: ModelUser): Promise<string[]> {
-  const found: string[] = [];
-  for (const site of sites)
-    for (const [key, works] of expected)
-      if ((await site.accepts(key)) !== works)
-        found.push(`${site.name} ${works ? 'refuses' : 'accepts'} ${key.accessKey} (${key.secretKey})`);
-  return found;
-}
 
 export class ModelUser {
   /** Undefined while the user does not exist. */
