@@ -1,5 +1,6 @@
 /** A user who is created, changed, removed and created again, with all the credentials that were ever issued. */
 import type { Key } from '../../sites/site.js';
+import type { Member } from './member.js';
 
 export const USER_CHANGES = ['remove', 'recreate', 'recreate', 'disable', 'rotate', 'detach'] as const;
 
