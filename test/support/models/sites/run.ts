@@ -253,8 +253,11 @@ class History {
     this.#note(`${site.name}: ${name} ${JSON.stringify(effect)}: ${status} ${describe(failure)}`);
     if (status >= 400 && status < 500) return false;
     if (status !== 200 && !round.hadFault) throw new Error('a change has failed without a fault');
-    if (meanwhile === undefined && isWithoutPrimary && status !== (disables === undefined ? 503 : 200))
-      throw new Error('without its primary, a follower must disable accounts, and refuse other changes with 503');
+    if (meanwhile === undefined && isWithoutPrimary) {
+      const hasAccount = disables !== undefined && `secret of ${disables}` in (await stateOf(site));
+      if (status !== (hasAccount ? 200 : 503))
+        throw new Error('without its primary, a follower must disable its accounts, and refuse other changes with 503');
+    }
 
     // A follower that is cut off can disable an account that the primary has removed. That account stays removed.
     if (disables !== undefined && this.#expected.permitted(`status of ${disables}`).includes(NONE) && round.hadFault)
