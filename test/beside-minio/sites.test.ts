@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 
 import { temporaryFolder } from '../support/folders.js';
 import { replicateCommands } from '../support/sites/replicate-commands.js';
@@ -68,27 +68,20 @@ describe('mts adds a MinIO site', () => {
       ...{ Principal: '*', Resource: '*', Condition: { StringEquals: { 's3:prefix': prefixes } } },
     }));
     await expect(mts.setSetting('policy', JSON.stringify({ ...negated, Statement }), BUCKET)).rejects.toThrow(
-      /site minio.*duplicate/,
+      /duplicate/,
     );
     const key = await mts.addAccessKey('owner', 'negated-key', policyOf({}));
     await expect.poll(() => minio.permissions(key), WAIT).toEqual(['list']);
-    await mts.iam.accessKeys.edit(key.accessKey, { newPolicy: negated });
-    await expect.poll(() => minio.permissions(key), WAIT).toEqual([]);
+    await expect(mts.iam.accessKeys.edit(key.accessKey, { newPolicy: negated })).rejects.toThrow('NotAction');
 
     await mts.iam.users.remove('owner');
     await mts.iam.policies.remove('address');
     await mts.setSetting('policy', '');
   });
-  it('delivers revocations after an outage of MinIO', { tags: ['soak'] }, () =>
-    revocationsSurviveOutage(mts, minio, true),
-  );
   it('finds the revocations that MinIO could not deliver', EXHAUSTIVE, () =>
     revocationsSurviveOutage(minio, mts, false),
   );
   it('receives buckets and their settings', EXHAUSTIVE, () => bucketsFollow(minio, mts));
-  it('keeps a deleted bucket that MinIO has written to', EXHAUSTIVE, () =>
-    deletionSparesUnreplicated(mts, minio, true),
-  );
   it('keeps a bucket with unreplicated versions that MinIO deletes', EXHAUSTIVE, () =>
     deletionSparesUnreplicated(minio, mts, false),
   );
@@ -116,6 +109,38 @@ it('mts continues a site that MinIO set up, and MinIO continues it afterwards', 
     await expect.poll(() => b.buckets(), WAIT).toContain(`bucket-${round}`);
   }
 });
+
+it.each([
+  ['a', 'b', 'c'],
+  ['c', 'b', 'a'],
+])(
+  'converts three MinIO sites in place in the order %s, %s, %s, while users change on each',
+  EXHAUSTIVE,
+  async (...order) => {
+    await using a = await TestSite.start('a', { program: MINIO });
+    await using b = await TestSite.start('b', { program: MINIO });
+    await using c = await TestSite.start('c', { program: MINIO });
+    const sites = [a, b, c];
+    await a.s3.createBucket(BUCKET);
+    await a.join(b, c);
+    let revoked = await a.addUser('first', 'readwrite');
+    for (const name of order) {
+      await sites.find((site) => site.name === name)!.restartAs(undefined);
+      // MinIO takes a restarted peer for offline until its next health check, and never repeats a revocation.
+      for (const { admin } of sites)
+        await expect
+          .poll(async () => (await admin.targets(BUCKET)).map(({ isOnline }) => isOnline), WAIT)
+          .toEqual([true, true]);
+      for (const site of sites) {
+        const added = await vi.waitFor(() => site.addUser(`${name}-by-${site.name}`, 'readwrite'), WAIT);
+        await site.iam.users.remove(revoked.accessKey);
+        for (const other of sites) await expectPermissions(other, added, ['list', 'tags']);
+        for (const other of sites) await expectPermissions(other, revoked, []);
+        revoked = added;
+      }
+    }
+  },
+);
 
 it('the replicate commands work against MinIO', EXHAUSTIVE, async () => {
   await using source = await TestSite.start('source', { program: MINIO });

@@ -64,6 +64,8 @@ const storageRows: Record<StorageErrorCode, S3ErrorCode> = {
   'storage-full': 'XMinioStorageFull',
   'store-read-only': 'MethodNotAllowed',
   'server-isolated': 'MethodNotAllowed',
+  'primary-unavailable': 'XMinioSiteReplicationNoPrimary',
+  'primary-refused': 'XMinioSiteReplicationRefused',
   'quota-exceeded': 'XMinioAdminBucketQuotaExceeded',
   'object-locked': 'AccessDenied',
   'bucket-locked': 'InvalidBucketState',
@@ -217,6 +219,8 @@ function messageOf(error: StorageError): string | undefined {
     case 'store-read-only':
     case 'server-isolated':
     case 'root-local-only':
+    case 'primary-unavailable':
+    case 'primary-refused':
     case 'object-on-tier':
     case 'tier-away':
     case 'object-locked':

@@ -1,23 +1,14 @@
-/** What the sites of a history have yet to do. */
-import { expect, vi } from 'vitest';
-
+/** What sites have yet to do. */
 import { compareSites } from '../../../../src/shared/client/verify/site.js';
 import type { Member } from './member.js';
-
-export const SETTLED = { timeout: Number(process.env['MTS_TEST_SETTLE_MS'] ?? 200_000), interval: 500 };
-
-/** MinIO treats a peer that has returned as offline until its next health check. */
-export async function untilPeersAreSeenOnline(minio: Member): Promise<void> {
-  await vi.waitFor(async () => {
-    const targets = await minio.admin('GET', 'list-remote-targets', { bucket: 'vault', type: '' });
-    expect(targets).not.toMatch(/"isOnline":\s*false/);
-  }, SETTLED);
-}
 
 export async function pendingWork(members: readonly Member[]): Promise<string[]> {
   const found: string[] = [];
   for (const site of members.filter(({ isMts }) => isMts && members.length > 1)) {
-    const { peers, incomplete = [], waits = [] } = (await site.sites.sitesStatus({ buckets: 'true' })).mts!;
+    const { peers, primary, incomplete = [], waits = [] } = (await site.sites.sitesStatus({ buckets: 'true' })).mts!;
+    if (primary?.problem !== undefined) found.push(`${site.name}: ${primary.problem.reason}`);
+    for (const { name, lagChanges, heldAccounts, error } of primary?.followers ?? [])
+      if (lagChanges || heldAccounts > 0 || error !== undefined) found.push(`${name} is behind the primary: ${error}`);
     found.push(...[...waits, ...incomplete].map((wait) => `${site.name} waits: ${JSON.stringify(wait)}`));
     if (peers.length !== members.length - 1) found.push(`${site.name} has ${peers.length} peers`);
     for (const { name, pendingChanges, errors } of peers)
