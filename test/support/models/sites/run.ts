@@ -98,6 +98,8 @@ class History {
   #primary: SiteProcess;
   #round = new Round();
   #counter = 100;
+  /** A site that was restored beside only MinIO keeps the versions that were deleted since its backup. */
+  #hasOldVersions = false;
 
   constructor(
     seed: number,
@@ -181,6 +183,7 @@ class History {
         for (const bucket of BUCKETS)
           this.#expected.mayHaveApplied({ [`cors of ${bucket}`]: backedUp[`cors of ${bucket}`] ?? NONE });
       this.#round.needsRepair = isOnlyMts ? site : undefined;
+      this.#hasOldVersions ||= isOnlyMts;
       if (this.#random() < 0.5) await this.#fault('isolate', site);
       await site.start();
       await this.#steps();
@@ -324,7 +327,7 @@ class History {
     const force = this.#random() < 0.5;
     if (!force) for (const version of await versionsOf(site, 'share')) await this.#deleteVersion(site, version);
     const versions = [...this.#kept].filter(({ bucket }) => bucket === 'share');
-    if (versions.length > 0) this.#expected.mayArriveLater({ 'existence of share': 'exists' });
+    if (versions.length > 0 || this.#hasOldVersions) this.#expected.mayArriveLater({ 'existence of share': 'exists' });
     const isSent = await this.#send(site, `deleteBucket${force ? ' by force' : ''}`, bucketDeletion('share', force));
     if (!isSent || !force) return;
     for (const version of versions) {
