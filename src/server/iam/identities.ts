@@ -124,7 +124,7 @@ export class Identities {
     try {
       const paths = [pathOf.user(accessKey), pathOf.accessKey(accessKey), pathOf.temporary(accessKey)];
       const stored = await Promise.all(paths.map((path) => this.documents.read(path)));
-      const found = stored.flatMap((bytes) => (bytes && parseDocumentOrTombstone(bytes)) ?? []);
+      const found = stored.map((bytes) => bytes && parseDocumentOrTombstone(bytes)).filter((one) => one !== undefined);
       if (found.length === 0) return false;
       // The account comes last: once it is in the directory, concurrent requests are decided, with or without its Deny.
       for (const user of new Set(found.map((document) => accountOf(document, accessKey)?.parent || accessKey))) {
