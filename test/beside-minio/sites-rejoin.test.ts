@@ -156,6 +156,8 @@ it('names the repair that ends a wait for versions after a resync that MinIO nev
   await far.s3.deleteBucket('logs', { force: true });
 
   old.gateway.refuses = /^PUT \S*bucket=logs\S*operation=configure-replication/;
+  // The other mts site would send its replica.
+  far.gateway.refuses = /^PUT \/logs\/app\.log[^]*x-mts-sender/;
   await near.join([old, far], true);
   const peer = (await old.sites.sites()).sites?.find(({ name }) => name === 'far');
   const resync = (): Promise<string> =>
@@ -167,6 +169,7 @@ it('names the repair that ends a wait for versions after a resync that MinIO nev
 
   const options = { withBytes: false, repair: true, signal: new AbortController().signal };
   for await (const line of compareSites(old.s3, far.s3, options)) void line;
+  far.gateway.refuses = undefined;
   await expect.poll(work, WAIT).toBe('');
   expect(await far.keys('logs')).toEqual(['app.log']);
 });
