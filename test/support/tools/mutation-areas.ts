@@ -18,7 +18,7 @@ export const AREAS: Readonly<Record<string, Area>> = {
     sources:
       /^src\/(?:shared\/bucket\/(?:legal-hold|object-lock|retention|version-lock)|engine\/store\/write\/set-lock)/,
     quick: 'shared/bucket/object-lock',
-    slow: 'shared/bucket/strict-documents server/s3/handlers/object-lock engine/store/object-lock engine/store/record-order server/s3/handlers/replica server/sites/precedence',
+    slow: 'shared/bucket/strict-documents server/s3/handlers/object-lock engine/store/object-lock engine/store/record-order server/s3/handlers/replica',
   },
   lifecycle: {
     sources: /^src\/(?:shared\/bucket\/(?:expiry|lifecycle|lifecycle-check)\.|engine\/store\/scan\/bucket-expiry)/,
