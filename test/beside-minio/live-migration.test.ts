@@ -177,9 +177,11 @@ async function migrate(program: string, nodeCount: number, replicatesExpiry: boo
   ];
   expect(await runMts(addBackup, aliases)).toMatchObject({ code: 0 });
   const rootKey = await old.addAccessKey(old.root.accessKey, 'root-key', allowing('ListBucket'));
+  const secretFile = join(folder.toString(), 'secret.txt');
+  await writeFile(secretFile, `${rootKey.secretKey}\n`);
   const filledIn = (word: string): string =>
     word
-      .replace('ROOT-KEY-SECRET', rootKey.secretKey)
+      .replace('secret.txt', secretFile)
       .replace('ROOT-KEY', rootKey.accessKey)
       .replace('key-policy.json', join(folder.toString(), 'key-policy.json'))
       .replace('BACKUP-URL', backupUrl);
