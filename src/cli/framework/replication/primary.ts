@@ -64,6 +64,9 @@ export function promotionPlanText({ site, primary, term, offline, differences }:
     ...(differences.length === 0
       ? []
       : [`These become as on ${primary}; each site saves what it had:`, ...differenceLines(differences)]),
+    ...(offline.length + differences.length === 0
+      ? []
+      : ['The exception: a user or access key that is disabled on one site is then disabled on every site.']),
   ]
     .map((line) => sanitize(line))
     .join('\n');
