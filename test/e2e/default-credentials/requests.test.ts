@@ -62,12 +62,15 @@ describe.each([
     ['configured credentials work everywhere, even if they are the default ones', SET],
   ])('%s', async (_, credentials) => {
     await using server = await startWith({ ...env, ...credentials });
+    let clientCount = 0;
     const property = fc.asyncProperty(requests, async ({ call, host, page, proxy }) => {
       const name = `${host.value}:${server.port}`;
       const request = CALLS[call](name);
       // The console refuses every page but its own, whatever the credentials.
       const isConsole = call === 'console';
-      const headers = { ...request.headers, ...proxy.value, ...(!isConsole && page.value) };
+      const headers: Record<string, string> = { ...request.headers, ...proxy.value, ...(!isConsole && page.value) };
+      // Refused logins are also delayed by client address, and a foreign client can never succeed to end that delay.
+      if ('x-real-ip' in headers) headers['x-real-ip'] = `198.18.${++clientCount >> 8}.${clientCount & 255}`;
       const { status, text } = await send(server.port, name, { ...request, headers });
       if (credentials === SET || (host.isLocal && proxy.isLocal && (isConsole || page.isLocal)))
         return void expect(status, text).toBeLessThan(300);
