@@ -200,23 +200,19 @@ it('removes nothing from mts sites that add an empty MinIO site, even if it cann
   }
 });
 
-it(
-  "gives MinIO's healing no bucket tags from a follower that has missed their removal",
-  { tags: ['soak'] },
-  async () => {
-    await using old = await Member.start('old', { program: MINIO });
-    await using next = await Member.start('new');
-    await old.s3.createBucket('docs');
-    await old.putDocument('docs', '', { tagging: '' }, tagging('former'));
-    await old.join([next]);
-    await settled(old, next);
-    next.gateway.discards = MESSAGES;
-    old.gateway.isCut = true;
-    await old.call({ method: 'DELETE', bucket: 'docs', query: { tagging: '' } });
-    // MinIO has finished one round of healing when it starts the next.
-    let rounds = 0;
-    next.gateway.onRequest = (start) => void (rounds += Number(/^GET \S*metainfo\?\S*entityvalue=docs/.test(start)));
-    await expect.poll(() => rounds, POLL).toBeGreaterThan(1);
-    expect(await old.setting('docs', 'tagging')).toBe('');
-  },
-);
+it("gives MinIO's healing no bucket tags from a follower that has missed their removal", async () => {
+  await using old = await Member.start('old', { program: MINIO });
+  await using next = await Member.start('new');
+  await old.s3.createBucket('docs');
+  await old.putDocument('docs', '', { tagging: '' }, tagging('former'));
+  await old.join([next]);
+  await settled(old, next);
+  next.gateway.discards = MESSAGES;
+  old.gateway.isCut = true;
+  await old.call({ method: 'DELETE', bucket: 'docs', query: { tagging: '' } });
+  // MinIO has finished one round of healing when it starts the next.
+  let rounds = 0;
+  next.gateway.onRequest = (start) => void (rounds += Number(/^GET \S*metainfo\?\S*entityvalue=docs/.test(start)));
+  await expect.poll(() => rounds, POLL).toBeGreaterThan(1);
+  expect(await old.setting('docs', 'tagging')).toBe('');
+});

@@ -42,7 +42,7 @@ export async function metainfo(context: SiteContext, state: SiteState | undefine
     mtsQuarantine: query['mts-quarantine'] && (await quarantineNotice(context, self.name)),
     mts: true,
     mtsNamesSender: true,
-    // Without these two, release 0.6 would treat this site like release 0.4.
+    // For the rolling upgrade: a site of release 0.6 expects these two capabilities from its peers.
     mtsGrantTimes: true,
     mtsTombstones: true,
   };

@@ -10,6 +10,7 @@ import type { Held, Guard } from '../../engine/cluster/index.js';
 import type { IdentityKind } from '../iam/index.js';
 import { storedDocument } from '../../shared/encoding/index.js';
 import { SETTINGS, type SettingType } from './buckets/settings.js';
+import { SHARED_KINDS } from './identities/shared.js';
 import { DELETIONS_KEPT_MS, OWN_PREFIX, siteLock, type Site } from './state.js';
 import type { Documents } from '../../engine/store/index.js';
 
@@ -53,17 +54,7 @@ export const CATEGORIES = ['identities', 'buckets'] as const;
 export type Category = (typeof CATEGORIES)[number];
 
 /** In the order in which they depend on each other. Bucket settings follow them. */
-const IDENTITY_ORDER: readonly SubjectKind[] = [
-  'site',
-  'policy',
-  'user',
-  'group',
-  'attachedToUser',
-  'attachedToOutsider',
-  'attachedToGroup',
-  'accessKey',
-  'temporary',
-];
+const IDENTITY_ORDER: readonly SubjectKind[] = ['site', ...SHARED_KINDS, 'temporary'];
 const BUCKET_ORDER: readonly SubjectKind[] = ['bucket-removal', 'bucket'];
 
 /** Temporary credentials are many, and their tombstones have to outlast only what is on its way. */

@@ -27,7 +27,7 @@ export const isSameServer = ({ location }: ObjectSource, target: RemoteLocation)
 const chosen = (s3: S3, encryption: VersionEncryption | undefined): VersionEncryption | undefined =>
   s3.product === 'amazon' && encryption?.kind === 'SSE-S3' ? undefined : encryption;
 
-/** Only these servers encrypt nothing unless they are told to, and name their KMS keys alike. */
+/** MinIO and mts encrypt only on request or by configuration, and use the same form of KMS key names. */
 const isMinioOrMts = async (s3: S3, signal: AbortSignal): Promise<boolean> =>
   ['mts', 'minio'].includes(await s3.identify(signal));
 

@@ -28,7 +28,7 @@ export interface IdentityCopy {
   readonly scope: Scope;
   /** Both sites have each user's `createdAt` from the same primary, so another one means another user. */
   readonly hasSameOrigin: boolean;
-  /** The peers that must be told of temporary credentials that end here. MinIO keeps those of a removed user. */
+  /** The peers to notify when this site revokes temporary credentials. MinIO keeps those of a removed user. */
   readonly unaware: readonly Site[];
 }
 

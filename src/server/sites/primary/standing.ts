@@ -13,7 +13,7 @@ export type Doubt = (typeof DOUBTS)[number];
 export interface Term {
   /** 0 until the first term: after an upgrade, a conversion from MinIO, or a join. */
   readonly number: number;
-  /** Random, so that two promotions with the same number can be told apart. */
+  /** Random, to distinguish two promotions that have the same term number. */
   readonly id: string;
   /** The mts site that began the term. It is the primary, or owns what MinIO cannot store. */
   readonly leader: string;
