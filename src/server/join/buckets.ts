@@ -2,7 +2,6 @@
 import { orUndefined } from '../../shared/base/index.js';
 import { bucketLifecycle, bucketSiteState, NEW_VERSIONING_DOCUMENTS } from '../../shared/bucket/index.js';
 import { isS3Error, readText, type S3 } from '../../shared/client/index.js';
-import { parseJson } from '../../shared/encoding/index.js';
 import type { BucketDocumentName } from '../../shared/format/index.js';
 import { loadJoinParts, SiteError, type Setting, type SiteContext } from '../sites/index.js';
 import type { Alignment } from './alignment.js';
@@ -130,11 +129,9 @@ async function alignOwnBucket(alignment: Alignment, bucket: string): Promise<voi
   plan.noteForMembers('bucketsAdded', bucket);
   const bytes = (await store.bucketSettings(bucket)).documents.get('PolicyConfigJSON');
   if (!joiner.isReturning || bytes === undefined) return;
-  const policy = parseJson(bytes) as { readonly Statement?: unknown };
-  const statements = [policy.Statement ?? []].flat() as readonly { readonly Effect?: unknown }[];
-  const denials = statements.filter(({ Effect }) => Effect === 'Deny');
-  if (denials.length === statements.length) return;
+  const denials = (await loadJoinParts()).withoutGrants(bytes);
+  if (denials === bytes) return;
   plan.note(joiner.name, 'settingsReplaced', `Allow statements in the policy of ${bucket}`);
-  const rest = Buffer.from(denials.length === 0 ? '' : JSON.stringify({ ...policy, Statement: denials }));
-  if (!isDryRun) await store.under(alignment.lock).updateBucket(bucket, new Map([['PolicyConfigJSON', rest]]));
+  const rest = new Map([['PolicyConfigJSON', denials ?? new Uint8Array()]] as const);
+  if (!isDryRun) await store.under(alignment.lock).updateBucket(bucket, rest);
 }

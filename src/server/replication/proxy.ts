@@ -2,7 +2,6 @@
 import { isOverload, rethrowShortage, withLimit, type Clock } from '../../shared/base/index.js';
 import {
   bucketIdentityHeaders,
-  bucketSiteState,
   decidingRules,
   siteArns,
   siteOfArn,
@@ -121,8 +120,7 @@ export class TargetProxy {
     const request = { operation: 'head', bucket, key, query: { versionId }, headers: {} } as const;
     const arns = siteArns(settings);
     const sites = await this.#targetsFor(settings, request, ({ arn }) => arns.includes(arn));
-    if (sites.length === 0 || sites.length < arns.length || bucketSiteState(bucket, settings).isPartlyLinked)
-      return false;
+    if (sites.length === 0 || sites.length < arns.length) return false;
     const responses = await Promise.all(sites.map((target) => this.#ask(settings, target, request)));
     return responses.every((response) => response === 404);
   }

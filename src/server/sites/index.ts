@@ -5,8 +5,7 @@
  */
 export { SiteError } from './errors.js';
 export { SiteRecorder, type BucketRequest, type SiteCalls } from './recorder.js';
-export type { SiteService } from './service.js';
-export { Sites } from './sites.js';
+export { Sites, type SiteApi } from './sites.js';
 export type { Setting } from './buckets/settings.js';
 export type { SiteContext } from './context.js';
 export type { PreparedJoin } from './membership.js';

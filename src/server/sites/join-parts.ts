@@ -1,5 +1,5 @@
 /** The parts with which the module `join` changes a site before it has peers. */
-export { withExpiry } from './buckets/documents.js';
+export { withExpiry, withoutGrants } from './buckets/documents.js';
 export { changeSiteState } from './buckets/identity.js';
 export { canonicalSetting, SETTINGS } from './buckets/settings.js';
 export { labelOf, sharedIdentities, subjectAt } from './identities/shared.js';

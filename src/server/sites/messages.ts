@@ -14,11 +14,10 @@ import { SiteError } from './errors.js';
 import { runField, standingFields, termField, type Run, type Term } from './primary/standing.js';
 import { ENDPOINT_FORMAT, isEndpoint, siteFields, SITES_MAX, sitesField, timeField, wireObject } from './state.js';
 
+export type Body = string | Uint8Array;
+
 /** Throws a SiteError that names the field and never quotes a secret. */
-export function readMessage<Output>(
-  schema: ReturnType<typeof defineSchema<Output>>,
-  json: string | Uint8Array,
-): Output {
+export function readMessage<Output>(schema: ReturnType<typeof defineSchema<Output>>, json: Body): Output {
   try {
     return validate(schema, parseJson(json));
   } catch (error) {
@@ -274,7 +273,6 @@ export const siteInfoSchema = defineSchema((v) => {
     ILMExpiryRules: each(wireObject(v, { 'ilm-rule': text(v), bucket: text(v) })),
     State: v.nullish(wireObject(v, { peers: sitesField(v), updatedAt }), {}),
     mts: v.optional(v.boolean(), false),
-    mtsNamesSender: flag(v),
     mtsStanding: v.optional(
       wireObject(v, {
         ...standingFields(v),

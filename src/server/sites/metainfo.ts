@@ -41,8 +41,8 @@ export async function metainfo(context: SiteContext, state: SiteState | undefine
     mtsHasSender: query['mts-sender'] && (await context.replication.hasSender(query['mts-sender'])),
     mtsQuarantine: query['mts-quarantine'] && (await quarantineNotice(context, self.name)),
     mts: true,
+    // For the rolling upgrade: a site of release 0.6 expects these capabilities from its peers.
     mtsNamesSender: true,
-    // For the rolling upgrade: a site of release 0.6 expects these two capabilities from its peers.
     mtsGrantTimes: true,
     mtsTombstones: true,
   };

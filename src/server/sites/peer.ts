@@ -143,11 +143,9 @@ export interface Peer {
   readonly product: Product;
   /** Undefined unless it runs this release. */
   readonly published: Published | undefined;
-  /** False for MinIO and earlier releases of mts. */
-  readonly namesSender: boolean;
   /** Its view of the membership. */
   readonly state: SiteInfo['State'];
-  /** Its epoch for this site. MinIO and earlier releases of mts have none. */
+  /** Its epoch for this site. MinIO has none. */
   readonly epoch: Pick<Epoch, 'held' | 'confirmed' | 'steps'> | undefined;
   /** It has deletions that this site lacks since a restore or a join. */
   readonly isAhead: boolean;
@@ -221,7 +219,7 @@ export class PeerClients {
     const { info, state } = await this.removals.observe(site, await this.recorder.state(), () =>
       this.#readState(site, client),
     );
-    const { mtsEpochs, mts: isMts, mtsNamesSender: namesSender, mtsStanding: published } = info;
+    const { mtsEpochs, mts: isMts, mtsStanding: published } = info;
     const self = state.peers.find(({ deploymentID }) => deploymentID === this.deploymentId);
     if (self === undefined) throw new SiteError(REMOVED_BY_PEER);
     const epoch = mtsEpochs.get(this.deploymentId);
@@ -243,7 +241,7 @@ export class PeerClients {
       epoch !== undefined && isBehind(own.held, epoch) && isBehind((await this.epochs.of(site)).held, epoch);
     const isSettled = !isAhead && !isBehind(epoch?.held ?? Infinity, own);
     const product = published !== undefined ? 'mts' : isMts ? 'old' : 'minio';
-    const peer: Peer = { site, client, isMts, product, published, namesSender, state, epoch, isAhead, isSettled };
+    const peer: Peer = { site, client, isMts, product, published, state, epoch, isAhead, isSettled };
     this.#connected.set(site.deploymentID, peer);
     return peer;
   }

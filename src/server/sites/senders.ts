@@ -69,8 +69,8 @@ export class SenderChecks {
         throw new SiteError('The target is no longer a peer site; if its rule stays, run "mts replicate remove"');
       if (state === undefined || site === undefined) return;
       // An mts receiver knows of each removal, unless MinIO has made it.
-      if (clients.last(site)?.namesSender === true && !(await clients.removals.hasThirdMinio(state, site))) return;
-      if (!(await clients.connect(site)).namesSender) {
+      if (clients.last(site)?.isMts === true && !(await clients.removals.hasThirdMinio(state, site))) return;
+      if (!(await clients.connect(site)).isMts) {
         const refusal = await this.refusalOf(replication.sender);
         if (refusal !== undefined) throw new SiteError(refusal.reason);
         await this.requireCurrentDrives();
@@ -184,9 +184,9 @@ export class SenderChecks {
   /** A peer is asked before its requests are refused, because it may have gone back to MinIO. */
   async #hasUnnamedPeer({ peers }: SiteState): Promise<boolean> {
     const { clients, epochs } = this.context;
-    if (peers.some((site) => clients.last(site)?.namesSender === false)) return true;
+    if (peers.some((site) => clients.last(site)?.isMts === false)) return true;
     const isNamed = async (site: Site): Promise<boolean> =>
-      (await epochs.of(site)).held > 0 && (await clients.connect(site).catch(() => undefined))?.namesSender !== false;
+      (await epochs.of(site)).held > 0 && (await clients.connect(site).catch(() => undefined))?.isMts !== false;
     return (await Promise.all(peers.map(isNamed))).includes(false);
   }
 }

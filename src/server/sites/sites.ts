@@ -5,7 +5,9 @@ import { loadPolicyWrites, type PrimaryStatus } from '../../shared/client/index.
 import { SITE_REPLICATION_PATH } from '../../shared/format/index.js';
 import { PeriodicTask } from '../../engine/jobs/index.js';
 import type { SenderRefusal } from '../s3/index.js';
+import type { AdminCalls } from './admin-calls.js';
 import type { SiteOptions } from './context.js';
+import type { PeerCalls } from './peer-calls.js';
 import type { BucketRequest, SharedWriter, SiteCalls } from './recorder.js';
 import type { SiteService } from './service.js';
 import { decodeState, type Site } from './state.js';
@@ -13,6 +15,12 @@ import { decodeState, type Site } from './state.js';
 /** How soon a node notices that another node of the deployment has joined other sites. */
 const CHECK_MS = 30_000;
 const RELEASE_WAIT_MS = 2000;
+
+export interface SiteApi {
+  readonly service: SiteService;
+  readonly admin: AdminCalls;
+  readonly peer: PeerCalls;
+}
 
 export class Sites implements SiteCalls {
   #service: Promise<SiteService> | undefined;
@@ -57,6 +65,15 @@ export class Sites implements SiteCalls {
       if (this.#isClosed) await service.close();
       return service;
     }));
+  }
+
+  async api(): Promise<SiteApi> {
+    const [service, { AdminCalls }, { PeerCalls }] = await Promise.all([
+      this.service(),
+      import('./admin-calls.js'),
+      import('./peer-calls.js'),
+    ]);
+    return { service, admin: new AdminCalls(service), peer: new PeerCalls(service) };
   }
 
   /** Never rejects: the change is durable in the outbox. */

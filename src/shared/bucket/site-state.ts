@@ -17,14 +17,10 @@ export interface BucketSiteState extends BucketIdentity {
   readonly liveMs: number;
   /** The deployment IDs of the sites whose existing versions have not all arrived here. */
   readonly awaited: readonly string[];
-  /** Some site has no rule yet, because it still has the previous bucket. */
-  readonly isPartlyLinked: boolean;
   /** A join has compared it with the members' bucket. Until it is linked or this time, nothing in it expires. */
   readonly joinsUntilMs?: number | undefined;
   /** While it catches up after a restore: versions from before this time come from the backup. */
   readonly restoredMs?: number | undefined;
-  /** The latest creation time of MinIO's bucket with this name that this site has applied to its settings. */
-  readonly minioCreatedMs?: number | undefined;
 }
 
 const DOCUMENT = 'SiteStateJSON';
@@ -38,10 +34,8 @@ const stored = storedDocument<BucketSiteState>({
       replacedMs: v.number(),
       liveMs: v.number(),
       awaited: v.array(v.string()),
-      isPartlyLinked: v.boolean(),
       joinsUntilMs: v.optional(v.number()),
       restoredMs: v.optional(v.number()),
-      minioCreatedMs: v.optional(v.number()),
     }),
 });
 
@@ -53,12 +47,14 @@ export function bucketSiteState(bucket: string, { documents, createdMs }: Bucket
   const bytes = documents.get(DOCUMENT);
   // MinIO takes a bucket without a creation time for a missing one.
   const originMs = Math.max(createdMs, 1);
-  if (bytes === undefined) return { originMs, replacedMs: 0, liveMs: originMs, awaited: [], isPartlyLinked: false };
+  if (bytes === undefined) return { originMs, replacedMs: 0, liveMs: originMs, awaited: [] };
   return getOrInsert(known, bytes, () => stored.decode(bytes, `buckets/${bucket}/.metadata.bin`));
 }
 
 export function siteStateDocuments(state: BucketSiteState): BucketSettings['documents'] {
-  return new Map([[DOCUMENT, stored.encode(state)]]);
+  // During a rolling upgrade, a node of release 0.6 cannot read the document without this field.
+  const readable = { ...state, isPartlyLinked: false };
+  return new Map([[DOCUMENT, stored.encode(readable)]]);
 }
 
 /** True while a key that is missing here may only be waiting for its first transfer from another site. */

@@ -55,6 +55,9 @@ it('refuses changes without the primary, but disables an account at once and for
   await b.start();
   expect(await statusOf(b)).toMatchObject({ problem: { kind: 'offline' }, followers: [{ heldAccounts: 2 }] });
   expect(await statusOf(a)).toMatchObject({ name: 'a', followers: [{ name: 'b', online: false }] });
+  expect((await commandOf(a, b)('admin replicate status a')).stdout).toContain(
+    'mts admin replicate remove a b --force',
+  );
 
   cut(false, a, b);
   await settled(a, b);
@@ -120,7 +123,7 @@ it('fails over, lists what the former primary had, and fails back', async () => 
   expect(status.stdout).toMatch(
     / {2}user bert\n {4}a: missing\n {4}b: enabled[^]*policy of bucket docs|policy of bucket docs[^]*user bert/,
   );
-  expect(status.stdout).not.toContain('secret-of-');
+  expect(status.stdout).not.toMatch(/secret-of-|cleo/);
   for (const site of [a, b]) {
     expect([await usersOf(site), await site.accepts(keyOf('anna'))]).toEqual([['anna', 'bert', 'cleo'], false]);
     await expect.poll(() => site.keys('docs'), WAIT).toEqual(['note']);

@@ -8,6 +8,7 @@ import {
   NO_STANDING,
   observed,
   reaching,
+  unsharedSubjects,
 } from '../../../src/server/sites/primary/standing.js';
 import type { Standing, Term } from '../../../src/server/sites/primary/standing.js';
 
@@ -58,4 +59,18 @@ it('a promoted site vouches only for what it has copied completely, and for noth
   expect([backup, later].map((one) => contains(runs, one.runs.at(-1)))).toEqual([true, false]);
   const besideMinio = { ...later, term: termOf(1, 'a', { source: 'minio' }) };
   expect(contains(leading(besideMinio, termOf(2, 'a', { forced: 2 })).runs, backup.runs.at(-1))).toBe(false);
+});
+
+it('names the changes that a new primary lacks only if the former one has a complete record of them', () => {
+  const shared = afterChanges(leading(NO_STANDING, termOf(1, 'a')), 'run', 2);
+  const follower = { ...reaching({ ...NO_STANDING, term: shared.term }, shared.runs), copied: shared.copied };
+  const { runs } = leading(follower, termOf(2, 'b', { forced: 2 }));
+  const ahead = counted(counted(shared, 'first', undefined), 'second', 'restarted');
+  expect(unsharedSubjects(ahead, runs)).toEqual(['first', 'second']);
+  expect(unsharedSubjects(afterChanges(ahead, 'long', 99), runs)).toBeUndefined();
+  expect(unsharedSubjects(ahead, leading(NO_STANDING, termOf(2, 'b')).runs)).toBeUndefined();
+  // The record of a former leader says nothing about what it has copied since.
+  const later = afterChanges(leading(follower, termOf(2, 'b')), 'other', 1);
+  const following = { ...reaching({ ...ahead, term: later.term }, later.runs), copied: later.copied };
+  expect(unsharedSubjects(following, leading(leading(follower, later.term), termOf(3, 'c')).runs)).toBeUndefined();
 });

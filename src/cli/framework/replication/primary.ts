@@ -1,5 +1,5 @@
 /** The primary site and its followers as text. */
-import { plural, sanitize } from '../../../shared/base/index.js';
+import { plural, sanitize, shell } from '../../../shared/base/index.js';
 import type { FollowerStatus, PrimaryStatus, PromotionPlan, ItemDifference } from '../../../shared/client/index.js';
 import { formatRoughDuration } from '../output/short-time.js';
 
@@ -38,6 +38,12 @@ export function primaryLines(status: PrimaryStatus): string[] {
     ...(name === '' ? [] : followers).flatMap((one) => [
       `Follower ${one.name}: ${lagText(one)}`,
       ...(one.error === undefined ? [] : [`  ${one.error}`]),
+      ...(one.online || problem !== undefined
+        ? []
+        : [
+            '  It catches up when it returns. If it is lost, remove it:',
+            shell`  mts admin replicate remove ${name} ${one.name} --force`,
+          ]),
     ]),
     ...(problem === undefined ? [] : [`Problem: ${problem.reason}:`, `  ${problem.command}`]),
     ...(differences.length === 0 ? [] : ['Differences:', ...differenceLines(differences)]),

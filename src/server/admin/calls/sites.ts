@@ -4,7 +4,7 @@ import { SENDER_HEADER } from '../../../shared/bucket/index.js';
 import { SITE_ACCESS_KEY } from '../../iam/index.js';
 import { loadJoinCalls } from '../../join/index.js';
 import { requireMemberSite } from '../../s3/index.js';
-import type { SiteService } from '../../sites/index.js';
+import type { SiteApi } from '../../sites/index.js';
 import type { AdminCall, AdminRequest } from '../context.js';
 import { invalidArgument } from '../errors.js';
 import { jsonLines } from '../json-lines.js';
@@ -15,7 +15,7 @@ import { metricsStream } from './streams.js';
 /** A group with some ten thousand members, or the largest bucket setting in base64. */
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
 
-type SiteCall = (sites: SiteService, request: AdminRequest) => Promise<object | void> | object;
+type SiteCall = (sites: SiteApi, request: AdminRequest) => Promise<object | void> | object;
 
 const queryOf = ({ query }: AdminRequest): Record<string, string> => Object.fromEntries(query.pairs);
 const bodyOf = (request: AdminRequest): Promise<Buffer> => readLargeJson(request, BODY_BYTES_MAX);
@@ -38,7 +38,7 @@ const add: SiteCall = async (sites, request) => {
     returning: request.query.get('returning')?.split('\n') ?? [],
   };
   const [body, { prepareJoin }] = await Promise.all([readSealedText(request), loadJoinCalls()]);
-  return sites.add(request.who, () => prepareJoin(sites.context, body, options));
+  return sites.admin.add(request.who, () => prepareJoin(sites.service.context, body, options));
 };
 
 const align: AdminCall = async ({ sites, store }, request) => {
@@ -62,7 +62,9 @@ const align: AdminCall = async ({ sites, store }, request) => {
 const join: SiteCall = async (sites, request) => {
   demandAllIdentities(request);
   const [body, { admitUnaligned }] = await Promise.all([readSealedText(request), loadJoinCalls()]);
-  await sites.join(request.who, body, (peers, lock) => admitUnaligned(sites.context, request.who, peers, lock));
+  await sites.peer.join(request.who, body, (peers, lock) =>
+    admitUnaligned(sites.service.context, request.who, peers, lock),
+  );
 };
 
 const edit: SiteCall = async (sites, request) => {
@@ -72,49 +74,40 @@ const edit: SiteCall = async (sites, request) => {
     isSet(request, 'disableILMExpiryReplication'),
   ];
   if (enables && disables) throw invalidArgument('Expiration rules cannot be both enabled and disabled.');
-  return sites.edit(await readSealedText(request), enables === disables ? undefined : enables);
+  return sites.admin.edit(await readSealedText(request), enables === disables ? undefined : enables);
 };
 
 /** The promoted site's identities replace those of all sites. */
 const promote: SiteCall = (sites, request) => {
   demandAllIdentities(request);
-  return sites.promote({ isForced: isSet(request, 'force'), isDryRun: isSet(request, 'dryRun') });
+  return sites.admin.promote({ isForced: isSet(request, 'force'), isDryRun: isSet(request, 'dryRun') });
 };
 
 const snapshot: SiteCall = (sites, request) => {
   request.message.resume();
-  return sites.snapshot(request.who, Number(request.query.get('since') ?? -1));
+  return sites.peer.snapshot(request.who, Number(request.query.get('since') ?? -1));
 };
 
 const metainfo: SiteCall = async (sites, request) => {
-  if (isSet(request, 'mts-history')) return { mtsHistory: await (await loadJoinCalls()).siteHistory(sites.context) };
+  if (isSet(request, 'mts-history'))
+    return { mtsHistory: await (await loadJoinCalls()).siteHistory(sites.service.context) };
   const isMinio = request.message.headers['user-agent']?.startsWith('MinIO') === true;
   // The checks of membership use these queries themselves.
   const isProbe = !isMinio && (isSet(request, 'peer-state') || request.query.has('mts-sender'));
   if (request.who.accessKey === SITE_ACCESS_KEY && !isProbe)
-    await sites.senders.requireMembers(String(request.message.headers[SENDER_HEADER] ?? ''));
-  return sites.metainfo({ 'minio-view': String(isMinio), ...queryOf(request) });
+    await sites.service.senders.requireMembers(String(request.message.headers[SENDER_HEADER] ?? ''));
+  return sites.admin.metainfo({ 'minio-view': String(isMinio), ...queryOf(request) });
 };
 
 const receiving =
   (
-    method:
-      | 'receiveIdentity'
-      | 'receiveSetting'
-      | 'receiveHint'
-      | 'receiveChange'
-      | 'receiveHandover'
-      | 'receiveEdit'
-      | 'receiveState'
-      | 'receiveRemoval'
-      | 'receiveCheckpoint'
-      | 'receiveMissing',
+    method: Exclude<keyof SiteApi['peer'], 'join' | 'snapshot' | 'receiveBucketOperation'>,
     authorize?: (request: AdminRequest, body: Uint8Array) => Promise<void>,
   ): SiteCall =>
   async (sites, request) => {
     const body = await bodyOf(request);
     await authorize?.(request, body);
-    return sites[method](request.who, body);
+    return sites.peer[method](request.who, body);
   };
 
 /** The type of real-time metrics that shows a site's resync. Clients ask for it alone. */
@@ -126,9 +119,9 @@ export function withSiteResync(otherMetrics: AdminCall): AdminCall {
   return async (context, request) => {
     const { query } = request;
     if (query.get('types') !== SITE_RESYNC) return otherMetrics(context, request);
-    const sites = await context.sites.service();
+    const sites = await context.sites.api();
     return metricsStream(query, PROGRESS_MS, async (final) => {
-      const siteResync = await sites.resyncProgress(query.get('by-depID') ?? '');
+      const siteResync = await sites.admin.resyncProgress(query.get('by-depID') ?? '');
       return { hosts: [], aggregated: { siteResync }, final };
     });
   };
@@ -143,7 +136,7 @@ function row(method: string, path: string, name: string, action: string, siteCal
         mayBeUnreachable: path === 'peer/edit',
         mayBeLeaving: path === 'peer/remove',
       });
-    const json = await siteCall(await context.sites.service(), request);
+    const json = await siteCall(await context.sites.api(), request);
     return json === undefined ? { empty: 200 } : { json };
   };
   return { method, path: `site-replication/${path}`, name, needs: [`SiteReplication${action}`], call };
@@ -153,18 +146,18 @@ export const SITE_CALLS = [
   row('PUT', 'add', 'SiteReplicationAdd', 'Add', add),
   row('PUT', 'edit', 'SiteReplicationEdit', 'Add', edit),
   row('PUT', 'remove', 'SiteReplicationRemove', 'Remove', async (sites, request) =>
-    sites.remove(await bodyOf(request)),
+    sites.admin.remove(await bodyOf(request)),
   ),
   row('PUT', 'promote', 'SiteReplicationPromote', 'Add', promote),
-  row('PUT', 'clear-saved', 'SiteReplicationClearSaved', 'Add', (sites) => sites.clearSaved()),
-  row('GET', 'info', 'SiteReplicationInfo', 'Info', (sites) => sites.info()),
-  row('GET', 'status', 'SiteReplicationStatus', 'Info', (sites, request) => sites.status(queryOf(request))),
+  row('PUT', 'clear-saved', 'SiteReplicationClearSaved', 'Add', (sites) => sites.admin.clearSaved()),
+  row('GET', 'info', 'SiteReplicationInfo', 'Info', (sites) => sites.admin.info()),
+  row('GET', 'status', 'SiteReplicationStatus', 'Info', (sites, request) => sites.admin.status(queryOf(request))),
   row('GET', 'metainfo', 'SiteReplicationMetaInfo', 'Info', metainfo),
   row('PUT', 'resync/op', 'SiteReplicationResyncOp', 'Resync', async (sites, request) =>
-    sites.resync(request.query.get('operation') ?? '', await bodyOf(request)),
+    sites.admin.resync(request.query.get('operation') ?? '', await bodyOf(request)),
   ),
   row('PUT', 'state/edit', 'SRStateEdit', 'Operation', receiving('receiveState')),
-  row('GET', 'peer/idp-settings', 'SRPeerGetIDPSettings', 'Add', (sites) => sites.idpSettings()),
+  row('GET', 'peer/idp-settings', 'SRPeerGetIDPSettings', 'Add', (sites) => sites.admin.idpSettings()),
   row('PUT', 'peer/join', 'SRPeerJoin', 'Add', join),
   {
     method: 'PUT',
@@ -185,6 +178,6 @@ export const SITE_CALLS = [
   row('PUT', 'peer/missing', 'SRPeerMissingVersions', 'Operation', receiving('receiveMissing')),
   row('PUT', 'peer/bucket-ops', 'SRPeerBucketOps', 'Operation', async (sites, request) => {
     await authorizePeerBucketOperation(request, queryOf(request));
-    return sites.receiveBucketOperation(request.who, queryOf(request));
+    return sites.peer.receiveBucketOperation(request.who, queryOf(request));
   }),
 ];

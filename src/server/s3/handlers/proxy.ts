@@ -1,6 +1,6 @@
 /** Reads and tag changes of an object that this server lacks are answered by a replication target that has it. */
 import { isStorageError, rethrowShortage } from '../../../shared/base/index.js';
-import { bucketSiteState, type BucketSettings } from '../../../shared/bucket/index.js';
+import type { BucketSettings } from '../../../shared/bucket/index.js';
 import type { ProxiedOperation } from '../../replication/index.js';
 import { hideLock } from '../access/seen-lock.js';
 import { S3Error } from '../errors.js';
@@ -36,10 +36,7 @@ export function proxied(operation: ProxiedOperation, local: Operation): Operatio
 
 /** A site that still has the previous bucket with this name would serve the object under that bucket's policy. */
 async function refuseOtherBucket({ store }: S3Context, request: S3Request & RawRequest): Promise<void> {
-  const [source, settings] = [sourceBucket(request), await store.bucketSettings(request.bucket)];
-  requireSameBucket(source, settings);
-  // MinIO does not name its bucket.
-  if (source === undefined && bucketSiteState(request.bucket, settings).isPartlyLinked) throw new S3Error('NoSuchKey');
+  requireSameBucket(sourceBucket(request), await store.bucketSettings(request.bucket));
 }
 
 const targetOverloaded = (): S3Error =>

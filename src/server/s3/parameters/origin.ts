@@ -23,7 +23,7 @@ import type {
   ReplicaUpdate,
   ReplicatedProperty,
 } from '../../../shared/bucket/index.js';
-import { isUuid, nsToMs, NULL_VERSION_ID, rfc3339ToNs } from '../../../shared/format/index.js';
+import { isUuid, NULL_VERSION_ID, rfc3339ToNs } from '../../../shared/format/index.js';
 import { SITE_ACCESS_KEY } from '../../iam/index.js';
 import type { Origin } from '../../../engine/store/index.js';
 import { S3Error } from '../errors.js';
@@ -155,24 +155,9 @@ export function sourceBucket(request: RawRequest): SourceBucket | undefined {
 export function requireSameBucket(source: SourceBucket | undefined, settings: BucketSettings): void {
   if (source === undefined) return;
   const own = bucketSiteState(source.name, settings);
-  if (replaces(own, source) || replaces(source, own)) throw otherBucket();
+  if (replaces(own, source) || replaces(source, own))
+    throw new S3Error('NoSuchBucket', 'The bucket was deleted and created again, and one site still has the old one.');
 }
-
-/**
- * MinIO does not name its bucket. While a site still has the previous one, a version from before its deletion may come
- * from there. Those that the deletion spares are sent again afterwards.
- *
- * @throws S3Error NoSuchBucket
- */
-function refusePreviousBucket(claim: OriginClaim, settings: BucketSettings): void {
-  const { bucket, source, isFromSite, modTimeNs } = claim;
-  if (source !== undefined || !isFromSite || modTimeNs === undefined) return;
-  const { isPartlyLinked, replacedMs } = bucketSiteState(bucket, settings);
-  if (isPartlyLinked && nsToMs(modTimeNs) <= replacedMs) throw otherBucket();
-}
-
-const otherBucket = (): S3Error =>
-  new S3Error('NoSuchBucket', 'The bucket was deleted and created again, and one site still has the old one.');
 
 /** 64 bits of nanoseconds, as xl.meta stores times, end in 2262. */
 const TIME_MAX_NS = 2n ** 63n - 1n;
@@ -202,7 +187,6 @@ export function originOf(claim: OriginClaim | undefined, settings: BucketSetting
   const versionId = namedVersion(claim.versionId)?.toLowerCase();
   requireSigned(claim);
   requireSameBucket(claim.source, settings);
-  refusePreviousBucket(claim, settings);
   if (versionId !== undefined && versionId !== NULL_VERSION_ID) {
     if (!isUuid(versionId)) throw new S3Error('InvalidArgument', 'The version id is not a UUID.');
     if (!hasVersions(settings, key))

@@ -57,7 +57,7 @@ async function createBucket(
       ...decodeSettings(change.settings).flatMap(([{ document }, bytes]) =>
         bytes ? [[document, bytes] as const] : [],
       ),
-      ...siteStateDocuments({ originMs, replacedMs, liveMs, awaited: [], isPartlyLinked: false }),
+      ...siteStateDocuments({ originMs, replacedMs, liveMs, awaited: [] }),
     ]);
     await standings.count(bucketSubject(name), (lock) =>
       store

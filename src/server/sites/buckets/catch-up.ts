@@ -2,7 +2,7 @@
  * Finds out when a bucket has received the versions that a peer held when the two were linked. It lists the peer's
  * bucket, and continues at the first key that was missing. It waits only for versions that the peer will send.
  */
-import { errorMessage, isStorageError, mapInOrder } from '../../../shared/base/index.js';
+import { errorMessage, isStorageError, mapInOrder, withLimit } from '../../../shared/base/index.js';
 import { bucketSiteState, hasExcludedPrefix, replaces, type BucketSettings } from '../../../shared/bucket/index.js';
 import type { Marker, VersionEntry } from '../../../shared/client/index.js';
 import { isHidden, nsToMs, NULL_VERSION_ID, type XlVersionEntry } from '../../../shared/format/index.js';
@@ -20,6 +20,7 @@ const FIRST_PAGE_KEYS = 50;
 const CONCURRENT_READS = 16;
 /** A listing makes MinIO send the listed versions. It first gets this long to send the bucket's settings and its users. */
 const JOIN_MS = 15_000;
+const FIRST_CHECK_WAIT_MS = 1000;
 
 /** MinIO's resync skips a null version of which the target has an earlier write. */
 const REWRITTEN = ', which was written again';
@@ -48,6 +49,11 @@ export class CatchUp {
   readonly #reported = new Set<string>();
 
   constructor(private readonly context: SiteContext) {}
+
+  /** Waits a short time for one check, which is all that a new, empty bucket needs. Never rejects. */
+  async checkBriefly(state: SiteState, bucket: string): Promise<void> {
+    await withLimit(Promise.allSettled([this.check(state, bucket)]), FIRST_CHECK_WAIT_MS);
+  }
 
   /** Checks one bucket, or all. True if some bucket is still incomplete. */
   async check(state: SiteState, only?: string): Promise<boolean> {

@@ -104,8 +104,7 @@ export async function copyLockedBucket(
   const settings = await findBucket(store, name);
   if (settings === undefined || !isLive(remote)) return;
   await copySettings(context, source, name, remote, lock);
-  if (scope === 'all')
-    await changeSiteState(context, name, () => ({ ...remoteIdentity(remote), isPartlyLinked: false }));
+  if (scope === 'all') await changeSiteState(context, name, () => remoteIdentity(remote));
 }
 
 interface Listed {
@@ -204,7 +203,7 @@ async function create(
     versioning: 'unversioned',
     objectLockEnabled: false,
   } as const;
-  const documents = new Map(siteStateDocuments({ ...identity, awaited, isPartlyLinked: false }));
+  const documents = new Map(siteStateDocuments({ ...identity, awaited }));
   for (const setting of settingsIn(view.state, scope)) {
     const bytes = remoteDocument(setting, remote);
     if (mustStore(setting, blank, bytes)) documents.set(setting.document, documentFor(setting, blank, bytes));

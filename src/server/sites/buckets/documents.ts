@@ -74,11 +74,12 @@ export function withExpiry(ownRules: readonly LifecycleRule[], bytes: Document, 
   return rules.size === 0 ? undefined : Buffer.from(storedLifecycle({ rules: [...rules.values()] }));
 }
 
-/** The Deny statements of a bucket policy; undefined if it has none. */
+/** The Deny statements of a bucket policy; undefined if it has none, and the argument itself if it has only those. */
 export function withoutGrants(bytes: Document): Document {
   const policy = JSON.parse(Buffer.from(bytes ?? '{}').toString()) as { readonly Statement?: unknown };
   const statements = [policy.Statement ?? []].flat() as readonly { readonly Effect?: unknown }[];
   const Statement = statements.filter(({ Effect }) => Effect === 'Deny');
+  if (Statement.length === statements.length) return bytes;
   return Statement.length === 0 ? undefined : Buffer.from(JSON.stringify({ ...policy, Statement }));
 }
 

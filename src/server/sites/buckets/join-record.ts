@@ -14,7 +14,7 @@ import { OWN_PREFIX, type Site } from '../state.js';
 import { remoteDocument } from './documents.js';
 import { bucketOn, isLive } from './identity.js';
 import { splitMarkerRules } from './marker-rules.js';
-import { putOnMinio, readOnMinio } from './minio-calls.js';
+import { ignoreNoBucket, putOnMinio, readOnMinio } from './minio-calls.js';
 import { canonicalSetting, SETTINGS, type Setting } from './settings.js';
 import { unshared, type Held } from '../../../engine/cluster/index.js';
 
@@ -89,9 +89,7 @@ async function record(
 ): Promise<void> {
   const settings: Record<string, string> = {};
   for (const setting of RESET_SETTINGS) {
-    const bytes = await readOnMinio(client, bucket, setting).catch((error: unknown) => {
-      if (!isS3Error(error, 'NoSuchBucket')) throw error;
-    });
+    const bytes = await readOnMinio(client, bucket, setting).catch(ignoreNoBucket);
     if (bytes && /<Status>Enabled|<Rule>/.test(bytes.toString()) && !isReset(setting, bytes))
       settings[setting.type] = bytes.toString();
   }

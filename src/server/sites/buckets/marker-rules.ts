@@ -4,27 +4,19 @@
  */
 import { randomUUID } from 'node:crypto';
 import { parseLifecycle, storedLifecycle, type LifecycleRule } from '../../../shared/bucket/index.js';
-import { isS3Error, md5Header, readText } from '../../../shared/client/index.js';
 import type { PeerClient } from '../peer.js';
+import { ignoreNoBucket, readOnMinio, writeOnMinio } from './minio-calls.js';
 import { expiryRules } from './settings.js';
 
 const ID_PREFIX_LENGTH_MAX = 50;
 
 /** True if the bucket had such a rule. */
-export async function splitMarkerRules({ s3, signal }: PeerClient, bucket: string): Promise<boolean> {
-  const request = { bucket, query: { lifecycle: '' }, signal };
-  let text: string;
-  try {
-    text = await readText((await s3.request({ ...request, method: 'GET' })).body);
-  } catch (error) {
-    if (isS3Error(error) && error.status === 404) return false;
-    throw error;
-  }
+export async function splitMarkerRules(client: PeerClient, bucket: string): Promise<boolean> {
+  const text = (await readOnMinio(client, bucket, { resource: 'lifecycle' }).catch(ignoreNoBucket))?.toString() ?? '';
   const before = text.includes('<DelMarkerExpiration>') ? parseLifecycle(Buffer.from(text), 'stored').rules : [];
   const rules = before.flatMap(split);
   if (rules.length === before.length) return false;
-  const body = Buffer.from(storedLifecycle({ rules }));
-  await readText((await s3.request({ ...request, method: 'PUT', body, headers: md5Header(body) })).body);
+  await writeOnMinio(client, bucket, { resource: 'lifecycle' }, Buffer.from(storedLifecycle({ rules })));
   return true;
 }
 

@@ -38,7 +38,11 @@ export async function readOnMinio(
   }
 }
 
-/** @param wanted undefined removes the setting */
+export function ignoreNoBucket(error: unknown): undefined {
+  if (!isS3Error(error, 'NoSuchBucket')) throw error;
+}
+
+/** Stores a shared setting in the form that the peer accepts. @param wanted undefined removes the setting */
 export async function putOnMinio(
   peer: Peer,
   bucket: string,
@@ -55,8 +59,18 @@ export async function putOnMinio(
   }
   if (setting.type === 'policy-config' && body !== undefined)
     body = Buffer.from(JSON.stringify(await policyFor(peer, JSON.parse(Buffer.from(body).toString()), bucket)));
-  const request = { bucket, query: { [setting.resource]: '' }, signal: client.signal };
-  const response = await client.s3.request(
+  await writeOnMinio(client, bucket, setting, body);
+}
+
+/** @param body undefined removes the setting */
+export async function writeOnMinio(
+  { s3, signal }: PeerClient,
+  bucket: string,
+  { resource }: Pick<Setting, 'resource'>,
+  body: Uint8Array | undefined,
+): Promise<void> {
+  const request = { bucket, query: { [resource]: '' }, signal };
+  const response = await s3.request(
     body === undefined
       ? { ...request, method: 'DELETE' }
       : { ...request, method: 'PUT', body, headers: md5Header(body) },

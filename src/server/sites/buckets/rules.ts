@@ -54,7 +54,6 @@ export async function linkBucket(context: SiteContext, bucket: string, empty: re
           (peer) => !isEmpty(peer) && (siteArn(settings, peer) === undefined || awaited.includes(peer.deploymentID)),
         )
         .map(({ deploymentID }) => deploymentID),
-      isPartlyLinked: false,
     }));
     const wanted = (current: BucketReplication): BucketReplication => linked(bucket, current, peers, secretKey);
     const current = await replication.configuration.read(bucket);

@@ -8,6 +8,7 @@ import type { SiteContext } from '../context.js';
 import { fieldsOf, isLoginRecord, isOrphan, labelOf, sshKeysIn, subjectAt, type Scope } from '../identities/shared.js';
 import type { Site, SiteState } from '../state.js';
 import type { Snapshot } from './snapshots.js';
+import { bucketSubject } from './standing.js';
 
 const MISSING = 'missing';
 
@@ -16,7 +17,7 @@ async function describe(
   state: SiteState,
   { identities, buckets }: Snapshot,
   scope: Scope,
-  siteSecret: string,
+  { siteSecret, isCompared }: { readonly siteSecret: string; readonly isCompared: (subject: string) => boolean },
 ): Promise<Map<string, string>> {
   const { documents, unknown } = identities;
   const texts = new Map<string, string>();
@@ -25,8 +26,8 @@ async function describe(
     `#${createHmac('sha256', siteSecret).update(secret).digest('hex').slice(0, 12)}`;
   for await (const [path, document] of inSlices(documents)) {
     const subject = subjectAt(path);
-    if (subject === undefined || isLoginRecord(path) || isOrphan(subject, document, (one) => documents.has(one)))
-      continue;
+    if (subject === undefined || !isCompared(path) || isLoginRecord(path)) continue;
+    if (isOrphan(subject, document, (one) => documents.has(one))) continue;
     const keys = sshKeysIn(document);
     if (scope !== 'shared' && keys.length > 0) texts.set(`SSH keys of ${labelOf(subject)}`, keys.join('; '));
     if (scope === 'extras') continue;
@@ -40,9 +41,10 @@ async function describe(
     );
     texts.set(labelOf(subject), words.join(', '));
   }
-  for (const subject of scope === 'extras' ? [] : [...unknown.keys()].map(subjectAt))
+  for (const subject of scope === 'extras' ? [] : [...unknown.keys()].filter(isCompared).map(subjectAt))
     if (subject !== undefined) texts.set(labelOf(subject), 'unreadable');
   for await (const [name, bucket] of inSlices(buckets)) {
+    if (!isCompared(bucketSubject(name))) continue;
     if (scope !== 'extras') texts.set(`bucket ${name}`, 'exists');
     for (const setting of settingsIn(state, scope)) {
       const text = canonicalSetting(setting, bucket && remoteDocument(setting, bucket));
@@ -53,16 +55,23 @@ async function describe(
   return texts;
 }
 
-/** @param snapshots complete ones */
+/**
+ * @param snapshots complete ones
+ * @param subjects the only identities and buckets to compare
+ */
 export async function differencesOf(
   { recorder }: SiteContext,
   state: SiteState,
   snapshots: readonly (readonly [Site, Snapshot])[],
   scope: Scope,
+  subjects?: readonly string[],
 ): Promise<ItemDifference[]> {
-  const siteSecret = await recorder.secretKey();
+  const options = {
+    siteSecret: await recorder.secretKey(),
+    isCompared: (subject: string) => subjects?.includes(subject) !== false,
+  };
   const all: (readonly [string, Map<string, string>])[] = [];
-  for (const [{ name }, snapshot] of snapshots) all.push([name, await describe(state, snapshot, scope, siteSecret)]);
+  for (const [{ name }, snapshot] of snapshots) all.push([name, await describe(state, snapshot, scope, options)]);
   const differences: ItemDifference[] = [];
   for await (const item of inSlices(new Set(all.flatMap(([, texts]) => [...texts.keys()])))) {
     const states = all.map(([name, texts]) => [name, texts.get(item) ?? MISSING] as const);

@@ -7,17 +7,16 @@ import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
 import { copyIdentities } from '../identities/copy.js';
 import type { MinioExport } from '../identities/minio-export.js';
-import { accountIn, sharedIdentities, type Scope } from '../identities/shared.js';
+import { sharedIdentities, type Scope } from '../identities/shared.js';
 import { Passes } from '../passes.js';
 import type { Peer } from '../peer.js';
 import type { Site } from '../state.js';
 import { bring } from './bring.js';
-import { differencesOf } from './differences.js';
+import { CopyGate } from './copy-gate.js';
 import { Forwarder, scopeOf } from './forward.js';
-import { ownSnapshot, peerSnapshot, type Snapshot } from './snapshots.js';
-import { contains, reaching, rolesOf, type Doubt } from './standing.js';
+import { peerSnapshot, type Snapshot } from './snapshots.js';
+import { rolesOf } from './standing.js';
 import type { View } from './standings.js';
-import { hasUnsentChanges, forgetUnsentChanges } from './upgrade.js';
 import { observe } from './watch.js';
 
 /** MinIO has no counter, so it is read completely this often, in case a message was lost. */
@@ -26,7 +25,6 @@ const MINIO_READ_MS = 30_000;
 const FAILURE_PAUSE_MS = 10_000;
 /** The deletion of a large bucket continues in the background, so that it delays no revocation. */
 const BUCKETS_WAIT_MS = 4000;
-const CATCH_UP_WAIT_MS = 1000;
 
 export interface FollowingTools {
   readonly minio: MinioExport;
@@ -51,12 +49,14 @@ class Lane {
 export class Following {
   /** The leader has a lane of its own beside a MinIO primary, so that its outage delays nothing else. */
   readonly #lanes = { primary: new Lane(), leader: new Lane() };
-  #hasCheckedOutbox = false;
+  readonly #gate: CopyGate;
 
   constructor(
     private readonly context: SiteContext,
     private readonly tools: FollowingTools,
-  ) {}
+  ) {
+    this.#gate = new CopyGate(context);
+  }
 
   /** Resolves after a round that began after this call. Never rejects. */
   run({ readsAll = false } = {}): Promise<void> {
@@ -87,11 +87,7 @@ export class Following {
     const { requireCurrent, catchUp, deliver } = this.tools;
     const created = async (bucket: string): Promise<void> => {
       this.#lanes.leader.readsAll = true;
-      // One check is all that a new, empty bucket needs.
-      await withLimit(
-        catchUp.check(view.state, bucket).catch(() => true),
-        CATCH_UP_WAIT_MS,
-      );
+      await catchUp.checkBriefly(view.state, bucket);
     };
     return { view, peer, scope, created, deliver, requireCurrent: () => requireCurrent(peer.site.deploymentID) };
   }
@@ -172,7 +168,7 @@ export class Following {
     try {
       const theirs = await peerSnapshot(peer, tools.minio, readsAll ? -1 : copied);
       if (theirs.term !== undefined && theirs.term !== term.id) throw new SiteError('It is in another term');
-      if (!(await this.#begin(view, peer, theirs, scope))) return again();
+      if (!(await this.#gate.mayCopy(view, peer, theirs, scope))) return again();
       if (name === 'primary' && !isFollowed && (await this.#send(await standings.view(), peer))) {
         again();
         return await this.#copy(name, lane, await standings.view(), peer);
@@ -239,67 +235,6 @@ export class Following {
           problems.skipped.set(`held/${path}`, `the disabling in ${path} (${errorMessage(error)})`),
         );
     return true;
-  }
-
-  /**
-   * Decides whether this site may copy the snapshot. It first saves what it may lose by that, if an administrator has
-   * forced the promotion. Otherwise it stops all sites.
-   */
-  async #begin(view: View, peer: Peer, theirs: Snapshot, scope: Scope): Promise<boolean> {
-    const { context } = this;
-    const { standings, deploymentId, log } = context;
-    const { state, standing } = view;
-    const { term, runs, followed, isJoining } = standing;
-    const stop = (doubt: Doubt): Promise<false> => {
-      log.error('site replication has stopped copying identities and buckets; see "mts admin replicate status"');
-      return standings.updateInTerm(standing, (now) => ({ ...now, doubt })).then(() => false);
-    };
-    const isFirst = theirs.runs === undefined ? followed < term.number : runs.at(-1)?.term !== term.number;
-    const isKnown = theirs.runs !== undefined && contains(theirs.runs, runs.at(-1));
-    if (!isFirst && theirs.runs !== undefined && !isKnown) return stop('restored');
-    const hasUnsent =
-      scope !== 'extras' && (isFirst || !this.#hasCheckedOutbox) && (await hasUnsentChanges(context, state));
-    if (!isFirst && hasUnsent) return stop('differs');
-    const isVouchedFor = isJoining || term.equal.includes(deploymentId);
-    const isForced = term.forced > followed;
-    const isBlank = scope === 'extras' && runs.length === 0 && term.forced === 0;
-    // MinIO's changes are not counted, so without an outbox, a site has none that it could know to be its own.
-    const mayCopy =
-      !isFirst || isVouchedFor || (!hasUnsent && (isKnown || (peer.product === 'minio' && !isForced) || isBlank));
-    if (!mayCopy && !isForced && scope !== 'extras') return stop('differs');
-    if (!mayCopy) await this.#save(view, peer, theirs, scope);
-    if (isFirst && scope !== 'extras') await forgetUnsentChanges(context, state);
-    this.#hasCheckedOutbox ||= scope !== 'extras';
-    const after = await standings.updateInTerm(standing, (now) => {
-      const next = theirs.runs === undefined ? now : reaching(now, theirs.runs);
-      return scope === 'extras' || next.followed === term.number ? next : { ...next, followed: term.number };
-    });
-    return after.term.id === term.id && after.doubt === undefined;
-  }
-
-  async #save({ state }: View, { site }: Peer, theirs: Snapshot, scope: Scope): Promise<void> {
-    const { context } = this;
-    const own = await ownSnapshot(context, state);
-    const differences = await differencesOf(
-      context,
-      state,
-      [
-        [state.self, own],
-        [site, theirs],
-      ],
-      scope,
-    );
-    if (differences.length === 0) return;
-    await context.standings.save(differences);
-    context.log.warn(
-      `this site differs from the new primary ${site.name}; "mts admin replicate status" lists what it had`,
-    );
-    const disabled = [...(scope === 'extras' ? [] : own.identities.documents)].flatMap(([path, document]) =>
-      accountIn(document)?.isEnabled === false && accountIn(theirs.identities.documents.get(path))?.isEnabled === true
-        ? path
-        : [],
-    );
-    await context.standings.update((now) => ({ ...now, held: [...new Set([...now.held, ...disabled])] }));
   }
 
   /** One bucket that fails blocks no other. */

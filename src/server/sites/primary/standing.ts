@@ -215,7 +215,19 @@ export function counted(standing: Standing, subject: string, newRun: string | un
 export function reaching(standing: Standing, runs: readonly Run[]): Standing {
   const isFirst = standing.runs.at(-1)?.term !== standing.term.number;
   if (!isFirst && contains(standing.runs, runs.at(-1))) return standing;
-  return { ...standing, runs, ...(isFirst && { copied: -1 }) };
+  return { ...standing, runs, recent: [], ...(isFirst && { copied: -1 }) };
+}
+
+/**
+ * What a former leader has changed after the last change that the new leader had copied from it. Undefined if that is
+ * unknown: the site was a follower, the new leader never copied it, or there are more changes than `recent` keeps.
+ */
+export function unsharedSubjects({ runs, copied, recent }: Standing, theirs: readonly Run[]): string[] | undefined {
+  const shared = runs
+    .filter(({ term }) => term === runs.at(-1)?.term)
+    .flatMap(({ id, last }) => theirs.flatMap((run) => (run.id === id ? Math.min(run.last, last) : [])));
+  const count = copied - Math.max(...shared);
+  return count > 0 && count <= recent.length ? recent.slice(-count) : undefined;
 }
 
 /** The standing of a site that begins a term. */

@@ -180,7 +180,7 @@ it.each([
 ])('with a join of sites that lasts until %i, the versions "%s" remain', async (joinsUntilMs, history) => {
   const bucket = await Bucket.open({ LifecycleConfigXML: lifecycle(CURRENT) });
   await bucket.put();
-  const state = { originMs: 1, replacedMs: 0, liveMs: 1, awaited: [], isPartlyLinked: false, joinsUntilMs };
+  const state = { originMs: 1, replacedMs: 0, liveMs: 1, awaited: [], joinsUntilMs };
   await bucket.store.updateBucket(BUCKET, siteStateDocuments(state));
   await bucket.scan();
   expect(await bucket.history()).toBe(history);

@@ -28,7 +28,7 @@ const kinds = async (): Promise<string[]> =>
 describe.each([
   [
     'awaits the objects of another site',
-    siteStateDocuments({ originMs: 1, replacedMs: 0, liveMs: 1, awaited: ['site'], isPartlyLinked: false }),
+    siteStateDocuments({ originMs: 1, replacedMs: 0, liveMs: 1, awaited: ['site'] }),
   ],
   ['has an unreadable site state', new Map([['SiteStateJSON' as const, Buffer.from('{"version": 99}')]])],
 ] as const)('a bucket that %s', (_, documents) => {

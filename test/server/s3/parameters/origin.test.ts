@@ -1,10 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { settingsOf, siteStateDocuments } from '../../../../src/shared/bucket/index.js';
 import type { S3 } from '../../../../src/shared/client/index.js';
 import { Session } from '../../../../src/cli/operations/index.js';
-import { originOf, type OriginClaim } from '../../../../src/server/s3/parameters/origin.js';
 import { startServer } from '../../../../src/server/main/index.js';
 import { request } from '../../../support/clients/requester.js';
 
@@ -99,25 +97,4 @@ it.each(['', 'null'])('keeps the null version if an older upload is completed wi
   expect((await send('POST', `${upload}&versionId=${id}`, parts)).status).toBe(200);
   expect((await send('GET', 'versionId=null')).body).toBe('first');
   expect((await s3.head(bucket, 'a')).sizeBytes).toBe(6);
-});
-
-it.each([
-  ['refuses', 'an older version while a site has the previous bucket', true, 100, {}],
-  ['accepts', 'an older version once no site has the previous bucket', false, 100, {}],
-  ['accepts', 'a later version', true, 101, {}],
-  ['accepts', 'an older version from a client', true, 100, { isFromSite: false }],
-  [
-    'accepts',
-    'an older version from the new bucket of an mts site',
-    true,
-    100,
-    { source: { name: 'b', originMs: 200, replacedMs: 100 } },
-  ],
-])('a bucket that was created again %s %s', (outcome, _, isPartlyLinked, writtenMs, more) => {
-  const documents = siteStateDocuments({ originMs: 200, replacedMs: 100, liveMs: 200, awaited: [], isPartlyLinked });
-  const modTimeNs = BigInt(writtenMs) * 1_000_000n;
-  const claim = { bucket: 'b', modTimeNs, isSigned: true, isFromSite: true, ...more } as OriginClaim;
-  const origin = (): unknown => originOf(claim, { ...settingsOf(undefined), documents }, 'key');
-  if (outcome === 'refuses') expect(origin).toThrow('one site still has the old one');
-  else expect(origin()).toMatchObject({ modTimeNs });
 });

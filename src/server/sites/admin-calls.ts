@@ -1,0 +1,141 @@
+/** The calls of `admin replicate`. */
+import { errorMessage, withLimit } from '../../shared/base/index.js';
+import { SITE_ACCESS_KEY, type Requester } from '../iam/index.js';
+import { SiteError } from './errors.js';
+import { idpSettings } from './idp-settings.js';
+import { completeJoin } from './linking.js';
+import { addSites, editSite, removeSites, type PreparedJoin } from './membership.js';
+import { editSchema, readMessage, removeSchema, type Body } from './messages.js';
+import { metainfo, type InfoQuery } from './metainfo.js';
+import { rolesOf } from './primary/standing.js';
+import { cancelResync, resyncProgress, startResync } from './resync.js';
+import type { SiteService } from './service.js';
+import type { Site } from './state.js';
+import { siteStatus } from './status.js';
+
+/** How long `add` waits for the first synchronization, which continues afterwards. */
+const FIRST_SYNC_WAIT_MS = 45_000;
+
+export class AdminCalls {
+  constructor(private readonly service: SiteService) {}
+
+  async info(): Promise<object> {
+    const state = await this.service.context.recorder.state();
+    if (state === undefined) return { enabled: false };
+    return { enabled: true, name: state.self.name, sites: state.sites, serviceAccountAccessKey: SITE_ACCESS_KEY };
+  }
+
+  async status(query: InfoQuery): Promise<object> {
+    const state = await this.service.context.recorder.state();
+    if (state === undefined) return { Enabled: false };
+    const primary = this.service.primary.status({ hasLists: true });
+    return (
+      await Promise.all([siteStatus(this.service.context, state, this.service.delivery, query, primary), primary])
+    )[0];
+  }
+
+  async metainfo(query: InfoQuery): Promise<object> {
+    return metainfo(this.service.context, await this.service.context.recorder.state(), query);
+  }
+
+  idpSettings(): object {
+    return idpSettings(this.service.context);
+  }
+
+  /** @param prepare checks the sites and aligns them, under the membership lock */
+  async add(who: Requester, prepare: () => Promise<PreparedJoin>): Promise<object> {
+    await this.service.senders.refuseCopy();
+    if ((await this.service.context.recorder.state()) !== undefined) await this.service.primary.changes.reachPrimary();
+    await this.service.changeMembership(async (context) => addSites(context, who, await prepare()));
+    let problems = ['It takes longer than this request waits, and continues in the background'];
+    const synced = completeJoin(this.service.context, this.service.primary, FIRST_SYNC_WAIT_MS).then(
+      (errors) => (problems = errors),
+      (error: unknown) => (problems = [errorMessage(error)]),
+    );
+    await withLimit(synced, FIRST_SYNC_WAIT_MS + 10_000);
+    this.service.wakeCatchUp();
+    return {
+      success: true,
+      status: 'Requested sites were configured for replication successfully.',
+      ...(problems.length > 0 && { initialSyncErrorMessage: problems.join('\n') }),
+    };
+  }
+
+  /** @param expiry whether expiration rules replicate from now on; undefined leaves that as it is */
+  async edit(body: Body, expiry: boolean | undefined): Promise<object> {
+    const edit = readMessage(editSchema, body);
+    await this.service.senders.refuseCopy();
+    // The endpoint of a primary that has moved can only be changed without it.
+    if (expiry !== undefined) await this.service.primary.changes.reachPrimary();
+    const changes = await this.service.changeMembership(async (context) =>
+      editSite(context, await this.service.state(), edit, expiry),
+    );
+    await this.service.deliver();
+    this.service.healing.wake();
+    return { success: true, status: ['The site replication configuration was updated:', ...changes].join('\n- ') };
+  }
+
+  async remove(body: Body): Promise<object> {
+    const removal = readMessage(removeSchema, body);
+    await this.#prepareRemoval(removal.all ? undefined : removal.sites);
+    const failures = await this.service.changeMembership(async (context) =>
+      removeSites(context, await this.service.state(), removal, this.service.senders),
+    );
+    await this.service.deliver();
+    if ((await this.service.context.recorder.state()) !== undefined) await this.service.primary.settle();
+    const details = failures.map(({ site, reason }) => `Site ${site.name} was not notified: ${reason}`);
+    return {
+      // mc compares these texts.
+      status: failures.every(({ isRemoved }) => isRemoved)
+        ? 'Requested site(s) were removed from cluster replication successfully.'
+        : 'Some site(s) could not be removed from cluster replication configuration.',
+      ...(details.length > 0 && { errorDetail: details.join('\n') }),
+    };
+  }
+
+  /**
+   * The sites that stay continue by themselves only if they are equal, so they first copy a primary that is removed. That
+   * needs no response, and neither does a site that leaves, or a group that has no primary. @param names undefined for all
+   */
+  async #prepareRemoval(names: readonly string[] | undefined): Promise<void> {
+    const { state, standing } = await this.service.context.standings.view();
+    const roles = rolesOf(state, standing);
+    if (roles.stop !== undefined) return;
+    if (names === undefined || names.includes(roles.primary.name) || names.includes(state.self.name))
+      await Promise.all([this.service.primary.readAll(), this.service.primary.notify()]);
+    else
+      await this.service.primary.changes.reachPrimary().catch((error: unknown) => {
+        // If the primary and a named site have removed each other, this removal is the administrator's choice between them.
+        const { removals } = this.service.context.clients;
+        const isRemoved = (except?: Site): boolean => removals.removalOf(state, roles.primary, except) !== undefined;
+        if (!isRemoved() || state.peers.filter(({ name }) => names.includes(name)).every(isRemoved)) throw error;
+      });
+  }
+
+  async promote(options: { readonly isForced: boolean; readonly isDryRun: boolean }): Promise<object> {
+    await this.service.state();
+    await this.service.senders.refuseCopy();
+    const plan = await this.service.primary.promotion.promote(options);
+    if (!options.isDryRun) await Promise.all([this.service.primary.catchUp(), this.service.primary.notify()]);
+    return { status: 'success', plan };
+  }
+
+  async clearSaved(): Promise<object> {
+    await this.service.state();
+    return { success: true, status: `Saved changes cleared: ${await this.service.context.standings.clearSaved()}` };
+  }
+
+  async resync(operation: string, body: Body): Promise<object> {
+    const peer = await this.service.peer(readMessage(editSchema, body).deploymentID);
+    if (operation === 'start') return startResync(this.service.context, peer);
+    if (operation === 'cancel') return cancelResync(this.service.context, peer);
+    throw new SiteError('The operation must be "start" or "cancel"');
+  }
+
+  async resyncProgress(deploymentId: string): Promise<object | undefined> {
+    const peer = (await this.service.context.recorder.state())?.peers.find(
+      (site) => site.deploymentID === deploymentId,
+    );
+    return peer && resyncProgress(this.service.context, peer);
+  }
+}

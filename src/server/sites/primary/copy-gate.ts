@@ -1,0 +1,79 @@
+/** Keeps a follower from losing a change unnoticed when it copies a primary. */
+import type { SiteContext } from '../context.js';
+import { accountIn, type Scope } from '../identities/shared.js';
+import type { Peer } from '../peer.js';
+import { differencesOf } from './differences.js';
+import { ownSnapshot, type Snapshot } from './snapshots.js';
+import { contains, reaching, unsharedSubjects, type Doubt } from './standing.js';
+import type { View } from './standings.js';
+import { forgetUnsentChanges, hasUnsentChanges } from './upgrade.js';
+
+export class CopyGate {
+  #hasCheckedOutbox = false;
+
+  constructor(private readonly context: SiteContext) {}
+
+  /**
+   * If this site may have changes that the snapshot lacks, all sites stop. After a forced promotion, this site saves a list
+   * of those changes instead, and may copy.
+   */
+  async mayCopy(view: View, peer: Peer, theirs: Snapshot, scope: Scope): Promise<boolean> {
+    const { context } = this;
+    const { standings, deploymentId, log } = context;
+    const { state, standing } = view;
+    const { term, runs, followed, isJoining } = standing;
+    const stop = (doubt: Doubt): Promise<false> => {
+      log.error('site replication has stopped copying identities and buckets; see "mts admin replicate status"');
+      return standings.updateInTerm(standing, (now) => ({ ...now, doubt })).then(() => false);
+    };
+    const isFirst = theirs.runs === undefined ? followed < term.number : runs.at(-1)?.term !== term.number;
+    const isKnown = theirs.runs !== undefined && contains(theirs.runs, runs.at(-1));
+    if (!isFirst && theirs.runs !== undefined && !isKnown) return stop('restored');
+    const hasUnsent =
+      scope !== 'extras' && (isFirst || !this.#hasCheckedOutbox) && (await hasUnsentChanges(context, state));
+    if (!isFirst && hasUnsent) return stop('differs');
+    const isVouchedFor = isJoining || term.equal.includes(deploymentId);
+    const isForced = term.forced > followed;
+    const isBlank = scope === 'extras' && runs.length === 0 && term.forced === 0;
+    // MinIO's changes are not counted, so without an outbox, a site has none that it could know to be its own.
+    const losesNothing =
+      !isFirst || isVouchedFor || (!hasUnsent && (isKnown || (peer.product === 'minio' && !isForced) || isBlank));
+    if (!losesNothing && !isForced && scope !== 'extras') return stop('differs');
+    if (!losesNothing) {
+      const subjects = hasUnsent ? undefined : unsharedSubjects(standing, theirs.runs ?? []);
+      await this.#save(view, peer, theirs, scope, subjects);
+    }
+    if (isFirst && scope !== 'extras') await forgetUnsentChanges(context, state);
+    this.#hasCheckedOutbox ||= scope !== 'extras';
+    const after = await standings.updateInTerm(standing, (now) => {
+      const next = theirs.runs === undefined ? now : reaching(now, theirs.runs);
+      return scope === 'extras' || next.followed === term.number ? next : { ...next, followed: term.number };
+    });
+    return after.term.id === term.id && after.doubt === undefined;
+  }
+
+  /** @param subjects what this site has changed; undefined if that is unknown, so that all differences are saved */
+  async #save(
+    { state }: View,
+    { site }: Peer,
+    theirs: Snapshot,
+    scope: Scope,
+    subjects: readonly string[] | undefined,
+  ): Promise<void> {
+    const { context } = this;
+    const own = await ownSnapshot(context, state);
+    const snapshots = [[state.self, own] as const, [site, theirs] as const];
+    const differences = await differencesOf(context, state, snapshots, scope, subjects);
+    if (differences.length === 0) return;
+    await context.standings.save(differences);
+    context.log.warn(
+      `this site differs from the new primary ${site.name}; "mts admin replicate status" lists what it had`,
+    );
+    const isDisabledOnlyHere = (path: string): boolean =>
+      accountIn(own.identities.documents.get(path))?.isEnabled === false &&
+      accountIn(theirs.identities.documents.get(path))?.isEnabled === true;
+    const disabled =
+      scope === 'extras' ? [] : [...(subjects ?? own.identities.documents.keys())].filter(isDisabledOnlyHere);
+    await context.standings.update((now) => ({ ...now, held: [...new Set([...now.held, ...disabled])] }));
+  }
+}
