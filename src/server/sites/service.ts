@@ -1,6 +1,7 @@
 /** The running parts of site replication in a node's main process, and their background loops. */
 import { setMaxListeners } from 'node:events';
 import { errorMessage, orUndefined, scheduleByTimers } from '../../shared/base/index.js';
+import { nsToMs, SITE_REPLICATION_PATH } from '../../shared/format/index.js';
 import { PeriodicTask } from '../../engine/jobs/index.js';
 import type { RecordedChange } from '../../engine/store/index.js';
 import { CatchUp } from './buckets/catch-up.js';
@@ -169,7 +170,7 @@ export class SiteService {
   }
 
   async #heal(): Promise<void> {
-    const { recorder, outbox, deletions, clients, clock } = this.context;
+    const { recorder, documents, outbox, deletions, clients, clock } = this.context;
     if (clock.monotonicMs() - this.#prunedMs >= PRUNE_MS) {
       this.#prunedMs = clock.monotonicMs();
       await Promise.all([outbox.pruneTombstones(), deletions.prune()]);
@@ -183,7 +184,9 @@ export class SiteService {
     await linkBuckets(this.context, state, !this.#hasLinked);
     this.#hasLinked = true;
     this.wakeCatchUp();
-    if (state.peers.length === 1 && Math.abs(clock.now() - state.updatedMs) < MINIO_JOIN_MS) return;
+    // The time in the list of sites is that of MinIO's clock, so the time at which this site has stored the list counts.
+    const storedNs = (await documents.find(SITE_REPLICATION_PATH))?.modTimeNs ?? 0n;
+    if (Math.abs(clock.now() - nsToMs(storedNs)) < MINIO_JOIN_MS) return;
     for (const site of state.peers.filter((one) => clients.last(one)?.product !== 'mts'))
       // The status reports a site that is offline, and a bucket that lacks a rule.
       await this.#linkOn(state, site).catch(() => undefined);
