@@ -35,6 +35,8 @@ export interface DriveInfo {
   readonly isKnocked?: true;
   /** Set if any local user can enter the drive's directory. */
   readonly admitsOthers?: true;
+  /** Set if the drive can stage a change of several versions. A node of release 0.6 cannot. */
+  readonly takesSeveral?: true;
 }
 
 /** In the system volume. Another server creates it to find out whether the drive is in use; see local/claims.ts. */
@@ -56,10 +58,10 @@ export interface VolumeInfo {
 }
 
 /**
- * The change of one object that a transaction stages. `put` inserts the entry into the object's xl.meta, replacing the
+ * The change of one version of an object. `put` inserts the entry into the object's xl.meta, replacing the
  * version with the same id; `remove` takes a version out, and the object with its last one.
  */
-export type VersionChange = (
+export type OneChange = (
   | {
       readonly kind: 'put';
       readonly entry: XlVersionEntry;
@@ -73,6 +75,25 @@ export type VersionChange = (
   /** ID of the free version that replaces a version with tiered data; undefined if that data must not be deleted. */
   readonly freeVersionId?: string;
 };
+
+/** Changes of different versions of one object, which become visible together. None of them has `dataFrom`. */
+export interface SeveralChanges {
+  readonly kind: 'several';
+  readonly changes: readonly OneChange[];
+}
+
+/** What a transaction stages. */
+export type VersionChange = OneChange | SeveralChanges;
+
+export function together(changes: readonly OneChange[]): VersionChange {
+  const [only] = changes;
+  return only !== undefined && changes.length === 1 ? only : { kind: 'several', changes };
+}
+
+export const partsOf = (change: VersionChange): readonly OneChange[] =>
+  change.kind === 'several' ? change.changes : [change];
+
+export const addsVersion = (change: VersionChange): boolean => partsOf(change).some(({ kind }) => kind === 'put');
 
 export interface StageResult {
   /** Mod time of the object's newest version before the change; undefined if the object did not exist. */
@@ -109,6 +130,8 @@ export interface StagedTransaction {
   readonly state: 'staged' | 'committed';
   /** xl.meta as it will be after the commit; empty if the object is deleted; undefined once committed. */
   readonly xlMeta?: Uint8Array;
+  /** Set for a change of several versions, if the drive has found the object as it was when that change was staged. */
+  readonly isBaseCurrent?: true;
 }
 
 export interface ShardWriter {

@@ -10,9 +10,9 @@ import type {
   DriveState,
   FrameRun,
   MissedChanges,
+  OneChange,
   StagedTransaction,
   StageResult,
-  VersionChange,
   VolumeInfo,
   WalkRequest,
 } from './drive.js';
@@ -33,7 +33,7 @@ export interface PartName {
   readonly isBuffered?: boolean;
 }
 
-/** VersionChange with its byte strings packed. */
+/** OneChange with its byte strings packed. */
 export type PackedChange = (
   | {
       readonly kind: 'put';
@@ -46,7 +46,7 @@ export type PackedChange = (
     }
   | { readonly kind: 'remove'; readonly versionId: string }
 ) &
-  Pick<VersionChange, 'freeVersionId'>;
+  Pick<OneChange, 'freeVersionId'>;
 
 /** A batch of a walk. Sizes: bytes of each entry's meta, -1 for a prefix. Keys hold no NUL, so it separates them. */
 export interface WalkBatch {
@@ -73,7 +73,7 @@ export interface Calls {
   remove: { args: readonly [volume: string, path: string]; result: void };
   readXlMeta: { args: readonly [volume: string, path: string, inline: boolean]; result: Uint8Array };
   stage: {
-    args: readonly [transaction: string, volume: string, path: string, change: PackedChange];
+    args: readonly [transaction: string, volume: string, path: string, changes: readonly PackedChange[]];
     result: StageResult;
   };
   /** True if nothing is left to settle. */

@@ -4,7 +4,14 @@
 import type { FeedProgress } from '../../shared/base/index.js';
 import type { BucketSettings, ReplicaUpdate, VersionLock, Versioning } from '../../shared/bucket/index.js';
 import type { DigestName, RangeOwner } from '../../shared/hash/index.js';
-import type { BriefObject, DeleteMarker, ObjectVersion, PartMeta, TierLocation } from '../../shared/format/index.js';
+import type {
+  BriefObject,
+  DeleteMarker,
+  ObjectVersion,
+  PartMeta,
+  TierLocation,
+  XlVersionEntry,
+} from '../../shared/format/index.js';
 
 export interface BucketInfo {
   readonly name: string;
@@ -188,8 +195,14 @@ export interface DeleteOptions {
   readonly onAbsent?: () => void;
   /** Writes a delete marker that came from elsewhere, whatever the bucket's versioning; `versionId` is not given then. */
   readonly marker?: Origin & { readonly metaSys?: ReadonlyMap<string, Uint8Array> };
-  /** Called under the object's lock with the version that has the given id, or the marker's; without one, the latest. */
-  readonly precondition?: (current: VersionInfo | undefined) => void | Promise<void>;
+  /**
+   * Called under the object's lock with the version that has the given id, or the marker's; without one, the latest.
+   * `versions` reads all versions of the key. Deletions that share a transaction get the same array from it.
+   */
+  readonly precondition?: (
+    current: VersionInfo | undefined,
+    versions: () => Promise<readonly XlVersionEntry[]>,
+  ) => void | Promise<void>;
 }
 
 export interface SetLockOptions extends Pick<DeleteOptions, 'versionId' | 'mayBypass'> {

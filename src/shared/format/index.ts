@@ -88,4 +88,4 @@ export * from './xl-meta/tiered.js';
 export { restoreState, tierChecksum, transitioned, withoutRestoredCopy, withRestore } from './xl-meta/tier-changes.js';
 export * from './xl-meta/types.js';
 export { SpliceableMeta } from './xl-meta/splice.js';
-export { insertVersion, isHidden, removeVersion } from './xl-meta/versions.js';
+export { changeVersions, insertVersion, isHidden, removeVersion } from './xl-meta/versions.js';

@@ -234,7 +234,7 @@ export class MemoryStore implements store.ObjectStore {
       const versions = keys.get(key) ?? [];
       const named = options.marker?.versionId ?? options.versionId;
       const target = named === undefined ? versions[0] : versions.find(({ info }) => info.versionId === named);
-      await options.precondition?.(target?.info);
+      await options.precondition?.(target?.info, () => Promise.reject(new Error('this store has no records')));
       if (named !== undefined) this.#refuseLocked(target?.info, options.mayBypass);
       const versioning = keyVersioning(this.#settings(bucket), key);
       const { marker: origin } = options;

@@ -305,20 +305,46 @@ export class Clients {
   async #old(process: NodeProcess, bucket: BucketUnderTest, key: string, removes: boolean): Promise<void> {
     const known = this.#versions.get(`${bucket.name}/${key}`) ?? [];
     if (known.length === 0) return;
-    const { versionId, value } = this.cluster.world.chance.pick(known);
-    if (removes) {
-      await this.change(process, `${bucket.name}/${key}`, { kind: 'remove-version', value }, async (store) => {
-        await store.delete(bucket.name, key, { versionId });
-        return '';
-      });
-      return;
-    }
-    await this.read(
-      process,
-      `${bucket.name}/${key}`,
-      (store) => this.#bytesOf(store, bucket, key, { versionId }),
-      value,
+    const index = known.indexOf(this.cluster.world.chance.pick(known));
+    await (removes
+      ? this.removeVersions(process, bucket, key, index, index + 1 + (index % 4))
+      : this.readVersions(process, bucket, key, index, index + 1));
+  }
+
+  /** Deletes a range of the acknowledged versions at once, so that they share a transaction. */
+  async removeVersions(
+    process: NodeProcess,
+    bucket: BucketUnderTest,
+    key: string,
+    start: number,
+    end: number,
+  ): Promise<void> {
+    const name = `${bucket.name}/${key}`;
+    const chosen = this.#versions.get(name)?.slice(start, end) ?? [];
+    let deletions: Promise<unknown>[] | undefined;
+    const remove = async (store: Store, index: number): Promise<string> => {
+      deletions ??= chosen.map(({ versionId }) => store.delete(bucket.name, key, { versionId }));
+      void Promise.allSettled(deletions);
+      await deletions[index];
+      return '';
+    };
+    await Promise.all(
+      chosen.map(({ value }, index) =>
+        this.change(process, name, { kind: 'remove-version', value }, (store) => remove(store, index)),
+      ),
     );
+  }
+
+  async readVersions(
+    process: NodeProcess,
+    bucket: BucketUnderTest,
+    key: string,
+    start = 0,
+    end?: number,
+  ): Promise<void> {
+    const name = `${bucket.name}/${key}`;
+    for (const { versionId, value } of this.#versions.get(name)?.slice(start, end) ?? [])
+      await this.read(process, name, (store) => this.#bytesOf(store, bucket, key, { versionId }), value);
   }
 
   /** Changes metadata, which must leave the bytes as they are. */

@@ -6,6 +6,7 @@ import { shortageOf, Slots, type Tracer } from '../../../shared/base/index.js';
 import { arenaMemory } from '../../../shared/erasure/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { DriveCalls } from '../call-meter.js';
+import { partsOf } from '../drive.js';
 import type {
   ChangedName,
   CommitOptions,
@@ -16,6 +17,7 @@ import type {
   FrameRun,
   ListStagedOptions,
   MissedChanges,
+  OneChange,
   ShardWriter,
   StagedTransaction,
   StageResult,
@@ -192,7 +194,7 @@ export class LocalDrive implements Drive {
     inPlaceOf?: string,
   ): Promise<StageResult> {
     const stage = (): Promise<StageResult> => this.#stage(transaction, volume, path, change, inPlaceOf);
-    const isDelete = change.kind === 'remove' || change.entry.header.type === 'delete-marker';
+    const isDelete = partsOf(change).every((one) => one.kind === 'remove' || one.entry.header.type === 'delete-marker');
     // The wait comes before the change is ordered, because the thread must receive changes in that order.
     return isDelete ? this.#stagingDeletes.run(stage) : stage();
   }
@@ -207,7 +209,8 @@ export class LocalDrive implements Drive {
     const occupiedBy = this.#order.stage(transaction, volume, path, inPlaceOf);
     if (occupiedBy !== undefined) return { changed: false, occupiedBy };
     this.#settled.delete(transaction);
-    const result = await this.#link.call('stage', [transaction, volume, path, this.#pack(change)]);
+    const packed = partsOf(change).map((one) => this.#pack(one));
+    const result = await this.#link.call('stage', [transaction, volume, path, packed]);
     if (!result.changed && this.#order.isEmpty(transaction)) this.#recordSettled(transaction);
     return result;
   }
@@ -316,7 +319,7 @@ export class LocalDrive implements Drive {
     if (this.#settled.size < SETTLED_MAX) this.#settled.add(transaction);
   }
 
-  #pack(change: VersionChange): PackedChange {
+  #pack(change: OneChange): PackedChange {
     if (change.kind === 'remove') return change;
     const { entry, inline, dataFrom, freeVersionId } = change;
     const { signature, ...header } = entry.header;

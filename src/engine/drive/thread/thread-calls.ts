@@ -1,6 +1,13 @@
 /** Dispatches the calls of a drive's thread to the classes that implement them. */
 import { StorageError } from '../../../shared/base/index.js';
-import type { DriveState, StagedTransaction, StageResult, VersionChange } from '../drive.js';
+import {
+  together,
+  type DriveState,
+  type OneChange,
+  type StagedTransaction,
+  type StageResult,
+  type VersionChange,
+} from '../drive.js';
 import { isErrno } from '../failures.js';
 import {
   ARENA,
@@ -144,7 +151,7 @@ export class ThreadCalls {
       case 'closeData':
         return this.#readers.close(...args);
       case 'stage':
-        return this.#stage(args[0], args[1], args[2], unpack(args[3], buffers));
+        return this.#stage(args[0], args[1], args[2], together(args[3].map((change) => unpack(change, buffers))));
       case 'commit':
         return this.#transactions.commit(...args);
       case 'settle':
@@ -286,7 +293,7 @@ export class ThreadCalls {
   }
 }
 
-function unpack(change: PackedChange, buffers: readonly ArrayBuffer[]): VersionChange {
+function unpack(change: PackedChange, buffers: readonly ArrayBuffer[]): OneChange {
   if (change.kind === 'remove') return change;
   const { header, signature, headerBytes, record, inline, dataFrom, freeVersionId } = change;
   return {

@@ -65,6 +65,7 @@ export class Volumes {
         folderInode: directoryInode,
         isRootDevice: deviceId === statSync('/').dev,
         fileSystem: root.fileSystem.name,
+        takesSeveral: true,
         ...(admitsOthers(mode) && { admitsOthers: true }),
         ...(root.fileSystem.diskId !== undefined && { diskId: root.fileSystem.diskId }),
         ...writeAccess(root.tmp),

@@ -1,31 +1,51 @@
 /** Applies a change without data to all drives of a set: a version removal or a delete marker. */
 import { StorageError, isStorageError } from '../../../shared/base/index.js';
 import { deleteQuorum, type ErasureSet, type Held } from '../../cluster/index.js';
-import type { VersionChange } from '../../drive/index.js';
+import { together, type OneChange, type VersionChange } from '../../drive/index.js';
 import { encodeVersion, withRevision, type DeleteMarker, type Version } from '../../../shared/format/index.js';
 import { isEmptiedPool, locate, setForMarker, type ObjectRef, type StoreContext } from '../context.js';
 import type { FoundVersion } from '../read/read-version.js';
 import { revisionSteps } from './revisions.js';
+import { SEVERAL_MAX, takesSeveral } from './several.js';
 import { runTransaction, type TransactionRequest, type TransactionResult } from './transaction.js';
 
 const UNCHANGED: TransactionResult = { committed: [], missed: [], unreachable: [], changed: false };
 
-/** Removes a version from one set; a no-op if it is absent. Throws write-quorum. */
-export function removeFrom(
+/** Removes one version or several from one set; a no-op for those that are absent. Throws write-quorum. */
+export async function removeFrom(
   context: StoreContext,
   ref: ObjectRef,
   set: ErasureSet,
-  versionId: string,
+  versionIds: string | readonly string[],
   lock: Held,
   options: Pick<TransactionRequest, 'keepsTierData'> = {},
-): Promise<TransactionResult> {
-  return changeOnAll(context, ref, set, lock, () => ({ kind: 'remove', versionId }), options).catch(
-    (error: unknown) => {
-      // No deletion depends on a decommissioned pool.
-      if (!isStorageError(error) || !isEmptiedPool(context, set.poolIndex)) throw error;
-      return UNCHANGED;
-    },
-  );
+): Promise<Pick<TransactionResult, 'changed'>> {
+  const removals = [versionIds].flat().map((versionId): OneChange => ({ kind: 'remove', versionId }));
+  try {
+    return await changeEach(context, ref, set, lock, removals, options);
+  } catch (error) {
+    // No deletion depends on a decommissioned pool.
+    if (!isStorageError(error) || !isEmptiedPool(context, set.poolIndex)) throw error;
+    return UNCHANGED;
+  }
+}
+
+/** Makes changes of different versions in as few transactions as the set's drives allow. Throws write-quorum. */
+export async function changeEach(
+  context: StoreContext,
+  ref: ObjectRef,
+  set: ErasureSet,
+  lock: Held,
+  changes: readonly OneChange[],
+  options: Pick<TransactionRequest, 'isInPlace' | 'keepsTierData'> = {},
+): Promise<Pick<TransactionResult, 'changed'>> {
+  const size = changes.length > 1 && (await takesSeveral(set.drives)) ? SEVERAL_MAX : 1;
+  let changed = false;
+  for (let start = 0; start < changes.length; start += size) {
+    const change = together(changes.slice(start, start + size));
+    if ((await changeOnAll(context, ref, set, lock, () => change, options)).changed) changed = true;
+  }
+  return { changed };
 }
 
 /**
@@ -43,13 +63,17 @@ export async function replaceWithMarker(
 ): Promise<void> {
   const set = found?.queried ?? (await setForMarker(context, ref));
   const isInPlace = found?.version.kind === 'delete-marker';
-  const records = isInPlace
-    ? revisionSteps<Version>(found, found.version, marker).map((step) => withRevision(step.version, step))
-    : [marker];
-  for (const record of records) {
-    const entry = encodeVersion(record, { shardIndex: 1 });
-    await changeOnAll(context, ref, set, lock, () => ({ kind: 'put', entry }), { ...options, isInPlace });
-  }
+  for (const step of markerSteps(found, marker))
+    await changeOnAll(context, ref, set, lock, () => step, { ...options, isInPlace });
+}
+
+/** The changes of `replaceWithMarker`, each for a transaction of its own. With all drives in step, there is only one. */
+export function markerSteps(found: FoundVersion | undefined, marker: DeleteMarker): OneChange[] {
+  const records =
+    found?.version.kind === 'delete-marker'
+      ? revisionSteps<Version>(found, found.version, marker).map((step) => withRevision(step.version, step))
+      : [marker];
+  return records.map((record) => ({ kind: 'put', entry: encodeVersion(record, { shardIndex: 1 }) }));
 }
 
 /** Throws write-quorum, and what a transaction throws. */

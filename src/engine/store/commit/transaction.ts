@@ -4,7 +4,7 @@
  */
 import { errorMessage, isStorageError, StorageError, type Log } from '../../../shared/base/index.js';
 import { majorityOf, type Guard } from '../../cluster/index.js';
-import type { Drive, StageResult, VersionChange } from '../../drive/index.js';
+import { partsOf, type Drive, type StageResult, type VersionChange } from '../../drive/index.js';
 import { parseXlMeta } from '../../../shared/format/index.js';
 import { SHORT_GRACE, gather, outcomeOf } from '../outcomes.js';
 import { requireWriteQuorum, type Named, type Outcome } from '../quorum.js';
@@ -213,10 +213,16 @@ function enter(
   const committed = new Signal<Outcome<void>>();
   signals.stagedOnce.push(first.promise);
   driveQueues.run(drive, `${volume}/${path}`, async () => {
-    const freeing = request.keepsTierData === true ? {} : { freeVersionId: id };
     const stage = (next: VersionChange): Promise<Outcome<StageResult>> =>
       outcomeOf(
-        stageOver(drive, id, volume, path, Object.assign({}, next, freeing), () => signals.finished.isResolved),
+        stageOver(
+          drive,
+          id,
+          volume,
+          path,
+          request.keepsTierData === true ? next : withFreeVersionIds(next, id),
+          () => signals.finished.isResolved,
+        ),
       );
     let outcome = await stage(change);
     first.resolve(outcome);
@@ -265,6 +271,13 @@ function enter(
   return { staged: staged.promise, committed: committed.promise };
 }
 
+/** Each removed version that has data on a tier leaves a free version, under the same ID on all drives. */
+function withFreeVersionIds(change: VersionChange, id: string): VersionChange {
+  if (change.kind !== 'several') return Object.assign({}, change, { freeVersionId: id });
+  const idOf = (index: number): string => id.slice(0, -6) + index.toString(16).padStart(6, '0');
+  return { kind: 'several', changes: change.changes.map((one, index) => ({ ...one, freeVersionId: idOf(index) })) };
+}
+
 /**
  * Why a drive that staged the change must not commit it. A late drive may stage after the object's lock has passed to
  * another writer; a newer version on it shows that the object has changed since. Healing repairs the missed write.
@@ -286,16 +299,17 @@ async function removedSince(
   drive: Drive,
   change: VersionChange,
 ): Promise<StorageError | undefined> {
-  if (change.kind === 'remove') return undefined;
-  const { versionId, modTimeNs } = change.entry.header;
+  const added = partsOf(change).flatMap((one) => (one.kind === 'put' ? one.entry.header : []));
+  if (added.length === 0) return undefined;
   const look = async (other: Drive | undefined): Promise<Outcome<undefined>> => {
     const read =
       other?.state === 'online'
         ? await outcomeOf(other.readXlMeta(volume, path, { inline: false }).then(parseXlMeta))
         : undefined;
-    const shows =
-      read?.ok === true &&
-      read.value.versions.some(({ header }) => header.versionId === versionId && header.modTimeNs === modTimeNs);
+    const times = new Map(
+      read?.ok === true ? read.value.versions.map(({ header }) => [header.versionId, header.modTimeNs]) : [],
+    );
+    const shows = added.every(({ versionId, modTimeNs }) => times.get(versionId) === modTimeNs);
     return shows ? { ok: true, value: undefined } : { ok: false, error: undefined };
   };
   const most = majorityOf(drives.length);

@@ -78,10 +78,11 @@ export async function decideOutcome(set: ErasureSet, leftovers: Leftovers): Prom
 }
 
 /**
- * False if the object has changed on the drive since staging, so that committing would undo a later change. A
- * transaction adds, replaces or removes one version; apart from that, only free versions may differ.
+ * False if the object has changed on the drive since staging, so that committing would undo a later change. The drive
+ * checks that for a change of several versions. Any other adds, replaces or removes one, so only free versions may differ too.
  */
 export async function isStillNext(drive: Drive, transaction: StagedTransaction): Promise<boolean> {
+  if (transaction.isBaseCurrent === true) return true;
   const next = versionsOf(transaction.xlMeta);
   const current = await currentVersions(drive, transaction.volume, transaction.path);
   if (next === undefined || current === undefined) return false;

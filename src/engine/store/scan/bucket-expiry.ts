@@ -2,7 +2,14 @@
  * Lifecycle expiration. The scan only nominates versions. Each deletion is decided again under the object's lock, from
  * the bucket's current settings and the versions that a quorum of drives holds at that moment.
  */
-import { errorMessage, isStorageError, StorageError } from '../../../shared/base/index.js';
+import { isDeepStrictEqual } from 'node:util';
+import {
+  errorMessage,
+  forEachParallel,
+  getOrInsert,
+  isStorageError,
+  StorageError,
+} from '../../../shared/base/index.js';
 import {
   awaitsReplication,
   datedVersion,
@@ -22,11 +29,12 @@ import { searched, objectRef, type StoreContext } from '../context.js';
 import type { SetKey } from '../list/set-keys.js';
 import type { DeleteOptions, ObjectStore, VersionInfo } from '../types.js';
 import { keyVersions } from '../commit/key-versions.js';
+import { SEVERAL_MAX } from '../commit/several.js';
 import type { BucketScan, ScanVisitor } from './hooks.js';
 import { noScanTotals, type ScanTotals } from './totals.js';
 
 /** Keys whose versions are deleted concurrently. */
-const CONCURRENCY = 8;
+const CONCURRENCY = 64;
 
 interface BucketExpiryOptions {
   readonly bucket: string;
@@ -65,10 +73,19 @@ export function expiryIn(
   };
 }
 
+/** The rules as applied to the versions of a key. */
+interface Evaluation {
+  readonly versions: readonly ListedVersion[];
+  readonly byId: ReadonlyMap<string, ListedVersion>;
+  readonly due: ReadonlyMap<ListedVersion, Expiry<ListedVersion>>;
+}
+
 class BucketExpiry implements ScanVisitor {
   readonly #inFlight = new Set<Promise<void>>();
   /** As last read: once a rule is gone, the rest of the scan nominates nothing for it. */
   #settings: BucketSettings;
+  /** By the versions that deletions have read under the key's lock. Those in one transaction share the entry. */
+  readonly #evaluations = new WeakMap<readonly XlVersionEntry[], Promise<Evaluation>>();
   #removed = 0;
   #failed = 0;
   #reason = '';
@@ -133,23 +150,32 @@ class BucketExpiry implements ScanVisitor {
     );
   }
 
-  /** Reads the bucket's settings and the key's versions again. */
-  async #currentVersions(key: string): Promise<ListedVersion[]> {
-    const { bucket, context, settings } = this.options;
-    const versions = await keyVersions(context, objectRef(bucket, key));
-    const current = await settings.read(bucket);
+  /** Reads the bucket's settings again. */
+  async #evaluate(key: string, entries: readonly XlVersionEntry[]): Promise<Evaluation> {
+    const current = await this.options.settings.read(this.options.bucket);
     // Throws for rules that cannot be parsed, which must not reach `visit`.
     expiryRules(current);
     this.#settings = current;
-    return this.#listed(versions);
+    const versions = this.#listed(entries);
+    return {
+      versions,
+      byId: new Map(versions.map((version) => [version.entry.header.versionId, version])),
+      due: new Map(this.#due(key, versions).map((expiry) => [expiry.version, expiry])),
+    };
   }
 
   /** @param nominated what is due, where the scan saw all versions of the key */
   async #expireKey(key: string, nominated: readonly Expiry<ListedVersion>[] | undefined): Promise<void> {
+    const { bucket, context } = this.options;
     this.options.totals.expiring++;
     try {
-      for (const expiry of nominated ?? this.#due(key, await this.#currentVersions(key)))
-        await this.#expireVersion(key, expiry);
+      const due = nominated ?? [
+        ...(await this.#evaluate(key, await keyVersions(context, objectRef(bucket, key)))).due.values(),
+      ];
+      // Concurrent deletions share a transaction. The latest version goes last, so that no older one becomes current.
+      const older = due.filter(({ version }) => !version.isLatest);
+      await forEachParallel(older, SEVERAL_MAX, (expiry) => this.#expireVersion(key, expiry));
+      for (const expiry of due) if (expiry.version.isLatest) await this.#expireVersion(key, expiry);
     } catch (error) {
       // The next cycle evaluates the key again.
       if (isStorageError(error, 'precondition-failed')) return;
@@ -164,8 +190,12 @@ class BucketExpiry implements ScanVisitor {
   async #expireVersion(key: string, expiry: Expiry<ListedVersion>): Promise<void> {
     const { bucket, remove } = this.options;
     const { versionId } = expiry.version.entry.header;
-    const precondition: DeleteOptions['precondition'] = async (current) => {
-      if (!(await this.#isStillDue(key, expiry, current)))
+    const precondition: DeleteOptions['precondition'] = async (current, versions) => {
+      if (
+        current === undefined ||
+        !expiry.version.is(current) ||
+        !(await this.#isStillDue(key, expiry, current, await versions()))
+      )
         throw new StorageError('precondition-failed', `${bucket}/${key} is no longer due to expire`);
     };
     try {
@@ -179,14 +209,19 @@ class BucketExpiry implements ScanVisitor {
   }
 
   /** The caller holds the object's lock. `target` is the version that the deletion would affect. */
-  async #isStillDue(key: string, nominated: Expiry<ListedVersion>, target: VersionInfo | undefined): Promise<boolean> {
-    if (target === undefined || !nominated.version.is(target)) return false;
-    const versions = await this.#currentVersions(key);
+  async #isStillDue(
+    key: string,
+    nominated: Expiry<ListedVersion>,
+    target: VersionInfo,
+    entries: readonly XlVersionEntry[],
+  ): Promise<boolean> {
+    const { versions, byId, due } = await getOrInsert(this.#evaluations, entries, () => this.#evaluate(key, entries));
     // Its role comes from all pools: `target.isLatest` is true for the newest version in each of them.
-    const current = versions.find((version) => version.is(target));
-    if (current?.isLatest !== nominated.version.isLatest) return false;
-    current.useRecord(target);
-    const expiry = this.#due(key, versions).find(({ version }) => version === current);
+    const current = byId.get(target.versionId);
+    if (current?.is(target) !== true || current.isLatest !== nominated.version.isLatest) return false;
+    const expiry = current.useRecord(target)
+      ? this.#due(key, versions).find(({ version }) => version === current)
+      : due.get(current);
     if (expiry === undefined || (expiry.takes === 'object') !== (nominated.takes === 'object')) return false;
     // Permanently deleting the latest version while an older one remains would make that one current again.
     return expiry.takes === 'object' || !current.isLatest || versions.length === 1;
@@ -214,9 +249,12 @@ class ListedVersion implements DatedVersion {
     return versionId === header.versionId && modTimeNs === header.modTimeNs;
   }
 
-  /** Takes tags and replication state from the record that reads of this version return. */
-  useRecord(version: Version): void {
-    this.#decoded = version;
+  /** Takes tags and replication state from the record that reads of this version return. True if they differ. */
+  useRecord(version: Version): boolean {
+    const metadataOf = (one: Version): unknown[] => [one.metaSys, one.kind === 'object' && one.metaUser];
+    if (isDeepStrictEqual(metadataOf(this.#version), metadataOf(version))) return false;
+    [this.#decoded, this.#dated] = [version, undefined];
+    return true;
   }
 
   get size(): number {

@@ -6,7 +6,6 @@ import type { StageResult, VersionChange } from '../../drive/index.js';
 import {
   decodeVersion,
   encodeVersion,
-  isPurged,
   mayBeSuperseded,
   NULL_VERSION_ID,
   withSupersededMark,
@@ -28,25 +27,22 @@ import { quarantineShards } from '../repair/quarantine-entry.js';
 import { rejectIfLocked, rejectIfReplacingLocked } from '../locks.js';
 import { versionInfo } from '../object-info.js';
 import type { FoundVersion } from '../read/read-version.js';
-import type { ChangeRecorder } from './change-recorder.js';
+import { KeyBatches } from '../commit/key-batches.js';
+import { deleteVersions } from './delete-versions.js';
+import { resultOf, WAS_MISSING, type Deletion, type VersionedDelete } from './deletion.js';
 import { keyVersions } from '../commit/key-versions.js';
 import { passMarkDown, removeReplacedCopies, supersedeOtherPools } from './superseded.js';
 import { writeOnlyCopy } from './only-copy.js';
 import { changeOnAll, removeFrom, replaceWithMarker } from '../commit/remove-from.js';
-import { reportingRemoval, type RemovalObserver } from './removed-bytes.js';
-import { currentVersioning, type KeyVersioning } from './versioning.js';
-import type { DeleteOptions, DeleteResult } from '../types.js';
+import { reportingRemoval } from './removed-bytes.js';
+import { currentVersioning } from './versioning.js';
+import type { DeleteResult } from '../types.js';
 
-interface VersionedDelete extends DeleteOptions, RemovalObserver {
-  readonly versioning: KeyVersioning;
-  readonly recorder?: ChangeRecorder;
-  /** True for a key that is excluded from versioning: it needs a marker only where older versions must be hidden. */
-  readonly isLeftOut?: () => Promise<boolean>;
-}
+const versionDeletions = new KeyBatches<Deletion, DeleteResult>({ alone: deleteLocked, together: deleteVersions });
 
 /**
- * Deleting what does not exist succeeds, as in S3. Throws write-quorum, read-quorum, bucket-not-found, object-locked,
- * and what the precondition throws.
+ * Deleting what does not exist succeeds, as in S3. Concurrent deletions of versions of one key share a transaction. Throws
+ * write-quorum, read-quorum, bucket-not-found, object-locked, and what the precondition throws.
  */
 export async function deleteObject(
   context: StoreContext,
@@ -54,43 +50,41 @@ export async function deleteObject(
   key: string,
   options: VersionedDelete,
 ): Promise<DeleteResult> {
-  const { precondition, marker } = options;
   const ref = objectRef(bucket, key, options.versionId);
+  if (ref.versionId !== undefined) return versionDeletions.run(context, ref, { ref, options });
+  return withLock(context, lockName(ref), (lock) => deleteLocked(context, { ref, options }, lock));
+}
+
+async function deleteLocked(context: StoreContext, { ref, options }: Deletion, lock: Held): Promise<DeleteResult> {
+  const { precondition, marker } = options;
   const removing = (versionId: string, change: () => Promise<DeleteResult>): Promise<DeleteResult> =>
     reportingRemoval(context, { ref, versionId }, options, change);
-  return withLock(context, lockName(ref), async (lock) => {
-    if (precondition !== undefined) {
-      const current = await locate(
-        context,
-        { ...ref, versionId: marker?.versionId ?? ref.versionId },
-        { inline: false },
-      );
-      await precondition(current && versionInfo(ref, current));
-    }
-    if (marker !== undefined) {
-      const { versionId = context.random.uuid() } = marker;
-      await rejectIfReplacingLocked(context, ref, versionId);
-      const result = await removing(versionId, () => putMarker(context, ref, versionId, lock, options));
-      if (options.replacesExpiryMarker === true) await removeExpiryMarkers(context, ref, versionId, lock);
-      return result;
-    }
-    const { versionId } = ref;
-    if (versionId !== undefined)
-      return removing(versionId, () => removeVersion(context, ref, versionId, lock, options));
-    const versioning = await currentVersioning(options.versioning);
-    if (versioning === 'enabled') return putMarker(context, ref, context.random.uuid(), lock, options);
-    const hasOlder = async (): Promise<boolean> =>
-      (await keyVersions(context, ref)).some(({ header }) => header.versionId !== NULL_VERSION_ID);
-    const needsMarker = versioning === 'suspended' && ((await options.isLeftOut?.()) !== true || (await hasOlder()));
-    return removing(NULL_VERSION_ID, async () => {
-      if (needsMarker) return putMarker(context, ref, NULL_VERSION_ID, lock, options);
-      if (versioning === 'unversioned' || (await options.recorder?.recordsDeletions()) !== true)
-        return removeUnversioned(context, ref, lock);
-      // A directory object has no versions, but its deletion is replicated.
-      const nullRef = { ...ref, versionId: NULL_VERSION_ID };
-      const { wasMissing } = await removeVersion(context, nullRef, NULL_VERSION_ID, lock, options);
-      return { isDeleteMarker: false, ...(wasMissing && WAS_MISSING) };
-    });
+  if (precondition !== undefined) {
+    const current = await locate(context, { ...ref, versionId: marker?.versionId ?? ref.versionId }, { inline: false });
+    await precondition(current && versionInfo(ref, current), () => keyVersions(context, ref));
+  }
+  if (marker !== undefined) {
+    const { versionId = context.random.uuid() } = marker;
+    await rejectIfReplacingLocked(context, ref, versionId);
+    const result = await removing(versionId, () => putMarker(context, ref, versionId, lock, options));
+    if (options.replacesExpiryMarker === true) await removeExpiryMarkers(context, ref, versionId, lock);
+    return result;
+  }
+  const { versionId } = ref;
+  if (versionId !== undefined) return removing(versionId, () => removeVersion(context, ref, versionId, lock, options));
+  const versioning = await currentVersioning(options.versioning);
+  if (versioning === 'enabled') return putMarker(context, ref, context.random.uuid(), lock, options);
+  const hasOlder = async (): Promise<boolean> =>
+    (await keyVersions(context, ref)).some(({ header }) => header.versionId !== NULL_VERSION_ID);
+  const needsMarker = versioning === 'suspended' && ((await options.isLeftOut?.()) !== true || (await hasOlder()));
+  return removing(NULL_VERSION_ID, async () => {
+    if (needsMarker) return putMarker(context, ref, NULL_VERSION_ID, lock, options);
+    if (versioning === 'unversioned' || (await options.recorder?.recordsDeletions()) !== true)
+      return removeUnversioned(context, ref, lock);
+    // A directory object has no versions, but its deletion is replicated.
+    const nullRef = { ...ref, versionId: NULL_VERSION_ID };
+    const { wasMissing } = await removeVersion(context, nullRef, NULL_VERSION_ID, lock, options);
+    return { isDeleteMarker: false, ...(wasMissing && WAS_MISSING) };
   });
 }
 
@@ -162,12 +156,8 @@ async function removeVersion(
     const tombstone = options.replicatesIfAbsent === true ? await recorder?.deletedAbsent(versionId) : undefined;
     if (tombstone !== undefined) await replaceWithMarker(context, ref, undefined, tombstone, lock);
   }
-  if (found === undefined || isPurged(found.version.metaSys))
-    return { isDeleteMarker: false, versionId, ...WAS_MISSING };
-  return { isDeleteMarker: found.version.kind === 'delete-marker', versionId };
+  return resultOf(versionId, found?.version);
 }
-
-const WAS_MISSING = { wasMissing: true } as const;
 
 /**
  * No marker is written if the key does not exist or its latest version is already a marker.

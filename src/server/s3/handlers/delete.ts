@@ -103,7 +103,7 @@ interface Result extends Deletion {
 
 /**
  * Deletes different keys concurrently, so that the calls of each step reach a drive in shared messages. The entries of one
- * key run in their order, where they cannot time out waiting for each other's lock.
+ * key run in their order, except that consecutive ones with version IDs run together and share a transaction.
  */
 async function deleteAll(targets: readonly Target[], remove: (target: Target) => Promise<Result>): Promise<Result[]> {
   const byKey = groupBy([...targets.entries()], ([, { key }]) => key);
@@ -112,17 +112,31 @@ async function deleteAll(targets: readonly Target[], remove: (target: Target) =>
   await forEachParallel(inBatches(byKey.values()), limit, async (entries) => {
     keysInProgress++;
     try {
-      for (const [index, target] of entries) {
-        const result = await remove(target);
-        results[index] = result;
+      for (const run of runsOf(entries)) {
+        await forEachParallel(
+          inBatches(run),
+          Infinity,
+          async ([index, target]) => void (results[index] = await remove(target)),
+        );
         // A refusal needs no I/O, so nothing else would let other requests run.
-        if (result.errorCode !== undefined) await setImmediate();
+        if (run.some(([index]) => results[index]?.errorCode !== undefined)) await setImmediate();
       }
     } finally {
       keysInProgress--;
     }
   });
   return results;
+}
+
+type Entry = readonly [index: number, target: Target];
+
+function runsOf(entries: readonly Entry[]): Entry[][] {
+  const runs: Entry[][] = [];
+  const hasVersion = (entry: Entry | undefined): boolean => entry?.[1].versionId !== undefined;
+  for (const entry of entries)
+    if (hasVersion(entry) && hasVersion(runs.at(-1)?.[0])) runs.at(-1)?.push(entry);
+    else runs.push([entry]);
+  return runs;
 }
 
 async function* inBatches<T>(items: Iterable<T>): AsyncGenerator<T, void> {

@@ -2,7 +2,7 @@
  * MinIO's force delete: removes an object and everything under its key, with all versions, and creates no delete
  * markers.
  */
-import { forEachParallel, isStorageError, LIST_KEYS_MAX } from '../../../shared/base/index.js';
+import { forEachParallel, groupBy, isStorageError, LIST_KEYS_MAX } from '../../../shared/base/index.js';
 import { isCatchingUp } from '../../../shared/bucket/index.js';
 import type { VersionInfo } from '../../../engine/store/index.js';
 import { refuseVersionDeletion } from '../access/permission.js';
@@ -10,8 +10,8 @@ import { S3Error } from '../errors.js';
 import type { S3Context, S3Request, S3Response } from '../handler.js';
 import { checkKey } from '../parameters/values.js';
 
-/** Concurrent deletions per request. */
-const CONCURRENT_DELETES = 64;
+/** Per request. All listed versions of one key are deleted concurrently, so that they share a transaction. */
+const CONCURRENT_KEYS = 64;
 
 export async function forceDelete(context: S3Context, request: S3Request): Promise<S3Response> {
   const { bucket, key } = request;
@@ -42,7 +42,9 @@ async function removeListed(
     const page = { prefix, delimiter: '', after: '', limit: LIST_KEYS_MAX };
     const left = (await store.listVersions(bucket, page)).versions.filter(({ key }) => isMeant(key));
     if (left.length === 0) return;
-    await forEachParallel(left.reverse(), CONCURRENT_DELETES, removeVersion);
+    await forEachParallel(groupBy(left.reverse(), ({ key }) => key).values(), CONCURRENT_KEYS, (versions) =>
+      forEachParallel(versions, Infinity, removeVersion),
+    );
   }
 
   async function removeVersion({ key, versionId }: VersionInfo): Promise<void> {

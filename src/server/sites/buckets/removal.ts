@@ -18,7 +18,9 @@ import type { SiteContext } from '../context.js';
 import type { SiteState } from '../state.js';
 import { defaultArn, siteArn, withoutReplication } from './rules.js';
 
-const CONCURRENT_DELETES = 32;
+const CONCURRENT_KEYS = 32;
+/** Concurrent deletions of one key's versions share a transaction. */
+const CONCURRENT_VERSIONS = 1000;
 const DRAIN_POLL_MS = 200;
 /** Deletions that have not advanced for this many polls wait for a site that is offline. */
 const DRAIN_POLLS = 50;
@@ -65,10 +67,15 @@ export async function requireCaughtUp({ store }: SiteContext, { peers }: SiteSta
 /** Deletes every version as a client would, and waits until the other sites have these deletions or stop taking them. */
 export async function deleteEverywhere(context: SiteContext, bucket: string, lock: Held): Promise<void> {
   const { store, signal } = context;
+  const guarded = store.under(lock);
   for await (const page of keyPages(store, bucket, { signal }))
-    await forEachParallel(page, CONCURRENT_DELETES, async ({ key, versions }) => {
-      for (const { header } of versions.filter((one) => !one.header.isFreeVersion && !isHidden(one)).toReversed())
-        await store.under(lock).delete(bucket, key, { versionId: header.versionId });
+    await forEachParallel(page, CONCURRENT_KEYS, async ({ key, versions }) => {
+      const visible = versions.filter((one) => !one.header.isFreeVersion && !isHidden(one));
+      await forEachParallel(
+        visible.reverse(),
+        CONCURRENT_VERSIONS,
+        async ({ header: { versionId } }) => void (await guarded.delete(bucket, key, { versionId })),
+      );
     });
   for (let [last, polls] = ['', 0]; polls < DRAIN_POLLS; polls++) {
     const key = await firstUnsentDeletion(context, bucket);
@@ -122,8 +129,8 @@ export async function deleteReplicated(
   const deleteKey = async (key: string, versions: readonly Version[]): Promise<void> => {
     // Markers stay with the objects that they may hide.
     const keepsObjects = versions.some((version) => version.kind === 'object' && !wasSent(key, version));
-    for (const version of versions.toReversed()) {
-      if (version.kind === 'object' ? !wasSent(key, version) : keepsObjects) continue;
+    await forEachParallel(versions.toReversed(), CONCURRENT_VERSIONS, async (version) => {
+      if (version.kind === 'object' ? !wasSent(key, version) : keepsObjects) return;
       const precondition = (current: VersionInfo | undefined): void => {
         if (current !== undefined && current.modTimeNs !== version.modTimeNs)
           throw new StorageError('precondition-failed', `${bucket}/${key} was replaced`);
@@ -135,10 +142,10 @@ export async function deleteReplicated(
         quarantineReason,
       });
       await orUndefined(deleting, 'precondition-failed', 'object-locked');
-    }
+    });
   };
   for await (const page of keyPages(store, bucket, { signal }))
-    await forEachParallel(page, CONCURRENT_DELETES, ({ key, versions }) =>
+    await forEachParallel(page, CONCURRENT_KEYS, ({ key, versions }) =>
       deleteKey(
         key,
         versions

@@ -10,6 +10,7 @@ import { decodeVersion } from './decode-record.js';
 import { encodeVersion } from './encode-record.js';
 import { FREE_VERSION_KEY, findName, isTransitioned, usesDataDir } from './meta-sys.js';
 import type { XlMeta, XlVersionEntry } from './types.js';
+import { changeVersions } from './versions.js';
 
 const TIER_KEY = 'x-minio-internal-transition-tier';
 const OBJECT_KEY = 'x-minio-internal-transitioned-object';
@@ -67,12 +68,27 @@ export function withoutTier<T extends ObjectVersion>(version: T): T {
 }
 
 /**
- * The free version, with the given ID, that replaces a deleted version; undefined if that version has no data on a tier
- * or `next` still refers to the data.
+ * Adds a free version for each deleted version whose data on a tier no version of `next` refers to.
+ * @param idOf the ID of the free version; undefined if that data must not be deleted
  */
-export function freeVersionOf(gone: XlVersionEntry, versionId: string, next: XlMeta): XlVersionEntry | undefined {
-  const left = gone.header.isFreeVersion ? undefined : tieredObject(gone);
-  if (left === undefined || next.versions.some((entry) => tieredObject(entry) === left)) return undefined;
+export function withFreeVersions(
+  next: XlMeta,
+  gone: readonly XlVersionEntry[],
+  idOf: (gone: XlVersionEntry) => string | undefined,
+): XlMeta {
+  let named: Set<string | undefined> | undefined;
+  const free = gone.flatMap((entry) => {
+    const [versionId, left] = [idOf(entry), entry.header.isFreeVersion ? undefined : tieredObject(entry)];
+    if (versionId === undefined || left === undefined) return [];
+    named ??= new Set(next.versions.map(tieredObject));
+    if (named.has(left)) return [];
+    named.add(left);
+    return { entry: freeVersionOf(entry, versionId) };
+  });
+  return free.length === 0 ? next : changeVersions(next, free, []);
+}
+
+function freeVersionOf(gone: XlVersionEntry, versionId: string): XlVersionEntry {
   const { metaSys, modTimeNs } = decodeVersion(gone);
   const kept = [...metaSys].filter(([name]) => [TIER_KEY, OBJECT_KEY, OBJECT_VERSION_KEY].includes(name.toLowerCase()));
   return encodeVersion(

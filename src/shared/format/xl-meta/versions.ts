@@ -10,22 +10,33 @@ import type { XlMeta, XlVersionEntry } from './types.js';
  * included), undefined where its data is in part files or it has none.
  */
 export function insertVersion(meta: XlMeta, entry: XlVersionEntry, inline?: Uint8Array): XlMeta {
-  const { versionId } = entry.header;
-  const versions = meta.versions.filter((other) => other.header.versionId !== versionId);
-  const after = versions.findIndex((other) => compareHeaders(entry.header, other.header) <= 0);
-  versions.splice(after === -1 ? versions.length : after, 0, entry);
-  const data = new Map(meta.inline);
-  data.delete(versionId);
-  if (inline !== undefined) data.set(versionId, inline);
-  return { versions, inline: data };
+  return changeVersions(meta, [{ entry, inline }], []);
 }
 
 /** Returns a copy without the version and its inline data; unchanged if there is no such version. */
 export function removeVersion(meta: XlMeta, versionId: string): XlMeta {
-  const versions = meta.versions.filter((entry) => entry.header.versionId !== versionId);
-  const inline = new Map(meta.inline);
-  inline.delete(versionId);
-  return { versions, inline };
+  return changeVersions(meta, [], [versionId]);
+}
+
+/** `removeVersion` for each ID, then `insertVersion` for each added version, in one pass over the others. */
+export function changeVersions(
+  meta: XlMeta,
+  added: readonly { readonly entry: XlVersionEntry; readonly inline?: Uint8Array | undefined }[],
+  removedIds: Iterable<string>,
+): XlMeta {
+  const gone = new Set([...removedIds, ...added.map(({ entry }) => entry.header.versionId)]);
+  const oldestFirst = added.map(({ entry }) => entry).sort((a, b) => compareHeaders(b.header, a.header));
+  const versions: XlVersionEntry[] = [];
+  for (const other of meta.versions) {
+    if (gone.has(other.header.versionId)) continue;
+    while (oldestFirst.length > 0 && compareHeaders((oldestFirst.at(-1) ?? other).header, other.header) <= 0)
+      versions.push(...oldestFirst.splice(-1));
+    versions.push(other);
+  }
+  const data = new Map(meta.inline);
+  for (const versionId of gone) data.delete(versionId);
+  for (const { entry, inline } of added) if (inline !== undefined) data.set(entry.header.versionId, inline);
+  return { versions: versions.concat(oldestFirst.reverse()), inline: data };
 }
 
 /** True for a version hidden from clients: a free version, or one whose deletion is pending replication. */

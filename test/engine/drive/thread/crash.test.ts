@@ -11,8 +11,14 @@ import { join } from 'node:path';
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
 
-import type { StagedTransaction, VersionChange } from '../../../../src/engine/drive/index.js';
-import type { Calls, CallName, Request } from '../../../../src/engine/drive/messages.js';
+import {
+  partsOf,
+  together,
+  type OneChange,
+  type StagedTransaction,
+  type VersionChange,
+} from '../../../../src/engine/drive/index.js';
+import type { Calls, CallName, PackedChange, Request } from '../../../../src/engine/drive/messages.js';
 import { BatchBuffer } from '../../../../src/engine/drive/messages.js';
 import { ThreadCalls } from '../../../../src/engine/drive/thread/thread-calls.js';
 import { entryDataDir, parseXlMeta } from '../../../../src/shared/format/index.js';
@@ -83,21 +89,20 @@ class Process {
     change: VersionChange,
     volume = 'bucket',
   ): Promise<Calls['stage']['result']> {
-    if (change.kind === 'remove') return this.call('stage', [transaction, volume, path, change]);
     const parcel = new BatchBuffer();
-    const { signature, ...header } = change.entry.header;
-    const refs = {
-      signature: parcel.add(signature),
-      headerBytes: parcel.add(change.entry.headerBytes),
-      record: parcel.add(change.entry.record),
-    };
-    const inline = change.inline === undefined ? {} : { inline: parcel.add(change.inline) };
-    const from = change.dataFrom === undefined ? {} : { dataFrom: change.dataFrom };
-    return this.call(
-      'stage',
-      [transaction, volume, path, { kind: 'put', header, ...refs, ...inline, ...from }],
-      parcel.seal(),
-    );
+    const packed = partsOf(change).map((one): PackedChange => {
+      if (one.kind === 'remove') return one;
+      const { signature, ...header } = one.entry.header;
+      const refs = {
+        signature: parcel.add(signature),
+        headerBytes: parcel.add(one.entry.headerBytes),
+        record: parcel.add(one.entry.record),
+      };
+      const inline = one.inline === undefined ? {} : { inline: parcel.add(one.inline) };
+      const from = one.dataFrom === undefined ? {} : { dataFrom: one.dataFrom };
+      return { kind: 'put', header, ...refs, ...inline, ...from };
+    });
+    return this.call('stage', [transaction, volume, path, packed], parcel.seal());
   }
   async writePart(transaction: string, dataDir: string, text: string): Promise<void> {
     const part = { writer: Math.floor(Math.random() * 1e9), transaction, dataDir, partNumber: 1 };
@@ -117,14 +122,15 @@ async function contents(drive: Process, path = 'a/key'): Promise<string[] | unde
     return undefined;
   }
   const meta = parseXlMeta(bytes);
-  return Promise.all(
-    meta.versions.map(async (entry) => {
-      const inline = meta.inline.get(entry.header.versionId);
-      if (inline !== undefined) return textOf(inline);
-      const part = drive.call('readFile', ['bucket', `${path}/${entryDataDir(entry)}/part.1`]);
-      return part.then(textOf, () => 'no data');
-    }),
-  );
+  const texts: string[] = [];
+  // One after the other, because the result of a call is valid only until the next one.
+  for (const entry of meta.versions) {
+    const data =
+      meta.inline.get(entry.header.versionId) ??
+      drive.call('readFile', ['bucket', `${path}/${entryDataDir(entry)}/part.1`]);
+    texts.push(await Promise.resolve(data).then(textOf, () => 'no data'));
+  }
+  return texts;
 }
 
 interface Scenario {
@@ -166,6 +172,25 @@ const OTHER = '11111111-0000-4000-8000-000000000001';
 const SHARED_DIR = '22222222-0000-4000-8000-000000000002';
 const UPLOAD = `multipart/${'0'.repeat(64)}/upload`;
 const nothing = (): Promise<void> => Promise.resolve();
+
+const idOf = (number: number): string => `33333333-0000-4000-8000-00000000000${number}`;
+
+/** Adds the versions with these numbers in one transaction. The odd ones have part files. */
+async function putSeveral(
+  drive: Process,
+  numbers: readonly number[],
+  acknowledged?: Parameters<typeof put>[2],
+  removed: readonly number[] = [],
+): Promise<void> {
+  const transaction = randomUUID();
+  const changes = removed.map((number): OneChange => ({ kind: 'remove', versionId: idOf(number) }));
+  for (const number of numbers) {
+    const version = { versionId: idOf(number), modTimeNs: BigInt(number), dataDir: randomUUID() };
+    if (number % 2 === 1) await drive.writePart(transaction, version.dataDir, `v${number}`);
+    changes.push(putOf(version, number % 2 === 1 ? undefined : `v${number}`));
+  }
+  await put(drive, together(changes), acknowledged, transaction);
+}
 
 const scenarios: readonly Scenario[] = [
   {
@@ -232,6 +257,24 @@ const scenarios: readonly Scenario[] = [
     },
     act: (drive, acknowledged) => put(drive, { kind: 'remove', versionId: 'null' }, acknowledged),
     after: ['stays'],
+  },
+  {
+    name: 'the addition of several versions',
+    before: nothing,
+    act: (drive, acknowledged) => putSeveral(drive, [1, 3, 2], acknowledged),
+    after: ['v3', 'v2', 'v1'],
+  },
+  {
+    name: 'the addition and removal of several versions',
+    before: (drive) => putSeveral(drive, [1, 2, 3, 4]),
+    act: (drive, acknowledged) => putSeveral(drive, [5, 7], acknowledged, [1, 3, 4]),
+    after: ['v7', 'v5', 'v2'],
+  },
+  {
+    name: 'the removal of all versions at once',
+    before: (drive) => putSeveral(drive, [1, 2, 3]),
+    act: (drive, acknowledged) => putSeveral(drive, [], acknowledged, [1, 2, 3]),
+    after: undefined,
   },
   {
     name: 'the completion of an upload',

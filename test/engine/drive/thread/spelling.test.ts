@@ -82,7 +82,7 @@ async function stage(drive: ThreadCalls, key: string): Promise<string> {
     record: parcel.add(entry.record),
     inline: parcel.add(inline),
   };
-  await call(drive, 'stage', [transaction, 'bucket', key, { kind: 'put', header, ...refs }], parcel.seal());
+  await call(drive, 'stage', [transaction, 'bucket', key, [{ kind: 'put', header, ...refs }]], parcel.seal());
   return transaction;
 }
 

@@ -322,7 +322,8 @@ it('decides on the tags that a read of the version returns, not on those of its 
   await bucket.report((name, key, { precondition, ...options }) =>
     bucket.store.delete(name, key, {
       ...options,
-      precondition: (current) => precondition!({ ...current!, metaUser: new Map() } as typeof current),
+      precondition: (current, versions) =>
+        precondition!({ ...current!, metaUser: new Map() } as typeof current, versions),
     }),
   );
   expect(await bucket.history()).toBe('o');

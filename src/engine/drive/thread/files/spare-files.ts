@@ -30,6 +30,11 @@ const SYSTEM_STATE = /^(pool\.bin$|rebalance\.bin$|mts\/|config\/site-replicatio
 
 /** Undefined for a change that fails on a full drive. */
 export function spareUseOf(volume: string, path: string, change: VersionChange, isNew: boolean): SpareUse | undefined {
+  if (change.kind === 'several') {
+    const uses = new Set(change.changes.map((one) => spareUseOf(volume, path, one, isNew)));
+    const [leastImportant] = [...uses].filter((use) => use !== undefined).sort((a, b) => KEPT_FILES[b] - KEPT_FILES[a]);
+    return uses.has(undefined) ? undefined : leastImportant;
+  }
   if (change.kind === 'remove') return 'removal';
   if (change.entry.header.type === 'delete-marker') return isNew ? undefined : 'delete-marker';
   // The mark lets an overwrite go to another pool. Like a delete marker, it makes the xl.meta a little longer.

@@ -1,9 +1,10 @@
 /** Reads an object's metadata before a change, and the data dirs it uses. */
+import { hash } from 'node:crypto';
 import { rmdirSync } from 'node:fs';
 
-import { StorageError } from '../../../../shared/base/index.js';
-import { parseXlMeta } from '../../../../shared/format/index.js';
-import type { VersionChange } from '../../drive.js';
+import { StorageError, unlessStorageError } from '../../../../shared/base/index.js';
+import { parseXlMeta, xlMetaIndexLength } from '../../../../shared/format/index.js';
+import { addsVersion, type VersionChange } from '../../drive.js';
 import { isErrno } from '../../failures.js';
 import { pathExists } from '../files/file-steps.js';
 import { WHOLE_FILE_BYTES, type DriveRoot } from '../files/root.js';
@@ -20,12 +21,12 @@ export function readCurrent(
 ): Uint8Array | undefined {
   try {
     // Most writes are of new objects, for which a stat costs less than an error. Most removals find their object.
-    if (change.kind === 'put' && !hasObjectMeta(root, objectDirectory) && pathExists(root.folderOf(volume)))
+    if (addsVersion(change) && !hasObjectMeta(root, objectDirectory) && pathExists(root.folderOf(volume)))
       return undefined;
     return readObjectMeta(root, objectDirectory, WHOLE_FILE_BYTES);
   } catch (error) {
     if (isErrno(error, 'EISDIR')) return removeEmptyDirectory(root, `${objectDirectory}/xl.meta`, action);
-    if (isErrno(error, 'ENOTDIR') && change.kind === 'put') {
+    if (isErrno(error, 'ENOTDIR') && addsVersion(change)) {
       throw new StorageError('file-access-denied', `cannot ${action} on drive ${root.path}: a parent path is a file`, {
         drive: root.path,
       });
@@ -47,6 +48,12 @@ function removeEmptyDirectory({ path }: DriveRoot, directory: string, action: st
       { drive: path, cause: error },
     );
   }
+}
+
+/** Identifies the versions that an object has now; `undefined` stands for an object that does not exist. */
+export function digestOfVersions(bytes: Uint8Array | undefined): string {
+  const length = bytes && unlessStorageError(() => xlMetaIndexLength(bytes));
+  return bytes === undefined ? 'absent' : hash('sha256', bytes.subarray(0, length), 'hex');
 }
 
 /** The data dirs an object uses now; undefined if that is unknown, so nothing may be removed. */

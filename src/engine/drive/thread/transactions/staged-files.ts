@@ -11,11 +11,20 @@ import { linkTo } from '../files/object-folder.js';
 import type { DriveRoot } from '../files/root.js';
 import type { SpareFiles, SpareUse } from '../files/spare-files.js';
 import type { WorkArea } from '../files/work-area.js';
-import { namedMeta, namedRemoval, type StagedState } from './staged-state.js';
+import { BASE, REPLACED, namedMeta, namedRemoval, type StagedState } from './staged-state.js';
 import type { ChangePlan } from './version-change.js';
 
 /** In removal order: the members that mark a transaction as staged go first, so a crash leaves no partial one. */
-export const STAGED = ['target', 'removal', 'replaced', 'xl.meta'];
+export const STAGED = ['target', 'removal', 'xl.meta'];
+
+/** Links that tell recovery more about a change: their content, by member. */
+export type Notes = ReadonlyMap<string, string>;
+
+/** @param base set for a change of several versions, which recovery cannot check by comparing the versions */
+export function notesOf({ replaced }: ChangePlan, base: string | undefined): Notes {
+  const notes = new Map(replaced.map((name, index) => [index === 0 ? REPLACED : `${REPLACED}-${index}`, name]));
+  return base === undefined ? notes : notes.set(BASE, base);
+}
 
 export class StagedFiles {
   constructor(
@@ -26,27 +35,27 @@ export class StagedFiles {
 
   /**
    * Writes the object's next xl.meta. On a full drive, a change with a `spareUse` takes a spare file: the replaced
-   * data dir is then recorded only in memory, and a crash right after the commit orphans it.
+   * data dirs are then recorded only in memory, and a crash right after the commit orphans them.
    */
   writeMeta(
     transaction: string,
     link: string,
     plan: ChangePlan,
-    change: VersionChange,
+    { change, notes }: { readonly change: VersionChange; readonly notes: Notes },
     spareUse: SpareUse | undefined,
   ): Pick<StagedState, 'metaMember' | 'hasLink' | 'usesSpareFile'> & { readonly file: number } {
     const { area } = this;
     const isFromUpload = change.kind === 'put' && change.dataFrom !== undefined;
     // After the commit such a change needs no trace: nothing is left to do.
-    const named = plan.replaced !== undefined || isFromUpload ? undefined : namedMeta(link);
+    const named = notes.size > 0 || isFromUpload ? undefined : namedMeta(link);
     try {
       return named === undefined
-        ? { file: this.#writeLinked(transaction, link, plan, change), metaMember: 'xl.meta', hasLink: true }
+        ? { file: this.#writeLinked(transaction, link, plan, change, notes), metaMember: 'xl.meta', hasLink: true }
         : { file: createFile(area.path(transaction, named), plan.bytes), metaMember: named, hasLink: false };
     } catch (error) {
       if (!isFull(error)) throw error;
       // The change may be staged again once there is space.
-      area.unlink(transaction, [...STAGED, named ?? 'xl.meta']);
+      area.unlink(transaction, [...STAGED, named ?? 'xl.meta', ...notes.keys()]);
       const spare = spareUse === undefined ? undefined : this.#writeSpare(transaction, link, plan, spareUse);
       if (spare === undefined) throw error;
       return { ...spare, usesSpareFile: true };
@@ -77,13 +86,13 @@ export class StagedFiles {
   }
 
   /** Writes the files that recovery needs, `target` last because it marks them as staged. Returns the open xl.meta. */
-  #writeLinked(transaction: string, target: string, plan: ChangePlan, change: VersionChange): number {
+  #writeLinked(transaction: string, target: string, plan: ChangePlan, change: VersionChange, notes: Notes): number {
     const link = (member: string, content: string): void => createLink(content, this.area.path(transaction, member));
     const file = createFile(this.area.path(transaction, 'xl.meta'), plan.bytes);
     try {
       if (change.kind === 'put' && change.dataFrom !== undefined)
         link(dataDirOf(change), linkTo(SYSTEM_VOLUME, change.dataFrom));
-      if (plan.replaced !== undefined) link('replaced', plan.replaced);
+      for (const [member, content] of notes) link(member, content);
       link('target', target);
       return file;
     } catch (error) {
@@ -98,10 +107,10 @@ export class StagedFiles {
    * readily available. On a full drive nothing records the removal until its commit: freeing space must not require
    * space.
    */
-  writeRemoval(transaction: string, target: string, objectDirectory: string, replaced: string | undefined): string {
+  writeRemoval(transaction: string, target: string, objectDirectory: string, notes: Notes): string {
     const { area } = this;
     try {
-      if (replaced !== undefined) createLink(replaced, area.path(transaction, 'replaced'));
+      for (const [member, content] of notes) createLink(content, area.path(transaction, member));
       // Recovery recognizes the hard link by its inode number.
       const named = this.root.fileSystem.isKnown ? namedRemoval(target) : undefined;
       if (named !== undefined && linkIfPossible(`${objectDirectory}/xl.meta`, area.path(transaction, named)))

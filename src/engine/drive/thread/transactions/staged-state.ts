@@ -5,12 +5,15 @@ import { unlessStorageError } from '../../../../shared/base/index.js';
 import { parseXlMeta, SYSTEM_VOLUME, type XlMeta } from '../../../../shared/format/index.js';
 import { readLink } from '../files/links.js';
 import type { StagedTransaction } from '../../drive.js';
+import { unlessErrno } from '../../failures.js';
 import { pathExists, namesIn } from '../files/file-steps.js';
 import { linkTarget } from '../files/object-folder.js';
 import type { Removals } from '../files/removals.js';
 import { WHOLE_FILE_BYTES, type DriveRoot } from '../files/root.js';
 import type { SpareUse } from '../files/spare-files.js';
 import type { WorkArea } from '../files/work-area.js';
+import { readObjectMeta } from '../old/old-objects.js';
+import { digestOfVersions } from './current-meta.js';
 import { dataDirsOf } from './version-change.js';
 
 /** Name prefix of a staged xl.meta whose name identifies its object. */
@@ -47,6 +50,13 @@ function linkIn(start: string, name: string): string | undefined {
 /** Name prefix of the members that were moved out of the way from an object's directory. */
 export const DISPLACED = 'displaced-';
 
+/** Name prefix of the links that each name a replaced data dir. */
+export const REPLACED = 'replaced';
+/** The link with the digest of the versions from which a change of several was computed. */
+export const BASE = 'base';
+
+const isNote = (member: string): boolean => member === BASE || member.startsWith(REPLACED);
+
 /** A staged change; `isVisible` and `isDurable` follow its commit. */
 export interface StagedState {
   readonly volume: string;
@@ -57,8 +67,10 @@ export interface StagedState {
   /** Data dirs to move into the object's directory: name -> where they are until then. */
   readonly dataDirs: ReadonlyMap<string, string>;
   readonly removesObject: boolean;
-  /** Data dir that nothing uses after the commit. */
-  readonly replaced: string | undefined;
+  /** Data dirs that nothing uses after the commit. */
+  readonly replaced: readonly string[];
+  /** The links `base` and `replaced…`, which are removed with the transaction. */
+  readonly notes: readonly string[];
   /** Members that were in the object's directory under a data dir's name; removed on settle. */
   readonly displaced: Set<string>;
   /** `target` is there. */
@@ -99,13 +111,17 @@ export function readStagedState(
   const target = link === undefined ? undefined : linkTarget(root, link);
   if (target === undefined) return undefined;
   const objectDirectory = root.resolve(target.volume, target.path);
-  const replaced = readLink(path('replaced'));
+  const notes = [...members].filter(isNote);
+  const replaced = notes.flatMap((member) => (member === BASE ? [] : (readLink(path(member)) ?? [])));
+  const hasOtherBase = (): boolean =>
+    members.has(BASE) && readLink(path(BASE)) !== digestOfVersions(currentMeta(root, objectDirectory));
   const displaced = new Set([...members].filter((member) => member.startsWith(DISPLACED)));
   const common = {
     ...target,
     objectDirectory,
     metaMember,
     replaced,
+    notes,
     removesObject,
     displaced,
     isNew: false,
@@ -117,6 +133,7 @@ export function readStagedState(
     if (
       !isVisible &&
       (isOutdated(path(removal), objectDirectory) ||
+        hasOtherBase() ||
         (removal !== 'removal' && isAnotherFile(path(removal), objectDirectory)))
     )
       return undefined;
@@ -124,6 +141,7 @@ export function readStagedState(
   }
   const dataDirs = heldDataDirs(root, path, members);
   if (!members.has(metaMember)) return { ...common, dataDirs, isVisible: true };
+  if (hasOtherBase()) return undefined;
   const meta = readMeta(root, path(metaMember));
   if (meta === undefined || isOutdated(path(metaMember), objectDirectory)) return undefined;
   // Data dirs that an interrupted commit had already moved are in the object's directory.
@@ -163,6 +181,7 @@ export function listStaged(root: DriveRoot, area: WorkArea, removals: Removals, 
         volume,
         path,
         state: 'staged',
+        ...(state.notes.includes(BASE) && { isBaseCurrent: true }),
         xlMeta: state.removesObject
           ? new Uint8Array(0)
           : Uint8Array.from(root.read(area.path(id, state.metaMember), WHOLE_FILE_BYTES)),
@@ -209,7 +228,7 @@ function heldDataDirs(
 ): Map<string, string> {
   const dataDirs = new Map<string, string>();
   for (const name of members) {
-    if (name === 'target' || name === 'replaced' || name.startsWith(DISPLACED) || name.startsWith(NAMED_META)) continue;
+    if (name === 'target' || isNote(name) || name.startsWith(DISPLACED) || name.startsWith(NAMED_META)) continue;
     const stat = lstatSync(path(name));
     if (stat.isDirectory()) dataDirs.set(name, path(name));
     const link = readLink(path(name));
@@ -222,6 +241,10 @@ function heldDataDirs(
 /** A staged xl.meta that a crash truncated was never acknowledged. */
 function readMeta(root: DriveRoot, file: string): XlMeta | undefined {
   return unlessStorageError(() => parseXlMeta(root.read(file, WHOLE_FILE_BYTES)));
+}
+
+function currentMeta(root: DriveRoot, objectDirectory: string): Uint8Array | undefined {
+  return unlessErrno(() => readObjectMeta(root, objectDirectory, WHOLE_FILE_BYTES), 'ENOENT', 'ENOTDIR', 'EISDIR');
 }
 
 /** True if the object's xl.meta is newer than the staged file: committing would undo that later change. */

@@ -5,7 +5,8 @@
  *                          files are in an upload's directory, to be renamed from there
  *   T.put.<object>         the object's next xl.meta, until the commit renames it, if nothing is left to do after that
  *   T.xl.meta              the same if work remains; the link T.target then identifies the object
- *   T.replaced             link naming the data dir that nothing uses after the commit
+ *   T.replaced[-<n>]       links naming the data dirs that nothing uses after the commit
+ *   T.base                 for a change of several versions: link with a digest of the object's versions before it
  *   T.target               link to the object's directory, written last: it marks the transaction as staged
  *   T.removal.<object>     hard link to the xl.meta of an object to be deleted
  *   T.removal              link to the object's directory instead, if that name is too long or hard links are not used
@@ -33,9 +34,9 @@ import { spareUseOf, type SpareFiles } from '../files/spare-files.js';
 import { removeLegacyParts } from '../old/old-objects.js';
 import type { DataReaders } from '../parts/data-readers.js';
 import type { PartWriters } from '../parts/part-writers.js';
-import { readCurrent, usedDataDirs } from './current-meta.js';
+import { digestOfVersions, readCurrent, usedDataDirs } from './current-meta.js';
 import { ObjectMoves, type MoveTools } from './object-moves.js';
-import { dataDirOf, STAGED, StagedFiles } from './staged-files.js';
+import { dataDirOf, notesOf, STAGED, StagedFiles } from './staged-files.js';
 import { linkedDataDirs, membersOf, readStagedState, stagedBefore, type StagedState } from './staged-state.js';
 import { planChange } from './version-change.js';
 
@@ -89,6 +90,8 @@ export class Transactions {
     const action = `stage a change of ${volume}/${path}`;
     const current = readCurrent(root, volume, objectDirectory, change, action);
     const { isNew, newest, plan } = planChange(current, change);
+    // Before `current`, which is in scratch memory, is overwritten.
+    const base = change.kind === 'several' ? digestOfVersions(current) : undefined;
     const result = {
       changed: plan !== undefined,
       ...(newest && { newestModTimeNs: newest.modTimeNs }),
@@ -105,6 +108,7 @@ export class Transactions {
       const dataDirs = this.#dataDirs(transaction, change);
       const { removesObject, replaced } = plan;
       const link = linkTo(volume, path);
+      const notes = notesOf(plan, base);
       const common = {
         volume,
         path,
@@ -112,6 +116,7 @@ export class Transactions {
         dataDirs,
         removesObject,
         replaced,
+        notes: [...notes.keys()],
         displaced: new Set<string>(),
         isNew,
         spareUse,
@@ -120,13 +125,13 @@ export class Transactions {
       };
       if (removesObject) {
         const metaMember = area.create(transaction, () =>
-          this.#files.writeRemoval(transaction, link, objectDirectory, replaced),
+          this.#files.writeRemoval(transaction, link, objectDirectory, notes),
         );
         this.#states.set(transaction, { metaMember, hasLink: false, ...common });
         return;
       }
       const { file, ...form } = area.create(transaction, () =>
-        this.#files.writeMeta(transaction, link, plan, change, spareUse),
+        this.#files.writeMeta(transaction, link, plan, { change, notes }, spareUse),
       );
       if (plan.bytes.length >= LARGE_BUFFER_BYTES) freeMemory(new Uint8Array(plan.bytes.buffer));
       this.#states.set(transaction, Object.assign(common, form));
@@ -161,7 +166,12 @@ export class Transactions {
     if (state === undefined) return;
     const { area } = this.tools;
     assert(!state.isVisible, 'a transaction is staged again only before its commit');
-    area.unlink(transaction, [...STAGED, state.metaMember, ...linkedDataDirs(area, transaction, state)]);
+    area.unlink(transaction, [
+      ...STAGED,
+      state.metaMember,
+      ...state.notes,
+      ...linkedDataDirs(area, transaction, state),
+    ]);
     this.#states.delete(transaction);
   }
 
@@ -176,7 +186,7 @@ export class Transactions {
       if (state.removesObject) {
         this.#moves.moveToWorkArea(transaction, state);
         state.isVisible = true;
-        if (leavesTrace || state.replaced !== undefined) await this.#moves.syncRemoval(state, state.objectDirectory);
+        if (leavesTrace || state.notes.length > 0) await this.#moves.syncRemoval(state, state.objectDirectory);
         else await this.#moves.clearAndSync(transaction, state);
       } else {
         spares.withSpace(state.spareUse, () => this.#moves.moveIntoPlace(transaction, state));
@@ -190,7 +200,7 @@ export class Transactions {
       area.forget(transaction);
       throw error;
     });
-    const isSettled = !leavesTrace && state.replaced === undefined && !state.hasLink && state.displaced.size === 0;
+    const isSettled = !leavesTrace && state.notes.length === 0 && !state.hasLink && state.displaced.size === 0;
     if (isSettled) this.#forget(transaction);
     return isSettled;
   }
@@ -217,16 +227,19 @@ export class Transactions {
   /** Removes what a visible change replaced; if that is being read, after the last reader closes. */
   async #settleVisible(transaction: string, state: StagedState): Promise<void> {
     const { root, area, readers } = this.tools;
-    const replaced = state.replaced === undefined ? undefined : `${state.objectDirectory}/${checkName(state.replaced)}`;
+    const pathOf = (name: string): string => `${state.objectDirectory}/${checkName(name)}`;
     const finish = async (): Promise<void> => {
-      // Check again: an undo may have restored a version that uses it.
-      if (replaced !== undefined && usedDataDirs(root, state.objectDirectory)?.has(state.replaced ?? '') === false) {
-        if (state.replaced === LEGACY_DATA_DIR) removeLegacyParts(state.objectDirectory);
-        else await this.#moves.removeTree(replaced);
-      }
+      if (state.replaced.some((name) => readers.isOpen(pathOf(name), () => void finishLater()))) return;
+      // Check again: an undo may have restored a version that uses one of them.
+      const used = state.replaced.length === 0 ? undefined : usedDataDirs(root, state.objectDirectory);
+      const unused = state.replaced.filter((name) => used?.has(name) === false);
+      if (unused.includes(LEGACY_DATA_DIR)) removeLegacyParts(state.objectDirectory);
+      await Promise.all(
+        unused.flatMap((name) => (name === LEGACY_DATA_DIR ? [] : this.#moves.removeTree(pathOf(name)))),
+      );
       for (const member of state.displaced) await this.#moves.removeTree(area.path(transaction, member));
       // The transaction's marker files are removed last.
-      if (state.replaced !== undefined) area.unlink(transaction, ['replaced']);
+      area.unlink(transaction, state.notes);
       if (state.removesObject) this.#moves.removeEmptyDirectories(transaction, state);
       else if (state.hasLink) area.unlink(transaction, [...linkedDataDirs(area, transaction, state), 'target']);
       this.#forget(transaction);
@@ -241,7 +254,7 @@ export class Transactions {
         this.#forget(transaction);
       }
     };
-    if (replaced === undefined || !readers.isOpen(replaced, () => void finishLater())) await finish();
+    await finish();
   }
 
   /** Removes all files of an aborted transaction from the work area. */
@@ -250,7 +263,7 @@ export class Transactions {
     writers.drop(transaction);
     area.unlink(transaction, [
       ...STAGED,
-      ...(state === undefined ? [] : [state.metaMember, ...linkedDataDirs(area, transaction, state)]),
+      ...(state === undefined ? [] : [state.metaMember, ...state.notes, ...linkedDataDirs(area, transaction, state)]),
     ]);
     const members = area.isLive(transaction) ? area.dataDirs(transaction) : membersOf(root, transaction);
     for (const member of members) await this.#moves.removeTree(area.path(transaction, member));

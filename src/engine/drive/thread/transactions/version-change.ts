@@ -1,27 +1,26 @@
 /** Applies a change to an object's xl.meta in memory, before anything is written. */
 import { StorageError } from '../../../../shared/base/index.js';
 import {
+  changeVersions,
   entryDataDir,
-  freeVersionOf,
-  insertVersion,
   LEGACY_DATA_DIR,
   parseXlMeta,
-  removeVersion,
   serializeXlMeta,
   SpliceableMeta,
   tieredObject,
+  withFreeVersions,
   withoutContradiction,
   type XlMeta,
   type XlVersionEntry,
 } from '../../../../shared/format/index.js';
-import type { VersionChange } from '../../drive.js';
+import { addsVersion, partsOf, type OneChange, type VersionChange } from '../../drive.js';
 
 export interface ChangePlan {
   /** The xl.meta as it will be, in a buffer of its own; empty if the object is deleted. */
   readonly bytes: Uint8Array;
   readonly removesObject: boolean;
-  /** Data dir that nothing uses after the change. */
-  readonly replaced: string | undefined;
+  /** Data dirs that nothing uses after the change. */
+  readonly replaced: readonly string[];
 }
 
 const EMPTY: XlMeta = { versions: [], inline: new Map() };
@@ -38,7 +37,7 @@ export interface PlannedChange {
 
 /** Plans a change of an object's xl.meta. A `put` starts a new xl.meta if it is missing or corrupted. */
 export function planChange(bytes: Uint8Array | undefined, change: VersionChange): PlannedChange {
-  const spliced = bytes && planSplice(bytes, change);
+  const spliced = bytes === undefined || change.kind === 'several' ? undefined : planSplice(bytes, change);
   if (spliced !== undefined) return spliced;
   const current = currentMeta(bytes, change);
   return {
@@ -48,13 +47,13 @@ export function planChange(bytes: Uint8Array | undefined, change: VersionChange)
   };
 }
 
-/** The fast path for nearly all changes; undefined if other versions must be parsed. */
-function planSplice(bytes: Uint8Array, change: VersionChange): PlannedChange | undefined {
+/** The fast path for nearly all changes of one version; undefined if other versions must be parsed. */
+function planSplice(bytes: Uint8Array, change: OneChange): PlannedChange | undefined {
   const meta = SpliceableMeta.open(bytes);
   const next = change.kind === 'put' ? change : undefined;
   if (meta === undefined || next?.entry.header.isFreeVersion === true) return undefined;
   const { newest } = meta;
-  const versionId = change.kind === 'put' ? change.entry.header.versionId : change.versionId;
+  const versionId = versionIdOf(change);
   const gone = meta.find(versionId);
   if (gone === undefined && next === undefined) return { isNew: false, newest, plan: undefined };
   if (gone !== undefined && (gone.header.type === 'legacy' || tieredObject(gone) !== undefined)) return undefined;
@@ -66,7 +65,7 @@ function planSplice(bytes: Uint8Array, change: VersionChange): PlannedChange | u
   const plan = {
     bytes: removesObject ? NO_BYTES : meta.replace(versionId, next),
     removesObject,
-    replaced: isKept ? undefined : dataDir,
+    replaced: isKept || dataDir === undefined ? [] : [dataDir],
   };
   return { isNew: false, newest, plan };
 }
@@ -76,37 +75,33 @@ function currentMeta(bytes: Uint8Array | undefined, change: VersionChange): XlMe
   try {
     return parseXlMeta(bytes);
   } catch (error) {
-    if (change.kind === 'put' && error instanceof StorageError) return undefined;
+    if (addsVersion(change) && error instanceof StorageError) return undefined;
     throw error;
   }
 }
 
 function planRewrite(current: XlMeta | undefined, change: VersionChange): ChangePlan | undefined {
-  if (change.kind === 'put') {
-    const meta = current ?? EMPTY;
-    const before = meta.versions.find((entry) => entry.header.versionId === change.entry.header.versionId);
-    const next = withFreeVersion(
-      withoutContradiction(insertVersion(meta, change.entry, change.inline)),
-      before,
-      change,
-    );
-    return { bytes: serializeXlMeta(next), removesObject: false, replaced: unusedDataDir(before, meta, next) };
-  }
-  const entry = current?.versions.find((version) => version.header.versionId === change.versionId);
-  if (current === undefined || entry === undefined) return undefined;
-  const next = withFreeVersion(removeVersion(current, change.versionId), entry, change);
+  const meta = current ?? EMPTY;
+  const changes = new Map(partsOf(change).map((one) => [versionIdOf(one), one]));
+  const added = [...changes.values()].filter((one) => one.kind === 'put');
+  const gone = meta.versions.filter(({ header }) => changes.has(header.versionId));
+  if (added.length + gone.length === 0) return undefined;
+  const changed = changeVersions(meta, added, changes.keys());
+  const next = withFreeVersions(
+    added.length > 0 ? withoutContradiction(changed) : changed,
+    gone,
+    ({ header }) => changes.get(header.versionId)?.freeVersionId,
+  );
   const removesObject = next.versions.length === 0;
   return {
     bytes: removesObject ? NO_BYTES : serializeXlMeta(next),
     removesObject,
-    replaced: unusedDataDir(entry, current, next),
+    replaced: unusedDataDirs(gone, meta, next),
   };
 }
 
-function withFreeVersion(next: XlMeta, gone: XlVersionEntry | undefined, { freeVersionId }: VersionChange): XlMeta {
-  const free = gone && freeVersionId !== undefined ? freeVersionOf(gone, freeVersionId, next) : undefined;
-  return free === undefined ? next : insertVersion(next, free);
-}
+const versionIdOf = (change: OneChange): string =>
+  change.kind === 'put' ? change.entry.header.versionId : change.versionId;
 
 /** The data dirs that an xl.meta names: all that may have part files, whether or not its inline data was read. */
 export function dataDirsOf(meta: XlMeta): Set<string> {
@@ -124,8 +119,9 @@ function partFilesOf(entry: XlVersionEntry, hasInline: boolean): string | undefi
   return entry.header.usesDataDir && !hasInline ? entryDataDir(entry) : undefined;
 }
 
-/** The data dir of a removed version, unless another version (a metadata copy) shares it. */
-function unusedDataDir(gone: XlVersionEntry | undefined, before: XlMeta, next: XlMeta): string | undefined {
-  const name = gone === undefined ? undefined : partFilesOf(gone, before.inline.has(gone.header.versionId));
-  return name === undefined || dataDirsOf(next).has(name) ? undefined : name;
+/** The data dirs of removed versions, except those that another version (a metadata copy) shares. */
+function unusedDataDirs(gone: readonly XlVersionEntry[], before: XlMeta, next: XlMeta): string[] {
+  const names = new Set(gone.flatMap((entry) => partFilesOf(entry, before.inline.has(entry.header.versionId)) ?? []));
+  const used = names.size === 0 ? names : dataDirsOf(next);
+  return [...names].filter((name) => !used.has(name));
 }

@@ -38,21 +38,21 @@ describe('a change of one version', () => {
   it('removes part files that are no longer referenced', () => {
     const rest = put({ versionId: other });
     const plan = lastOf(put({ versionId: id, dataDir }), rest, { kind: 'remove', versionId: id });
-    expect(plan).toMatchObject({ replaced: dataDir, removesObject: false });
+    expect(plan).toMatchObject({ replaced: [dataDir], removesObject: false });
     expect(idsIn(plan)).toEqual([other]);
-    expect(lastOf(put({ versionId: id, dataDir }), rest, put({ versionId: id }))?.replaced).toBe(dataDir);
+    expect(lastOf(put({ versionId: id, dataDir }), rest, put({ versionId: id }))?.replaced).toEqual([dataDir]);
   });
 
   it('keeps part files that another version or its own new metadata references', () => {
     const copy = put({ versionId: other, dataDir });
-    expect(lastOf(put({ versionId: id, dataDir }), copy, { kind: 'remove', versionId: id })?.replaced).toBeUndefined();
+    expect(lastOf(put({ versionId: id, dataDir }), copy, { kind: 'remove', versionId: id })?.replaced).toEqual([]);
     const retagged = put({ versionId: id, dataDir, metaUser: new Map([['x-amz-tagging', 'a=b']]) });
-    expect(lastOf(put({ versionId: id, dataDir }), retagged)?.replaced).toBeUndefined();
+    expect(lastOf(put({ versionId: id, dataDir }), retagged)?.replaced).toEqual([]);
   });
 
   it('removes the object with its last version, and finds nothing for a missing version', () => {
     const only = put({ versionId: id }, Buffer.from('x'));
-    expect(lastOf(only, { kind: 'remove', versionId: id })).toMatchObject({ removesObject: true, replaced: undefined });
+    expect(lastOf(only, { kind: 'remove', versionId: id })).toMatchObject({ removesObject: true, replaced: [] });
     expect(lastOf(only, { kind: 'remove', versionId: other })).toBeUndefined();
   });
 

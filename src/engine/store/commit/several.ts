@@ -1,0 +1,18 @@
+/** Whether a set can change several versions of a key in one transaction. */
+import { withLimit } from '../../../shared/base/index.js';
+import type { Drive } from '../../drive/index.js';
+
+/** The most versions in one transaction. It bounds the size of its messages, and the time for which the key is locked. */
+export const SEVERAL_MAX = 1000;
+/** A drive that responds later is likely to miss the transaction anyway, and is then healed. */
+const INFO_WAIT_MS = 1000;
+
+/** False during a rolling upgrade, while a node of release 0.6 has one of the drives. That drive would miss the change. */
+export async function takesSeveral(drives: readonly (Drive | undefined)[]): Promise<boolean> {
+  let isTaken = true;
+  const ask = async (drive: Drive | undefined): Promise<void> => {
+    if (drive?.state === 'online' && (await drive.info()).takesSeveral !== true) isTaken = false;
+  };
+  await withLimit(Promise.allSettled(drives.map(ask)), INFO_WAIT_MS);
+  return isTaken;
+}
