@@ -35,7 +35,7 @@ export default class LegalholdInfo extends LockCommand<typeof LegalholdInfo> {
       'Failed to get legal hold information on',
       async (location, version) => {
         const hold = await getLegalHold({ ...location, ...version });
-        this.say(holdObject(location, version, hold ?? ''), holdRow(location, version, hold));
+        return () => this.say(holdObject(location, version, hold ?? ''), holdRow(location, version, hold));
       },
     );
   }

@@ -49,9 +49,11 @@ export default class RetentionClear extends LockCommand<typeof RetentionClear> {
       this.flags,
       'Unable to clear retention on',
       async (location, version) => {
-        if (this.isDryRun) return this.sayWouldChange('Clearing the retention of', nameOf(location, version), version);
+        if (this.isDryRun)
+          return () => this.sayWouldChange('Clearing the retention of', nameOf(location, version), version);
         await putRetention({ ...location, ...version }, undefined, true);
-        this.say(retentionChange('clear', location, version, ''), retentionChangeText('clear', location, version));
+        return () =>
+          this.say(retentionChange('clear', location, version, ''), retentionChangeText('clear', location, version));
       },
     );
   }

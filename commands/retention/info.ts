@@ -48,10 +48,11 @@ export default class RetentionInfo extends LockCommand<typeof RetentionInfo> {
     await this.forEachVersion(location, this.flags, 'Unable to get object retention on', async (found, version) => {
       const retention = await getRetention({ ...found, ...version });
       const show = isList ? retentionRow : retentionBlock;
-      this.say(
-        retentionObject(found, version, retention),
-        show(nameOf(found, version), version.versionId, retention, Date.now()),
-      );
+      return () =>
+        this.say(
+          retentionObject(found, version, retention),
+          show(nameOf(found, version), version.versionId, retention, Date.now()),
+        );
     });
   }
 

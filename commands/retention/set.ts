@@ -57,9 +57,14 @@ export default class RetentionSet extends LockCommand<typeof RetentionSet> {
       this.flags,
       'Unable to set retention on',
       async (location, version) => {
-        if (this.isDryRun) return this.sayWouldChange('Setting the retention of', nameOf(location, version), version);
+        if (this.isDryRun)
+          return () => this.sayWouldChange('Setting the retention of', nameOf(location, version), version);
         await putRetention({ ...location, ...version }, retention, this.flags.bypass);
-        this.say(retentionChange('set', location, version, wanted.mode), retentionChangeText('set', location, version));
+        return () =>
+          this.say(
+            retentionChange('set', location, version, wanted.mode),
+            retentionChangeText('set', location, version),
+          );
       },
     );
   }

@@ -31,7 +31,11 @@ export default class TagList extends TagCommand<typeof TagList> {
         ...names.map((name) => `${name.padEnd(width)} : ${tagset[name]}`),
         ...(names.length === 0 ? ['No tags found'] : []),
       ];
-      this.say({ ...(names.length > 0 && { tagset }), status: 'success', url, versionID: versionId }, lines.join('\n'));
+      return () =>
+        this.say(
+          { ...(names.length > 0 && { tagset }), status: 'success', url, versionID: versionId },
+          lines.join('\n'),
+        );
     });
   }
 }

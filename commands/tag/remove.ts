@@ -16,13 +16,14 @@ export default class TagRemove extends TagCommand<typeof TagRemove> {
     const [target = ''] = await this.given();
     const { setTags } = await loadTags();
     await this.each(target, { isChange: true, failure: 'Unable to remove tags for' }, async (item, name) => {
-      if (this.isDryRun) return this.sayWouldChange('Removing the tags of', name, item);
+      if (this.isDryRun) return () => this.sayWouldChange('Removing the tags of', name, item);
       await setTags(item, []);
       const { versionId = '' } = item;
-      this.say(
-        { status: 'success', name, versionID: versionId },
-        `Tags removed for ${name}${versionId === '' ? '' : ` (${versionId})`}.`,
-      );
+      return () =>
+        this.say(
+          { status: 'success', name, versionID: versionId },
+          `Tags removed for ${name}${versionId === '' ? '' : ` (${versionId})`}.`,
+        );
     });
   }
 }

@@ -37,13 +37,14 @@ export default class TagSet extends TagCommand<typeof TagSet> {
     const { readTags, setTags } = await loadTags();
     const tags = readTags(text);
     await this.each(target, { isChange: true, failure: 'Failed to set tags for' }, async (item, name) => {
-      if (this.isDryRun) return this.sayWouldChange('Setting the tags of', name, item);
+      if (this.isDryRun) return () => this.sayWouldChange('Setting the tags of', name, item);
       await setTags(item, tags);
       const { versionId = '' } = item;
-      this.say(
-        { status: 'success', name, versionID: versionId },
-        `Tags set for ${name}${versionId === '' ? '' : ` (${versionId})`}.`,
-      );
+      return () =>
+        this.say(
+          { status: 'success', name, versionID: versionId },
+          `Tags set for ${name}${versionId === '' ? '' : ` (${versionId})`}.`,
+        );
     });
   }
 }

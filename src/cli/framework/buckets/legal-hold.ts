@@ -35,14 +35,16 @@ export abstract class HoldCommand<T extends typeof Command> extends LockCommand<
     const named = this.location(target, 'target');
     await this.forEachVersion(named, flags, `Failed to ${verb} legal hold on`, async (location, version) => {
       if (this.isDryRun)
-        return this.sayWouldChange(
-          `${status === 'ON' ? 'Setting' : 'Clearing'} the legal hold of`,
-          nameOf(location, version),
-          version,
-        );
+        return () =>
+          this.sayWouldChange(
+            `${status === 'ON' ? 'Setting' : 'Clearing'} the legal hold of`,
+            nameOf(location, version),
+            version,
+          );
       await putLegalHold({ ...location, ...version }, status);
       const what = `\`${shortKey(location, version.key)}\`${versionNote(version)}`;
-      this.say(holdObject(location, version, status), `Object legal hold successfully ${done} for ${what}.`);
+      return () =>
+        this.say(holdObject(location, version, status), `Object legal hold successfully ${done} for ${what}.`);
     });
   }
 }

@@ -8,6 +8,7 @@ import {
   type Location,
   type RemoteLocation,
 } from '../../operations/index.js';
+import { reportInOrder, type Report } from '../objects/in-order.js';
 import { ObjectCommand } from '../objects/object-command.js';
 import { filterFlags, walkFlags } from '../objects/object-flags.js';
 import { asBucket } from './anonymous.js';
@@ -36,7 +37,7 @@ export abstract class LockCommand<T extends typeof Command> extends ObjectComman
     named: Location,
     flags: VersionFlags,
     failure: string,
-    work: (location: RemoteLocation, version: NamedVersion) => Promise<void>,
+    work: (location: RemoteLocation, version: NamedVersion) => Promise<Report>,
   ): Promise<void> {
     const location = asBucket(named);
     const { recursive: isRecursive, versions: withVersions, rewind } = flags;
@@ -57,23 +58,18 @@ export abstract class LockCommand<T extends typeof Command> extends ObjectComman
     const rewindTo = rewind === undefined ? undefined : parseRewind(rewind, Date.now());
     const filter = await this.recursiveFilter();
     let count = 0;
-    for await (const version of selectedVersions(location, {
-      isRecursive,
-      withVersions,
-      versionId,
-      rewindTo,
-      filter,
-      signal: this.signal,
-    })) {
+    const request = async (version: NamedVersion): Promise<Report> => {
       count++;
       try {
         if (this.isDryRun && !isRecursive) await location.s3.head(location.bucket, version.key, version);
-        await work(location, version);
+        return await work(location, version);
       } catch (error) {
         this.signal.throwIfAborted();
-        this.itemFailed(`${failure} \`${nameOf(location, version)}\`.`, error);
+        return () => this.itemFailed(`${failure} \`${nameOf(location, version)}\`.`, error);
       }
-    }
+    };
+    const choice = { isRecursive, withVersions, versionId, rewindTo, filter, signal: this.signal };
+    await reportInOrder(selectedVersions(location, choice), request, () => this.outputReady());
     if (count === 0 && filter === undefined) this.itemFailed(`Object \`${location.text}\` does not exist.`);
   }
 }

@@ -6,6 +6,7 @@ import { loadTags, parseRewind, type Taggable } from '../../operations/index.js'
 import { asBucket } from '../buckets/anonymous.js';
 import { argument } from '../command/positionals.js';
 import { failWith } from '../command/failure.js';
+import { reportInOrder, type Report } from './in-order.js';
 import { ObjectCommand } from './object-command.js';
 import { walkFlags } from './object-flags.js';
 
@@ -22,11 +23,11 @@ export const tagFlags = {
 };
 
 export abstract class TagCommand<T extends typeof Command> extends ObjectCommand<T> {
-  /** Runs the work sequentially for everything that `target` and the flags select. */
+  /** Runs the work for everything that `target` and the flags select. */
   protected async each(
     target: string,
     { isChange, failure }: { readonly isChange: boolean; readonly failure: string },
-    work: (item: Taggable, url: string) => Promise<void>,
+    work: (item: Taggable, url: string) => Promise<Report>,
   ): Promise<void> {
     const {
       recursive: isRecursive,
@@ -62,15 +63,13 @@ export abstract class TagCommand<T extends typeof Command> extends ObjectCommand
       filter: await this.recursiveFilter(),
       signal: this.signal,
     };
-    try {
-      for await (const item of taggables(location, choice)) {
-        // Reading the tags fails for a missing object, as changing them would.
-        if (this.isDryRun && !isRecursive) await (item.key === '' ? item.s3.headBucket(item.bucket) : tagsOf(item));
-        await work(item, item.s3.plainUrl(item.bucket, item.key).replace(/\/$/, ''));
-        await this.outputReady();
-      }
-    } catch (error) {
-      failWith(`${failure} ${target}.`)(error);
-    }
+    const request = async (item: Taggable): Promise<Report> => {
+      // Reading the tags fails for a missing object, as changing them would.
+      if (this.isDryRun && !isRecursive) await (item.key === '' ? item.s3.headBucket(item.bucket) : tagsOf(item));
+      return work(item, item.s3.plainUrl(item.bucket, item.key).replace(/\/$/, ''));
+    };
+    await reportInOrder(taggables(location, choice), request, () => this.outputReady()).catch(
+      failWith(`${failure} ${target}.`),
+    );
   }
 }
