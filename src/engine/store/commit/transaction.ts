@@ -137,8 +137,8 @@ export async function runTransaction(
     if (newest !== undefined && modTimeNs !== undefined && newest >= modTimeNs) {
       changes = request.changes(newest);
       restage.resolve(changes);
+      staged = await vote(progress.map((driveProgress) => driveProgress.staged));
     } else restage.resolve(undefined);
-    staged = await vote(progress.map((driveProgress) => driveProgress.staged));
     requireQuorums(request, toOutcomes(staged, request));
     const before = staged.flatMap((outcome) => (outcome?.ok === true ? [outcome.value] : []));
     if (request.isNeeded?.(before) === false) return { committed: [], missed: [], unreachable: [], changed: false };

@@ -44,9 +44,12 @@ const DELETE_DOCUMENT_BYTES_MAX = 8 * 1024 * 1024;
 /** Valid ones have 36 characters. An invalid one is repeated in the response. */
 const VERSION_ID_LENGTH_MAX = 256;
 /** A request starts this many keys in one turn of the event loop, and may always have as many in progress. */
-const BATCH_KEYS = 64;
-/** It starts further keys while all requests of the process have fewer than this in progress. */
-const SHARED_KEYS_MAX = 512;
+const BATCH_KEYS = 32;
+/**
+ * It starts further keys while all requests of the process have fewer than this in progress. With 512, the state of a
+ * deletion outlived the young generation of the heap, and garbage collection added half to the CPU time.
+ */
+const SHARED_KEYS_MAX = 128;
 
 let keysInProgress = 0;
 

@@ -149,9 +149,11 @@ export class Transactions {
     this.#before ??= stagedBefore(this.tools.root, this.tools.area);
     for (const left of this.#before.get(objectDirectory) ?? []) this.#state(left);
     this.#before.delete(objectDirectory);
-    const earlier = [...this.#states].filter(
-      ([other, state]) => other !== transaction && state.objectDirectory === objectDirectory && !state.isVisible,
-    );
+    const earlier: (readonly [string, StagedState])[] = [];
+    this.#states.forEach((state, other) => {
+      if (state.objectDirectory === objectDirectory && other !== transaction && !state.isVisible)
+        earlier.push([other, state]);
+    });
     if (earlier.length === 0) return;
     for (const [other, state] of earlier) {
       await this.#moves.rollBack(other, state);
