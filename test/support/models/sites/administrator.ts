@@ -88,9 +88,7 @@ export class Administrator {
     this.note(`mts ${line}: ${(stdout + stderr).trim().replaceAll('\n', '\n    ')}`);
     // The plan of a promotion changes if the site learns of another one meanwhile.
     if (stderr.includes('Run the command again')) return this.#run(line, forPeers);
-    // MinIO reports this at a join if a peer asks it for the same rule at the same time. The sites must converge all the same.
-    if (code !== 0 && !(stdout + stderr).includes('Remote already exists'))
-      throw new Error(`"mts ${line}" has failed: ${stderr}`);
+    if (code !== 0) throw new Error(`"mts ${line}" has failed: ${stderr}`);
     return stdout + stderr;
   }
 

@@ -18,6 +18,10 @@ export class Expected {
     for (const [subject, value] of Object.entries(effect)) this.#values.set(subject, new Set([value]));
   }
 
+  acknowledgeUnlessRemoved(effect: State): void {
+    for (const [subject, value] of Object.entries(effect)) this.#values.set(subject, new Set([value, NONE]));
+  }
+
   /** For a request that has failed in a way that does not show whether it was applied. */
   mayHaveApplied(effect: State): void {
     for (const [subject, value] of Object.entries(effect))

@@ -98,7 +98,7 @@ class History {
   #primary: SiteProcess;
   #round = new Round();
   #counter = 100;
-  /** A site that was restored beside only MinIO keeps the versions that were deleted since its backup. */
+  /** A site that was restored beside only MinIO has kept a version of `share` that was deleted since its backup. */
   #hasOldVersions = false;
 
   constructor(
@@ -166,6 +166,7 @@ class History {
     restore: async (): Promise<void> => {
       const site = this.#pick([this.#primary, ...this.sites].filter(({ isMts }) => isMts));
       const [wasPrimary, backedUp] = [site === this.#primary, await stateOf(site)];
+      const shared = await versionsOf(site, 'share');
       this.#note(`${site.name} is backed up`);
       this.#round.hadFault = true;
       await site.backUp();
@@ -183,7 +184,8 @@ class History {
         for (const bucket of BUCKETS)
           this.#expected.mayHaveApplied({ [`cors of ${bucket}`]: backedUp[`cors of ${bucket}`] ?? NONE });
       this.#round.needsRepair = isOnlyMts ? site : undefined;
-      this.#hasOldVersions ||= isOnlyMts;
+      const kept = [...this.#kept].map(nameOf);
+      this.#hasOldVersions ||= isOnlyMts && shared.some((version) => !kept.includes(nameOf(version)));
       if (this.#random() < 0.5) await this.#fault('isolate', site);
       await site.start();
       await this.#steps();
@@ -260,12 +262,14 @@ class History {
       const hasAccount = disables !== undefined && `secret of ${disables}` in (await stateOf(site));
       if (status !== (hasAccount ? 200 : 503))
         throw new Error('without its primary, a follower must disable its accounts, and refuse other changes with 503');
+      if (!hasAccount) return false;
     }
 
     // A follower that is cut off can disable an account that the primary has removed. That account stays removed.
-    if (disables !== undefined && this.#expected.permitted(`status of ${disables}`).includes(NONE) && round.hadFault)
-      this.#expected.mayArriveLater({ [`status of ${disables}`]: NONE });
-    if (status === 200) this.#expected.acknowledge(effect);
+    const mayBeRemoved =
+      disables !== undefined && round.hadFault && this.#expected.permitted(`status of ${disables}`).includes(NONE);
+    if (status === 200 && !mayBeRemoved) this.#expected.acknowledge(effect);
+    else if (status === 200) this.#expected.acknowledgeUnlessRemoved(effect);
     else if (!isWithoutPrimary || disables !== undefined) this.#expected.mayHaveApplied(effect);
     if (disables !== undefined && round.hadFault) this.#expected.mayArriveLater(effect);
     for (const [subject, value] of Object.entries(effect))
