@@ -216,3 +216,15 @@ it("gives MinIO's healing no bucket tags from a follower that has missed their r
   await expect.poll(() => rounds, POLL).toBeGreaterThan(1);
   expect(await old.setting('docs', 'tagging')).toBe('');
 });
+
+// MinIO ends its first synchronization with "Remote already exists" if a peer asks for a rule that MinIO is setting itself.
+it('asks MinIO for no replication rule while MinIO adds two sites', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using near = await Member.start('near');
+  await using far = await Member.start('far');
+  for (let count = 0; count < 20; count++) await old.s3.createBucket(`bucket-${count}`);
+  let asked = 0;
+  old.gateway.onRequest = (start) => (asked += Number(start.includes('operation=configure-replication')));
+  expect([await old.join([near, far]), asked]).toEqual([undefined, 0]);
+});
