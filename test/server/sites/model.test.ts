@@ -1,7 +1,7 @@
 // @module-tag long
 /**
- * Two or three mts sites under seeded outages, kills, wrong clocks, restores and promotions. test/beside-minio runs the same
- * histories with MinIO. MTS_TEST_WARNINGS=1 adds the servers' logs to a failure.
+ * Two or three mts sites under seeded outages, kills, wrong clocks, restores, rejoins and promotions. test/beside-minio runs the
+ * same histories with MinIO. MTS_TEST_WARNINGS=1 adds the servers' logs to a failure.
  */
 import { it } from 'vitest';
 

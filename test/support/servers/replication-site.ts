@@ -107,7 +107,7 @@ export class Site {
     return (await this.s3.delete(bucket, key)).deleteMarkerVersionId ?? '';
   }
 
-  tag(bucket: string, key: string, versionId: string, tags: Record<string, string>): Promise<void> {
+  tag(bucket: string, key: string, versionId: string | undefined, tags: Record<string, string>): Promise<void> {
     return this.putDocument(bucket, key, { tagging: '', versionId }, taggingDocument(Object.entries(tags)));
   }
 

@@ -41,6 +41,11 @@ export class Administrator {
     );
   }
 
+  /** The returning site is the last one. */
+  async rejoin(): Promise<void> {
+    await this.#run(`admin replicate add ${this.sites.map(({ name }) => name).join(' ')} --force --yes`, true);
+  }
+
   /** Returns the plan. */
   promote({ name }: SiteProcess, { force = false } = {}): Promise<string> {
     return this.#run(`admin replicate promote ${name}${force ? ' --force --yes' : ''}`);

@@ -5,6 +5,7 @@
  * 2. Connected followers end equal to the primary.
  * 3. A site refuses an account that was disabled on it.
  * 4. No acknowledged version is lost, and between mts sites no deleted one returns.
+ * 5. Between mts sites, tags, locks and null versions end equal, with the last change of some site.
  *
  * So that refusing everything does not pass, sites without a fault must accept every valid change.
  */
@@ -19,6 +20,7 @@ import { BUCKETS, bucketDeletion, CHANGES, namesOf, USERS, type Change, type Cho
 import { differences, Expected, nameOf, NONE, type State, type Version } from './expected.js';
 import { Faults, HOUR_MS } from './faults.js';
 import { stateOf, versionsOf } from './observed.js';
+import { Properties, PROPERTY_NAMES } from './properties.js';
 import { SiteProcess } from './site-process.js';
 
 const SETTLED = { timeout: Number(process.env['MTS_TEST_SETTLE_MS'] ?? 200_000), interval: 300 };
@@ -34,7 +36,7 @@ const ACTIONS = [
   ...(['put', 'put', 'put', 'put', 'deleteVersion', 'deleteBucket'] as const),
 ];
 const FAULTS = ['isolate', 'isolate', 'unreachable', 'kill', 'killDuringChange', 'clock', 'end', 'end'] as const;
-const ROUNDS = ['outages', 'failover', 'handover', 'restore'] as const;
+const ROUNDS = ['outages', 'failover', 'handover', 'restore', 'rejoin'] as const;
 
 interface HistoryOptions {
   readonly seed: number;
@@ -70,6 +72,7 @@ class Round {
   readonly forced: SiteProcess[] = [];
   /** The administrator has restored a site that is or was the primary, so its history is in doubt. */
   hasOldPrimary = false;
+  restored: SiteProcess | undefined;
   /** A restored site whose only peer is MinIO. */
   needsRepair: SiteProcess | undefined;
   /** The accounts that each site has disabled, and that nobody has tried to enable since. */
@@ -95,6 +98,8 @@ class History {
   /** What is left to draw of each list. */
   readonly #decks = new Map<readonly unknown[], unknown[]>();
   #faults!: Faults;
+  /** Undefined beside MinIO, which can undo a change of tags that it accepts while it replicates the version. */
+  #properties: Properties | undefined;
   #primary: SiteProcess;
   #round = new Round();
   #counter = 100;
@@ -112,7 +117,9 @@ class History {
 
   async run(): Promise<void> {
     await this.#begin();
-    const rounds = this.#shuffled(ROUNDS);
+    // The removal of one of two sites would end the replication.
+    const mayRejoin = this.sites.filter(({ isMts }) => isMts).length > 2;
+    const rounds = this.#shuffled(ROUNDS).filter((name) => name !== 'rejoin' || mayRejoin);
     if (!this.#primary.isMts) {
       for (const name of ['outages', 'restore', 'outages', 'removeMinio'] as const) await this.#play(name);
       rounds.length = this.sites.length > 1 ? 1 : 0;
@@ -128,6 +135,10 @@ class History {
     for (const bucket of BUCKETS) await this.#change(first, 'createBucket', { bucket });
     for (const user of USERS)
       for (const name of ['putUser', 'attach', 'addKey'] as const) await this.#change(first, name, { user });
+    if (first.isMts) {
+      this.#properties = await Properties.create(first);
+      this.#expected.acknowledge({ 'existence of vault': 'exists', 'existence of plain': 'exists' });
+    }
     this.#faults = new Faults(this.sites, await this.#administrator.join());
     await this.#settle();
   }
@@ -176,6 +187,7 @@ class History {
       await this.#settle();
       this.#note(`${site.name} is restored`);
       await site.restore();
+      this.#round.restored = site;
       this.#round.hadFault = true;
       // Beside MinIO, an mts site is the primary for CORS rules.
       this.#round.hasOldPrimary = wasPrimary || site === this.#primary || !this.#primary.isMts;
@@ -189,6 +201,19 @@ class History {
       if (this.#random() < 0.5) await this.#fault('isolate', site);
       await site.start();
       await this.#steps();
+    },
+    /** The returning site adds its new versions, and otherwise takes over the members' state. */
+    rejoin: async (): Promise<void> => {
+      const site = this.#pick(this.sites.filter((one) => one !== this.#primary));
+      this.sites.splice(this.sites.indexOf(site), 1);
+      await this.#administrator.remove(site);
+      await this.#settle();
+      await this.#steps(0);
+      await this.#settle();
+      await CHANGES.putUser({ user: this.#pick(USERS), bucket: '', mark: `mark${this.#counter++}` }).send(site);
+      this.#kept.add({ bucket: 'docs', key: 'away', versionId: await site.put('docs', 'away') });
+      this.sites.push(site);
+      await this.#administrator.rejoin();
     },
     removeMinio: async (): Promise<void> => {
       const minio = this.sites.shift()!;
@@ -211,6 +236,17 @@ class History {
       else if (action === 'deleteBucket') await this.#deleteBucket(site);
       else await this.#change(site, action);
       await this.#expectDisabled();
+      await this.#changeProperty();
+    }
+  }
+
+  /** Sometimes on two sites, so that changes conflict during an outage. */
+  async #changeProperty(): Promise<void> {
+    if (this.#properties === undefined) return;
+    const name = this.#draw(PROPERTY_NAMES);
+    for (const site of this.#shuffled(this.sites.filter(({ isRunning }) => isRunning)).slice(0, this.#pick([1, 2]))) {
+      const outcome = await this.#properties.change(site, name, this.#counter++, site === this.#round.restored);
+      this.#note(`${site.name}: ${outcome}`);
     }
   }
 
@@ -355,7 +391,9 @@ class History {
         throw new Error(`the primary is ${primary.name}`);
       this.#primary = primary;
       if (round.needsRepair !== undefined) await this.#administrator.repair(primary, round.needsRepair);
-      return this.#agreedState();
+      const agreed = await this.#agreedState();
+      await this.#properties?.settle(this.sites);
+      return agreed;
     }, SETTLED);
     await this.#expectDisabled();
     this.#expected.settle(state);
