@@ -218,7 +218,7 @@ it("gives MinIO's healing no bucket tags from a follower that has missed their r
 });
 
 // MinIO ends its first synchronization with "Remote already exists" if a peer asks for a rule that MinIO is setting itself.
-it('asks MinIO for no replication rule while MinIO adds two sites', async () => {
+it('asks MinIO for no replication rule while MinIO adds two sites', { tags: ['exhaustive'] }, async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');

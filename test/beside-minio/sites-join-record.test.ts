@@ -1,0 +1,43 @@
+/** When MinIO adds a site, it resets settings of its buckets. mts reads them first, and restores them. */
+import { expect, it } from 'vitest';
+
+import { retentionOf } from '../support/models/sites/documents.js';
+import { Member, shortenTimers } from '../support/models/sites/member.js';
+import { WAIT } from '../support/sites/site.js';
+import { MINIO } from './servers.js';
+
+const EXPIRY_AND_MARKERS =
+  '<LifecycleConfiguration><Rule><ID>both</ID><Status>Enabled</Status><Filter></Filter><Expiration><Days>9</Days></Expiration>' +
+  '<DelMarkerExpiration><Days>3</Days></DelMarkerExpiration></Rule></LifecycleConfiguration>';
+
+it('joins only after it has read the settings, and restores those that no client has changed since', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using next = await Member.start('new');
+  for (const bucket of ['changed', 'unchanged']) {
+    await old.makeBucket(bucket, true);
+    await old.putDocument(bucket, '', { 'object-lock': '' }, retentionOf(30));
+  }
+  await old.makeBucket('logs');
+  await old.putDocument('logs', '', { lifecycle: '' }, EXPIRY_AND_MARKERS);
+  const daysOn = (site: Member): Promise<(string | undefined)[]> =>
+    Promise.all(
+      ['changed', 'unchanged'].map(async (bucket) => /<Days>(\d+)/.exec(await site.setting(bucket, 'object-lock'))?.[1]),
+    );
+
+  old.gateway.refuses = /^GET \/unchanged\/?\?object-lock/;
+  await expect(old.join([next], false, true)).rejects.toThrow();
+  expect([(await next.sites.sites()).enabled, await daysOn(old)]).toEqual([false, ['30', '30']]);
+
+  // mts cannot see that MinIO has reset the buckets until the client has made its change.
+  old.gateway.refuses = /^GET \S*metainfo\S*entity=bucket/;
+  await old.join([next], false, true);
+  expect((await daysOn(old))[0]).toBeUndefined();
+  await old.putDocument('changed', '', { 'object-lock': '' }, retentionOf(5));
+  old.gateway.refuses = undefined;
+  for (const site of [old, next]) await expect.poll(() => daysOn(site), WAIT).toEqual(['5', '30']);
+
+  // MinIO would drop DelMarkerExpiration from a rule that also expires versions.
+  const rules = (await old.setting('logs', 'lifecycle')).split('</Rule>').slice(0, -1);
+  expect(rules.map((rule) => rule.match(/(?<=<)\w*Expiration/g)).sort()).toEqual([['DelMarkerExpiration'], ['Expiration']]);
+});
