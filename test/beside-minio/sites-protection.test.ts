@@ -108,6 +108,9 @@ it('keeps later tags on MinIO in a resync', async () => {
 
 it('ends with the same delete markers after random writes on both sides', { tags: ['exhaustive'] }, async () => {
   await mts.makeBucket('busy');
+  // After the lost connections of the tests above, MinIO can count mts as offline. A new bucket then gets its rule only
+  // from MinIO's healing, and the writes before that are not queued.
+  await expect.poll(() => minio.setting('busy', 'replication'), WAIT).toContain('site-repl');
   const log: string[] = [];
   const write = async (site: Member, random: () => number): Promise<void> => {
     for (let step = 0; step < 80; step++) {
