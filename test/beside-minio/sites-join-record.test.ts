@@ -22,7 +22,9 @@ it('joins only after it has read the settings, and restores those that no client
   await old.putDocument('logs', '', { lifecycle: '' }, EXPIRY_AND_MARKERS);
   const daysOn = (site: Member): Promise<(string | undefined)[]> =>
     Promise.all(
-      ['changed', 'unchanged'].map(async (bucket) => /<Days>(\d+)/.exec(await site.setting(bucket, 'object-lock'))?.[1]),
+      ['changed', 'unchanged'].map(
+        async (bucket) => /<Days>(\d+)/.exec(await site.setting(bucket, 'object-lock'))?.[1],
+      ),
     );
 
   old.gateway.refuses = /^GET \/unchanged\/?\?object-lock/;
@@ -39,5 +41,8 @@ it('joins only after it has read the settings, and restores those that no client
 
   // MinIO would drop DelMarkerExpiration from a rule that also expires versions.
   const rules = (await old.setting('logs', 'lifecycle')).split('</Rule>').slice(0, -1);
-  expect(rules.map((rule) => rule.match(/(?<=<)\w*Expiration/g)).sort()).toEqual([['DelMarkerExpiration'], ['Expiration']]);
+  expect(rules.map((rule) => rule.match(/(?<=<)\w*Expiration/g)).sort()).toEqual([
+    ['DelMarkerExpiration'],
+    ['Expiration'],
+  ]);
 });

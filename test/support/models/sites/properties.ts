@@ -64,7 +64,9 @@ export const PROPERTY_NAMES = Object.keys(PROPERTIES) as PropertyName[];
 
 async function read(site: SiteProcess, name: PropertyName): Promise<string> {
   const { bucket, key, header } = PROPERTIES[name];
-  const { headers } = await site.s3.head(bucket, key, { headers: { ...UNPROXIED, 'x-amz-tagging-directive': 'ACCESS' } });
+  const { headers } = await site.s3.head(bucket, key, {
+    headers: { ...UNPROXIED, 'x-amz-tagging-directive': 'ACCESS' },
+  });
   return String(headers[header] ?? NONE);
 }
 
