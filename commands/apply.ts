@@ -10,7 +10,8 @@ export default class Apply extends AdminCommand<typeof Apply> {
   static override description =
     'The file is YAML or JSON; see docs/guides/provisioning.md, or start with mts export. It is validated completely ' +
     'before anything changes. What it does not mention stays, and no bucket is ever deleted. Write secrets as ' +
-    '$(env:NAME) or $(file:PATH). After an interruption, run the command again.\n\n' +
+    '$(env:NAME) or $(file:PATH). After an interruption, run the command again. A server that starts with the ' +
+    'file makes the same changes, except those that need a confirmation.\n\n' +
     `Exit status: 0 success, 1 failure, ${EXIT_DIFFERS} the server differs from the file (with --exit-code), 130 interrupted.`;
   static override args = { target: argument('ALIAS'), file: argument('the file, or - for standard input') };
   static override flags = {
@@ -21,7 +22,8 @@ export default class Apply extends AdminCommand<typeof Apply> {
     }),
     yes: Flags.boolean({
       char: 'y',
-      description: 'confirm removals, and changes that can expire or lock existing objects',
+      description:
+        'confirm removals, changes that can expire, lock or publish existing objects, enabling accounts, and retired secret keys',
     }),
   };
   static override examples = [

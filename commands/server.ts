@@ -74,7 +74,7 @@ export default class Server extends Command {
     apply: Flags.string({
       ...lastOf,
       helpValue: 'FILE',
-      description: 'apply a file of buckets and identities before reporting ready; see mts apply [env MTS_APPLY_FILE]',
+      description: 'at every start, do what mts apply does with this file without a confirmation [env MTS_APPLY_FILE]',
     }),
     'certs-dir': Flags.string({
       ...lastOf,

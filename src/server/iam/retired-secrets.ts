@@ -1,21 +1,15 @@
-/** The secret keys that users and access keys have had. A starting server never sets one of them again. */
-import { hash, randomBytes, scrypt } from 'node:crypto';
+/** The secret keys that users and access keys have had. A provisioning file needs a confirmation to set one again. */
+import { hash, randomBytes } from 'node:crypto';
 import type { Guard } from '../../engine/cluster/index.js';
 import type { Documents } from '../../engine/store/index.js';
 import { errorMessage, forEachParallel, getOrInsert, isStorageError, type Log } from '../../shared/base/index.js';
+import type { RetiredAccount, RetiredAccounts } from '../../shared/client/index.js';
 import { storedDocument, type StoredSchema } from '../../shared/encoding/index.js';
+import { slowDigest } from '../../shared/hash/index.js';
 import { accountOf, identityAt, parseDocument } from './accounts/documents.js';
 import type { IamDocuments } from './identities.js';
 
-/** A guess costs 8 MiB and about 20 ms, as does each removal of an account. */
-const SCRYPT_COST = 8192;
 const READ_AT_ONCE = 8;
-
-export interface RetiredAccount {
-  readonly name: string;
-  readonly salt: string;
-  readonly digests: readonly string[];
-}
 
 export const retiredAccountSchema: StoredSchema<RetiredAccount> = (v) =>
   v.openFields({ name: v.string(), salt: v.string(), digests: v.array(v.string()) });
@@ -29,23 +23,7 @@ const SHARD = storedDocument<{ readonly accounts: readonly RetiredAccount[] }>({
 /** The accounts share 256 documents, so that short-lived access keys do not leave one each. */
 const pathOf = (name: string): string => `mts/retired-secrets/${hash('sha256', name).slice(0, 2)}.json`;
 
-export const newSalt = (): string => randomBytes(16).toString('base64url');
-
-export const slowDigest = (secret: string, salt: string): Promise<string> =>
-  new Promise((resolve, reject) => {
-    scrypt(secret, salt, 16, { N: SCRYPT_COST }, (error, key) =>
-      error ? reject(error) : resolve(key.toString('base64url')),
-    );
-  });
-
-export const wasRetired = async ({ salt, digests }: RetiredAccount, secret: string): Promise<boolean> =>
-  digests.includes(await slowDigest(secret, salt));
-
-export interface RetiredAccounts {
-  readonly accounts: readonly RetiredAccount[];
-  /** The names whose document is damaged, so that any of their secret keys may be retired. */
-  readonly unknown: readonly string[];
-}
+const newSalt = (): string => randomBytes(16).toString('base64url');
 
 export class RetiredSecrets {
   constructor(private readonly documents: Documents) {}
@@ -80,7 +58,7 @@ export class RetiredSecrets {
         stored && accountOf(parseDocument(stored) ?? {}, name)?.secretKey;
       const before = await documents.read(path).then(secretIn, () => cached(name));
       if (before === undefined || before === secretIn(bytes)) return;
-      await this.#add(name, before, lock).catch((error: unknown) => {
+      await this.add(name, before, lock).catch((error: unknown) => {
         // A revocation matters more than its record, and must work on full drives too.
         if (!isStorageError(error, 'state-unreadable', 'drive-full', 'storage-full')) throw error;
         log.error(`the old secret key of ${name} cannot be recorded; delete it from every provisioning file`, {
@@ -96,7 +74,7 @@ export class RetiredSecrets {
   }
 
   /** The lock is that of all identities. */
-  async #add(name: string, secret: string, lock: Guard): Promise<void> {
+  async add(name: string, secret: string, lock: Guard): Promise<void> {
     const path = pathOf(name);
     const { accounts = [] } = (await this.documents.load(path, SHARD)) ?? {};
     const { salt = newSalt(), digests = [] } = accounts.find((one) => one.name === name) ?? {};

@@ -378,7 +378,7 @@ async function openEndpoints(
   if (provisioning !== undefined) {
     services.defer(() => provisioning.close());
     front.servePeerSites(admin.handler);
-    await provisioning.apply({ node, store, documents, authority, changes, sites, s3, admin: admin.handler });
+    await provisioning.apply({ node, store, documents, authority, sites, s3, admin: admin.handler });
   }
   if (!isReadOnly) services.defer(await createDefaultBuckets(defaultBuckets(environment), store, log));
   const frontEnds = await openFrontEnds(fronts, node, { s3, store, authority, changes, certificate, front });

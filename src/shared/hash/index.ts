@@ -4,5 +4,6 @@ export * from './digest.js';
 export type * from './digest-types.js';
 export * from './file-hash.js';
 export * from './highwayhash.js';
+export * from './secret-digest.js';
 export * from './siphash.js';
 export * from './xxhash.js';

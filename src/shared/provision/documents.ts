@@ -51,6 +51,7 @@ export function notAmong(statements: readonly Json[], others: readonly Json[]): 
 
 export interface PolicyUpdate {
   readonly subject: string;
+  readonly entry: readonly [section: 'buckets' | 'policies', name: string];
   /** Undefined for a named policy. */
   readonly bucket?: string;
   readonly before: Json;

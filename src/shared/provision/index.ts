@@ -4,19 +4,12 @@
  */
 export { exportServer } from './export.js';
 export { readProvisioningFile, type ProvisioningFile } from './file/read.js';
+export { unordered } from './documents.js';
 export { HOLD_POLICY } from './identities/holds.js';
+export { readIdentities } from './identities/state.js';
 export { applyPlan, makePlan, type Plan } from './plan.js';
-export { applyEdit } from './startup/apply-edit.js';
+export { applyAtStart, disableAccounts } from './startup/apply.js';
 export { findDifferences, resolutionOf, type Difference } from './startup/differences.js';
-export { withoutCreated } from './startup/identities.js';
-export { fileDigest, recordedFile, recordedSecrets, type OldRecord } from './startup/old-record.js';
-export {
-  ACCOUNT_SECTIONS,
-  differingSecrets,
-  mapEntries,
-  NOTHING_DECLARED,
-  readServer,
-  type ServerState,
-} from './startup/versions.js';
+export { planStart, type Start } from './startup/plan.js';
 export { connect, type Target } from './target.js';
 export { SECTION_NAMES, type Change, type Declared } from './types.js';

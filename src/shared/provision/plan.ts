@@ -6,6 +6,12 @@ import { Support } from './buckets/support.js';
 import { denialsOf, notAmong, type PolicyUpdate } from './documents.js';
 import type { ProvisioningFile } from './file/read.js';
 import { callerAccess } from './identities/caller.js';
+import {
+  denialWarnings,
+  identityConfirmations,
+  withConfirmations,
+  type Confirmation,
+} from './identities/confirmations.js';
 import { HOLD_POLICY } from './identities/holds.js';
 import { checkWithoutLdap } from './identities/ldap.js';
 import { checkBucketLockout, checkIdentityLockout } from './identities/lockout.js';
@@ -23,6 +29,8 @@ import { STAGES, type Change, type Json, type Step } from './types.js';
 
 export interface Plan {
   readonly changes: readonly Change[];
+  /** The fields of declared identities that need a confirmation. The changes show the same reasons. */
+  readonly confirmations: readonly Confirmation[];
   readonly warnings: readonly string[];
   readonly steps: readonly Step[];
   /** Why the caller may not make the changes. A comparison needs none of these permissions, so it is not thrown. */
@@ -82,9 +90,11 @@ export async function makePlan(
     ...others,
     ...(isMinioSite ? [disabledSteps, peerSteps].flatMap((of) => of(target.iam, transition, file.declared, wait)) : []),
   ];
+  const confirmations = transition ? await identityConfirmations(target, transition, file.declared) : [];
   return {
-    changes: [...buckets.map(({ change }) => change), ...(transition?.changes() ?? [])],
-    warnings: [...warnings].sort(),
+    changes: [...buckets.map(({ change }) => change), ...withConfirmations(transition?.changes() ?? [], confirmations)],
+    confirmations,
+    warnings: [...warnings, ...(transition ? denialWarnings(transition) : [])].sort(),
     steps,
     refusal: await permissionRefusal(target, steps, access),
     guard: isMinioSite ? peerGuard(target.iam, transition, wait) : undefined,
@@ -102,7 +112,7 @@ async function policyWrites(
   const writesOf = (update: PolicyUpdate): Write[] => {
     if (!fits(update.after, update, isMinio))
       throw new ChangeRefused(
-        update.subject,
+        [...update.entry, 'policy'],
         `Nothing was changed, because ${update.subject} exceeds the size limit of the server.`,
       );
     if (isAlone) return [['documents', update.after]];

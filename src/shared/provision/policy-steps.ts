@@ -27,11 +27,11 @@ export function effectOf({ before, after }: Pick<PolicyUpdate, 'before' | 'after
   };
 }
 
-export const stepsOf = ({ subject, bucket, write }: PolicyUpdate, writes: readonly Write[]): Step[] =>
+export const stepsOf = ({ subject, entry, bucket, write }: PolicyUpdate, writes: readonly Write[]): Step[] =>
   writes.map(([stage, policy]) => {
     const ofBucket = statementsOf(policy).length > 0 ? 's3:PutBucketPolicy' : 's3:DeleteBucketPolicy';
     const need = bucket === undefined ? { action: 'admin:CreatePolicy' } : { action: ofBucket, bucket };
-    return { stage, subject, needs: [need], run: () => write(policy) };
+    return { stage, subject, entry, needs: [need], run: () => write(policy) };
   });
 
 type Join = (statements: readonly Json[], denials: readonly Json[]) => Json[];
@@ -109,7 +109,7 @@ export function fittingWrites(update: PolicyUpdate, isMinio: boolean, others: ()
   if (!own.revokes || !rest.grants) return [['allow', update.after]];
   if (!rest.revokes) return [['replace', update.after]];
   throw new ChangeRefused(
-    update.subject,
+    [...update.entry, 'policy'],
     `Nothing was changed, because ${update.subject} would exceed the size limit while it has both its old and its new Deny statements.`,
     'Change this policy in a run of its own, and then apply the whole file.',
   );

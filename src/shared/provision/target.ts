@@ -1,6 +1,7 @@
 /** The clients for the server that is provisioned. */
 import { errorMessage, UsageError } from '../base/index.js';
 import { loadAdmin, loadIdentities, type Admin, type Identities, type S3 } from '../client/index.js';
+import type { Place } from './types.js';
 
 /** The number of requests in flight. */
 export const CONCURRENCY = 8;
@@ -20,10 +21,10 @@ export async function connect(s3: S3, root?: string): Promise<Target> {
   return { s3, admin: new admin.Admin(s3), iam, root };
 }
 
-/** The refusal of one change, which a starting server skips. The subject is that of its steps. */
+/** The refusal of one field of a file, which a starting server skips. */
 export class ChangeRefused extends UsageError {
   constructor(
-    readonly subject: string,
+    readonly place: Place,
     message: string,
     hint?: string,
   ) {

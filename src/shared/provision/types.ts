@@ -21,6 +21,11 @@ export const SECTIONS = {
 export type Section = keyof typeof SECTIONS;
 export const SECTION_NAMES = Object.keys(SECTIONS) as readonly Section[];
 
+/** The list, the name of the entry in it, and the path within the entry. */
+export type Place = readonly [section: Section, name: string, ...path: (string | number)[]];
+
+export const subjectOf = ([section, name]: Place): string => `${SECTIONS[section].kind} ${name}`;
+
 export type SettingName =
   | 'versioning'
   | 'objectLock'
@@ -122,7 +127,7 @@ export interface Step {
   readonly stage: (typeof STAGES)[number];
   /** For messages: `user app`. */
   readonly subject: string;
-  /** The user, group, access key or removed policy that the step changes. */
+  /** The entry that the step changes. The file need not declare it. */
   readonly entry?: readonly [section: Section, name: string];
   readonly needs: readonly Need[];
   readonly run: () => Promise<unknown>;

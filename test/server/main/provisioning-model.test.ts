@@ -1,104 +1,86 @@
 // @module-tag long
 /**
- * Edits, reverts, restarts, `mts apply` and changes by hand, made directly, through a proxy or on a second site. After
- * each step, requests to both sites succeed exactly if the model allows them. MTS_TEST_SEED sets the first seed, and
- * MTS_TEST_SEEDS their number.
+ * Edits, reverts, restarts, `mts apply` and changes by hand. Each start is compared with `mts apply` on a copy of the
+ * drive, which gets the file without the parts that the model declines. After each step, requests succeed exactly if the
+ * model allows them. MTS_TEST_SEED sets the first seed, and MTS_TEST_SEEDS their number.
  */
-import { writeFileSync } from 'node:fs';
-import { createServer, request as forward, type Server } from 'node:http';
+import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { expect, it } from 'vitest';
 import { startServer, type RunningServer } from '../../../src/server/main/start-server.js';
-import { runMts } from '../../support/clients/mts.js';
 import { request } from '../../support/clients/requester.js';
+import { mtsOn } from '../../support/clients/run-doctor.js';
 import { temporaryFolder } from '../../support/folders.js';
-import { ACCOUNTS, FACTS, fileOf, KEY, Model, PREFIXES } from '../../support/models/provisioning/startup.js';
+import { normal } from '../../support/models/provisioning/files.js';
+import { ACCOUNTS, FACTS, fileOf, FLAWS, KEY, Model, PREFIXES } from '../../support/models/provisioning/startup.js';
 import { readingPolicy, type Content } from '../../support/models/provisioning/startup.js';
-import { reservePort } from '../../support/ports.js';
 import { scaled } from '../../support/soak.js';
 import { Random } from '../../support/transfers/random.js';
-import { until } from '../../support/wait.js';
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 const SEEDS = Array.from(
   { length: Number(process.env['MTS_TEST_SEEDS'] ?? scaled(1, 40)) },
   (_, index) => FIRST_SEED + index,
 );
-const STEPS = scaled(24, 60);
+const STEPS = scaled(16, 60);
 const ROOT = { accessKey: 'minioadmin', secretKey: 'minioadmin' };
-
-/** As nginx does, the proxy sends its own Server header. */
-const proxyTo = (port: number): Server =>
-  createServer((message, response) => {
-    const { method, url: path, headers } = message;
-    const upstream = forward({ host: '127.0.0.1', port, method, path, headers, agent: false }, (answer) =>
-      answer.pipe(response.writeHead(answer.statusCode ?? 502, { ...answer.headers, server: 'nginx' })),
-    );
-    message.pipe(upstream.on('error', () => response.destroy()));
-  });
+const DAYS = [30, 90, 365];
 
 class History implements AsyncDisposable {
   readonly #model = new Model();
   readonly #folder = temporaryFolder('provisioning');
+  readonly #drive = join(String(this.#folder), 'drive');
   readonly #files: Content[] = [];
   readonly #steps: string[] = [];
-  readonly #proxy: Server;
-  #one: RunningServer | undefined;
-  #two: RunningServer | undefined;
+  #server: RunningServer | undefined;
   #secrets = 0;
 
-  constructor(
-    private readonly random: Random,
-    private readonly ports: Readonly<Record<'one' | 'two' | 'proxy', number>>,
-  ) {
-    this.#proxy = proxyTo(ports.one).listen(ports.proxy, '127.0.0.1');
-  }
+  constructor(private readonly random: Random) {}
 
+  /** On empty drives, a start applies everything, including anonymous access and expiration. */
   async begin(): Promise<void> {
-    const facts = new Set(FACTS.filter((fact) => this.random.chance(fact.endsWith('enabled') ? 1 : 0.5)));
-    this.#files.push({ facts, secrets: new Map(ACCOUNTS.map((name) => [name, this.#newSecret()])), tag: 'first' });
-    await this.#start(0, false);
+    const first: Content = {
+      facts: new Set(FACTS.filter((fact) => this.random.chance(fact.endsWith('enabled') ? 0.9 : 0.5))),
+      secrets: new Map(ACCOUNTS.map((name) => [name, this.#newSecret()])),
+      days: new Map(PREFIXES.slice(1).map((prefix) => [prefix, this.random.pick(DAYS)])),
+      flaws: new Set(),
+      tag: 'first',
+    };
+    this.#files.push(first);
+    this.#steps.push(`start with ${this.#describe(first)}`);
+    this.#server = await startServer({ drives: [this.#drive], apply: this.#save('startup.json', fileOf(first)) });
+    this.#model.apply(first);
     for (const prefix of PREFIXES)
-      await request(this.ports.one, { ...ROOT, method: 'PUT', target: `/data/${prefix}/key`, timeMs: Date.now() });
-    this.#two = await startServer({ drives: [join(String(this.#folder), 'two')], port: this.ports.two });
-    await this.#mts('admin replicate add one two');
-    // The site that restarts is the follower, so that the other one accepts changes meanwhile.
-    await this.#mts('admin replicate promote two');
+      await request(this.#server.port, { ...ROOT, method: 'PUT', target: `/data/${prefix}/key`, timeMs: Date.now() });
     await this.#check();
   }
 
   async step(): Promise<void> {
     const { random } = this;
-    const via = random.pick(['one', 'proxy', 'two']);
-    const anyFile = (): number =>
-      random.pick([this.#edit, this.#edit, () => random.between(0, this.#files.length - 1), this.#latest])();
-    const kind = random.pick(['start', 'start', 'start', 'hand', 'hand', 'hand', 'apply', 'offline']);
+    const anyFile = (): Content =>
+      random.pick([this.#edit, this.#edit, () => random.pick(this.#files), () => this.#files.at(-1)!])();
+    const kind = random.pick(['start', 'start', 'start', 'hand', 'hand', 'hand', 'apply']);
     if (kind === 'start') await this.#start(anyFile());
-    else if (kind === 'hand') await this.#byHand(via);
-    else if (kind === 'apply') await this.#apply(via, anyFile());
-    else {
-      this.#steps.push('stop');
-      await this.#one?.close();
-      if (random.chance(0.5)) await this.#apply('two', this.#edit());
-      await this.#byHand('two');
-      const index = anyFile();
-      await this.#start(index, this.#model.isEdit(this.#files[index]!));
-    }
+    else if (kind === 'hand') await this.#byHand();
+    else await this.#apply({ ...anyFile(), flaws: new Set() });
     await this.#check();
   }
 
-  readonly #latest = (): number => this.#files.length - 1;
-
-  readonly #edit = (): number => {
+  readonly #edit = (): Content => {
     const { random } = this;
     const last = this.#files.at(-1)!;
-    const [facts, secrets] = [new Set(last.facts), new Map(last.secrets)];
-    for (const fact of random.shuffled(FACTS).slice(0, random.between(0, 3))) if (!facts.delete(fact)) facts.add(fact);
+    const [facts, secrets, days] = [new Set(last.facts), new Map(last.secrets), new Map(last.days)];
+    for (const fact of random.shuffled(FACTS).slice(0, random.between(0, 4))) if (!facts.delete(fact)) facts.add(fact);
     const account = random.pick(ACCOUNTS);
     if (random.chance(0.4)) secrets.set(account, this.#newSecret());
     else if (account !== 'ann' && random.chance(0.3)) secrets.delete(account);
-    return this.#files.push({ facts, secrets, tag: `edit${this.#files.length}` }) - 1;
+    for (const prefix of PREFIXES)
+      if (random.chance(0.3)) days.set(prefix, random.pick(DAYS));
+      else if (random.chance(0.1)) days.delete(prefix);
+    const flaws = new Set(FLAWS.filter(() => random.chance(0.12)));
+    this.#files.push({ facts, secrets, days, flaws, tag: `edit${this.#files.length}` });
+    return this.#files.at(-1)!;
   };
 
   #newSecret(): string {
@@ -111,44 +93,69 @@ class History implements AsyncDisposable {
     return path;
   }
 
-  #describe(index: number): string {
-    const { facts, secrets } = this.#files[index]!;
-    return `file ${index} (${[...secrets.values(), ...facts].join(', ')})`;
+  #describe({ facts, secrets, days, flaws, tag }: Content): string {
+    return `file ${tag} (${[...secrets, ...facts, ...days].join('; ')}; flaws: ${[...flaws].join()})`;
   }
 
-  async #mts(command: string): Promise<void> {
-    const aliases = Object.entries(this.ports).map(
-      ([name, port]) => [`MC_HOST_${name}`, `http://minioadmin:minioadmin@127.0.0.1:${port}`] as const,
-    );
+  get #history(): string {
+    return this.#steps.join('\n');
+  }
+
+  async #mts(command: string, server = this.#server!): Promise<readonly Record<string, unknown>[]> {
     this.#steps.push(command);
-    const { code, stderr } = await runMts(command.split(' '), Object.fromEntries(aliases));
-    expect(code, [...this.#steps, stderr].join('\n')).toBe(0);
+    const { code, stderr, stdout, objects } = await mtsOn(server, [...command.split(' '), '--json']);
+    expect(code, `${this.#history}\n${stdout}${stderr}`).toBe(0);
+    return objects;
   }
 
-  /** @param isCurrent false if the changes of the second site may arrive after the start */
-  async #start(index: number, isCurrent = true): Promise<void> {
-    this.#steps.push(`start with ${this.#describe(index)}`);
-    await this.#one?.close();
-    const apply = this.#save('startup.json', fileOf(this.#files[index]!));
-    this.#one = await startServer({ drives: [join(String(this.#folder), 'one')], port: this.ports.one, apply });
-    this.#model.start(this.#files[index]!);
-    if (isCurrent) expect(await this.#observed(this.ports.one), this.#steps.join('\n')).toEqual(this.#expected());
+  async #start(file: Content): Promise<void> {
+    this.#steps.push(`start with ${this.#describe(file)}`);
+    await this.#server?.close();
+    const copied = `${this.#drive}-copy`;
+    rmSync(copied, { recursive: true, force: true });
+    cpSync(this.#drive, copied, { recursive: true });
+    await using copy = await startServer({ drives: [copied] });
+    const flawless = this.#save('flawless.json', fileOf({ ...file, flaws: new Set() }));
+    const preview = await this.#mts(`apply --dry-run srv ${flawless}`, copy);
+    const asked = preview.flatMap(({ name, confirmation }) => (confirmation === undefined ? [] : String(name)));
+    expect(asked.sort(), this.#history).toEqual(this.#model.confirmations(file));
+    const accepted = this.#model.accepted(file);
+    await this.#mts(`apply srv ${this.#save('accepted.json', fileOf(accepted))}`, copy);
+    this.#model.apply(accepted);
+
+    this.#server = await startServer({ drives: [this.#drive], apply: this.#save('startup.json', fileOf(file)) });
+    const exported = async (server: RunningServer): Promise<unknown> => normal(await this.#mts('export srv', server));
+    expect(await exported(this.#server), this.#history).toEqual(await exported(copy));
+    const spec = { ...ROOT, method: 'GET', target: '/minio/admin/v3/mts/provisioning', timeMs: Date.now() };
+    const { differences } = JSON.parse(String((await request(this.#server.port, spec)).body)) as {
+      differences: object[];
+    };
+    const isComplete = isDeepStrictEqual(normal(fileOf(file)), normal(fileOf(accepted)));
+    expect(differences.length === 0, `${this.#history}\n${JSON.stringify(differences)}`).toBe(isComplete);
+    expect(JSON.stringify(differences), this.#history).not.toContain('next start');
   }
 
-  async #apply(alias: string, index: number): Promise<void> {
-    this.#steps.push(this.#describe(index));
-    await this.#mts(`apply ${alias} ${this.#save('applied.json', fileOf(this.#files[index]!))}`);
-    this.#model.apply(this.#files[index]!);
+  /** Without `--yes`, a file that needs a confirmation changes nothing. */
+  async #apply(file: Content): Promise<void> {
+    this.#steps.push(this.#describe(file));
+    const path = this.#save('applied.json', fileOf(file));
+    const isAsked = this.#model.confirmations(file).length > 0;
+    if (isAsked) {
+      expect(await mtsOn(this.#server!, ['apply', 'srv', path]), this.#history).toMatchObject({ code: 1 });
+      await this.#check();
+    }
+    await this.#mts(`apply ${isAsked ? '--yes ' : ''}srv ${path}`);
+    this.#model.apply(file);
   }
 
-  async #byHand(alias: string): Promise<void> {
+  async #byHand(): Promise<void> {
     const [model, { random }] = [this.#model, this];
     const account = random.pick(ACCOUNTS);
     if (model.secrets.has(account) && random.chance(0.35)) {
       const secret = random.chance(0.5) ? this.#newSecret() : undefined;
       const [noun, replacement] =
-        account === KEY ? ['accesskey', `edit ${alias} ${KEY} --secret-key`] : ['user', `add ${alias} ${account}`];
-      await this.#mts(`admin ${noun} ${secret ? `${replacement} ${secret}` : `remove ${alias} ${account}`}`);
+        account === KEY ? ['accesskey', `edit srv ${KEY} --secret-key`] : ['user', `add srv ${account}`];
+      await this.#mts(`admin ${noun} ${secret ? `${replacement} ${secret}` : `remove srv ${account}`}`);
       model.setSecret(account, secret);
       return;
     }
@@ -156,22 +163,22 @@ class History implements AsyncDisposable {
     const holds = !model.facts.has(fact);
     const [subject = '', verb, object] = fact.split(' ');
     model.set(fact, holds);
-    await this.#mts(this.#commandFor(alias, subject, `${verb} ${object}`, holds));
+    await this.#mts(this.#commandFor(subject, `${verb} ${object}`, holds));
   }
 
-  #commandFor(alias: string, subject: string, predicate: string, holds: boolean): string {
+  #commandFor(subject: string, predicate: string, holds: boolean): string {
     if (subject === 'own' || subject === 'anonymous') {
-      const path = this.#save('policy.json', readingPolicy(subject, this.#model.facts));
-      return subject === 'own'
-        ? `admin policy create ${alias} own ${path}`
-        : `anonymous set-json ${path} ${alias}/data`;
+      const policy = readingPolicy(subject, this.#model.facts);
+      if (!('Statement' in policy)) return 'anonymous set private srv/data';
+      const path = this.#save('policy.json', policy);
+      return subject === 'own' ? `admin policy create srv own ${path}` : `anonymous set-json ${path} srv/data`;
     }
-    if (predicate === 'in team') return `admin group ${holds ? 'add' : 'remove'} ${alias} team ${subject}`;
+    if (predicate === 'in team') return `admin group ${holds ? 'add' : 'remove'} srv team ${subject}`;
     if (predicate === 'is enabled')
-      return `admin ${subject === KEY ? 'accesskey' : 'user'} ${holds ? 'enable' : 'disable'} ${alias} ${subject}`;
+      return `admin ${subject === KEY ? 'accesskey' : 'user'} ${holds ? 'enable' : 'disable'} srv ${subject}`;
     const [verb, policy] = predicate.split(' ');
     const holder = `--${subject === 'team' ? 'group' : 'user'} ${subject}`;
-    return `admin policy ${holds === (verb === 'has') ? 'attach' : 'detach'} ${alias} ${policy} ${holder}`;
+    return `admin policy ${holds === (verb === 'has') ? 'attach' : 'detach'} srv ${policy} ${holder}`;
   }
 
   /** Anonymous requests, and those with every secret that an account has or had. */
@@ -194,7 +201,8 @@ class History implements AsyncDisposable {
     );
   }
 
-  async #observed(port: number): Promise<string[]> {
+  async #observed(): Promise<string[]> {
+    const { port } = this.#server!;
     const results = this.#probes().map(async ({ prefix, ...credentials }) => {
       const { accessKey, secretKey } = credentials;
       const target = `/data/${prefix}/key`;
@@ -207,36 +215,18 @@ class History implements AsyncDisposable {
     return (await Promise.all(results)).flat();
   }
 
-  /** A change without an effect on access must also have reached the other site before the next step. */
   async #check(): Promise<void> {
-    let last = '';
-    const isSettled = async (port: number): Promise<boolean> => {
-      const target = '/minio/admin/v3/site-replication/status';
-      const { body } = await request(port, { ...ROOT, method: 'GET', target, timeMs: Date.now() });
-      const observed = await this.#observed(port);
-      last = `port ${port}: ${observed.join('; ')}\nexpected: ${this.#expected().join('; ')}`;
-      return (
-        !/"(pendingChanges|lagChanges|heldAccounts)":[1-9]/.test(String(body)) &&
-        isDeepStrictEqual(observed, this.#expected())
-      );
-    };
-    for (const port of [this.ports.one, this.ports.two])
-      await until(() => isSettled(port), 'the access of the model', {
-        details: () => [...this.#steps, last].join('\n'),
-      });
+    expect(await this.#observed(), this.#history).toEqual(this.#expected());
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#proxy.closeAllConnections();
-    this.#proxy.close();
-    await Promise.all([this.#one?.close(), this.#two?.close()]);
+    await this.#server?.close();
     this.#folder[Symbol.dispose]();
   }
 }
 
-it.each(SEEDS)('only an edit grants again what was revoked, and no retired secret returns: seed %i', async (seed) => {
-  const ports = { one: await reservePort(), two: await reservePort(), proxy: await reservePort() };
-  await using history = new History(new Random(String(seed)), ports);
+it.each(SEEDS)('a start does what mts apply does without a confirmation: seed %i', async (seed) => {
+  await using history = new History(new Random(String(seed)));
   await history.begin();
   for (let step = 0; step < STEPS; step++) await history.step();
 });

@@ -76,9 +76,13 @@ export function serverWith(more: Export, { credentials = { accessKey: 'root' }, 
   const identify = (): Promise<string> => Promise.resolve(minio ? 'minio' : 'mts');
   const siteCalls = { s3: { identify }, json: responses['sites.status'] ?? (() => Promise.resolve({})) };
   const iam = {
-    ...Object.fromEntries(['policies', 'users', 'groups', 'accessKeys'].map((kind) => [kind, calls(kind)])),
+    ...Object.fromEntries(['policies', 'groups', 'accessKeys'].map((kind) => [kind, calls(kind)])),
     sites: Object.assign(new PeerSites(siteCalls as unknown as IdentityCalls), {
       reach: responses['sites.reach'] ?? (() => Promise.resolve({ peers: ['two'] })),
+    }),
+    users: new Proxy(calls('users') as Record<string | symbol, unknown>, {
+      get: (users, method) =>
+        method === 'retiredSecrets' ? () => Promise.resolve({ accounts: [], unknown: [] }) : users[method],
     }),
     importEntry: recorded('import'),
     exportedEntries: () => Promise.resolve((file: string) => Object.entries({ ...BASE[file], ...more[file] })),

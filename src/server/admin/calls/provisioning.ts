@@ -1,13 +1,21 @@
-/** The calls about the provisioning file of a starting server. */
+/** The calls about provisioning files: the differences from the server's own, and the secret keys that none may restore. */
+import { isUnknownAdminCall, type RetiredAccounts } from '../../../shared/client/index.js';
 import { defineSchema, parseJson, SchemaError, validate } from '../../../shared/encoding/index.js';
-import type { AdminCall } from '../context.js';
+import { retiredAccountSchema } from '../../iam/index.js';
+import type { Sites } from '../../sites/index.js';
+import type { AdminCall, AdminRequest } from '../context.js';
 import { invalidArgument } from '../errors.js';
 import { readLargeJson } from '../sealed.js';
 
 /** The size of the largest provisioning file, of which the body has only the names. */
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
+const PEER_TIMEOUT_MS = 3000;
+const PEER_PATH = 'site-replication/peer/startup';
 
 const namesSchema = defineSchema((v) => v.array(v.string()));
+const retiredSchema = defineSchema((v) =>
+  v.openFields({ accounts: v.array(retiredAccountSchema(v)), unknown: v.array(v.string()) }),
+);
 
 /** Entries have the names of users and access keys, so they are only counted for a caller who may not export those. */
 const listDifferences: AdminCall = async ({ provisioning }, { may }) => {
@@ -16,23 +24,43 @@ const listDifferences: AdminCall = async ({ provisioning }, { may }) => {
   return { json: { file, differences: isShown ? differences : [], hidden: isShown ? 0 : differences.length } };
 };
 
-/** A peer site starts with an edited file. It learns the retired secret keys of its accounts. */
-const preparePeerStart: AdminCall = async ({ retiredSecrets }, request) => {
-  let names: readonly string[];
+async function namesIn(request: AdminRequest): Promise<readonly string[]> {
   try {
-    names = validate(namesSchema, parseJson(await readLargeJson(request, BODY_BYTES_MAX)));
+    return validate(namesSchema, parseJson(await readLargeJson(request, BODY_BYTES_MAX)));
   } catch (error) {
     throw error instanceof SchemaError ? invalidArgument(error.message) : error;
   }
-  // Release 0.6 waits until this is 0.
-  return { json: { pendingChanges: 0, ...(await retiredSecrets.of(names)) } };
+}
+
+/**
+ * A site records only the secret keys that it has had itself, so it misses one that was set and removed while it was
+ * offline. The primary has had every key of its term, so only its response is required.
+ */
+async function retiredOnPeers(sites: Sites, names: readonly string[]): Promise<RetiredAccounts[]> {
+  const call = { body: Buffer.from(JSON.stringify(names)), timeoutMs: PEER_TIMEOUT_MS };
+  const replies = (await sites.peers()).map(async (site): Promise<RetiredAccounts> => {
+    try {
+      const client = await (await sites.service()).context.clients.of(site);
+      return validate(retiredSchema, parseJson(await client.call('PUT', PEER_PATH, call)));
+    } catch (error) {
+      // MinIO keeps no retired secret keys.
+      const isRequired = !isUnknownAdminCall(error) && (await sites.primaryStatus())?.name === site.name;
+      return { accounts: [], unknown: isRequired ? names : [] };
+    }
+  });
+  return Promise.all(replies);
+}
+
+const listRetiredSecrets: AdminCall = async ({ retiredSecrets, sites }, request) => {
+  const names = await namesIn(request);
+  const all = [await retiredSecrets.of(names), ...(await retiredOnPeers(sites, names))];
+  return { json: { accounts: all.flatMap((one) => one.accounts), unknown: all.flatMap((one) => one.unknown) } };
 };
 
-/** `mts apply` of release 0.5 reports the digests of its file. They are not stored, because IAM knows what they protected. */
-const acceptAppliedFile: AdminCall = (_, { message }) => {
-  message.resume();
-  return { empty: 200 };
-};
+/** A starting site of release 0.6 waits until `pendingChanges` is 0. */
+const listOwnRetiredSecrets: AdminCall = async ({ retiredSecrets }, request) => ({
+  json: { pendingChanges: 0, ...(await retiredSecrets.of(await namesIn(request))) },
+});
 
 export const PROVISIONING_CALLS = [
   {
@@ -44,10 +72,10 @@ export const PROVISIONING_CALLS = [
   },
   {
     method: 'PUT',
-    path: 'site-replication/peer/startup',
-    name: 'SRPeerStartup',
+    path: 'mts/retired-secrets',
+    name: 'ListRetiredSecrets',
     needs: ['ExportIAM'],
-    call: preparePeerStart,
+    call: listRetiredSecrets,
   },
-  { method: 'PUT', path: 'mts/applied-file', name: 'RecordAppliedFile', needs: ['ImportIAM'], call: acceptAppliedFile },
+  { method: 'PUT', path: PEER_PATH, name: 'SRPeerStartup', needs: ['ExportIAM'], call: listOwnRetiredSecrets },
 ];

@@ -1,46 +1,45 @@
 /** Applies the file of MTS_APPLY_FILE before the server reports ready. Only a server with such a file loads this. */
+import type { Held } from '../../../engine/cluster/index.js';
 import type { Documents, Store } from '../../../engine/store/index.js';
-import { errorMessage, isStorageError, pause, UsageError, withLimit } from '../../../shared/base/index.js';
+import {
+  errorMessage,
+  isStorageError,
+  pause,
+  StorageError,
+  UsageError,
+  withLimit,
+} from '../../../shared/base/index.js';
 import { isS3Error, isTransient } from '../../../shared/client/index.js';
 import type { RequestHandler } from '../../../shared/net/index.js';
-import {
-  connect,
-  findDifferences,
-  HOLD_POLICY,
-  mapEntries,
-  readProvisioningFile,
-} from '../../../shared/provision/index.js';
-import { resolutionOf, type Difference, type ProvisioningFile, type Target } from '../../../shared/provision/index.js';
+import * as provision from '../../../shared/provision/index.js';
+import type { Difference, ProvisioningFile, Start } from '../../../shared/provision/index.js';
 import { isAdminPath, type AdminContext } from '../../admin/index.js';
 import { loadLocalClient } from '../../batch/index.js';
-import type { Authority, Changes } from '../../iam/index.js';
+import type { Authority } from '../../iam/index.js';
 import type { Sites } from '../../sites/index.js';
 import { StoppedError } from '../node/stopping.js';
 import type { OpenNode, ServerConfig } from '../open-node.js';
-import { Start } from './start.js';
+import { adoptRecords } from './old-records.js';
 
+/** Nodes of release 0.6 also take this lock while they apply a file. */
+const LOCK = 'mts/provisioning.json.lock';
+const LOCK_WAIT_MS = 5000;
 const RETRY_MS = 1000;
 /** After this long without a quorum or the KMS, a deployment with data serves what it can, and applies the file later. */
 const WAIT_MS = 30_000;
 /** A scrape waits this long for a comparison, and the comparisons take at most a tenth of the time. */
 const SCRAPE_WAIT_MS = 2000;
 const PAUSE_FACTOR = 10;
-const CALLER = {
-  client: {
-    address: '127.0.0.1',
-    unverifiedAddresses: [],
-    isSecure: true,
-    scheme: 'http',
-  },
-  headers: { 'user-agent': 'mts-apply', referer: '' },
-} as const;
+/** Without scrapes, the log shows a change by hand after this long. */
+const COMPARE_MS = 10 * 60_000;
+const CLIENT = { address: '127.0.0.1', unverifiedAddresses: [], isSecure: true, scheme: 'http' } as const;
+const CALLER = { client: CLIENT, headers: { 'user-agent': 'mts-apply', referer: '' } };
 
 interface Tools {
   readonly node: OpenNode;
   readonly store: Store;
   readonly documents: Documents;
   readonly authority: Authority;
-  readonly changes: Changes;
   readonly sites: Sites;
   readonly s3: RequestHandler;
   readonly admin: RequestHandler;
@@ -57,19 +56,21 @@ function isTemporary(error: unknown): boolean {
 }
 
 /** Validates the file, before any drive is opened. Throws UsageError. */
-export async function prepareProvisioning(
-  { path, variables }: NonNullable<ServerConfig['apply']>,
+export const prepareProvisioning = async (
+  apply: NonNullable<ServerConfig['apply']>,
   stopped: ServerConfig['stopped'],
-): Promise<Provisioning> {
-  return new Provisioning(await readProvisioningFile(path, variables), stopped);
-}
+) => new Provisioning(await provision.readProvisioningFile(apply.path, apply.variables), stopped);
 
 export class Provisioning implements Reporter {
   readonly #closing = new AbortController();
   #tools: Tools | undefined;
   #running: Promise<unknown> = Promise.resolve();
-  #skipped: ReadonlyMap<string, string> = new Map();
-  /** Undefined until the server has been compared with the whole file. */
+  /** Why the server rejected requests of this start, by entry. */
+  #failures: ReadonlyMap<string, string> = new Map();
+  /** What becomes of a difference that a start would not skip. */
+  #outlook = 'the server is read-only';
+  #hasData = false;
+  /** Undefined while the server cannot be compared with the file. */
   #differences: readonly Difference[] | undefined;
   #comparing: Promise<void> | undefined;
   #nextComparisonMs = 0;
@@ -84,20 +85,25 @@ export class Provisioning implements Reporter {
   /** Resolves when the server may serve. Throws StoppedError, and UsageError if empty drives cannot take the file. */
   async apply(tools: Tools): Promise<void> {
     this.#tools = tools;
+    const watch = async (serve: () => void): Promise<void> => {
+      for (const { signal } = this.#closing; !signal.aborted; await pause(COMPARE_MS, signal)) {
+        await this.report({ isFresh: true }).catch((error: unknown) =>
+          tools.node.log.warn(`the server cannot be compared with ${this.file.name}`, { reason: errorMessage(error) }),
+        );
+        this.#nextComparisonMs = 0;
+        serve();
+      }
+    };
     await new Promise<void>((resolve, reject) => {
-      const running = this.#run(tools, resolve).then(() => this.#logDifferences(tools));
-      this.#running = running.then(resolve, reject);
+      this.#running = this.#run(tools, resolve).then(() => watch(resolve).then(resolve), reject);
     });
   }
 
-  /** Only the entries that differed after the start are compared again, so the work ends when they are resolved. */
   async report({ isFresh }: { readonly isFresh: boolean }): ReturnType<Reporter['report']> {
-    if (isFresh) await this.#compare();
+    // A comparison that is already running may have missed the caller's last change.
+    if (isFresh) await Promise.allSettled([this.#comparing]).then(() => this.#compare());
     else if (performance.now() >= this.#nextComparisonMs)
-      await withLimit(
-        this.#compare().catch(() => undefined),
-        SCRAPE_WAIT_MS,
-      );
+      await withLimit(Promise.allSettled([this.#compare()]), SCRAPE_WAIT_MS);
     return { file: this.file.name, differences: this.#differences };
   }
 
@@ -108,75 +114,93 @@ export class Provisioning implements Reporter {
 
   /** @param stopWaiting lets the server start while this continues */
   async #run(tools: Tools, stopWaiting: () => void): Promise<void> {
-    const { file } = this;
-    const { log, isReadOnly, s3 } = tools.node;
-    const { signal } = this.#closing;
-    if (isReadOnly) return log.warn(`${file.name} is not applied, because the server is read-only`);
-    const checkRunning = (): void => {
-      if (signal.aborted) throw new StoppedError(`the server was stopped while it applied ${file.name}`);
-    };
-    const start = new Start({ ...tools, file, rootSecret: s3.secretKey, log, isTemporary, checkRunning });
-    for (const startedMs = performance.now(); ; await pause(RETRY_MS, signal)) {
-      checkRunning();
+    const { name } = this.file;
+    const { log, isReadOnly } = tools.node;
+    if (isReadOnly) return log.warn(`${name} is not applied, because the server is read-only`);
+    for (let [startedMs, logged] = [performance.now(), '']; ; await pause(RETRY_MS, this.#closing.signal)) {
+      this.#checkRunning();
       try {
-        return await this.#connected(tools, async (target) => void (this.#skipped = await start.run(target)));
+        return await this.#connected(tools, (start) => this.#attempt(tools, start));
       } catch (error) {
-        checkRunning();
+        this.#checkRunning();
         const reason = errorMessage(error);
-        const hasData = start.hasData || (await tools.store.listBuckets().catch(() => [])).length > 0;
+        this.#outlook = `the start has not applied it: ${reason}`;
+        this.#hasData ||= (await tools.store.listBuckets().catch(() => [])).length > 0;
         if (!isTemporary(error)) {
-          if (hasData) return log.error(`${file.name} was not applied completely`, { reason });
-          throw error instanceof UsageError
-            ? error
-            : new UsageError(`${file.name} was not applied: ${reason}`, 'remove the cause, and start the server again');
+          if (this.#hasData) return log.error(`${name} was not applied completely`, { reason });
+          if (error instanceof UsageError) throw error;
+          throw new UsageError(`${name} was not applied: ${reason}`, 'remove the cause, and start the server again');
         }
-        log.warn(`waiting to apply ${file.name}`, { reason });
-        const isQueued = start.isAppliedElsewhere && isStorageError(error, 'timed-out');
-        if (hasData && !isQueued && performance.now() - startedMs > WAIT_MS) stopWaiting();
+        if (reason !== logged) log.warn(`waiting to apply ${name}`, { reason });
+        logged = reason;
+        // The lock times out while another node applies a large file, which this one awaits.
+        const isOverdue =
+          this.#hasData && performance.now() - startedMs > WAIT_MS && !isStorageError(error, 'timed-out');
+        if (isOverdue || isStorageError(error, 'primary-unavailable')) stopWaiting();
       }
     }
   }
 
-  async #connected({ authority, s3, admin, node }: Tools, work: (target: Target) => Promise<void>): Promise<void> {
+  #checkRunning(): void {
+    if (this.#closing.signal.aborted) throw new StoppedError(`the server stopped while it applied ${this.file.name}`);
+  }
+
+  async #attempt({ node: { log, s3 }, documents, sites, store }: Tools, start: Start): Promise<void> {
+    const { file, target } = start;
+    const isCurrent = await sites.catchUp();
+    const accounts = await provision.readIdentities(target);
+    const { users, groups, accessKeys } = accounts;
+    this.#hasData ||= (await store.listBuckets()).length + users.size + groups.size + accessKeys.size > 0;
+    const matches = async (): Promise<boolean> => isCurrent && (await provision.findDifferences(start)).length === 0;
+    if (!(await adoptRecords({ documents, file, accounts, rootSecret: s3.secretKey, log, matches }))) {
+      this.#outlook = 'since the upgrade, a start changes nothing until the file is edited or matches the server';
+      return log.info(`${file.name} is not applied: ${this.#outlook}`);
+    }
+    try {
+      // A plan from an outdated copy could undo a revocation on the primary.
+      if (!isCurrent) throw new StorageError('primary-unavailable', 'the primary site is unavailable');
+      // On empty drives, a refusal costs nobody access to data, and the operator sees it at once.
+      if (!this.#hasData) await provision.makePlan(target, file);
+      this.#hasData = true;
+      const { steps, warnings } = (await provision.planStart(start)).plan;
+      for (const warning of warnings) log.warn(warning);
+      const apply = (lock: Held) => provision.applyAtStart(start, log, () => (this.#checkRunning(), lock.check()));
+      // A server that already matches needs neither a lock nor a write quorum.
+      if (steps.length > 0) this.#failures = await documents.locked(LOCK, apply, LOCK_WAIT_MS);
+      else log.info(`applied ${file.name}: 0 changes`);
+      this.#outlook = 'the next start sets it as in the file';
+    } catch (error) {
+      if (!isStorageError(error, 'timed-out')) await provision.disableAccounts(start, log);
+      throw error;
+    }
+  }
+
+  async #connected({ authority, s3, admin, node }: Tools, work: (start: Start) => Promise<void>): Promise<void> {
     const { localClient } = await loadLocalClient();
     const handler: RequestHandler = (request, response) =>
       (isAdminPath(request.url ?? '') ? admin : s3)(request, response);
     await authority.withOwnCredentials(async (credentials) => {
       const client = localClient(handler, { ...credentials, sessionToken: '' }, CALLER);
-      await work(await connect(client, node.s3.accessKey)).finally(() => client.transport.close());
+      const target = await provision.connect(client, node.s3.accessKey);
+      await work({ target, file: this.file, isTemporary }).finally(() => client.transport.close());
     });
   }
 
+  /** Logs the differences that the previous comparison did not have. */
   #compare(): Promise<void> {
-    const [tools, known] = [this.#tools, this.#differences];
-    if (tools === undefined || known?.length === 0) return Promise.resolve();
-    const ids = known && new Set(known.map(({ section, name }) => `${section} ${name}`));
-    const declared = mapEntries(this.file.declared, (entry, section, name) =>
-      ids?.has(`${section} ${name}`) === false ? undefined : entry,
-    );
-    const startedMs = performance.now();
-    return (this.#comparing ??= this.#connected(tools, async (target) => {
-      this.#differences = await findDifferences(target, { ...this.file, declared }, this.#skipped, isTemporary);
+    const [tools, { name }, startedMs] = [this.#tools, this.file, performance.now()];
+    if (tools === undefined) return Promise.resolve();
+    const known = new Set(this.#differences?.map((one) => JSON.stringify(one)));
+    let found: readonly Difference[] | undefined;
+    return (this.#comparing ??= this.#connected(tools, async (start) => {
+      found = await provision.findDifferences(start, this.#outlook, this.#failures);
+      for (const difference of found.filter((one) => !known.has(JSON.stringify(one)))) {
+        const { subject, advice, command } = provision.resolutionOf(difference, 'ALIAS', name);
+        tools.node.log.warn(`${subject} does not match ${name}: ${difference.problem}`, { advice, command });
+      }
     }).finally(() => {
-      this.#comparing = undefined;
+      [this.#differences, this.#comparing] = [found, undefined];
       this.#nextComparisonMs = startedMs + (performance.now() - startedMs) * PAUSE_FACTOR;
     }));
-  }
-
-  /** Never rejects. */
-  async #logDifferences({ node: { log }, changes }: Tools): Promise<void> {
-    const { name } = this.file;
-    await this.#compare().catch((error: unknown) =>
-      log.warn(`the server cannot be compared with ${name}; run "mts doctor" later`, { reason: errorMessage(error) }),
-    );
-    this.#nextComparisonMs = 0;
-    for (const difference of this.#differences ?? []) {
-      const { subject, advice, command } = resolutionOf(difference, 'ALIAS', name);
-      log.warn(`${subject} does not match ${name}: ${difference.problem}`, { advice, command });
-    }
-    if ((await changes.directory().catch(() => undefined))?.policy(HOLD_POLICY) !== undefined)
-      log.error(
-        `a file is not completely applied, and users with the policy ${HOLD_POLICY} are denied; run "mts apply"`,
-      );
   }
 }

@@ -29,6 +29,19 @@ export interface SshKey {
   readonly publicKey: string;
 }
 
+/** The salted digests of the secret keys that a user or access key has had. */
+export interface RetiredAccount {
+  readonly name: string;
+  readonly salt: string;
+  readonly digests: readonly string[];
+}
+
+export interface RetiredAccounts {
+  readonly accounts: readonly RetiredAccount[];
+  /** The names whose list is damaged or on an offline primary site, so that any of their secret keys may be retired. */
+  readonly unknown: readonly string[];
+}
+
 export class Users {
   constructor(private readonly calls: IdentityCalls) {}
 
@@ -106,6 +119,11 @@ export class Users {
    */
   async adoptRoot(accessKey: string, secretKey: string): Promise<AdoptedRoot> {
     return this.calls.json('POST', 'mts/former-root', { body: await this.calls.seal({ accessKey, secretKey }) });
+  }
+
+  /** Only mts has this call. The names are those of users or access keys. */
+  retiredSecrets(names: readonly string[]): Promise<RetiredAccounts> {
+    return this.calls.json('PUT', 'mts/retired-secrets', { body: Buffer.from(JSON.stringify(names)) });
   }
 
   /** Only mts has the calls for SSH keys. */

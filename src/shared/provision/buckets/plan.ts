@@ -49,9 +49,14 @@ export async function planBucket(
 ): Promise<BucketPlan | undefined> {
   const declared = await support.effective(bucket, file.declared.buckets.get(bucket) ?? {});
   const wanted = declared.objectLock ? { versioning: VERSIONED, ...declared } : declared;
-  const exists = await bucketExists(target.s3, bucket);
+  const exists = await support.once(`bucket ${bucket}`, () => bucketExists(target.s3, bucket));
   if (!exists) file.check(['buckets', bucket, 'name'], () => checkNewBucketName(bucket));
-  const read = (names: readonly SettingName[]): Promise<Settings> => readSettings(target, bucket, exists ? names : []);
+  const read = async (names: readonly SettingName[]): Promise<Settings> => {
+    const settings: Settings = {};
+    for (const name of exists ? names : [])
+      Object.assign(settings, await support.once(`${name} of ${bucket}`, () => readSettings(target, bucket, [name])));
+    return settings;
+  };
   const named = SETTING_NAMES.filter((name) => name in wanted);
   const current = await read(named);
   const changed = named.filter((name) => !isSame(name, current[name], wanted[name]));
@@ -65,14 +70,15 @@ export async function planBucket(
     if (obstacle) throw file.problem(['buckets', bucket, name], obstacle);
   }
   const risks = exists ? risksOf(before, after) : [];
-  const confirmation = risks.length > 0 && (await hasObjects(target.s3, bucket)) ? risks.join(', and ') : undefined;
+  const isAsked = risks.length > 0 && (await support.once(`objects of ${bucket}`, () => hasObjects(target.s3, bucket)));
+  const confirmation = isAsked ? risks.join(', and ') : undefined;
   const fields = changed.map((field) => ({
     field,
     before: ifSet(field, before[field]),
     after: ifSet(field, tidied(after[field] ?? {})),
   }));
 
-  const subject = `bucket ${bucket}`;
+  const [subject, entry] = [`bucket ${bucket}`, ['buckets', bucket] as const];
   const write = (name: SettingName, document: Json = {}): Promise<void> =>
     BUCKET_SETTINGS[name].write(target, bucket, document);
   const names = changed.filter((name) => name !== 'policy');
@@ -84,10 +90,11 @@ export async function planBucket(
   };
   return {
     change: { action: exists ? 'update' : 'create', kind: 'bucket', name: bucket, fields, confirmation },
-    step: { stage: 'buckets', subject, needs: bucketNeeds(bucket, wanted, names, !exists), run },
+    step: { stage: 'buckets', subject, entry, needs: bucketNeeds(bucket, wanted, names, !exists), run },
     policy: changed.includes('policy')
       ? {
           subject: `the policy of ${subject}`,
+          entry,
           bucket,
           before: before.policy ?? {},
           after: after.policy ?? {},

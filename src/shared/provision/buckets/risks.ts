@@ -1,8 +1,9 @@
-/** The changes that can expire or lock the existing objects of a bucket. */
+/** The changes that can expire, lock or publish the existing objects of a bucket. */
 import { lifecycleFromJson, type LifecycleRule } from '../../bucket/index.js';
 import { SchemaError } from '../../encoding/index.js';
 import { unordered } from '../documents.js';
 import type { Entries, Json } from '../types.js';
+import { opensAccess } from './anonymous.js';
 import { rulesOf } from './settings.js';
 
 type Settings = Entries['buckets'];
@@ -98,5 +99,6 @@ export function risksOf(before: Settings, after: Settings): string[] {
       mayDelete &&
       'without versioning, the lifecycle rules can delete objects permanently',
     isLocking && 'object lock on a bucket with objects cannot be undone',
+    opensAccess(before.policy, after.policy) && 'the policy gives anonymous access to a bucket with objects',
   ].filter((reason) => reason !== false);
 }

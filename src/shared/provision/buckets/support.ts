@@ -117,11 +117,16 @@ export class Support {
     return this.#ask('info', () => this.target.admin.info());
   }
 
+  /** Reads something once, because a starting server tries many parts of a bucket's entry against the same state. */
+  once<T>(question: string, read: () => Promise<T>): Promise<T> {
+    return getOrInsert(this.#answers, question, read) as Promise<T>;
+  }
+
   /** Undefined if the server refuses the question. The request that writes the setting then decides. */
   #ask<T>(question: string, request: () => Promise<T>): Promise<T | undefined> {
     const unlessRefused = (error: unknown): undefined => {
       if (!isS3Error(error) || (error.status >= 500 && error.status !== 501)) throw error;
     };
-    return getOrInsert(this.#answers, question, () => request().catch(unlessRefused)) as Promise<T | undefined>;
+    return this.once(question, () => request().catch(unlessRefused));
   }
 }

@@ -1,6 +1,6 @@
 /** Reads and validates a provisioning file. */
 import { isRecord, isStorageError, UsageError } from '../../base/index.js';
-import { SchemaError, validate, type Path } from '../../encoding/index.js';
+import { SchemaError, validate } from '../../encoding/index.js';
 import { readInputFile, sourceName } from '../../platform/index.js';
 import {
   BUCKET_POLICY_BYTES_MAX,
@@ -12,13 +12,11 @@ import {
   validatePolicy,
 } from '../../policy/index.js';
 import { parseYaml, type ParsedYaml } from '../../yaml/index.js';
-import { isEmpty, SECTION_NAMES, SECTIONS, type Declared, type Json, type Section } from '../types.js';
+import { ChangeRefused } from '../target.js';
+import { isEmpty, SECTION_NAMES, SECTIONS, type Declared, type Json, type Place, type Section } from '../types.js';
 import { FILE_MIB_MAX, References, type Variables } from './references.js';
 import { EXTENSION_FIELD, FILE_JSON_SCHEMA, fileSchema } from './schema.js';
 import { resolveValue, YAML_LIMITS } from './values.js';
-
-/** The list, the name of the entry in it, and the path within the entry. */
-type Place = readonly [section: Section, name: string, ...path: Path];
 
 export interface ProvisioningFile {
   readonly name: string;
@@ -26,7 +24,7 @@ export interface ProvisioningFile {
   /** For a part of a file: the mark of the whole file's holds. */
   readonly holdMark?: string | undefined;
   /** Returns the error for a problem of an entry, with the file, line and key. */
-  readonly problem: (place: Place, problem: string) => UsageError;
+  readonly problem: (place: Place, problem: string) => ChangeRefused;
   /** Runs a check of the server's, and reports its StorageError as a problem of an entry. */
   readonly check: <T>(place: Place, check: () => T) => T;
 }
@@ -66,8 +64,11 @@ function byName(lists: Readonly<Record<Section, readonly Json[]>>): Declared {
 }
 
 function fileOf(name: string, declared: Declared, invalid: (error: SchemaError) => UsageError): ProvisioningFile {
-  const problem: ProvisioningFile['problem'] = ([section, entry, ...path], text) =>
-    invalid(new SchemaError(text, [section, [...declared[section].keys()].indexOf(entry), ...path]));
+  const problem: ProvisioningFile['problem'] = (place, text) => {
+    const [section, entry, ...path] = place;
+    const position = [...declared[section].keys()].indexOf(entry);
+    return new ChangeRefused(place, invalid(new SchemaError(text, [section, position, ...path])).message);
+  };
   const check: ProvisioningFile['check'] = (place, work) => {
     try {
       return work();

@@ -55,14 +55,19 @@ async function resolveMembers(
     if (resolved.has(name)) throw new SchemaError('duplicate field', [...path, written]);
     // An unfinished `Prefix:` or `Condition:` would otherwise widen its rule.
     if (schema !== undefined && member === null)
-      throw new SchemaError('has no value; remove the field, or quote text that starts with # or &', [
-        ...path,
-        written,
-      ]);
+      throw new SchemaError(`has no value; ${adviceForEmpty(schema)}`, [...path, written]);
     resolved.set(name, schema ? await resolveValue(member, schema, references, [...path, written]) : member);
   }
   return Object.fromEntries(resolved);
 }
+
+/** An omitted field keeps the server's value, so removing an emptied `policies` would not revoke anything. */
+const adviceForEmpty = ({ type, anyOf = [] }: JsonSchema): string => {
+  if (type === 'array') return 'write [] for an empty list';
+  return anyOf.length > 0 && anyOf.every((option) => option.type === 'object')
+    ? "write {} to remove the setting, or remove the field to keep the server's value"
+    : 'remove the field, or quote text that starts with # or &';
+};
 
 async function substituted(text: string, references: References, path: Path): Promise<string> {
   if (FOREIGN_VARIABLE.test(text))

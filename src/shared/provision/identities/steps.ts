@@ -32,6 +32,7 @@ export function policyUpdates(iam: Identities, transition: Transition): PolicyUp
     .filter(([name]) => transition.changedFields('policies', name).length > 0)
     .map(([name, { policy }]) => ({
       subject: `policy ${name}`,
+      entry: ['policies', name],
       before: transition.current.policies.get(name)?.policy ?? {},
       after: policy,
       write: (document) => iam.policies.create(name, JSON.stringify(document)),

@@ -182,12 +182,6 @@ export class Transition {
     return [this.current[section].get(name), this.wanted[section].get(name)];
   }
 
-  /** A declared entry is removed only if it is an access key whose expiration has passed, or is too near for the server. */
-  #earlyEnd(key: string): string | undefined {
-    const isEarly = Date.parse(this.declared.accessKeys.get(key)?.expiration ?? '') > Date.now();
-    return isEarly ? 'it stops working now, before its expiration' : undefined;
-  }
-
   #change(section: IdentitySection, name: string): Change | [] {
     const { kind } = SECTIONS[section];
     const [before, after] = this.#entries(section, name);
@@ -195,7 +189,7 @@ export class Transition {
       const fields = ['user', 'members', 'policies'].flatMap((field) =>
         ifSet(field, before?.[field]) ? { field, before: before?.[field] } : [],
       );
-      const confirmation = this.declared[section].has(name) ? this.#earlyEnd(name) : 'the file does not declare it';
+      const confirmation = this.declared[section].has(name) ? undefined : 'the file does not declare it';
       return { action: 'remove', kind, name, fields, confirmation };
     }
     const fields = this.changedFields(section, name).flatMap((field): FieldChange | [] => {

@@ -2,6 +2,7 @@
 import { suggestion } from '../../base/index.js';
 import { BUILT_IN_DOCUMENTS, checkKeyAttributes, checkUserName } from '../../policy/index.js';
 import type { ProvisioningFile } from '../file/read.js';
+import { ChangeRefused } from '../target.js';
 import { ROOT_USER, type Declared, type Entries } from '../types.js';
 import type { IdentitySection, IdentityState, ServerIdentities } from './state.js';
 
@@ -12,14 +13,27 @@ interface Options {
   readonly prunes: boolean;
   readonly nowMs: number;
   readonly warnings: Set<string>;
+  /** Gets each refusal instead of the first being thrown. The result is then not valid. */
+  readonly onRefusal?: (refusal: ChangeRefused) => void;
 }
+
+/** Runs the checks of one field. */
+type Attempt = (checks: () => void) => void;
 
 /** Throws UsageError for an entry that refers to nothing or conflicts with the server. */
 export function wantedIdentities(
   current: ServerIdentities,
   file: ProvisioningFile,
-  { prunes, nowMs, warnings }: Options,
+  { prunes, nowMs, warnings, onRefusal }: Options,
 ): IdentityState {
+  const attempt: Attempt = (checks) => {
+    try {
+      checks();
+    } catch (error) {
+      if (onRefusal === undefined || !(error instanceof ChangeRefused)) throw error;
+      onRefusal(error);
+    }
+  };
   const merged = <Name extends IdentitySection>(
     section: Name,
     blank: (name: string) => Entries[Name],
@@ -51,7 +65,9 @@ export function wantedIdentities(
     wanted.accessKeys.set(name, key);
     if (expiration === before) continue;
     if (ms === undefined || ms >= nowMs + LIFETIME_MIN_MS)
-      file.check(['accessKeys', name, 'expiration'], () => checkKeyAttributes({ expires: { ms } }, nowMs));
+      attempt(() =>
+        file.check(['accessKeys', name, 'expiration'], () => checkKeyAttributes({ expires: { ms } }, nowMs)),
+      );
     else if (before !== undefined && Date.parse(before) <= Math.max(ms, nowMs))
       wanted.accessKeys.set(name, { ...key, expiration: before });
     else {
@@ -60,8 +76,8 @@ export function wantedIdentities(
       wanted.accessKeys.delete(name);
     }
   }
-  checkAccounts(current, wanted, file);
-  checkReferences(current, wanted, file);
+  checkAccounts(current, wanted, file, attempt);
+  checkReferences(current, wanted, file, attempt);
   return prunes ? pruned(current, wanted, file.declared) : wanted;
 }
 
@@ -81,28 +97,31 @@ function checkAccounts(
   current: ServerIdentities,
   wanted: IdentityState,
   { declared, problem, check }: ProvisioningFile,
+  attempt: Attempt,
 ): void {
   for (const [section, other] of [
     ['users', 'accessKeys'],
     ['accessKeys', 'users'],
   ] as const)
-    for (const [name, { secretKey }] of declared[section]) {
-      if (current[section].has(name) || !wanted[section].has(name)) continue;
-      const place = [section, name, 'accessKey'] as const;
-      if (section === 'users') check(place, () => checkUserName(name));
-      if (current.caller.kind === 'root' && name === current.caller.user)
-        throw problem(place, `${name} is the root user, whom only the server's environment sets`);
-      if (wanted[other].has(name) || current.externalKeys.has(name))
-        throw problem(place, `another user or access key has the name ${name}`);
-      if (secretKey === undefined)
-        throw problem([section, name, 'secretKey'], `required, because ${name} does not exist yet`);
-    }
+    for (const [name, { secretKey }] of declared[section])
+      attempt(() => {
+        if (current[section].has(name) || !wanted[section].has(name)) return;
+        const place = [section, name, 'accessKey'] as const;
+        if (section === 'users') check(place, () => checkUserName(name));
+        if (current.caller.kind === 'root' && name === current.caller.user)
+          throw problem(place, `${name} is the root user, whom only the server's environment sets`);
+        if (wanted[other].has(name) || current.externalKeys.has(name))
+          throw problem(place, `another user or access key has the name ${name}`);
+        if (secretKey === undefined)
+          throw problem([section, name, 'secretKey'], `required, because ${name} does not exist yet`);
+      });
 }
 
 function checkReferences(
   current: ServerIdentities,
   wanted: IdentityState,
   { declared, problem }: ProvisioningFile,
+  attempt: Attempt,
 ): void {
   const requireAll = (
     place: Parameters<typeof problem>[0],
@@ -118,19 +137,22 @@ function checkReferences(
     );
   };
   for (const section of ['users', 'groups'] as const)
-    for (const [name, { policies }] of declared[section]) requireAll([section, name, 'policies'], 'policies', policies);
-  for (const [name, { members }] of declared.groups) requireAll(['groups', name, 'members'], 'users', members);
-  for (const [name, key] of declared.accessKeys) {
-    if (key.user === undefined) continue;
-    const user = ownerOf(current, name, key);
-    const [owner, place] = [current.accessKeys.get(name)?.user, ['accessKeys', name, 'user'] as const];
-    if (owner !== undefined && owner !== user)
-      throw problem(place, `the key belongs to ${owner}, and cannot change its user; remove it first`);
-    if (owner === undefined && user === ROOT_USER && !wanted.users.has(user))
-      throw problem(place, 'only the root user can give the root user an access key');
-    if (owner === undefined && (current.caller.kind !== 'root' || user !== current.caller.user))
-      requireAll(place, 'users', [user]);
-  }
+    for (const [name, { policies }] of declared[section])
+      attempt(() => requireAll([section, name, 'policies'], 'policies', policies));
+  for (const [name, { members }] of declared.groups)
+    attempt(() => requireAll(['groups', name, 'members'], 'users', members));
+  for (const [name, key] of declared.accessKeys)
+    attempt(() => {
+      if (key.user === undefined) return;
+      const user = ownerOf(current, name, key);
+      const [owner, place] = [current.accessKeys.get(name)?.user, ['accessKeys', name, 'user'] as const];
+      if (owner !== undefined && owner !== user)
+        throw problem(place, `the key belongs to ${owner}, and cannot change its user; remove it first`);
+      if (owner === undefined && user === ROOT_USER && !wanted.users.has(user))
+        throw problem(place, 'only the root user can give the root user an access key');
+      if (owner === undefined && (current.caller.kind !== 'root' || user !== current.caller.user))
+        requireAll(place, 'users', [user]);
+    });
 }
 
 /** Keeps what the file declares or refers to, and every policy that stays attached. */

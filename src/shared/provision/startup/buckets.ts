@@ -1,111 +1,121 @@
-/** The settings that a start gives a bucket. */
-import { errorMessage } from '../../base/index.js';
+/** The settings that a start gives a bucket: those of the file, without each rule that is declined or refused. */
+import { errorMessage, unlessStorageError } from '../../base/index.js';
+import { validatePolicy } from '../../policy/index.js';
+import { alternatives, anonymousGrants, coverOf, liftedDenials, textsOf } from '../buckets/anonymous.js';
 import { planBucket } from '../buckets/plan.js';
+import { lifecycleRules, risksOf } from '../buckets/risks.js';
 import { rulesOf, SETTING_NAMES } from '../buckets/settings.js';
-import { Support } from '../buckets/support.js';
-import { unordered } from '../documents.js';
-import type { ProvisioningFile } from '../file/read.js';
-import type { Target } from '../target.js';
+import type { Support } from '../buckets/support.js';
+import { notAmong, statementsOf, unordered } from '../documents.js';
 import { isEmpty, withoutField, type Entries, type Json, type SettingName } from '../types.js';
-import { editedPolicy } from './policies.js';
-import { NOTHING_DECLARED, type Versions } from './versions.js';
+import type { Skip, Start } from './plan.js';
 
 type Settings = Entries['buckets'];
+type Accepts = (document: Json) => Promise<boolean>;
+/** Returns documents that have a part of the wanted one, the best first. */
+type Parts = (wanted: Json, current: Json, accepts: Accepts, bucket: string) => Promise<Json[]> | Json[];
 
-/** For each setting that is a list of rules: the field of the list, and that of a rule's ID. */
-const RULES: Readonly<Partial<Record<SettingName, readonly [list: string, id: string]>>> = {
-  lifecycle: ['Rules', 'ID'],
-  cors: ['CORSRules', 'ID'],
-  notifications: ['QueueConfigurations', 'Id'],
+/** Less versioning needs a confirmation only beside the lifecycle rules that remain, so it is tried last. */
+const ORDER = [...SETTING_NAMES.filter((name) => name !== 'versioning'), 'versioning'] as const;
+const listed = (field: string, rules: readonly Json[]): Json => (rules.length > 0 ? { [field]: rules } : {});
+
+/** Each action of a skipped rule stays as the server has it, unless it would delete objects that the file keeps. */
+const lifecycle: Parts = async (wanted, current, accepts) => {
+  const ids = new Set(rulesOf(wanted).map(({ ID }) => ID));
+  const present = new Set(rulesOf(current).map((rule) => unordered(withoutField(rule, 'ID'))));
+  const unclaimed = new Set(rulesOf(current).filter(({ ID }) => !ids.has(ID)));
+  const isSafe = async (rule: Json, one = { Rules: [rule] }): Promise<boolean> =>
+    lifecycleRules(one).length > 0 && (await accepts(one)) && !risksOf({ lifecycle: wanted }, { lifecycle: one })[0];
+  const partOf = async (rule: Json): Promise<Json[]> => {
+    if (present.has(unordered(withoutField(rule, 'ID'))) || (await accepts({ Rules: [rule] }))) return [rule];
+    const old =
+      rulesOf(current).find(({ ID }) => ID === rule['ID']) ??
+      [...unclaimed].find(({ Filter }) => unordered(Filter) === unordered(rule['Filter']));
+    const actions = Object.keys(rule).filter((field) => !['ID', 'Status', 'Filter'].includes(field));
+    const base = actions.reduce(withoutField, rule);
+    let part = base;
+    for (const action of actions)
+      for (const value of [old?.[action], rule[action]])
+        if (value !== undefined && (await isSafe({ ...part, [action]: value }))) part = { ...part, [action]: value };
+    if (old !== undefined) unclaimed.delete(old);
+    if (part !== base) return [part];
+    return old !== undefined && (await isSafe(old)) ? [old] : [];
+  };
+  const rules: Json[] = [];
+  for (const rule of rulesOf(wanted)) rules.push(...(await partOf(rule)));
+  // Rules that keep a number of versions shield them from each other, so they can be safe alone but not together.
+  const uncounted = rules.filter((rule) => !JSON.stringify(rule).includes('"NewerNoncurrentVersions"'));
+  return [listed('Rules', rules), listed('Rules', uncounted)];
 };
 
-/** A rule that the edit did not touch stays as the server has it, or stays removed. */
-function editedRules({ current, previous, next }: Versions<Json>, list: string, id: string): Json {
-  const declared = new Set(rulesOf(previous, list).map(unordered));
-  const rules = rulesOf(next, list).flatMap((rule) => {
-    if (!declared.has(unordered(rule))) return rule;
-    const present = rulesOf(current, list);
-    if (rule[id] !== undefined) return present.find((one) => one[id] === rule[id]) ?? [];
-    return present.some((one) => unordered(withoutField(one, id)) === unordered(rule)) ? rule : [];
-  });
-  return rules.length > 0 ? { [list]: rules } : {};
-}
+const notifications: Parts = async (wanted, current, accepts) => {
+  const [field, rules] = ['QueueConfigurations', [] as Json[]];
+  for (const rule of rulesOf(wanted, field)) {
+    const old = rulesOf(current, field).filter(({ Id }) => Id !== undefined && Id === rule['Id']);
+    for (const one of [rule, ...old]) if ((await accepts({ [field]: [one] })) && rules.push(one)) break;
+  }
+  return [listed(field, rules)];
+};
 
-function editedTags({ current, previous = {}, next }: Versions<Json>): Json {
-  const tags = Object.entries(next).map(([key, value]) => [key, previous[key] === value ? current[key] : value]);
-  return Object.fromEntries(tags.filter(([, value]) => typeof value === 'string')) as Json;
-}
+/** Anonymous requests keep what both the server and the file allow. All other statements are those of the file. */
+const policy: Parts = (wanted, current, _, bucket) => {
+  const allowedBy = (other: Json, grants: readonly Json[]): Json[] => {
+    const covers = coverOf(anonymousGrants(other));
+    const isKept = (Statement: Json): boolean =>
+      covers(Statement) && unlessStorageError(() => validatePolicy({ Statement }, bucket)) !== undefined;
+    const narrowed = (grant: Json): Json[] =>
+      textsOf(grant['Action']).flatMap((action) => {
+        const one = { ...withoutField(grant, 'Sid'), Action: [action] };
+        const Resource = textsOf(grant['Resource']).filter((arn) => isKept({ ...one, Resource: [arn] }));
+        return Resource.length > 0 ? { ...one, Resource } : [];
+      });
+    return grants.flatMap((grant) => (isKept(grant) ? [grant] : alternatives(grant).flatMap(narrowed)));
+  };
+  const grants = anonymousGrants(wanted);
+  const own = [...statementsOf(wanted).filter((one) => !grants.includes(one)), ...allowedBy(current, grants)];
+  const kept = notAmong(allowedBy(wanted, anonymousGrants(current)), own);
+  const denials = liftedDenials(current, { Statement: [...own, ...kept] });
+  const Statement = [...own, ...[...kept, ...denials].map((one) => withoutField(one, 'Sid'))];
+  return [Statement.length > 0 ? { Version: '2012-10-17', Statement } : {}];
+};
 
-function editedSetting(bucket: string, name: SettingName, versions: Versions<Json>): Json | undefined {
-  const { previous, next } = versions;
-  const rules = RULES[name];
-  if (rules !== undefined) return editedRules(versions, ...rules);
-  if (name === 'policy') return editedPolicy(versions, bucket);
-  if (name === 'tags') return editedTags(versions);
-  if (name === 'website') return isEmpty(next) || JSON.stringify(previous) !== JSON.stringify(next) ? next : undefined;
-  return previous === undefined || unordered(previous) !== unordered(next) ? next : undefined;
-}
+const PARTS: Partial<Record<SettingName, Parts>> = { lifecycle, notifications, policy };
 
-/** For an existing bucket. A setting that could not be read is left out. */
-export function editedBucket(bucket: string, { current, previous, next }: Versions<Settings>): Settings {
-  const settings = SETTING_NAMES.flatMap((name) => {
-    const [now, wanted] = [current[name], next[name]];
-    const edited =
-      now && wanted && editedSetting(bucket, name, { current: now, previous: previous?.[name], next: wanted });
-    return edited === undefined || JSON.stringify(edited) === JSON.stringify(now) ? [] : [[name, edited] as const];
-  });
-  return Object.fromEntries(settings);
-}
-
-export interface BucketCheck {
-  /** The settings that differ; undefined if the bucket matches or the settings are refused. */
-  readonly fields?: readonly string[] | undefined;
-  readonly confirmation?: string | undefined;
-  readonly refusal?: string | undefined;
-}
-
-export type BucketChecker = (bucket: string, settings: Settings) => Promise<BucketCheck>;
-
-export function bucketChecker(
-  target: Target,
-  file: ProvisioningFile,
-  isTemporary: (error: unknown) => boolean,
-): BucketChecker {
-  const support = new Support(target);
-  return async (bucket, settings) => {
-    const declared = { ...NOTHING_DECLARED, buckets: new Map([[bucket, settings]]) };
+/** Undefined if the bucket already matches, or cannot be created. */
+export async function acceptedSettings(
+  { target, file, isTemporary }: Start,
+  support: Support,
+  [bucket, wanted]: readonly [string, Settings],
+  skip: (skipped: Skip) => void,
+): Promise<Settings | undefined> {
+  const trial = async (settings: Settings) => {
+    const declared = { ...file.declared, buckets: new Map([[bucket, settings]]) };
     try {
       const { change } = (await planBucket(target, { ...file, declared }, support, bucket)) ?? {};
-      return { fields: change?.fields.map(({ field }) => field), confirmation: change?.confirmation };
+      return { change, cause: 'confirmation', reason: change?.confirmation } as const;
     } catch (error) {
       if (isTemporary(error)) throw error;
-      return { refusal: errorMessage(error) };
+      return { cause: 'refusal', reason: errorMessage(error) } as const;
     }
   };
-}
-
-/**
- * The settings that are neither refused nor need a confirmation. Undefined if a new bucket cannot be created, which
- * includes one that would lack its encryption or object lock.
- * @param removals for an existing bucket, the settings without the edit's additions; they replace a skipped one
- */
-export async function acceptedSettings(
-  check: BucketChecker,
-  bucket: string,
-  settings: Settings,
-  removals: Settings | undefined,
-): Promise<Settings | undefined> {
-  const isAccepted = async (tried: Settings): Promise<boolean> => {
-    const { confirmation, refusal } = await check(bucket, tried);
-    return confirmation === undefined && refusal === undefined;
-  };
-  if (await isAccepted(settings)) return settings;
-  let accepted: Settings = {};
-  for (const name of SETTING_NAMES)
-    for (const document of [settings[name], removals?.[name]])
-      if (document !== undefined && !(name in accepted) && (await isAccepted({ ...accepted, [name]: document })))
-        accepted = { ...accepted, [name]: document };
-  if (removals !== undefined) return accepted;
-  const isUnprotected = (['encryption', 'objectLock'] as const).some((name) => name in settings && !(name in accepted));
-  return isUnprotected || !(await isAccepted(accepted)) ? undefined : accepted;
+  const whole = await trial(wanted);
+  if (whole.reason === undefined) return whole.change && wanted;
+  // A new bucket without its encryption or object lock would store objects without that protection.
+  const isNew = (await trial({})).change !== undefined;
+  const required = Object.entries(wanted).filter(([name]) => isNew && ['encryption', 'objectLock'].includes(name));
+  let accepted: Settings = Object.fromEntries(required);
+  const { cause, reason } = await trial(accepted);
+  if (reason !== undefined) return void skip({ place: ['buckets', bucket], cause, reason });
+  for (const name of ORDER.filter((one) => one in wanted)) {
+    const accepts: Accepts = async (part) => (await trial({ ...accepted, [name]: part })).reason === undefined;
+    const document = wanted[name] ?? {};
+    const { cause, reason } = await trial({ ...accepted, [name]: document });
+    if (reason !== undefined) skip({ place: ['buckets', bucket, name], cause, reason });
+    // The removal of a setting is never refused, and its plan shows the server's value.
+    const current = async (): Promise<Json> => ((await trial({ [name]: {} })).change?.fields[0]?.before ?? {}) as Json;
+    const parts = reason === undefined ? [document] : await PARTS[name]?.(document, await current(), accepts, bucket);
+    for (const part of parts ?? [])
+      if (!(name in accepted) && (await accepts(part))) accepted = { ...accepted, [name]: part };
+  }
+  return isNew || !isEmpty(accepted) ? accepted : undefined;
 }

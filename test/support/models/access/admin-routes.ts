@@ -43,8 +43,8 @@ const TABLE = `
   ListServiceAccounts: GET list-service-accounts?user=bob
   ListTemporaryAccounts: GET temporary-account-info
   ExportIAM: GET export-iam
-  ExportIAM: PUT site-replication/peer/startup
-  ImportIAM: PUT mts/applied-file, PUT import-iam, PUT import-iam-v2
+  ExportIAM: PUT site-replication/peer/startup, PUT mts/retired-secrets
+  ImportIAM: PUT import-iam, PUT import-iam-v2
   ExportBucketMetadata: GET export-bucket-metadata
   ImportBucketMetadata: PUT import-bucket-metadata
   StartBatchJob: POST start-job, POST mts/batch-dry-run

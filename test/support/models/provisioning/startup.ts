@@ -1,4 +1,4 @@
-/** A model of startup with a provisioning file, in which every grant is a fact. It shares no code with mts. */
+/** A model of `mts apply` and of a start with a provisioning file, in which every grant is a fact. It shares no code with mts. */
 
 export const USERS = ['ann', 'bob'] as const;
 /** The access key belongs to ann. */
@@ -22,9 +22,15 @@ export interface Content {
   readonly facts: ReadonlySet<string>;
   /** By account. A file without an account does not mention it, except in the members of the group. */
   readonly secrets: ReadonlyMap<string, string>;
+  /** By prefix: the days after which its objects expire. */
+  readonly days: ReadonlyMap<string, number>;
+  readonly flaws: ReadonlySet<string>;
   /** Changes a file without any effect on access. */
   readonly tag: string;
 }
+
+/** What the server refuses: an unknown policy of a holder, an unknown member or tier, a late expiration, and encryption. */
+export const FLAWS = [...USERS, 'team', 'member', 'tier', 'expiration', 'encryption'] as const;
 
 const subjectOf = (fact: string): string => fact.split(' ')[0]!;
 const isAccount = (name: string): boolean => (ACCOUNTS as readonly string[]).includes(name);
@@ -35,22 +41,36 @@ const statement = (Effect: string, paths: readonly string[]): object => ({
 });
 const policyOf = (...Statement: object[]): object => ({ Version: '2012-10-17', Statement });
 
-/** The document always allows one key that nobody requests, so that it has a statement. */
+/** A named policy always allows one key that nobody requests, so that it has a statement. */
 export function readingPolicy(subject: 'own' | 'anonymous', facts: ReadonlySet<string>): object {
   const paths = PREFIXES.filter((prefix) => facts.has(`${subject} reads ${prefix}`)).map((prefix) => `${prefix}/*`);
-  return policyOf({ ...statement('Allow', ['unused', ...paths]), ...(subject === 'anonymous' && { Principal: '*' }) });
+  if (subject === 'own') return policyOf(statement('Allow', ['unused', ...paths]));
+  return paths.length > 0 ? policyOf({ ...statement('Allow', paths), Principal: '*' }) : {};
 }
 
-export function fileOf({ facts, secrets, tag }: Content): object {
-  const attached = (holder: string): string[] => ['own', 'all'].filter((name) => facts.has(`${holder} has ${name}`));
-  const account = (accessKey: string): object => ({
-    accessKey,
-    secretKey: secrets.get(accessKey),
-    status: facts.has(`${accessKey} is enabled`) ? 'enabled' : 'disabled',
+export function fileOf({ facts, secrets, days, flaws, tag }: Content): object {
+  const ifFlawed = <T>(flaw: string, item: T): T[] => (flaws.has(flaw) ? [item] : []);
+  const attached = (holder: string): string[] => [
+    ...['own', 'all'].filter((name) => facts.has(`${holder} has ${name}`)),
+    ...ifFlawed(holder, 'unknown'),
+  ];
+  const statusOf = (name: string): string => (facts.has(`${name} is enabled`) ? 'enabled' : 'disabled');
+  const account = (name: string): object => ({ accessKey: name, secretKey: secrets.get(name), status: statusOf(name) });
+  const rule = (ID: string, action: object): object => ({ ID, Status: 'Enabled', Filter: { Prefix: ID }, ...action });
+  const Rules = [
+    ...[...days].map(([prefix, Days]) => rule(prefix, { Expiration: { Days } })),
+    ...ifFlawed('tier', rule('cold', { Transition: { Days: 1, StorageClass: 'COLD' } })),
+  ];
+  const [encryption] = ifFlawed('encryption', {
+    Rules: [{ ApplyServerSideEncryptionByDefault: { SSEAlgorithm: 'AES256' } }],
   });
+  const [expiration] = ifFlawed('expiration', '2999-01-01');
   const users = USERS.filter((user) => secrets.has(user));
+  const members = [...users.filter((user) => facts.has(`${user} in team`)), ...ifFlawed('member', 'nobody')];
   return {
-    buckets: [{ name: 'data', tags: { tag }, policy: readingPolicy('anonymous', facts) }],
+    buckets: [
+      { name: 'data', tags: { tag }, policy: readingPolicy('anonymous', facts), lifecycle: { Rules }, encryption },
+    ],
     policies: [
       { name: 'own', policy: readingPolicy('own', facts) },
       { name: 'all', policy: policyOf(statement('Allow', ['*'])) },
@@ -60,10 +80,8 @@ export function fileOf({ facts, secrets, tag }: Content): object {
       ...account(user),
       policies: [...attached(user), ...(facts.has(`${user} lacks deny`) ? [] : ['deny'])],
     })),
-    groups: [
-      { name: 'team', members: users.filter((user) => facts.has(`${user} in team`)), policies: attached('team') },
-    ],
-    accessKeys: secrets.has(KEY) ? [{ ...account(KEY), user: 'ann' }] : [],
+    groups: [{ name: 'team', members, policies: attached('team') }],
+    accessKeys: secrets.has(KEY) ? [{ ...account(KEY), user: 'ann', expiration }] : [],
   };
 }
 
@@ -78,7 +96,7 @@ export class Model {
   readonly secrets = new Map<string, string>();
   /** As `ACCOUNT:SECRET`. */
   readonly retired = new Set<string>();
-  #previous: Content | undefined;
+  days: Content['days'] = new Map();
 
   set(fact: string, holds: boolean): void {
     if (holds) this.facts.add(fact);
@@ -102,30 +120,49 @@ export class Model {
   apply(file: Content): void {
     for (const [account, secret] of file.secrets) this.setSecret(account, secret);
     for (const fact of FACTS) this.set(fact, says(file, fact) ?? this.facts.has(fact));
+    this.days = file.days;
   }
 
-  isEdit(file: Content): boolean {
-    return this.#previous === undefined || JSON.stringify(fileOf(file)) !== JSON.stringify(fileOf(this.#previous));
+  #isRetired(account: string, secret: string): boolean {
+    return this.secrets.get(account) !== secret && this.retired.has(`${account}:${secret}`);
   }
 
-  start(file: Content): void {
-    if (!this.isEdit(file)) return;
-    const created = new Set<string>();
+  #isDeclined(fact: string): boolean {
+    const isEmergency = fact.startsWith('anonymous') || (fact.endsWith('is enabled') && this.exists(fact));
+    return isEmergency && !this.facts.has(fact);
+  }
+
+  /** The entries for which `mts apply` needs a confirmation, once the bucket has objects. */
+  confirmations(file: Content): string[] {
+    const names = [
+      ...[...file.facts].filter((fact) => says(file, fact) === true && this.#isDeclined(fact)).map(subjectOf),
+      ...[...file.secrets].flatMap(([account, secret]) => (this.#isRetired(account, secret) ? account : [])),
+      ...[...file.days].flatMap(([prefix, days]) => (days < (this.days.get(prefix) ?? Infinity) ? 'data' : [])),
+    ];
+    return [...new Set(names.map((name) => (name === 'anonymous' ? 'data' : name)))].sort();
+  }
+
+  /** The file without what a start declines and what the server refuses. */
+  accepted(file: Content): Content {
+    const secrets = new Map<string, string>();
     for (const account of ACCOUNTS) {
-      const secret = file.secrets.get(account);
-      if (secret === undefined || this.retired.has(`${account}:${secret}`)) continue;
-      if (account === KEY && !this.secrets.has('ann')) continue;
-      if (!this.secrets.has(account)) created.add(account);
-      this.setSecret(account, secret);
+      const [wanted, current] = [file.secrets.get(account), this.secrets.get(account)];
+      const secret = wanted !== undefined && this.#isRetired(account, wanted) ? current : wanted;
+      // A new key is not created without its user, or without its expiration.
+      const isImpossible = account === KEY && !current && (!secrets.has('ann') || file.flaws.has('expiration'));
+      if (secret !== undefined && !isImpossible) secrets.set(account, secret);
     }
-    for (const fact of FACTS.filter((one) => this.exists(one))) {
-      const [now, before] = [says(file, fact), this.#previous && says(this.#previous, fact)];
-      // A file that does not mention a user does not attach the Deny either, so the next one cannot have detached it.
-      const isAdded = fact.endsWith('lacks deny') ? before === false : before !== true;
-      if (now === false) this.set(fact, false);
-      else if (now === true && (isAdded || created.has(subjectOf(fact)))) this.set(fact, true);
-    }
-    this.#previous = file;
+    // The unknown policy of a list may be meant as a Deny, so that list only takes away.
+    const isWithheld = (fact: string): boolean =>
+      file.flaws.has(subjectOf(fact)) &&
+      / (has|lacks) /.test(fact) &&
+      !(this.facts.has(fact) || (fact.endsWith('lacks deny') && !this.exists(fact)));
+    const facts = new Set([...file.facts].filter((fact) => !this.#isDeclined(fact) && !isWithheld(fact)));
+    const days = [...file.days].flatMap(([prefix, wanted]) => {
+      const current = this.days.get(prefix);
+      return current === undefined ? [] : [[prefix, Math.max(current, wanted)] as const];
+    });
+    return { facts, secrets, days: new Map(days), flaws: new Set(), tag: file.tag };
   }
 
   /** @param account undefined for an anonymous request */

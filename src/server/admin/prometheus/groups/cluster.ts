@@ -92,7 +92,7 @@ const provisioning = metricGroup(async ({ context }) => [
   metrics: [
     gauge(
       'differences',
-      "Entries of the node's provisioning file that startup left different",
+      "Differences between the server and the node's provisioning file",
       (s) => s.differences?.length,
     ),
   ],

@@ -1,0 +1,136 @@
+/**
+ * Releases 0.5 and 0.6 recorded the last file that they applied, and left changes by hand alone while it stayed the same.
+ * An upgrade must not undo those changes, so the file is applied only once such a record is deleted.
+ */
+import { createHmac, hash } from 'node:crypto';
+import type { Documents } from '../../../engine/store/index.js';
+import { isStorageError, orUndefined, type Log } from '../../../shared/base/index.js';
+import { storedDocument } from '../../../shared/encoding/index.js';
+import { slowDigest } from '../../../shared/hash/index.js';
+import { SECTION_NAMES, unordered, type Declared, type ProvisioningFile } from '../../../shared/provision/index.js';
+import { RetiredSecrets } from '../../iam/index.js';
+import { IDENTITIES_LOCK } from '../node/identities.js';
+
+const [PATH_05, PATH_06] = ['mts/provisioning.json', 'mts/startup-file.json'];
+/** The digests of both records that show used secret keys. They can only be compared with a file, so they are kept. */
+const SECRETS_PATH = 'mts/retired-secrets/earlier-releases.json';
+
+type Fields = Readonly<Record<string, readonly string[]>>;
+type Stored = Readonly<{
+  /** Of 0.5: the digests of whole files, oldest first, and those of the last values, by `SECTION/NAME` and field. */
+  files?: string[] | undefined;
+  entries?: unknown;
+  /** Of 0.6: the slow digest of the file, and an HMAC of each account with each of its secret keys. */
+  digest?: string | undefined;
+  secrets?: string[] | undefined;
+  salt?: string | undefined;
+  /** The last file in the record of 0.5, which is the newer record once this differs. */
+  oldFile?: string | undefined;
+}>;
+
+const RECORD = storedDocument<Stored>({
+  name: 'record of provisioning files',
+  version: 1,
+  schema(v) {
+    const [text, texts] = [v.optional(v.string()), v.optional(v.array(v.string()))];
+    return v.openFields({
+      files: texts,
+      entries: v.unknown(),
+      digest: text,
+      secrets: texts,
+      salt: text,
+      oldFile: text,
+    });
+  },
+});
+
+function digestOf(value: unknown, field = ''): string {
+  // The first matching CORS or routing rule applies, so only their order has a meaning.
+  const text = field === 'cors' || field === 'website' ? JSON.stringify(value) : unordered(value);
+  return hash('sha256', text, 'base64url').slice(0, 22);
+}
+
+const digestsOf = (entry: object): Fields =>
+  Object.fromEntries(
+    Object.entries(entry).map(([key, value]) => [key, [value].flat().map((one) => digestOf(one, key))]),
+  );
+
+const entryDigests = (declared: Declared): (readonly [id: string, fields: Fields])[] =>
+  SECTION_NAMES.flatMap((list) =>
+    [...declared[list]].map(([name, one]) => [`${list}/${name}`, digestsOf(one)] as const),
+  );
+
+/** The entries whose secret key 0.5 has applied. An earlier key is only in the digest of its file, which is rebuilt. */
+function appliedEntries({ files = [], entries = {} }: Stored, declared: Declared): Set<string> {
+  const [all, last] = [entryDigests(declared), entries as Readonly<Record<string, Fields>>];
+  const known = all.filter(([id]) => id in last);
+  const recorded = known.map(([id, { secretKey }]) => [id, { ...last[id], ...(secretKey && { secretKey }) }] as const);
+  const forms = [all, known, recorded]
+    .map((list) => Object.fromEntries(list))
+    .flatMap((one) => [one, { ...last, ...one }]);
+  const ofLast = known.flatMap(([id, { secretKey: [one = ''] = [] }]) =>
+    last[id]?.['secretKey']?.includes(one) ? id : [],
+  );
+  return new Set([...ofLast, ...forms.flatMap((one) => (files.includes(digestOf(one)) ? Object.keys(one) : []))]);
+}
+
+interface Options {
+  readonly documents: Documents;
+  readonly file: ProvisioningFile;
+  readonly accounts: Pick<Declared, 'users' | 'accessKeys'>;
+  readonly rootSecret: string;
+  readonly log: Log;
+  /** Whether the server has no differences from the file. */
+  readonly matches: () => Promise<boolean>;
+}
+
+/** Retires the secret keys of the file that an earlier release has used, and that the server no longer has. */
+async function retireUsed(used: Stored, isSameFile: boolean, { documents, file, accounts, rootSecret }: Options) {
+  const [applied, hmacs] = [appliedEntries(used, file.declared), new Set(used.secrets)];
+  const key = await slowDigest(rootSecret, used.salt ?? '');
+  const hasHmac = (...pair: string[]): boolean =>
+    hmacs.has(createHmac('sha256', key).update(JSON.stringify(pair)).digest('base64url').slice(0, 22));
+  // Without the HMAC of two empty texts, the root password has changed. Only the same file then shows a key as used.
+  const areAllUsed = isSameFile && !hasHmac('', '');
+  for (const section of ['users', 'accessKeys'] as const)
+    for (const [name, { secretKey }] of file.declared[section]) {
+      if (secretKey === undefined || secretKey === accounts[section].get(name)?.secretKey) continue;
+      if (!areAllUsed && !applied.has(`${section}/${name}`) && !hasHmac(name, secretKey)) continue;
+      const added = documents.locked(IDENTITIES_LOCK, (lock) =>
+        new RetiredSecrets(documents).add(name, secretKey, lock),
+      );
+      // With a damaged list, each secret key of its accounts needs a confirmation anyway.
+      await orUndefined(added, 'state-unreadable');
+    }
+}
+
+/** Resolves to false while the start must only report its differences. Throws store errors. */
+export async function adoptRecords(options: Options): Promise<boolean> {
+  const { documents, file, log, matches } = options;
+  let isDamaged = false;
+  const load = (path: string): Promise<Stored | undefined> =>
+    documents.load(path, RECORD).catch((error: unknown) => {
+      if (!isStorageError(error, 'state-unreadable')) throw error;
+      log.error(`${error.message}; run "mts apply", and restart once the server matches the file`);
+      return void (isDamaged = true);
+    });
+  // Another node writes the secrets before it deletes the records, so reading them last misses none.
+  const [of05, of06, kept] = [await load(PATH_05), await load(PATH_06), await load(SECRETS_PATH)];
+  const hasRecord = isDamaged || (of05 ?? of06) !== undefined;
+  if (!hasRecord && kept === undefined) return true;
+  const [digest, last] = [digestOf(Object.fromEntries(entryDigests(file.declared))), of05?.files?.at(-1)];
+  const isOf05 = last !== undefined && last !== of06?.oldFile;
+  const isSameFile = isOf05 ? last === digest : of06?.digest === (await slowDigest(digest, of06?.salt ?? ''));
+  const [{ files, entries = {} }, { salt, secrets }] = [
+    { ...kept, ...of05 },
+    { ...of06, ...(kept?.salt && kept) },
+  ];
+  await retireUsed({ files, entries, salt, secrets }, isSameFile, options);
+  if (!hasRecord) return true;
+  if ((isSameFile || isDamaged) && !(await matches())) return false;
+  await documents.locked(`${SECRETS_PATH}.lock`, async (lock) => {
+    await documents.write(SECRETS_PATH, RECORD.encode({ files, entries, salt, secrets }), lock);
+    for (const path of [PATH_05, PATH_06]) await documents.remove(path, lock);
+  });
+  return true;
+}

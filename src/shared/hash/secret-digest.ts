@@ -1,0 +1,12 @@
+/** Digests of secret keys that can be stored, because each guess is slow. */
+import { scrypt } from 'node:crypto';
+
+/** A guess costs 8 MiB and about 20 ms, as does each removal of an account. */
+const SCRYPT_COST = 8192;
+
+export const slowDigest = (secret: string, salt: string): Promise<string> =>
+  new Promise((resolve, reject) => {
+    scrypt(secret, salt, 16, { N: SCRYPT_COST }, (error, key) =>
+      error ? reject(error) : resolve(key.toString('base64url')),
+    );
+  });

@@ -1,0 +1,65 @@
+/** Makes the changes of a start. If the server rejects a request, the other entries and fields are still applied. */
+import { errorMessage, plural, type Log } from '../../base/index.js';
+import { markOf } from '../identities/holds.js';
+import { readIdentities } from '../identities/state.js';
+import { applyPlan } from '../plan.js';
+import { subjectOf, type Declared, type Json, type Step } from '../types.js';
+import { copyOf, planStart, type Skip, type Start } from './plan.js';
+
+/** Each run reads all identities again, so their number is limited. A later start continues. */
+const RUNS_MAX = 100;
+
+/** Returns why the server has rejected requests, by entry, such as `user app`. @param beforeStep throws to stop the run */
+export async function applyAtStart(start: Start, log: Log, beforeStep: () => unknown): Promise<Map<string, string>> {
+  const failed: Skip[] = [];
+  let [runs, count] = [0, 0];
+  /** Resolves to true if another run may get further. */
+  const run = async (part: Start, excluded: readonly Skip[]): Promise<boolean> => {
+    if (++runs > RUNS_MAX) throw new Error(`the server has rejected too many changes: ${failed.at(-1)?.reason}`);
+    const { file, plan, skipped } = await planStart(part, excluded);
+    if (part !== start && plan.changes.some(({ action }) => action === 'create')) return false;
+    if (runs === 1) count = plan.changes.length;
+    for (const { action, kind, name, fields } of runs === 1 ? plan.changes : [])
+      if (action !== 'create')
+        log.info(`${file.name} ${action}s ${kind} ${name}`, { fields: fields.map(({ field }) => field).join(', ') });
+    // The other steps of a stage still run, but no later stage, because its safety depends on the failed step.
+    let failure: { readonly stage: Step['stage']; readonly error: unknown } | undefined;
+    const guarded = (step: Step) => async (): Promise<void> => {
+      const { entry: place, stage } = step;
+      if (failure !== undefined && failure.stage !== stage) throw failure.error;
+      await beforeStep();
+      await step.run().catch((error: unknown) => {
+        if (start.isTemporary(error) || place === undefined || !file.declared[place[0]].has(place[1])) throw error;
+        failure = { stage, error };
+        failed.push({ place, cause: 'refusal', reason: errorMessage(error) });
+      });
+    };
+    const steps = plan.steps.map((step) => ({ ...step, run: guarded(step) }));
+    await applyPlan(start.target, file, { ...plan, steps }, () => undefined).catch((error: unknown) => {
+      if (failure === undefined || start.isTemporary(error)) throw error;
+    });
+    // A policy can be too large for a state in between, which it does not need once the other changes are made.
+    return failure !== undefined || (steps.length > 0 && skipped.some(({ place }) => place.includes('policy', 2)));
+  };
+  while (await run(start, [...failed]));
+  // One step can write several fields, so those of a failed entry are tried one by one.
+  for (const [section, name] of new Map(failed.map(({ place }) => [subjectOf(place), place])).values())
+    for (const [field, value] of Object.entries(start.file.declared[section].get(name) as Json)) {
+      const declared = { ...copyOf(), [section]: new Map([[name, { [field]: value }]]) } as Declared;
+      const policies = failed.filter(({ place }) => place[0] === 'policies');
+      await run({ ...start, file: { ...start.file, declared, holdMark: markOf(start.file.declared) } }, policies);
+    }
+  log.info(`applied ${start.file.name}: ${plural(count, 'change')}`);
+  return new Map(failed.map(({ place, reason }) => [subjectOf(place), reason]));
+}
+
+/** Disabling an account is safe without the file's other changes, and works without the primary site. */
+export async function disableAccounts({ target, file }: Start, log: Log): Promise<void> {
+  const [{ iam }, current] = [target, await readIdentities(target)];
+  for (const section of ['users', 'accessKeys'] as const)
+    for (const [name, { status }] of file.declared[section]) {
+      if (status !== 'disabled' || current[section].get(name)?.status !== 'enabled') continue;
+      await (section === 'users' ? iam.users.setStatus(name, status) : iam.accessKeys.edit(name, { newStatus: 'off' }));
+      log.info(`${file.name} updates ${subjectOf([section, name])}`, { fields: 'status' });
+    }
+}

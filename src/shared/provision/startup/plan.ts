@@ -1,0 +1,109 @@
+/** The plan of a start: that of `mts apply`, for the file without the fields that are declined or refused. */
+import { forEachParallel } from '../../base/index.js';
+import { Support } from '../buckets/support.js';
+import { denialsOf, statementsOf } from '../documents.js';
+import type { ProvisioningFile } from '../file/read.js';
+import { markOf } from '../identities/holds.js';
+import { readIdentities, type ServerIdentities } from '../identities/state.js';
+import { without } from '../identities/transition.js';
+import { wantedIdentities } from '../identities/wanted.js';
+import { makePlan, type Plan } from '../plan.js';
+import { ChangeRefused, CONCURRENCY, type Target } from '../target.js';
+import { nameSet, SECTION_NAMES, withoutField, type Declared, type Json, type Place, type Section } from '../types.js';
+import { acceptedSettings } from './buckets.js';
+
+export interface Start {
+  readonly target: Target;
+  readonly file: ProvisioningFile;
+  /** True for the errors after which the caller repeats the run. */
+  readonly isTemporary: (error: unknown) => boolean;
+}
+
+export interface Skip {
+  /** Without a field, the whole entry is skipped. */
+  readonly place: Place;
+  readonly cause: 'confirmation' | 'refusal';
+  readonly reason: string;
+}
+
+export type Part = Record<Section, Map<string, Json>>;
+
+export const copyOf = (declared?: Declared): Part =>
+  Object.fromEntries(SECTION_NAMES.map((section) => [section, new Map<string, Json>(declared?.[section])])) as Part;
+
+/** Only reads. @param failed the entries whose requests the server has rejected */
+export async function planStart(
+  start: Start,
+  failed: readonly Skip[] = [],
+): Promise<{ readonly file: ProvisioningFile; readonly plan: Plan; readonly skipped: readonly Skip[] }> {
+  const { target } = start;
+  const [part, support, skipped] = [copyOf(start.file.declared), new Support(target), [] as Skip[]];
+  const file = { holdMark: markOf(start.file.declared), ...start.file, declared: part as Declared };
+  await forEachParallel([...file.declared.buckets], CONCURRENCY, async (entry) => {
+    const settings = await acceptedSettings(start, support, entry, (one) => skipped.push(one));
+    if (settings === undefined) part.buckets.delete(entry[0]);
+    else part.buckets.set(entry[0], settings);
+  });
+  // Each round skips more, such as the memberships of a user whom the previous round has skipped.
+  for (let found = failed; ;) {
+    let refusal: Error | undefined;
+    if (found.length === 0)
+      try {
+        const plan = await makePlan(target, file);
+        const changed = plan.changes.find(({ kind, confirmation }) => kind === 'bucket' && confirmation !== undefined);
+        if (changed !== undefined) return await planStart(start, failed);
+        if (plan.confirmations.length === 0) return { file, plan, skipped };
+        found = plan.confirmations.map((one) => ({ ...one, cause: 'confirmation' }));
+      } catch (error) {
+        if (!(error instanceof ChangeRefused)) throw error;
+        [refusal, found] = [error, [refused(error)]];
+      }
+    const current = await readIdentities(target);
+    const all = new Map(found.map((one) => [JSON.stringify(one.place), one]));
+    const onRefusal = (error: ChangeRefused): unknown => all.set(JSON.stringify(error.place), refused(error));
+    wantedIdentities(current, file, { prunes: false, nowMs: Date.now(), warnings: new Set(), onRefusal });
+    const made = [...all.values()].filter(({ place }) => leaveOut(part, place, current));
+    if (refusal !== undefined && made.length === 0) throw refusal;
+    skipped.push(...made);
+    for (const { place } of all.values()) if (place[0] === 'policies') withholdPolicy(part, place[1], current);
+    found = [];
+  }
+}
+
+const refused = ({ place, message }: ChangeRefused): Skip => ({ place, cause: 'refusal', reason: message });
+
+/** Returns false if the part has nothing to leave out at that place. */
+function leaveOut(part: Part, [section, name, field]: Place, current: ServerIdentities): boolean {
+  const entry = part[section].get(name);
+  if (entry === undefined) return false;
+  let rest: Json | undefined = withoutField(entry, String(field));
+  if (field === 'members') {
+    const exists = (user: string): boolean => current.users.has(user) || part.users.has(user);
+    rest = { ...entry, members: (entry[field] as string[]).filter(exists) };
+  } else if (field === 'policies' && (section === 'users' || section === 'groups')) {
+    // The missing policy may be meant as a Deny, or as the replacement of one, so the list only takes access away.
+    const [wanted, attached = []] = [entry[field] as string[], current.attached[section].get(name)];
+    const policy = (one: string) =>
+      (part.policies.get(one) ?? current.policies.get(one))?.['policy'] as Json | undefined;
+    const allows = (one: string): boolean => statementsOf(policy(one)).length > denialsOf(policy(one)).length;
+    const added = wanted.filter((one) => attached.includes(one) || !allows(one));
+    const kept = without(attached, wanted).filter((one) => denialsOf(policy(one)).length > 0);
+    rest = { ...entry, policies: nameSet([...added, ...kept]).filter((one) => policy(one) !== undefined) };
+  } else if (field === 'user' && current.accessKeys.has(name))
+    // The other fields are meant for a key with the permissions of another user.
+    rest = entry['status'] === 'disabled' ? { status: 'disabled' } : undefined;
+  else if (field === undefined || section === 'policies' || (section !== 'buckets' && !current[section].has(name)))
+    // A new account needs all of its fields: a key without its expiration, for example, would never expire.
+    rest = undefined;
+  if (rest === undefined) part[section].delete(name);
+  else part[section].set(name, rest);
+  return JSON.stringify(rest) !== JSON.stringify(entry);
+}
+
+/** A policy that keeps its old content is not attached to anybody new. */
+function withholdPolicy(part: Part, policy: string, current: ServerIdentities): void {
+  for (const section of ['users', 'groups'] as const)
+    for (const [name, { policies }] of (part as Declared)[section])
+      if (without(policies, current.attached[section].get(name)).includes(policy))
+        leaveOut(part, [section, name, 'policies'], current);
+}
