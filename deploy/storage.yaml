@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=apply.schema.json
-# The nodes of compose.yaml apply this file when they start. See docs/guides/provisioning.md.
+# The nodes of compose.yaml apply this file at every start, which undoes changes by hand to what it declares.
+# See docs/guides/provisioning.md.
 buckets: []
 users: []
 

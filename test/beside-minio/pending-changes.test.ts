@@ -32,7 +32,7 @@ it('gives peer sites the policies that a user or group got while it was disabled
       groups: [{ name: 'staff', status, members: [member.accessKey], policies: [policy] }],
     };
     writeFileSync(path, JSON.stringify(file));
-    await mts(a, 'apply', 'a', path);
+    await mts(a, 'apply', '--yes', 'a', path);
   };
   const onPeer = (): Promise<string[][]> => Promise.all([user, member].map((key) => b.permissions(key)));
 

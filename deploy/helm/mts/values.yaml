@@ -41,6 +41,7 @@ environmentSecrets: []
 configSecret: ''
 
 # Buckets, policies, users, groups and access keys that exist before a pod is ready. See docs/guides/provisioning.md.
+# Every pod applies them when it starts, which undoes changes by hand to what is declared here.
 # Write secrets as $(env:NAME), and provide them through environmentSecrets.
 apply: {}
 

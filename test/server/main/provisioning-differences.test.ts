@@ -16,7 +16,7 @@ const fileOf = (id: string, policies: readonly string[]): string =>
     users: [{ accessKey: 'ann', secretKey: 'user-secret', policies }],
   });
 
-it('skips a rule that needs a confirmation, applies the rest, and reports the rule until it is confirmed', async () => {
+it('skips a rule that needs a confirmation, applies the rest, and reports each difference until it is resolved', async () => {
   using folder = temporaryFolder('provisioning');
   const [drives, apply] = [[join(String(folder), 'drive')], join(String(folder), 'file.json')];
   writeFileSync(apply, fileOf('old', ['readwrite']));
@@ -48,5 +48,15 @@ it('skips a rule that needs a confirmation, applies the rest, and reports the ru
   });
   expect(await mtsOn(server, ['apply', '--yes', 'srv', apply])).toMatchObject({ code: 0 });
   expect(await reported()).toEqual({ findings: [], metric: [0] });
+
+  expect(await mtsOn(server, ['admin', 'policy', 'attach', 'srv', 'readonly', '--user', 'ann'])).toMatchObject({
+    code: 0,
+  });
+  const problem = 'it differs in policies; the next start sets it as in the file';
+  expect(await reported()).toMatchObject({
+    findings: [{ subject: 'user ann', problem, command: `mts apply srv ${apply}` }],
+    metric: [1],
+  });
+  expect(warn).toHaveBeenLastCalledWith(`user ann does not match ${apply}: ${problem}`, expect.anything());
   site.close();
 });

@@ -16,17 +16,6 @@ const policy = (name: string, Effect: string, action = 's3:GetObject'): object =
 const cors = (...names: string[]): object => ({
   CORSRules: names.map((name) => ({ AllowedOrigins: [`https://${name}`], AllowedMethods: ['GET'] })),
 });
-const MIXED = {
-  name: 'mixed',
-  policy: {
-    Version: '2012-10-17',
-    Statement: [
-      { Effect: 'Allow', Action: ['s3:GetObject'], Resource: ['arn:aws:s3:::*'] },
-      { Effect: 'Deny', Action: ['s3:PutObject'], Resource: ['arn:aws:s3:::*'] },
-    ],
-  },
-};
-const TEAM = { name: 'team', members: ['ann'], policies: ['mixed'] };
 const ENCRYPTION = { Rules: [{ ApplyServerSideEncryptionByDefault: { SSEAlgorithm: 'AES256' } }] };
 const MORE = { buckets: [{ name: 'more' }] };
 
@@ -43,47 +32,32 @@ function deployment() {
     const alias = { MC_HOST_srv: server.url.replace('//', '//minioadmin:minioadmin@') };
     for (const command of commands) expect(await runMts(command.split(' '), alias)).toMatchObject({ code: 0 });
     const [state] = (await runMts(['export', '--json', 'srv'], alias)).objects;
-    return { state, logged: logged.filter((line) => /FILE|mts apply|quota/.test(line)) };
+    return { state, logged: logged.filter((line) => /FILE|mts apply|quota|Deny/.test(line)) };
   }
   return { start, drive, folder: String(folder), [Symbol.dispose]: () => folder[Symbol.dispose]() };
 }
 
 it.each<[string, object, string[], object, object]>([
   [
-    'detaches the policies that it does not list, except a Deny that was attached by hand',
-    { policies: [policy('deny', 'Deny')], users: [user('ann', { policies: ['readwrite', 'writeonly'] })] },
-    ['admin policy attach srv readonly deny --user ann'],
-    { users: [user('ann', { policies: ['writeonly'] })] },
-    { users: [{ policies: ['deny', 'writeonly'] }] },
-  ],
-  [
-    'keeps only the denials of a policy with both effects that was attached or detached by hand',
-    { policies: [MIXED], users: [user('ann', { policies: [] }), user('bob', { policies: ['mixed'] })] },
-    ['admin policy attach srv mixed --user ann', 'admin policy detach srv mixed --user bob'],
-    { users: [user('ann', { policies: [] }), user('bob', { policies: ['mixed'] })] },
-    {
-      policies: [MIXED, policy('mts-denials-of-mixed', 'Deny', 's3:PutObject')],
-      users: [{ policies: ['mts-denials-of-mixed'] }, { policies: ['mts-denials-of-mixed'] }],
-    },
-  ],
-  [
-    'keeps the denials of a group for a member who was added or removed by hand',
-    { policies: [MIXED], users: [user('ann'), user('bob')], groups: [TEAM] },
-    ['admin group add srv team bob', 'admin group remove srv team ann'],
-    { groups: [TEAM] },
-    {
-      users: [{ policies: ['mts-denials-of-mixed'] }, { policies: ['mts-denials-of-mixed'] }],
-      groups: [{ members: [] }],
-    },
-  ],
-  [
-    'takes away beside an unknown policy, adds nothing to its holders, and applies the rest',
-    { users: [user('ann', { policies: ['readwrite'] })] },
+    'only takes away in a list with an unknown policy, and applies the other fields and entries',
+    { policies: [policy('deny', 'Deny')], users: [user('ann', { policies: ['deny', 'readwrite'] })] },
     [],
     {
-      users: [user('ann', { policies: ['readonly', 'typo'] }), user('bob', { policies: ['typo'] }), user('cat')],
+      users: [user('ann', { policies: ['readonly', 'typo'], status: 'disabled' }), user('bob', { policies: ['typo'] })],
     },
-    { users: [{ accessKey: 'ann', policies: [] }, { accessKey: 'cat' }] },
+    {
+      users: [
+        { status: 'disabled', policies: ['deny'] },
+        { accessKey: 'bob', policies: [] },
+      ],
+    },
+  ],
+  [
+    'only disables an access key that belongs to another user',
+    { users: [user('ann'), user('bob')], accessKeys: [user('KEY', { user: 'ann', description: 'old' })] },
+    [],
+    { accessKeys: [user('KEY', { user: 'bob', description: 'new', status: 'disabled' })] },
+    { accessKeys: [{ user: 'ann', description: 'old', status: 'disabled' }] },
   ],
   [
     'skips the entries that the server refuses, and applies the rest',
@@ -103,13 +77,6 @@ it.each<[string, object, string[], object, object]>([
     },
   ],
   [
-    'replaces a list that no file has declared before',
-    { users: [user('ann')] },
-    ['admin policy attach srv readonly --user ann'],
-    { users: [user('ann', { policies: ['writeonly'] })] },
-    { users: [{ policies: ['writeonly'] }] },
-  ],
-  [
     'leaves a user disabled when their secret key changes',
     { users: [user('ann', { status: 'enabled' })] },
     ['admin user disable srv ann'],
@@ -124,50 +91,11 @@ it.each<[string, object, string[], object, object]>([
     { accessKeys: [{ accessKey: 'NEW' }, { accessKey: 'OTHER' }] },
   ],
   [
-    'does not restore a removed bucket',
-    { buckets: [{ name: 'changed', tags: { a: 'b' } }, { name: 'same' }] },
-    ['rb srv/changed', 'rb srv/same'],
-    { buckets: [{ name: 'changed', tags: { a: 'b' }, quota: { size: 1024 } }, { name: 'same' }, { name: 'new' }] },
-    { buckets: [{ name: 'new' }] },
-  ],
-  [
-    'restores a removed Deny for a new user who has it',
-    { policies: [policy('deny', 'Deny'), policy('unused', 'Deny')] },
-    ['admin policy remove srv deny', 'admin policy remove srv unused'],
-    { policies: [policy('deny', 'Deny'), policy('unused', 'Deny')], users: [user('ann', { policies: ['deny'] })] },
-    { policies: [{ name: 'deny' }, { name: 'unused' }], users: [{ policies: ['deny'] }] },
-  ],
-  [
-    'attaches a removed policy again once it only denies',
-    { policies: [policy('own', 'Allow')], users: [user('ann', { policies: ['own'] })] },
-    ['admin policy detach srv own --user ann', 'admin policy remove srv own'],
-    { policies: [policy('own', 'Deny')], users: [user('ann', { policies: ['own'] })] },
-    { policies: [{ name: 'own' }], users: [{ policies: ['own'] }] },
-  ],
-  [
-    'does not attach a detached policy again when the file changes it',
-    { policies: [policy('own', 'Deny')], users: [user('ann', { policies: ['own'] })] },
-    ['admin policy detach srv own --user ann'],
-    { policies: [policy('own', 'Allow')], users: [user('ann', { policies: ['own'] })] },
-    { users: [{ policies: [] }] },
-  ],
-  [
-    'does not restore a removed group, or the policy that was detached from another',
-    {
-      users: [user('ann'), user('bob')],
-      groups: [
-        { name: 'gone', members: [] },
-        { name: 'team', members: ['ann'], policies: ['readonly'] },
-      ],
-    },
-    ['admin group remove srv gone', 'admin policy detach srv readonly --group team'],
-    {
-      groups: [
-        { name: 'gone', members: [] },
-        { name: 'team', members: ['ann', 'bob'], policies: ['readonly'] },
-      ],
-    },
-    { groups: [{ name: 'team', members: ['ann', 'bob'], policies: [] }] },
+    'leaves a group disabled, and changes its policies',
+    { users: [user('ann')], groups: [{ name: 'team', members: ['ann'], status: 'enabled' }] },
+    ['admin group disable srv team'],
+    { groups: [{ name: 'team', status: 'enabled', policies: ['readonly'] }] },
+    { groups: [{ status: 'disabled', policies: ['readonly'] }] },
   ],
   [
     'applies another order of CORS rules',
@@ -182,25 +110,28 @@ it.each<[string, object, string[], object, object]>([
   expect((await server.start(second)).state).toMatchObject(state);
 });
 
-it('logs whether the file is applied or unchanged', async () => {
+it('logs what it changes on the server, and the end of a Deny', async () => {
   using server = deployment();
-  const file = { buckets: [{ name: 'files', quota: { rate: 1 } }], users: [user('ann')] };
-  const logs: string[][] = [];
-  for (const next of [file, file, MORE, file]) logs.push((await server.start(next)).logged);
-  expect(logs).toEqual([
-    [expect.stringMatching(/^warn: Bucket files: quota.rate/), 'info: applied FILE: 2 changes'],
-    ['info: FILE is already applied'],
-    ['info: applied FILE: 1 change'],
-    [expect.stringMatching(/^warn: Bucket files: quota.rate/), 'info: applied FILE: 0 changes'],
+  const file = { policies: [policy('deny', 'Deny')], users: [user('ann', { policies: [] })] };
+  expect((await server.start(file)).logged).toEqual(['info: applied FILE: 2 changes']);
+  expect((await server.start(file, ['admin policy attach srv deny --user ann'])).logged).toEqual([
+    'info: applied FILE: 0 changes',
+  ]);
+  expect((await server.start(file)).logged).toEqual([
+    'warn: The Deny of policy deny ends for user ann, because the file does not list it.',
+    'info: FILE updates user ann',
+    'info: applied FILE: 1 change',
   ]);
 });
 
-it('reports the hold policy of an interrupted run that a skipped file does not finish', async () => {
+it('applies what it has skipped once the cause is corrected, without an edit', async () => {
   using server = deployment();
-  const path = join(server.folder, 'hold.json');
-  writeFileSync(path, JSON.stringify((policy('', 'Deny') as { policy: object }).policy));
-  await server.start(MORE, [`admin policy create srv mts-apply-in-progress ${path}`]);
-  expect((await server.start(MORE)).logged.at(-1)).toMatch(/^error: a file is not completely applied/);
+  await server.start(MORE);
+  const path = join(server.folder, 'own.json');
+  writeFileSync(path, JSON.stringify((policy('', 'Allow') as { policy: object }).policy));
+  const file = { users: [user('ann', { policies: ['own'] })] };
+  await server.start(file, [`admin policy create srv own ${path}`]);
+  expect((await server.start(file)).state).toMatchObject({ users: [{ policies: ['own'] }] });
 });
 
 it('replaces a large Deny beside other changes, although both versions together exceed the size limit', async () => {
@@ -224,18 +155,18 @@ it('starts read-only with a file, and reports what it has not applied', async ()
   await server.start({});
   expect((await server.start(MORE, [], { readOnly: true })).logged).toEqual([
     'warn: FILE is not applied, because the server is read-only',
-    'warn: bucket more does not match FILE: the file declares it, but it does not exist',
+    'warn: bucket more does not match FILE: it does not exist; the server is read-only',
   ]);
 });
 
-it('only revokes access if the record of the previous file is unreadable', async () => {
+it('only reports differences while the record of an earlier release is unreadable', async () => {
   using server = deployment();
-  await server.start({ ...MORE, users: [user('ann', { policies: ['readwrite'] })] });
+  await server.start(MORE);
   const system = join(server.drive, '.minio.sys');
   cpSync(join(system, 'buckets/more/.metadata.bin'), join(system, 'mts/startup-file.json'), { recursive: true });
-  const { state, logged } = await server.start({ users: [user('ann', { policies: ['readonly'] }), user('bob')] });
-  expect(state).toMatchObject({ users: [{ accessKey: 'ann', policies: [] }] });
-  expect(logged[0]).toMatch(/^error: FILE only takes away/);
+  expect((await server.start({ users: [user('ann')] })).state).not.toHaveProperty('users');
+  await server.start(MORE);
+  expect((await server.start({ users: [user('ann')] })).state).toHaveProperty('users');
 });
 
 it('sets no secret key whose list of retired ones is unreadable, and still removes its user', async () => {

@@ -28,28 +28,25 @@ const restarting =
     return (await runMts(['export', '--json', 'srv'], alias)).objects[0]!;
   };
 
-it('applies only what is new in a file, and restores nothing that was revoked', async () => {
+it('undoes changes by hand, but restores no removed account until it has a new secret key', async () => {
   using folder = temporaryFolder('provisioning');
   const restart = restarting(String(folder));
-  const revoked = await restart(
+  await restart(
     FIRST,
     'admin accesskey remove srv leaked',
     'admin user remove srv bob',
     'admin policy detach srv readwrite --user ann',
+    'rb srv/files',
   );
-  expect(await restart(FIRST)).toEqual(revoked);
-
-  const second = await restart({
-    ...FIRST,
-    users: [user('ann', 'readwrite', 'readonly'), user('bob', 'readonly'), user('cat')],
+  const second = await restart(FIRST);
+  expect(second).toMatchObject({
+    buckets: [{ name: 'files' }],
+    users: [{ accessKey: 'ann', policies: ['readwrite'] }],
   });
-  expect(second['users']).toMatchObject([{ accessKey: 'ann', policies: ['readonly'] }, { accessKey: 'cat' }]);
   expect(second).not.toHaveProperty('accessKeys');
-  const reverted = await restart({ ...FIRST, users: FIRST.users.toReversed() });
-  expect(reverted['users']).toMatchObject([{ accessKey: 'ann', policies: [] }, { accessKey: 'cat' }]);
 
   const third = await restart({ users: [user('ann')], accessKeys: [{ ...KEY, secretKey: 'renewed-secret' }] });
-  expect(third).toMatchObject({ users: [{ policies: [] }, {}], accessKeys: [{ accessKey: 'leaked' }] });
+  expect(third).toMatchObject({ users: [{ policies: [] }], accessKeys: [{ accessKey: 'leaked' }] });
 });
 
 it.each(['info', 'remove'])(
@@ -79,9 +76,9 @@ it('warns of the entries that it skips because their user was removed', async ()
   await restarting(String(folder))(FIRST, 'admin user remove srv ann');
   const warn = vi.fn<Log['warn']>();
   await (await start(String(folder), { ...FIRST, buckets: [{ name: 'more' }] }, { ...silentLog, warn })).close();
-  expect(warn.mock.calls.flatMap(([message]) => /^(.*) does not match/.exec(message)?.[1] ?? [])).toEqual([
-    'user ann',
+  expect(warn.mock.calls.flatMap(([message]) => /^(.*) does not match/.exec(message)?.[1] ?? []).sort()).toEqual([
     'access key leaked',
+    'user ann',
   ]);
 });
 
@@ -118,6 +115,6 @@ it(
         await runMts(['ls', 'srv/files'], { MC_HOST_srv: node.url.replace('//', '//leaked:key-secret@') }),
       ).toMatchObject({ code: 0 });
     }
-    expect(cluster.output.match(/4 changes|already applied/g)?.sort()).toEqual(['4 changes', 'already applied']);
+    expect(cluster.output.match(/\d changes/g)?.sort()).toEqual(['0 changes', '4 changes']);
   },
 );

@@ -97,7 +97,7 @@ describe('the comparison', () => {
     ['a key that has expired', ownKey({ expiration: '2001-01-01T00:00:00Z' }), key({ expiration: '2001-01-01' })],
     ['an empty session policy', ownKey({ sessionPolicy: { Version: '', Statement: null } }), key({ policy: {} })],
   ])('finds no change in %s', async (_, server, file) => {
-    expect(await planOf(server, file)).toEqual({ changes: [], warnings: [], steps: [] });
+    expect(await planOf(server, file)).toEqual({ changes: [], confirmations: [], warnings: [], steps: [] });
   });
 
   it.each<[Export, object, string]>([
