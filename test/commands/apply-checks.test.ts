@@ -183,7 +183,8 @@ it.each([
     users: [user('owner', ...policies)],
     accessKeys: [{ accessKey: 'ending', secretKey: 'ending-secret', user: 'owner', expiration }],
   });
-  await applied('root', file('never', 'readwrite'));
+  // The second case creates the removed key again.
+  await applied('root', file('never', 'readwrite'), '--yes ');
   expect(await statusOf('ending')).toBe(200);
   const ended = file(new Date(Date.now() + offsetMs), 'readwrite', 'diagnostics');
   await applied('root', ended, offsetMs > 0 ? '--yes ' : '');
@@ -191,11 +192,12 @@ it.each([
   expect((await applied('root', ended)).stdout).toContain('No changes');
 });
 
-it('says that it replaces a secret key which its user has changed', async () => {
+it('needs a confirmation to replace a secret key which its user has changed, and says so', async () => {
   const file = { users: [user('person', 'readwrite')] };
   expect((await applied('root', file)).stderr).toBe('');
   await mts('person', 'admin user add t person chosen-secret');
-  expect((await applied('root', file)).stderr).toMatch(/user person .* replaced/);
+  await expectRefusal('root', file, 'a confirmation is needed for user person');
+  expect((await applied('root', file, '--yes ')).stderr).toMatch(/user person .* replaced/);
 });
 
 it('exports a file that a server with another root user accepts', async () => {

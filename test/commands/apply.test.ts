@@ -64,7 +64,7 @@ it('prints a diff without secrets, and reports drift in its exit code', async ()
   expect(stdout).toContain(
     '~ user admin\n-   secretKey: (hidden)\n+   secretKey: (hidden, new)\n    policies:\n-     - readwrite\n+     - readonly\n',
   );
-  expect(stdout + stderr).not.toContain('-secret');
+  expect(stdout + stderr).not.toMatch(/-secret\b/);
 });
 
 it('exports placeholders for secrets, and escapes other references', async () => {

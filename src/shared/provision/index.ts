@@ -10,6 +10,7 @@ export { readIdentities } from './identities/state.js';
 export { applyPlan, makePlan, type Plan } from './plan.js';
 export { applyAtStart, disableAccounts } from './startup/apply.js';
 export { findDifferences, resolutionOf, type Difference } from './startup/differences.js';
-export { planStart, type Start } from './startup/plan.js';
+export { planStart } from './startup/plan.js';
+export type { Start } from './startup/types.js';
 export { connect, type Target } from './target.js';
 export { SECTION_NAMES, type Change, type Declared } from './types.js';

@@ -1,7 +1,7 @@
 /** The clients for the server that is provisioned. */
 import { errorMessage, UsageError } from '../base/index.js';
 import { loadAdmin, loadIdentities, type Admin, type Identities, type S3 } from '../client/index.js';
-import type { Place } from './types.js';
+import type { FieldPath } from './types.js';
 
 /** The number of requests in flight. */
 export const CONCURRENCY = 8;
@@ -24,7 +24,7 @@ export async function connect(s3: S3, root?: string): Promise<Target> {
 /** The refusal of one field of a file, which a starting server skips. */
 export class ChangeRefused extends UsageError {
   constructor(
-    readonly place: Place,
+    readonly place: FieldPath,
     message: string,
     hint?: string,
   ) {

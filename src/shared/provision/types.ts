@@ -22,9 +22,9 @@ export type Section = keyof typeof SECTIONS;
 export const SECTION_NAMES = Object.keys(SECTIONS) as readonly Section[];
 
 /** The list, the name of the entry in it, and the path within the entry. */
-export type Place = readonly [section: Section, name: string, ...path: (string | number)[]];
+export type FieldPath = readonly [section: Section, name: string, ...path: (string | number)[]];
 
-export const subjectOf = ([section, name]: Place): string => `${SECTIONS[section].kind} ${name}`;
+export const subjectOf = ([section, name]: FieldPath): string => `${SECTIONS[section].kind} ${name}`;
 
 export type SettingName =
   | 'versioning'

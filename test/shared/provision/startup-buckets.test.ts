@@ -3,7 +3,14 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { startServer, type RunningServer } from '../../../src/server/main/start-server.js';
 import { silentLog } from '../../../src/shared/base/index.js';
 import { policyPermissions } from '../../../src/shared/policy/index.js';
-import { applyAtStart, applyPlan, connect, makePlan, planStart, type Target } from '../../../src/shared/provision/index.js';
+import {
+  applyAtStart,
+  applyPlan,
+  connect,
+  makePlan,
+  planStart,
+  type Target,
+} from '../../../src/shared/provision/index.js';
 import { Site } from '../../support/servers/replication-site.js';
 import { fileOf, policyOf } from './file-of.js';
 
@@ -127,7 +134,10 @@ it('applies the other fields and entries when the server rejects a request', asy
   const start = { target, file, isTemporary: () => false };
   const failures = await applyAtStart(start, silentLog, () => undefined);
   for (const spy of spies) spy.mockRestore();
-  expect(Object.fromEntries(failures)).toEqual({ 'bucket files': 'Setting quota failed: rejected', 'user ann': 'rejected' });
+  expect(Object.fromEntries(failures)).toEqual({
+    'bucket files': 'Setting quota failed: rejected',
+    'user ann': 'rejected',
+  });
   expect((await planStart(start)).plan.changes).toMatchObject([
     { name: 'files', fields: [{ field: 'quota' }] },
     { name: 'ann', fields: [{ field: 'secretKey' }] },

@@ -117,7 +117,8 @@ export class Provisioning implements Reporter {
     const { name } = this.file;
     const { log, isReadOnly } = tools.node;
     if (isReadOnly) return log.warn(`${name} is not applied, because the server is read-only`);
-    for (let [startedMs, logged] = [performance.now(), '']; ; await pause(RETRY_MS, this.#closing.signal)) {
+    const startedMs = performance.now();
+    for (let logged = ''; ; await pause(RETRY_MS, this.#closing.signal)) {
       this.#checkRunning();
       try {
         return await this.#connected(tools, (start) => this.#attempt(tools, start));

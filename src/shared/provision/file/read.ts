@@ -13,7 +13,7 @@ import {
 } from '../../policy/index.js';
 import { parseYaml, type ParsedYaml } from '../../yaml/index.js';
 import { ChangeRefused } from '../target.js';
-import { isEmpty, SECTION_NAMES, SECTIONS, type Declared, type Json, type Place, type Section } from '../types.js';
+import { isEmpty, SECTION_NAMES, SECTIONS, type Declared, type Json, type FieldPath, type Section } from '../types.js';
 import { FILE_MIB_MAX, References, type Variables } from './references.js';
 import { EXTENSION_FIELD, FILE_JSON_SCHEMA, fileSchema } from './schema.js';
 import { resolveValue, YAML_LIMITS } from './values.js';
@@ -24,9 +24,9 @@ export interface ProvisioningFile {
   /** For a part of a file: the mark of the whole file's holds. */
   readonly holdMark?: string | undefined;
   /** Returns the error for a problem of an entry, with the file, line and key. */
-  readonly problem: (place: Place, problem: string) => ChangeRefused;
+  readonly problem: (place: FieldPath, problem: string) => ChangeRefused;
   /** Runs a check of the server's, and reports its StorageError as a problem of an entry. */
-  readonly check: <T>(place: Place, check: () => T) => T;
+  readonly check: <T>(place: FieldPath, check: () => T) => T;
 }
 
 /** Reads a file, or standard input for `-`. Throws UsageError. */

@@ -4,13 +4,13 @@ import { isUnknownAdminCall } from '../../client/index.js';
 import { slowDigest } from '../../hash/index.js';
 import { denialsOf } from '../documents.js';
 import { about, type Target } from '../target.js';
-import { subjectOf, type Change, type Declared, type Place } from '../types.js';
+import { subjectOf, type Change, type Declared, type FieldPath } from '../types.js';
 import { without, type Transition } from './transition.js';
 
 const DIGESTS_AT_ONCE = 2;
 
 export interface Confirmation {
-  readonly place: Place;
+  readonly place: FieldPath;
   readonly reason: string;
 }
 
@@ -37,7 +37,7 @@ export async function identityConfirmations(
 
 /** MinIO and earlier releases of mts cannot be asked which secret keys they have had. */
 async function retiredSecrets({ s3, iam }: Target, { current, wanted }: Transition): Promise<Confirmation[]> {
-  const secrets = new Map<string, readonly [Place, string]>();
+  const secrets = new Map<string, readonly [FieldPath, string]>();
   for (const section of ['users', 'accessKeys'] as const)
     for (const [name, { secretKey }] of wanted[section])
       if (secretKey !== current[section].get(name)?.secretKey)

@@ -4,7 +4,8 @@ import { markOf } from '../identities/holds.js';
 import { readIdentities } from '../identities/state.js';
 import { applyPlan } from '../plan.js';
 import { subjectOf, type Declared, type Json, type Step } from '../types.js';
-import { copyOf, planStart, type Skip, type Start } from './plan.js';
+import { copyOf, planStart } from './plan.js';
+import type { Skip, Start } from './types.js';
 
 /** Each run reads all identities again, so their number is limited. A later start continues. */
 const RUNS_MAX = 100;

@@ -8,7 +8,7 @@ import { rulesOf, SETTING_NAMES } from '../buckets/settings.js';
 import type { Support } from '../buckets/support.js';
 import { notAmong, statementsOf, unordered } from '../documents.js';
 import { isEmpty, withoutField, type Entries, type Json, type SettingName } from '../types.js';
-import type { Skip, Start } from './plan.js';
+import type { Skip, Start } from './types.js';
 
 type Settings = Entries['buckets'];
 type Accepts = (document: Json) => Promise<boolean>;

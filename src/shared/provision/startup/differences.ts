@@ -1,7 +1,8 @@
 /** What differs between a server and the file that it started with, and the command that resolves it. */
 import { shell } from '../../base/index.js';
 import { SECTION_NAMES, SECTIONS, subjectOf, type Section } from '../types.js';
-import { planStart, type Start } from './plan.js';
+import { planStart } from './plan.js';
+import type { Start } from './types.js';
 
 export interface Difference {
   readonly section: Section;

@@ -8,23 +8,11 @@ import { readIdentities, type ServerIdentities } from '../identities/state.js';
 import { without } from '../identities/transition.js';
 import { wantedIdentities } from '../identities/wanted.js';
 import { makePlan, type Plan } from '../plan.js';
-import { ChangeRefused, CONCURRENCY, type Target } from '../target.js';
-import { nameSet, SECTION_NAMES, withoutField, type Declared, type Json, type Place, type Section } from '../types.js';
+import { ChangeRefused, CONCURRENCY } from '../target.js';
+import { nameSet, SECTION_NAMES, withoutField } from '../types.js';
+import type { Declared, FieldPath, Json, Section } from '../types.js';
 import { acceptedSettings } from './buckets.js';
-
-export interface Start {
-  readonly target: Target;
-  readonly file: ProvisioningFile;
-  /** True for the errors after which the caller repeats the run. */
-  readonly isTemporary: (error: unknown) => boolean;
-}
-
-export interface Skip {
-  /** Without a field, the whole entry is skipped. */
-  readonly place: Place;
-  readonly cause: 'confirmation' | 'refusal';
-  readonly reason: string;
-}
+import type { Skip, Start } from './types.js';
 
 export type Part = Record<Section, Map<string, Json>>;
 
@@ -73,7 +61,7 @@ export async function planStart(
 const refused = ({ place, message }: ChangeRefused): Skip => ({ place, cause: 'refusal', reason: message });
 
 /** Returns false if the part has nothing to leave out at that place. */
-function leaveOut(part: Part, [section, name, field]: Place, current: ServerIdentities): boolean {
+function leaveOut(part: Part, [section, name, field]: FieldPath, current: ServerIdentities): boolean {
   const entry = part[section].get(name);
   if (entry === undefined) return false;
   let rest: Json | undefined = withoutField(entry, String(field));

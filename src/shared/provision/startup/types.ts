@@ -1,0 +1,18 @@
+/** The input of a start, and what it leaves out. */
+import type { ProvisioningFile } from '../file/read.js';
+import type { Target } from '../target.js';
+import type { FieldPath } from '../types.js';
+
+export interface Start {
+  readonly target: Target;
+  readonly file: ProvisioningFile;
+  /** True for the errors after which the caller repeats the run. */
+  readonly isTemporary: (error: unknown) => boolean;
+}
+
+export interface Skip {
+  /** Without a field, the whole entry is skipped. */
+  readonly place: FieldPath;
+  readonly cause: 'confirmation' | 'refusal';
+  readonly reason: string;
+}
