@@ -163,13 +163,17 @@ class History implements AsyncDisposable {
     const holds = !model.facts.has(fact);
     const [subject = '', verb, object] = fact.split(' ');
     model.set(fact, holds);
-    await this.#mts(this.#commandFor(subject, `${verb} ${object}`, holds));
+    const command = this.#commandFor(subject, `${verb} ${object}`, holds);
+    if (command !== undefined) return void (await this.#mts(command));
+    this.#steps.push('delete the bucket policy');
+    await request(this.#server!.port, { ...ROOT, method: 'DELETE', target: '/data?policy=', timeMs: Date.now() });
   }
 
-  #commandFor(subject: string, predicate: string, holds: boolean): string {
+  /** Undefined if the bucket policy is to be deleted. */
+  #commandFor(subject: string, predicate: string, holds: boolean): string | undefined {
     if (subject === 'own' || subject === 'anonymous') {
       const policy = readingPolicy(subject, this.#model.facts);
-      if (!('Statement' in policy)) return 'anonymous set private srv/data';
+      if (!('Statement' in policy)) return undefined;
       const path = this.#save('policy.json', policy);
       return subject === 'own' ? `admin policy create srv own ${path}` : `anonymous set-json ${path} srv/data`;
     }
