@@ -25,6 +25,7 @@ const storageRows: Record<StorageErrorCode, S3ErrorCode> = {
   'metadata-corrupt': 'InternalError',
   'out-of-files': 'SlowDown',
   'out-of-memory': 'SlowDown',
+  'message-too-large': 'InternalError',
   'bucket-not-found': 'NoSuchBucket',
   'bucket-exists': 'BucketAlreadyOwnedByYou',
   'bucket-not-empty': 'BucketNotEmpty',

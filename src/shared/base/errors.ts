@@ -24,6 +24,7 @@ const DRIVE_ERROR_CODES = [
   'metadata-corrupt',
   'out-of-files',
   'out-of-memory',
+  'message-too-large',
 ] as const;
 export type DriveErrorCode = (typeof DRIVE_ERROR_CODES)[number];
 

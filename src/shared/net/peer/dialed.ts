@@ -1,6 +1,6 @@
 /** The dialing side of a connection: tracks its calls and streams, and ensures that each of them ends. */
 import { BULK_BYTES_MIN, InFlightMap, totalLength, type Clock } from '../../base/index.js';
-import { PeerError } from './errors.js';
+import { messageTooLarge, PeerError } from './errors.js';
 import type { CallOptions, PeerStream } from './peer.js';
 import { ChannelStream } from './stream.js';
 import { Channel, type ChannelOptions } from './framing/channel.js';
@@ -43,8 +43,10 @@ export class DialedConnection {
     private readonly events: DialedEvents,
   ) {
     this.#clock = options.clock;
-    this.#channel = new Channel(options, {
+    this.#channel = new Channel(node, options, {
       message: (kind, id, head) => this.#message(kind, id, head),
+      tooLarge: (_kind, id, bytes) => this.#tooLarge(id, bytes),
+      isExpected: (id) => id === 0 || this.#calls.has(id) || this.#streams.has(id),
       frame: (kind, id, body) => this.#frame(kind, id, body),
       memoryFor: (kind, id, bytes) => this.#memoryFor(kind, id, bytes),
       giveBack: () => {},
@@ -71,12 +73,14 @@ export class DialedConnection {
     const { deadlineMs, signal, data, inOrder, deferMs } = options;
     const into = options.into instanceof Uint8Array ? [options.into] : (options.into ?? []);
     if (signal?.aborted === true) return Promise.reject(reasonOf(signal));
-    if (this.#calls.size >= CALLS_MAX) return Promise.reject(this.#overloaded());
+    if (this.#calls.size >= CALLS_MAX)
+      return Promise.reject(new PeerError('late', `the send queue for node ${this.node} is full`));
     return new Promise((resolve, reject) => {
       const id = this.#nextId();
       const head = encodeValue([operation, payload]);
-      if (!this.#channel.send({ kind: KIND.call, id, head, data, inOrder, deferMs })) {
-        reject(this.#overloaded());
+      const refusal = this.#channel.send({ kind: KIND.call, id, head, data, inOrder, deferMs });
+      if (refusal !== undefined) {
+        reject(refusal);
         return;
       }
       if (totalLength(into) >= BULK_BYTES_MIN) this.#channel.flushSoon();
@@ -95,8 +99,8 @@ export class DialedConnection {
       unlisten?.();
     });
     this.#streams.set(id, stream);
-    if (!this.#channel.send({ kind: KIND.open, id, head: encodeValue([operation, payload]), inOrder: true }))
-      stream.fail(this.#overloaded());
+    const refusal = this.#channel.send({ kind: KIND.open, id, head: encodeValue([operation, payload]), inOrder: true });
+    if (refusal !== undefined) stream.fail(refusal);
     if (signal !== undefined) {
       const abort = (): void => {
         this.#abandon(id);
@@ -134,6 +138,12 @@ export class DialedConnection {
       default:
         throw new ProtocolError('unexpected call from the responding side');
     }
+  }
+
+  #tooLarge(id: number, bytes: number): void {
+    const error = messageTooLarge(`from node ${this.node}`, bytes);
+    this.#streams.get(id)?.fail(error);
+    this.#cancel(id, error);
   }
 
   #frame(kind: number, id: number, body: Buffer): void {
@@ -204,11 +214,6 @@ export class DialedConnection {
     for (const id of [...this.#calls.keys()]) this.#settle(id, (call) => call.reject(error));
     for (const stream of [...this.#streams.values()]) stream.fail(error);
     this.events.closed(reason);
-  }
-
-  #overloaded(): PeerError {
-    if (this.#channel.isClosed) return new PeerError('unreachable', `the connection to node ${this.node} was lost`);
-    return new PeerError('late', `the send queue for node ${this.node} is full`);
   }
 }
 

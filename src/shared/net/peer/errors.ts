@@ -1,4 +1,4 @@
-import { isStorageError } from '../../base/index.js';
+import { formatSize, isStorageError, StorageError } from '../../base/index.js';
 
 /**
  * Why an internode call or stream failed. `unreachable`: there is no connection, it broke, or the peer canceled.
@@ -17,6 +17,15 @@ export class PeerError extends Error {
   ) {
     super(message);
   }
+}
+
+/** Fails one call or stream; the connection stays open. `direction` is `to node N` or `from node N`. */
+export function messageTooLarge(direction: string, bytes: number, limit?: number): StorageError {
+  return new StorageError(
+    'message-too-large',
+    `a message of ${formatSize(bytes)} ${direction} exceeds the limit${limit === undefined ? '' : ` of ${limit / 2 ** 20} MiB`}; ` +
+      'if it holds the metadata of an object, delete old versions of that object, and upgrade all nodes',
+  );
 }
 
 /** True for errors that a handler may throw; any other is a bug in the handler. */

@@ -1,6 +1,6 @@
 /** The server side of a connection: dispatches calls and streams to their handlers, and sends the results. */
 import { InFlightMap, toError, sharedMemory } from '../../base/index.js';
-import { isExpected, PeerError } from './errors.js';
+import { isExpected, messageTooLarge, PeerError } from './errors.js';
 import {
   DataResponse,
   DeferrableResponse,
@@ -75,8 +75,9 @@ export class InboundConnection {
     private readonly events: InboundEvents,
   ) {
     this.#caller = { ...caller, closed: this.#closed.signal };
-    this.#channel = new Channel(options, {
+    this.#channel = new Channel(caller.node, options, {
       message: (kind, id, head, data) => this.#message(kind, id, head, data),
+      tooLarge: (_kind, id, bytes) => this.#tooLarge(id, bytes),
       frame: (kind, id, body) => this.#frame(kind, id, body),
       memoryFor: (kind, _id, bytes) => this.#memory(kind, bytes),
       giveBack: (_kind, memory) => this.#release(memory),
@@ -193,7 +194,8 @@ export class InboundConnection {
       (error: unknown) => {
         if (!this.#incoming.has(id)) return;
         if (!isExpected(error)) this.events.failed(operation, error);
-        this.#channel.send({ kind: KIND.failure, id, head: encodeFailure(error), inOrder: true });
+        const failure = { kind: KIND.failure, id, head: encodeFailure(error), inOrder: true };
+        if (this.#channel.send(failure) !== undefined) this.#fail(id, error);
         stream.closeSending();
       },
     );
@@ -208,9 +210,9 @@ export class InboundConnection {
   }
 
   #respond(id: number, value: unknown): void {
-    let isSent: boolean;
+    let refusal: Error | undefined;
     if (value instanceof DataResponse)
-      isSent = this.#channel.send({
+      refusal = this.#channel.send({
         kind: KIND.answer,
         id,
         head: encodeValue(value.value),
@@ -219,21 +221,28 @@ export class InboundConnection {
         release: value.release,
       });
     else if (value instanceof DeferrableResponse)
-      isSent = this.#channel.send({
+      refusal = this.#channel.send({
         kind: KIND.answer,
         id,
         head: encodeValue(value.value),
         deferMs: RESPONSE_DEFER_MS,
       });
-    else isSent = this.#channel.send({ kind: KIND.answer, id, head: encodeValue(value) });
-    if (isSent) return;
+    else refusal = this.#channel.send({ kind: KIND.answer, id, head: encodeValue(value) });
+    if (refusal === undefined) return;
     if (value instanceof DataResponse) value.release();
-    // The connection is closed or the caller is not reading; it cannot stay open with a response missing.
-    this.#channel.close('the peer is not reading its responses');
+    this.#fail(id, refusal);
   }
 
   #fail(id: number, error: unknown): void {
-    this.#channel.send({ kind: KIND.failure, id, head: encodeFailure(error) });
+    // The connection cannot stay open with a response missing.
+    if (this.#channel.send({ kind: KIND.failure, id, head: encodeFailure(error) }) !== undefined)
+      this.#channel.close('the peer is not reading its responses');
+  }
+
+  #tooLarge(id: number, bytes: number): void {
+    const error = messageTooLarge(`from node ${this.#caller.node}`, bytes);
+    this.#incoming.get(id)?.stream?.fail(error);
+    this.#fail(id, error);
   }
 
   #unknown(operation: string): PeerError {

@@ -7,7 +7,8 @@
  *
  * Errors: a StorageError thrown by a handler arrives with its code, message and names. An internode failure is a
  * PeerError: a missing or broken connection, or a missed deadline. An aborted signal rejects with its reason; a bug in
- * the handler arrives as a plain Error. This layer never retries: a failed call may have been executed.
+ * the handler arrives as a plain Error. A message that is too large fails its call with
+ * `message-too-large`. This layer never retries: a failed call may have been executed.
  */
 
 /** Each kind has a connection of its own, so that locks and pings never wait behind data. */

@@ -215,6 +215,7 @@ class Link {
           socket,
           keys: { out: keys?.dialing, in: keys?.answering },
           encrypts: keys !== undefined && hello.version > FIRST_VERSION,
+          peerVersion: hello.version,
           timeouts: this.timeouts,
           clock,
           pings: true,

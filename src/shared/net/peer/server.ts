@@ -231,6 +231,7 @@ export class PeerServer implements PeerService {
         socket,
         keys: { in: keys?.dialing, out: keys?.answering },
         encrypts: keys !== undefined && hello.version > FIRST_VERSION,
+        peerVersion: hello.version,
         timeouts: this.#timeouts,
         clock,
         pings: false,

@@ -36,9 +36,9 @@ export class ChannelStream implements PeerStream {
       await new Promise<void>((resolve) => this.#wakeSenders.push(resolve));
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#isClosed) throw new PeerError('unreachable', `node ${this.node} has ended the stream`);
+    const refusal = this.channel.send({ kind: KIND.item, id: this.id, head, inOrder: true });
+    if (refusal !== undefined) throw refusal;
     this.#sentBytes += head.length;
-    if (!this.channel.send({ kind: KIND.item, id: this.id, head, inOrder: true }))
-      throw new PeerError('late', `the send queue for node ${this.node} is full`);
   }
 
   end(): void {

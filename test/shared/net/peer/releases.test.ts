@@ -99,3 +99,39 @@ it('a relay cannot switch off the encryption by making the nodes look like relea
   const { peer } = await throughRelay({}, withoutMarker);
   expect(await stateOf(peer, 'refused')).toContain('traffic between the nodes is being modified');
 });
+
+const MIB = 1024 * 1024;
+
+it('a message that release 0.6 would disconnect for fails only its own call or stream', async () => {
+  const large = new Uint8Array(65 * MIB);
+  const old = await throughRelay({ answering: 1 });
+  const current = await throughRelay({ dialing: 1 });
+  current.node.server.handle('large', () => large);
+  current.node.server.handleStream('large items', (stream) => stream.send(large));
+  await Promise.all([stateOf(old.peer, 'connected'), stateOf(current.peer, 'connected')]);
+  const connections = [old.peer.connection, current.peer.connection];
+  const tooLarge = { code: 'message-too-large', message: expect.stringContaining('limit of 64 MiB') as string };
+
+  await expect(old.peer.call('echo', large)).rejects.toMatchObject(tooLarge);
+  await expect(old.peer.open('echo', large)[Symbol.asyncIterator]().next()).rejects.toMatchObject(tooLarge);
+  await expect(current.peer.call('large', null)).rejects.toMatchObject(tooLarge);
+  await expect(current.peer.open('large items', null)[Symbol.asyncIterator]().next()).rejects.toMatchObject(tooLarge);
+
+  expect([await old.peer.call('echo', 1), await current.peer.call('echo', 2)]).toEqual([1, 2]);
+  expect([old.peer.connection, current.peer.connection]).toEqual(connections);
+});
+
+it('large responses that together exceed the send queue arrive, and so do small ones between them', async () => {
+  const node = await listeningNode('answering:9000');
+  onTestFinished(() => node.close());
+  const large = new Uint8Array(66 * MIB);
+  node.server.handle('large', () => large);
+  node.server.handle('small', () => new DataResponse(null, Uint8Array.of(7)));
+  const peer = connectionTo(node);
+  onTestFinished(() => peer.close());
+  await stateOf(peer, 'connected');
+  const into = new Uint8Array(1);
+  const lengths = Array.from({ length: 4 }, async () => ((await peer.call('large', null)) as Uint8Array).length);
+  await peer.call('small', null, { into });
+  expect([await Promise.all(lengths), into[0]]).toEqual([Array(4).fill(large.length), 7]);
+});

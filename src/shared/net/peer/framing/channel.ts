@@ -4,9 +4,18 @@
  */
 import type { Socket } from 'node:net';
 
-import { BULK_BYTES_MIN, collectAfter, freeMemory, scheduleAligned, type Clock } from '../../../base/index.js';
+import {
+  BULK_BYTES_MIN,
+  collectAfter,
+  freeMemory,
+  scheduleAligned,
+  totalLength,
+  type Clock,
+} from '../../../base/index.js';
+import { messageTooLarge, PeerError } from '../errors.js';
 import type { PeerTimeouts } from '../timeouts.js';
-import { KIND, OUTGOING_BYTES_MAX, ProtocolError } from './frames.js';
+import { FIRST_VERSION } from '../versions.js';
+import { DATA_BYTES_MAX, FIRST_VERSION_HEAD_BYTES_MAX, HEAD_BYTES_MAX, KIND, ProtocolError } from './frames.js';
 import { Inbox, type InboxEvents } from './inbox.js';
 import { Outbox, type Batch, type OutgoingMessage } from './outbox.js';
 import { FREED_BYTES_MIN, RecordReader, RecordWriter, type SealKey } from './records.js';
@@ -21,6 +30,8 @@ export interface ChannelOptions {
   readonly keys: { readonly out: SealKey; readonly in: SealKey };
   /** False without keys, and for a node of release 0.6, which cannot read encrypted records. */
   readonly encrypts: boolean;
+  /** The other node's version of the protocol. */
+  readonly peerVersion: number;
   readonly timeouts: PeerTimeouts;
   readonly clock: Clock;
   /** The dialing side pings; both sides close a silent connection. */
@@ -49,7 +60,9 @@ export class Channel {
   #isClosed = false;
   #heardMs: number;
 
+  /** @param node the other node, for error messages */
   constructor(
+    private readonly node: string,
     private readonly options: ChannelOptions,
     private readonly events: ChannelEvents,
   ) {
@@ -59,6 +72,8 @@ export class Channel {
         if (!this.#isClosed) events.message(kind, id, head, data);
         else events.giveBack(kind, data);
       },
+      tooLarge: (kind, id, bytes) => events.tooLarge(kind, id, bytes),
+      isExpected: (id) => events.isExpected?.(id) ?? true,
       frame: (kind, id, body) => this.#frame(kind, id, body),
       memoryFor: (kind, id, bytes) => events.memoryFor(kind, id, bytes),
       giveBack: (kind, memory) => events.giveBack(kind, memory),
@@ -85,14 +100,20 @@ export class Channel {
     return this.#isClosed;
   }
 
-  /** Returns false, and sends nothing, if the channel is closed or too much is queued. */
-  send(message: OutgoingMessage): boolean {
-    if (this.#isClosed || this.#outbox.bytes > OUTGOING_BYTES_MAX) return false;
+  /** Sends nothing, and returns the reason, if the message is too large, the channel is closed or too much is queued. */
+  send(message: OutgoingMessage): Error | undefined {
+    const { node } = this;
+    if (this.#isClosed) return new PeerError('unreachable', `the connection to node ${node} was lost`);
+    const headMax = this.options.peerVersion === FIRST_VERSION ? FIRST_VERSION_HEAD_BYTES_MAX : HEAD_BYTES_MAX;
+    if (message.head.length > headMax) return messageTooLarge(`to node ${node}`, message.head.length, headMax);
+    const dataBytes = message.data === undefined ? 0 : totalLength(message.data);
+    if (dataBytes > DATA_BYTES_MAX) return messageTooLarge(`to node ${node}`, dataBytes, DATA_BYTES_MAX);
+    if (!this.#outbox.hasRoomFor(message)) return new PeerError('late', `the send queue for node ${node} is full`);
     this.#outbox.add(message);
     if (this.#outbox.bytes >= BULK_BYTES_MIN) this.flushSoon();
     else if (message.deferMs !== undefined) this.#defer(message.deferMs);
     else this.#schedule();
-    return true;
+    return undefined;
   }
 
   /** Sends what is queued as soon as the current promise callbacks have run, instead of at the end of the turn. */

@@ -51,14 +51,21 @@ export const RECORD_BYTES_MAX = 1024 * 1024;
 export const BATCH_BYTES = 64 * 1024;
 /** Piece of a long message. It fits into a record together with a batch. */
 export const PIECE_BYTES = 896 * 1024;
-/** Longest head: an xl.meta with thousands of versions has a few MiB. */
-export const HEAD_BYTES_MAX = 64 * 1024 * 1024;
+/** Longest head: twice the largest xl.meta that writes accept, which a heal reads whole. */
+export const HEAD_BYTES_MAX = 512 * 1024 * 1024;
+/** A node of release 0.6 closes the connection if it receives a longer head. */
+export const FIRST_VERSION_HEAD_BYTES_MAX = 64 * 1024 * 1024;
 /** Most data in one message: drive requests are at most 16 MiB. */
 export const DATA_BYTES_MAX = 64 * 1024 * 1024;
-/** Bytes of partly received messages, and of data that handlers hold: a bound on memory per connection. */
+/** Bytes of data that handlers hold: a bound on memory per connection. */
 export const INCOMING_BYTES_MAX = 256 * 1024 * 1024;
+/** Bytes of partly received messages. One can begin in the record in which the previous one ends. */
+export const PARTIAL_BYTES_MAX = 2 * (HEAD_BYTES_MAX + DATA_BYTES_MAX);
 /** Send queue of one connection: enough for every drive of a node to have some pieces of data in flight. */
 export const OUTGOING_BYTES_MAX = 256 * 1024 * 1024;
+/** Messages with a longer head count against `OUTGOING_LARGE_BYTES_MAX` instead, so that they crowd out no shards. */
+export const LARGE_HEAD_BYTES = 16 * 1024 * 1024;
+export const OUTGOING_LARGE_BYTES_MAX = 2 * HEAD_BYTES_MAX;
 /** Calls in flight on one connection, far more than a server's requests need. */
 export const CALLS_MAX = 16_384;
 /** Streams open on one connection: a walk per listing and drive. */

@@ -1,12 +1,13 @@
 /** Reassembles incoming frames into messages. */
 import { copyBytes } from '../../../base/index.js';
 import {
+  CALLS_MAX,
   DATA_BYTES_MAX,
   FRAME_HEADER_BYTES,
   HEAD_BYTES_MAX,
-  INCOMING_BYTES_MAX,
   KIND,
   MESSAGE_LENGTHS_BYTES,
+  PARTIAL_BYTES_MAX,
   ProtocolError,
   type MessageKind,
 } from './frames.js';
@@ -15,6 +16,10 @@ import type { RecordSink } from './records.js';
 export interface InboxEvents {
   /** A complete message. The listener owns `head`. */
   message(kind: MessageKind, id: number, head: Uint8Array, data: Uint8Array): void;
+  /** In place of `message`, for one that exceeded a limit and was discarded. */
+  tooLarge(kind: MessageKind, id: number, bytes: number): void;
+  /** False for a response to a canceled call. Its sender may never finish it, so it gets no memory. */
+  isExpected?(id: number): boolean;
   /** Any other frame but `more`. */
   frame(kind: number, id: number, body: Buffer): void;
   /**
@@ -35,6 +40,8 @@ interface Partial {
   /** The memory that remains to be filled, head first. */
   readonly unfilled: Uint8Array[];
   readonly totalBytes: number;
+  /** Its bytes are only counted. */
+  readonly isTooLarge: boolean;
   filled: number;
 }
 
@@ -123,27 +130,28 @@ export class Inbox implements RecordSink {
     return partial;
   }
 
-  #begin(kind: MessageKind, id: number, start: Buffer, frameBytes: number): Partial {
+  #begin(kind: MessageKind, id: number, start: Buffer, frameBytes: number): Partial | undefined {
     if (start.length < MESSAGE_LENGTHS_BYTES) throw new ProtocolError('a message has no length fields');
     const headBytes = start.readUInt32BE(0);
     const dataBytes = start.readUInt32BE(4);
     const totalBytes = headBytes + dataBytes;
-    if (headBytes > HEAD_BYTES_MAX || dataBytes > DATA_BYTES_MAX)
-      throw new ProtocolError(`invalid message size of ${headBytes} + ${dataBytes} bytes`);
     if (frameBytes - MESSAGE_LENGTHS_BYTES > totalBytes)
       throw new ProtocolError('a message exceeds its declared length');
     if (this.#partials.has(id))
       throw new ProtocolError('a message started before the previous one with the same ID ended');
-    if (this.#partialBytes + totalBytes > INCOMING_BYTES_MAX) throw new ProtocolError('too many unfinished messages');
-    const memory = dataBytes === 0 ? undefined : this.events.memoryFor(kind, id, dataBytes);
+    if (this.#partials.size > CALLS_MAX) throw new ProtocolError('too many unfinished messages');
+    if (this.events.isExpected?.(id) === false) return undefined;
+    const isTooLarge =
+      headBytes > HEAD_BYTES_MAX || dataBytes > DATA_BYTES_MAX || this.#partialBytes + totalBytes > PARTIAL_BYTES_MAX;
+    const memory = dataBytes === 0 || isTooLarge ? undefined : this.events.memoryFor(kind, id, dataBytes);
     const data = memory instanceof Uint8Array ? memory : undefined;
-    const head = Buffer.allocUnsafe(headBytes);
+    const head = Buffer.allocUnsafe(isTooLarge ? 0 : headBytes);
     const unfilled = memory instanceof Uint8Array ? [head, memory] : [head, ...(memory ?? [])];
-    const partial: Partial = { kind, id, head, data, unfilled, totalBytes, filled: 0 };
+    const partial: Partial = { kind, id, head, data, unfilled, totalBytes, isTooLarge, filled: 0 };
     fill(partial, start.subarray(MESSAGE_LENGTHS_BYTES));
     if (partial.filled < totalBytes) {
       this.#partials.set(id, partial);
-      this.#partialBytes += totalBytes;
+      if (!isTooLarge) this.#partialBytes += totalBytes;
     }
     return partial;
   }
@@ -151,11 +159,12 @@ export class Inbox implements RecordSink {
   #deliverIfComplete(partial: Partial): void {
     if (partial.filled < partial.totalBytes) return;
     this.#forget(partial);
-    this.events.message(partial.kind, partial.id, partial.head, partial.data ?? NOTHING);
+    if (partial.isTooLarge) this.events.tooLarge(partial.kind, partial.id, partial.totalBytes);
+    else this.events.message(partial.kind, partial.id, partial.head, partial.data ?? NOTHING);
   }
 
-  #forget({ id, totalBytes }: Partial): void {
-    if (this.#partials.delete(id)) this.#partialBytes -= totalBytes;
+  #forget({ id, totalBytes, isTooLarge }: Partial): void {
+    if (this.#partials.delete(id) && !isTooLarge) this.#partialBytes -= totalBytes;
   }
 }
 

@@ -6,7 +6,10 @@ import {
   BATCH_BYTES,
   FRAME_HEADER_BYTES,
   KIND,
+  LARGE_HEAD_BYTES,
   MESSAGE_LENGTHS_BYTES,
+  OUTGOING_BYTES_MAX,
+  OUTGOING_LARGE_BYTES_MAX,
   PIECE_BYTES,
   type MessageKind,
 } from './frames.js';
@@ -55,9 +58,18 @@ export class Outbox {
   #shortBytes = 0;
   #line: Line[] = [];
   #lineBytes = 0;
+  /** The part of `#lineBytes` that belongs to messages with a large head. */
+  #largeBytes = 0;
 
   get bytes(): number {
     return this.#shortBytes + this.#lineBytes;
+  }
+
+  /** Short, long and large messages have separate limits, so that a failure can be sent in place of a long response. */
+  hasRoomFor(message: OutgoingMessage): boolean {
+    if (isLarge(message)) return this.#largeBytes <= OUTGOING_LARGE_BYTES_MAX;
+    const isShort = message.data === undefined && message.head.length <= BATCH_BYTES && message.inOrder !== true;
+    return (isShort ? this.#shortBytes : this.#lineBytes - this.#largeBytes) <= OUTGOING_BYTES_MAX;
   }
 
   /** Queues a frame that is not a message. */
@@ -83,7 +95,7 @@ export class Outbox {
         part: 0,
         offset: 0,
       });
-      this.#lineBytes += head.length + dataBytes;
+      this.#count(message, head.length + dataBytes);
       return;
     }
     const frame = Buffer.allocUnsafe(FRAME_HEADER_BYTES + MESSAGE_LENGTHS_BYTES + head.length);
@@ -98,7 +110,7 @@ export class Outbox {
   drop(id: number): void {
     this.#line = this.#line.filter((line) => {
       if (line.message.id !== id) return true;
-      this.#lineBytes -= line.leftBytes;
+      this.#count(line.message, -line.leftBytes);
       // What was taken already may still wait to be written: that memory is left to the collector.
       if (!line.isBegun) line.message.release?.();
       return false;
@@ -132,7 +144,12 @@ export class Outbox {
     for (const { message } of this.#line) message.release?.();
     this.#short = [];
     this.#line = [];
-    this.#shortBytes = this.#lineBytes = 0;
+    this.#shortBytes = this.#lineBytes = this.#largeBytes = 0;
+  }
+
+  #count(message: OutgoingMessage, bytes: number): void {
+    this.#lineBytes += bytes;
+    if (isLarge(message)) this.#largeBytes += bytes;
   }
 
   #addShort(frame: Uint8Array): void {
@@ -175,10 +192,12 @@ export class Outbox {
       }
     }
     line.leftBytes -= count;
-    this.#lineBytes -= count;
+    this.#count(line.message, -count);
     return header.length + count;
   }
 }
+
+const isLarge = ({ head }: OutgoingMessage): boolean => head.length > LARGE_HEAD_BYTES;
 
 function writeHeader(frame: Buffer, kind: number, id: number, length: number): void {
   frame[0] = kind;

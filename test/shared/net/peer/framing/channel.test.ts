@@ -20,16 +20,19 @@ function open(options: { readonly pings: boolean; readonly key?: Uint8Array; rea
     throw new Error('nothing comes');
   };
   const channel = new Channel(
+    'other:9000',
     {
       socket,
       keys: { out: options.key, in: undefined },
       encrypts: false,
+      peerVersion: 2,
       timeouts: PEER_TIMEOUTS,
       clock: { now: Date.now, monotonicMs: Date.now, nextModTimeNs: unused },
       pings: options.pings,
     },
     {
       message: unused,
+      tooLarge: unused,
       frame: unused,
       memoryFor: unused,
       giveBack: () => undefined,
@@ -37,7 +40,7 @@ function open(options: { readonly pings: boolean; readonly key?: Uint8Array; rea
       closed: () => options.closed?.(),
     },
   );
-  const send = (text: string, deferMs?: number): boolean =>
+  const send = (text: string, deferMs?: number): unknown =>
     channel.send({ kind: KIND.call, id: 1, head: Buffer.from(text), deferMs });
   return { line, channel, records, send };
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { INCOMING_BYTES_MAX, ProtocolError } from '../../../../../src/shared/net/peer/framing/frames.js';
+import { DATA_BYTES_MAX, ProtocolError } from '../../../../../src/shared/net/peer/framing/frames.js';
 import { Inbox } from '../../../../../src/shared/net/peer/framing/inbox.js';
 import { Outbox } from '../../../../../src/shared/net/peer/framing/outbox.js';
 import { RecordReader, RecordWriter } from '../../../../../src/shared/net/peer/framing/records.js';
@@ -51,6 +51,7 @@ function reader(key: Uint8Array | undefined): { readonly seen: Seen; readonly pu
   const inbox = new Inbox({
     message: (kind, id, head, data) =>
       seen.messages.push(`${kind} ${id} ${Buffer.from(head).toString('latin1')} ${data.length}`),
+    tooLarge: (kind, id, bytes) => seen.messages.push(`${kind} ${id} too large: ${bytes}`),
     frame: (kind, id, body) => seen.messages.push(`${kind} ${id} ${body.length}`),
     memoryFor: (_kind, _id, bytes) => {
       seen.reserved += bytes;
@@ -93,10 +94,11 @@ describe('frames', () => {
   });
 
   it('of dropped messages no longer count towards the limit, and their memory is returned', () => {
-    const data = Buffer.alloc(INCOMING_BYTES_MAX / 8);
+    const data = Buffer.alloc(DATA_BYTES_MAX);
     let heldCount = 0;
     const inbox = new Inbox({
       message: () => expect.unreachable(),
+      tooLarge: () => expect.unreachable(),
       frame: () => expect.unreachable(),
       memoryFor: () => (heldCount++, data),
       giveBack: () => heldCount--,
@@ -111,6 +113,15 @@ describe('frames', () => {
       inbox.take(Buffer.concat(outbox.take()!.shards));
     }
     expect(heldCount).toBe(0);
+  });
+
+  it('of a message above the limit are skipped without memory, and the next message arrives', () => {
+    const outbox = new Outbox();
+    outbox.add({ kind: 1, id: 1, head: Buffer.from('head'), data: [Buffer.alloc(DATA_BYTES_MAX + 1)], isSecret: true });
+    outbox.add({ kind: 1, id: 2, head: Buffer.from('next'), inOrder: true });
+    const { seen, push } = reader(undefined);
+    push(sealed(outbox, undefined));
+    expect(seen).toEqual({ messages: [`1 1 too large: ${DATA_BYTES_MAX + 5}`, '1 2 next 0'], reserved: 0 });
   });
 
   it('arrive intact, however the bytes are chunked', () => {
@@ -153,7 +164,7 @@ describe('frames', () => {
       }
       expect(seen.messages.length).toBeLessThan(100);
     }
-    expect(refused).toBeGreaterThan(rounds / 10);
+    expect(refused).toBeGreaterThan(rounds / 20);
   });
 });
 

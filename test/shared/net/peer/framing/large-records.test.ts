@@ -82,6 +82,7 @@ function generate(random: Random, key: Buffer | undefined) {
 /** Receives the data of a message in one buffer or in several, or discards it. */
 function inboxFor(messages: readonly Message[], delivered: Message[], random: Random): Inbox {
   return new Inbox({
+    tooLarge: () => expect.unreachable(),
     memoryFor(_kind, id, bytes) {
       const message = messages.find((other) => other.id === id && other.memory === undefined);
       if (message?.data.length !== bytes || random(8) === 0) return undefined;
