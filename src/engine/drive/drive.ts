@@ -9,7 +9,7 @@
  * `file-not-found`.
  * Every call ends within the drive's deadline, even when a system call hangs.
  */
-import type { XlVersionEntry } from '../../shared/format/index.js';
+import type { VersionSelection, XlVersionEntry } from '../../shared/format/index.js';
 import type { DriveCalls } from './call-meter.js';
 import type { Measured, Orphan, OrphanAction, OrphanState, SweepOptions, SweepStep } from './space.js';
 
@@ -83,6 +83,16 @@ export interface StageResult {
   readonly changed: boolean;
   /** The object's staged, uncommitted transaction that blocked this one. Pass it as `inPlaceOf` to replace it. */
   readonly occupiedBy?: string;
+}
+
+export interface ReadMetaOptions {
+  /** False leaves the inline data out; the rest of the bytes are unchanged. */
+  readonly inline: boolean;
+  /**
+   * Allows an excerpt in place of a file with many versions, so the result needs `parseExcerpt`. A node of release 0.6
+   * always sends the file.
+   */
+  readonly only?: VersionSelection | undefined;
 }
 
 export interface CommitOptions {
@@ -246,8 +256,8 @@ export interface Drive {
   /** Removes a file or a directory tree, then parents that became empty up to (not including) the volume. */
   remove(volume: string, path: string): Promise<void>;
 
-  /** The object's xl.meta; `inline: false` leaves the inline data out (the rest of the bytes are unchanged). */
-  readXlMeta(volume: string, path: string, options: { readonly inline: boolean }): Promise<Uint8Array>;
+  /** The object's xl.meta. */
+  readXlMeta(volume: string, path: string, options: ReadMetaOptions): Promise<Uint8Array>;
 
   /** Creates a part file of a transaction: `.minio.sys/tmp/<transaction>.<dataDir>/part.<number>`. Does not wait for the drive. */
   createPart(transaction: string, dataDir: string, partNumber: number): ShardWriter;

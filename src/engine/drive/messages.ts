@@ -15,6 +15,7 @@ import type {
   VersionChange,
   VolumeInfo,
   WalkRequest,
+  ReadMetaOptions,
 } from './drive.js';
 import type { Measured, Orphan, OrphanAction, OrphanState, SweepOptions, SweepStep } from './space.js';
 
@@ -71,7 +72,10 @@ export interface Calls {
   writeFile: { args: readonly [volume: string, path: string, bytes: BytesRef, isFormatting: boolean]; result: void };
   listDir: { args: readonly [volume: string, path: string]; result: string[] };
   remove: { args: readonly [volume: string, path: string]; result: void };
-  readXlMeta: { args: readonly [volume: string, path: string, inline: boolean]; result: Uint8Array };
+  readXlMeta: {
+    args: readonly [volume: string, path: string, inline: boolean, only?: ReadMetaOptions['only']];
+    result: Uint8Array;
+  };
   stage: {
     args: readonly [transaction: string, volume: string, path: string, change: PackedChange];
     result: StageResult;

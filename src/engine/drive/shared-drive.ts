@@ -11,6 +11,7 @@ import type {
   VersionChange,
   WalkEntry,
   WalkOptions,
+  ReadMetaOptions,
 } from './drive.js';
 import { WorkerFiles, type WorkerFilesOptions } from './local/worker-files.js';
 import { sharedOrCopy, type RemoteDataReader } from './remote/remote-data.js';
@@ -50,8 +51,8 @@ export class SharedDrive extends RemoteDrive {
     return this.#files?.readFile(volume, path) ?? super.readFile(volume, path);
   }
 
-  override readXlMeta(volume: string, path: string, options: { readonly inline: boolean }): Promise<Uint8Array> {
-    return this.#files?.readXlMeta(volume, path, options.inline) ?? super.readXlMeta(volume, path, options);
+  override readXlMeta(volume: string, path: string, options: ReadMetaOptions): Promise<Uint8Array> {
+    return this.#files?.readXlMeta(volume, path, options) ?? super.readXlMeta(volume, path, options);
   }
 
   override walk(volume: string, options: WalkOptions): AsyncIterable<WalkEntry[]> {

@@ -20,7 +20,7 @@ import {
   type XlVersionEntry,
 } from '../../shared/format/index.js';
 import { latestRecord, type ChosenRecord } from './record-order.js';
-import { identityOf, sameBytes } from './same-version.js';
+import { entriesWithId, identityOf, sameBytes } from './same-version.js';
 
 /** The outcome of one drive's call. */
 export type Outcome<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: unknown };
@@ -116,7 +116,11 @@ export type Decision =
  * acknowledged makes the result `unknown`; one that cannot have had a quorum is dangling and is ignored, as are free
  * versions.
  */
-export function decideVersion(responses: readonly DriveVersions[], versionId: string | undefined): Decision {
+export function decideVersion(all: readonly DriveVersions[], versionId: string | undefined): Decision {
+  const responses =
+    versionId === undefined
+      ? all
+      : all.map((report) => (typeof report === 'string' ? report : entriesWithId(report, versionId)));
   const size = responses.length;
   const unknown = responses.filter((report) => report === 'unknown').length;
   let largest = 0;
@@ -163,13 +167,24 @@ export function decideVersion(responses: readonly DriveVersions[], versionId: st
  * permanently. undefined if some drive still has the version that owns the data.
  */
 export function decideFreeVersion(responses: readonly DriveVersions[], versionId: string): AgreedVersion | undefined {
-  const entries = responses.flatMap((report, slot) =>
-    typeof report === 'string' ? [] : report.map((entry): Holder => ({ slot, entry })),
-  );
-  const holders = entries.filter(({ entry: { header } }) => header.isFreeVersion && header.versionId === versionId);
+  const holders = responses
+    .flatMap((report, slot) =>
+      typeof report === 'string' ? [] : entriesWithId(report, versionId).map((entry): Holder => ({ slot, entry })),
+    )
+    .filter(({ entry }) => entry.header.isFreeVersion);
   const [data] = holders.map(({ entry }) => tieredObject(entry));
-  const isUsed = entries.some(({ entry }) => !entry.header.isFreeVersion && tieredObject(entry) === data);
+  const isUsed = responses.some((report) => typeof report !== 'string' && usedTierData(report).has(data));
   return isUsed ? undefined : representative(holders);
+}
+
+/** Kept for each response, because a key can have thousands of free versions to decide. */
+const tierDataOf = new WeakMap<readonly XlVersionEntry[], ReadonlySet<string | undefined>>();
+
+function usedTierData(versions: readonly XlVersionEntry[]): ReadonlySet<string | undefined> {
+  const used =
+    tierDataOf.get(versions) ?? new Set(versions.filter(({ header }) => !header.isFreeVersion).map(tieredObject));
+  tierDataOf.set(versions, used);
+  return used;
 }
 
 /** True if some drive holds a version newer than the decided one. */

@@ -1,4 +1,5 @@
 /** Compares version records across drives. */
+import { groupBy } from '../../shared/base/index.js';
 import { compareHeaders, entryIdentity, type XlVersionEntry } from '../../shared/format/index.js';
 
 /**
@@ -23,6 +24,18 @@ export function sameHeader(a: XlVersionEntry, b: XlVersionEntry): boolean {
 /** True if two drives list the same version headers in the same order. */
 export function sameVersions(a: readonly XlVersionEntry[], b: readonly XlVersionEntry[]): boolean {
   return a.length === b.length && a.every((entry, i) => b[i] !== undefined && sameHeader(entry, b[i]));
+}
+
+/** Up to this many versions, a search costs less than an index. */
+const SEARCHED_MAX = 16;
+const indexes = new WeakMap<readonly XlVersionEntry[], ReadonlyMap<string, readonly XlVersionEntry[]>>();
+
+/** A drive's entries with this ID: none or one, unless its file is faulty. Looking up every ID takes linear time. */
+export function entriesWithId(versions: readonly XlVersionEntry[], versionId: string): readonly XlVersionEntry[] {
+  if (versions.length <= SEARCHED_MAX) return versions.filter(({ header }) => header.versionId === versionId);
+  let index = indexes.get(versions);
+  if (index === undefined) indexes.set(versions, (index = groupBy(versions, ({ header }) => header.versionId)));
+  return index.get(versionId) ?? [];
 }
 
 /** A key's versions in several pools, newest first. Of two copies, reads use the newer, or the earlier pool's. */

@@ -20,6 +20,7 @@ import type {
   VolumeInfo,
   WalkEntry,
   WalkOptions,
+  ReadMetaOptions,
 } from '../../../src/engine/drive/index.js';
 
 /** Calls that can go wrong. The three `part...` are a ShardWriter's, `readData` is a DataReader's. */
@@ -167,7 +168,7 @@ export class FaultyDrive implements Drive {
   remove(volume: string, path: string): Promise<void> {
     return this.#do('remove', () => this.inner.remove(volume, path));
   }
-  readXlMeta(volume: string, path: string, options: { readonly inline: boolean }): Promise<Uint8Array> {
+  readXlMeta(volume: string, path: string, options: ReadMetaOptions): Promise<Uint8Array> {
     return this.#do('readXlMeta', () => this.inner.readXlMeta(volume, path, options));
   }
   stage(

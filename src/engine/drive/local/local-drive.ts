@@ -23,6 +23,7 @@ import type {
   VolumeInfo,
   WalkEntry,
   WalkOptions,
+  ReadMetaOptions,
 } from '../drive.js';
 import type { PackedChange, ThreadData } from '../messages.js';
 import { DriveThreads } from './drive-threads.js';
@@ -170,8 +171,8 @@ export class LocalDrive implements Drive {
     return this.#link.call('remove', [volume, path]);
   }
 
-  readXlMeta(volume: string, path: string, options: { readonly inline: boolean }): Promise<Uint8Array> {
-    return this.#link.call('readXlMeta', [volume, path, options.inline]);
+  readXlMeta(volume: string, path: string, options: ReadMetaOptions): Promise<Uint8Array> {
+    return this.#link.call('readXlMeta', [volume, path, options.inline, options.only]);
   }
 
   createPart(transaction: string, dataDir: string, partNumber: number): ShardWriter {

@@ -4,7 +4,7 @@
  */
 import type { Tracer } from '../../../shared/base/index.js';
 import { arenaMemory } from '../../../shared/erasure/index.js';
-import type { DataReader, DriveState, ShardWriter, WalkEntry, WalkOptions } from '../drive.js';
+import type { DataReader, DriveState, ShardWriter, WalkEntry, WalkOptions, ReadMetaOptions } from '../drive.js';
 import type { ThreadData } from '../messages.js';
 import { LocalDataReader, LocalShardWriter } from './local-data.js';
 import { DEADLINE_MS } from './local-drive.js';
@@ -53,8 +53,8 @@ export class WorkerFiles {
     return this.#link.call('readFile', [volume, path]);
   }
 
-  readXlMeta(volume: string, path: string, inline: boolean): Promise<Uint8Array> {
-    return this.#link.call('readXlMeta', [volume, path, inline]);
+  readXlMeta(volume: string, path: string, { inline, only }: ReadMetaOptions): Promise<Uint8Array> {
+    return this.#link.call('readXlMeta', [volume, path, inline, only]);
   }
 
   walk(volume: string, options: WalkOptions): AsyncIterable<WalkEntry[]> {

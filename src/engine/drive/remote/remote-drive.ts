@@ -23,6 +23,7 @@ import type {
   VolumeInfo,
   WalkEntry,
   WalkOptions,
+  ReadMetaOptions,
 } from '../drive.js';
 import type { CallName } from '../messages.js';
 import type { PlainCall, StatefulResponse, WalkItem } from './remote-calls.js';
@@ -141,7 +142,7 @@ export class RemoteDrive implements Drive {
     return this.#plain('remove', volume, path);
   }
 
-  readXlMeta(volume: string, path: string, options: { readonly inline: boolean }): Promise<Uint8Array> {
+  readXlMeta(volume: string, path: string, options: ReadMetaOptions): Promise<Uint8Array> {
     return this.#plain('readXlMeta', volume, path, options);
   }
 

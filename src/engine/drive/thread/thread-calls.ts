@@ -1,6 +1,6 @@
 /** Dispatches the calls of a drive's thread to the classes that implement them. */
 import { StorageError } from '../../../shared/base/index.js';
-import type { DriveState, StagedTransaction, StageResult, VersionChange } from '../drive.js';
+import type { DriveState, StagedTransaction, StageResult, VersionChange, ReadMetaOptions } from '../drive.js';
 import { isErrno } from '../failures.js';
 import {
   ARENA,
@@ -14,22 +14,21 @@ import {
 import { divideDescriptors } from './files/descriptors.js';
 import { createFile, syncAndClose, unlinkIfThere } from './files/file-steps.js';
 import { Removals } from './files/removals.js';
-import { DriveRoot, WHOLE_FILE_BYTES } from './files/root.js';
+import { DriveRoot } from './files/root.js';
 import { SpareFiles } from './files/spare-files.js';
 import { Syncs } from './files/syncs.js';
 import { WorkArea } from './files/work-area.js';
 import { MissedChangeLog } from './missed-changes.js';
 import { adoptOldDirectory } from './old/old-directories.js';
-import { readObjectMeta } from './old/old-objects.js';
 import { AlignedMemory } from './parts/aligned-memory.js';
 import { DataReaders } from './parts/data-readers.js';
 import { PartMoves } from './parts/part-moves.js';
 import { PartWriters } from './parts/part-writers.js';
 import { verifyPart } from './parts/verify-part.js';
+import { readMeta } from './read-meta.js';
 import { listStaged } from './transactions/staged-state.js';
 import { Transactions } from './transactions/transactions.js';
 import { Volumes } from './volumes.js';
-import { INDEX_PIECE_BYTES, indexLength } from './walk/walk.js';
 import { Walks } from './walk/walks.js';
 import { Orphans } from './space/orphans.js';
 import { Sweeps } from './space/sweeps.js';
@@ -251,15 +250,11 @@ export class ThreadCalls {
     return adopted === undefined ? stage() : adopted.then(stage);
   }
 
-  #readXlMeta(volume: string, path: string, inline: boolean): Uint8Array {
+  #readXlMeta(volume: string, path: string, inline: boolean, only?: ReadMetaOptions['only']): Uint8Array {
     const root = this.#root;
     root.check();
     const directory = root.resolve(volume, path);
-    return root.inVolume(volume, `read ${volume}/${path}/xl.meta`, () => {
-      if (inline) return readObjectMeta(root, directory, WHOLE_FILE_BYTES);
-      const bytes = readObjectMeta(root, directory, INDEX_PIECE_BYTES, indexLength);
-      return bytes.subarray(0, indexLength(bytes));
-    });
+    return root.inVolume(volume, `read ${volume}/${path}/xl.meta`, () => readMeta(root, directory, { inline, only }));
   }
 
   #listStaged(abandoned: readonly string[], only?: string): StagedTransaction[] {

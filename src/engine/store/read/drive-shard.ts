@@ -14,7 +14,7 @@ import {
   type XlMeta,
   type XlVersionEntry,
 } from '../../../shared/format/index.js';
-import { sameBytes } from '../same-version.js';
+import { entriesWithId, sameBytes } from '../same-version.js';
 
 /** A drive that may hold a shard. */
 export interface ShardHolder {
@@ -72,7 +72,7 @@ export function describeShard(
   { drive, slot, meta }: ShardHolder,
   source: number,
 ): DriveShard | undefined {
-  const held = meta?.versions.find(({ header }) => header.versionId === version.versionId);
+  const held = meta && entriesWithId(meta.versions, version.versionId)[0];
   const own = held && ownVersion(held, entry, version);
   if (own === undefined && version.dataDir === LEGACY_DATA_DIR) return undefined;
   const record = own && held;

@@ -5,7 +5,13 @@
 import { StorageError, isStorageError, withLimit } from '../../../shared/base/index.js';
 import { halfOf, hashOrder, withCurrentDrives, writeQuorum, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
-import { entryShardIndex, parseXlMeta, type XlMeta, type XlVersionEntry } from '../../../shared/format/index.js';
+import {
+  entryShardIndex,
+  type VersionSelection,
+  type XlExcerpt,
+  type XlMeta,
+  type XlVersionEntry,
+} from '../../../shared/format/index.js';
 import { outcomeOf } from '../outcomes.js';
 import {
   decideVersion,
@@ -19,6 +25,7 @@ import {
   type Named,
 } from '../quorum.js';
 import { sameHeader, sameVersions } from '../same-version.js';
+import { readVersions } from './drive-versions.js';
 import { completeInterrupted } from './interrupted.js';
 import { acrossCommits, type Reading } from './during-commit.js';
 import { isLate, markLate } from './late-drives.js';
@@ -29,10 +36,12 @@ export interface VersionQuery extends Named {
   readonly set: ErasureSet;
   readonly volume: string;
   readonly path: string;
-  /** True to get inline data along with the metadata. */
+  /** True to get the inline data of the found version along with the metadata. */
   readonly inline: boolean;
-  /** True to query every drive. */
+  /** True to query every drive, for the records of all versions. */
   readonly queryAll?: boolean;
+  /** True to get the records of all versions, and with `inline` the inline data of all of them. */
+  readonly withAllData?: boolean;
   /**
    * True if the version will be updated on the drives that report it: waits for late drives until those form a write
    * quorum.
@@ -52,27 +61,43 @@ export interface FoundVersion extends AgreedVersion {
    * shard.
    */
   readonly queried: ErasureSet;
-  /** Parsed xl.meta by slot, for the drives that responded. */
+  /**
+   * Parsed xl.meta by slot, for the drives that responded. Without `queryAll` or `withAllData`, it may have only this
+   * version and the next newer one.
+   */
   readonly metas: readonly (XlMeta | undefined)[];
 }
 
 /** How long a lookup for an update waits for drives that it needs. Hung drives soon go offline. */
 const CHANGE_WAIT_MS = 4000;
 
-type DriveResponse = XlMeta | 'absent' | { readonly failure: unknown };
+type DriveResponse = XlExcerpt | 'absent' | { readonly failure: unknown };
 
 /** The version, or undefined where it is proven absent. Throws read-quorum. */
 export function findVersion(query: VersionQuery, latency: Latency): Promise<FoundVersion | undefined> {
   const read = async (): Promise<Reading<FoundVersion | undefined>> => {
-    const lookup = new VersionLookup(query, latency);
-    try {
-      const quick = query.queryAll === true || query.isForChange === true ? 'undecided' : await lookup.queryFew();
-      return quick === 'undecided' ? await lookup.queryAll() : { split: undefined, conclude: () => quick };
-    } finally {
-      lookup.isFinished = true;
+    let asksAll = query.queryAll === true || query.isForChange === true;
+    for (let selection = firstSelection(query); ; asksAll = true) {
+      const lookup = new VersionLookup(query, latency, selection);
+      try {
+        const quick = asksAll ? 'undecided' : await lookup.queryFew();
+        if (quick !== 'undecided') return { split: undefined, conclude: () => quick };
+        const result = await lookup.queryAll();
+        if ('conclude' in result) return result;
+        selection = result;
+      } finally {
+        lookup.isFinished = true;
+      }
     }
   };
   return acrossCommits(read, () => completeInterrupted(query.set, query));
+}
+
+/** Undefined for the whole xl.meta. */
+function firstSelection({ versionId, queryAll = false, withAllData }: VersionQuery): VersionSelection | undefined {
+  if (withAllData === true) return undefined;
+  if (versionId === undefined) return { versionIds: [], latest: true, allRecords: queryAll };
+  return { versionIds: [versionId], allRecords: queryAll };
 }
 
 /**
@@ -104,6 +129,7 @@ class VersionLookup {
   constructor(
     readonly query: VersionQuery,
     readonly latency: Latency,
+    readonly selection: VersionSelection | undefined,
   ) {
     const { set } = query;
     this.#queried = withCurrentDrives(set);
@@ -133,6 +159,7 @@ class VersionLookup {
     // Decided for the whole set: a version that these drives lack, or that needs more drives, requires querying all.
     const decision = this.#decide();
     if (decision.kind !== 'found') return 'undecided';
+    if (this.query.versionId === undefined && !this.#isAboveHorizons(decision)) return 'undecided';
     const { agreed } = decision;
     // An unexpected shard index can only be assessed with the records of all drives.
     if (!agreed.slots.every((slot) => this.#namesOwnShard(slot, agreed))) return 'undecided';
@@ -154,8 +181,8 @@ class VersionLookup {
     await this.#respondsInTime();
   }
 
-  /** Queries all remaining drives. */
-  async queryAll(): Promise<Reading<FoundVersion | undefined>> {
+  /** Queries all remaining drives. Returns a wider selection for another lookup if the excerpts are too short. */
+  async queryAll(): Promise<Reading<FoundVersion | undefined> | VersionSelection> {
     for (const slot of this.#order) this.#query(slot);
     const startedMs = performance.now();
     for (;;) {
@@ -168,6 +195,8 @@ class VersionLookup {
       const inTime = [...this.#pending].flatMap(([slot, request]) => (isLate(this.#drives[slot]) ? [] : [request]));
       const isCertain = decision.kind === 'found' || (decision.kind === 'absent' && decision.isFinal);
       const needsMore = decision.kind === 'found' && elapsedMs < CHANGE_WAIT_MS && this.#needsMore(decision.agreed);
+      const wider = isSettled || inTime.length === 0 ? this.#widerSelection(decision) : undefined;
+      if (wider !== undefined) return wider;
       if (isSettled || (inTime.length === 0 && isCertain && !needsMore)) return this.#reading(decision);
       const next = Promise.race(this.#pending.values());
       if (inTime.length > 0) await withLimit(Promise.all(inTime), Math.max(this.latency.lateMs - elapsedMs, 1));
@@ -202,7 +231,37 @@ class VersionLookup {
     return decideVersion(reports, this.query.versionId);
   }
 
-  async #reading(decided: Decision): Promise<Reading<FoundVersion | undefined>> {
+  /**
+   * True if no drive left out a version that is as new as the one decided to be the latest. Older versions play no part
+   * in that decision, so the whole files would give the same one.
+   */
+  #isAboveHorizons(latest: Decision): boolean {
+    return this.#responses.every(
+      (response) =>
+        !isMeta(response) ||
+        response.horizonNs === undefined ||
+        (latest.kind === 'found' && latest.agreed.entry.header.modTimeNs > response.horizonNs),
+    );
+  }
+
+  /** Undefined if the responses have all that the decision and its caller need. */
+  #widerSelection(decision: Decision): VersionSelection | undefined {
+    const { selection, query } = this;
+    if (selection === undefined) return undefined;
+    const withAllRecords = selection.allRecords === true ? undefined : { ...selection, allRecords: true };
+    if (query.versionId !== undefined) {
+      // An excerpt has every entry with the ID. Only `isLatest` depends on other versions.
+      const reports = this.#responses.map((_, slot) => this.#versionsOf(slot));
+      const isExact = decision.kind !== 'found' || this.#isAboveHorizons(decideVersion(reports, undefined));
+      return isExact ? undefined : withAllRecords;
+    }
+    if (this.#isAboveHorizons(decision)) return undefined;
+    const foundId = decision.kind === 'found' ? decision.agreed.entry.header.versionId : undefined;
+    if (!query.inline || foundId === undefined || selection.versionIds.includes(foundId)) return withAllRecords;
+    return { latest: true, allRecords: true, versionIds: [...selection.versionIds, foundId] };
+  }
+
+  async #reading(decided: Decision): Promise<Reading<FoundVersion | undefined> | VersionSelection> {
     const { volume, path, versionId, isForChange } = this.query;
     const reports = this.#responses.map((_, slot) => this.#versionsOf(slot));
     const hasNewer = hasNewerVersion(reports, versionId, decided);
@@ -210,6 +269,8 @@ class VersionLookup {
     const verified = hasNewer
       ? decideVersion(await withoutUnhealed(reports, this.#drives, { volume, path }), versionId)
       : decided;
+    const wider = hasNewer ? this.#widerSelection(verified) : undefined;
+    if (wider !== undefined) return wider;
     // A heal finds out whether that version is lost.
     if (hasNewer) this.query.onDamage?.(reports.flatMap((report, slot) => (typeof report === 'string' ? [] : slot)));
     const decision = verified.kind === 'unknown' ? verified : decided;
@@ -343,18 +404,14 @@ class VersionLookup {
   async #queryDrive(drive: Drive): Promise<DriveResponse> {
     const { volume, path, inline } = this.query;
     const startedMs = performance.now();
-    const outcome = await outcomeOf(drive.readXlMeta(volume, path, { inline }));
+    const outcome = await outcomeOf(readVersions(drive, volume, path, inline, this.selection));
     if (!this.isFinished) this.latency.add(performance.now() - startedMs);
-    if (!outcome.ok) return isStorageError(outcome.error, 'file-not-found') ? 'absent' : { failure: outcome.error };
-    try {
-      return parseXlMeta(outcome.value);
-    } catch (failure) {
-      return { failure };
-    }
+    if (outcome.ok) return outcome.value;
+    return isStorageError(outcome.error, 'file-not-found') ? 'absent' : { failure: outcome.error };
   }
 }
 
-function isMeta(response: DriveResponse | undefined): response is XlMeta {
+function isMeta(response: DriveResponse | undefined): response is XlExcerpt {
   return typeof response === 'object' && 'versions' in response;
 }
 

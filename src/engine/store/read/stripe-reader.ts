@@ -4,11 +4,12 @@
  */
 import { isStorageError, StorageError } from '../../../shared/base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
-import { parseXlMeta, type ObjectVersion } from '../../../shared/format/index.js';
+import type { ObjectVersion } from '../../../shared/format/index.js';
 import { outcomeOf } from '../outcomes.js';
 import type { ByteRange } from '../types.js';
 import type { BlockRead } from './block-plan.js';
 import { describeShard, distinctShards, type DriveShard, type StoredVersion } from './drive-shard.js';
+import { readVersions } from './drive-versions.js';
 import { isMultipart } from './etag-check.js';
 import { completeData, readShards, type Shards } from './good-shards.js';
 import { identifyShards } from './identify-shards.js';
@@ -171,7 +172,8 @@ export class StripeReader {
   async #checkRecord(assumed: DriveShard): Promise<ShardReader | undefined> {
     const { drive, source, index } = assumed;
     const { volume, path, entry } = this.#stored;
-    const meta = await outcomeOf(drive.readXlMeta(volume, path, { inline: entry.header.isInline }).then(parseXlMeta));
+    const { isInline, versionId } = entry.header;
+    const meta = await outcomeOf(readVersions(drive, volume, path, isInline, { versionIds: [versionId] }));
     const shard = meta.ok ? describeShard(this.#stored, { ...assumed, meta: meta.value }, source) : undefined;
     if (shard === undefined) return undefined;
     if (shard.index !== index) {

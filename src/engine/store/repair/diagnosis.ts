@@ -15,7 +15,7 @@ import { storedAs } from './heal-items.js';
 import { entryOf, type MetaResponse } from './object-state.js';
 import { survey, type HealSubject, type Survey } from './survey.js';
 import { onEachDrive } from '../outcomes.js';
-import { identityOf } from '../same-version.js';
+import { entriesWithId, identityOf } from '../same-version.js';
 
 export interface Diagnosis {
   /** Undefined if no drive has readable metadata. */
@@ -113,7 +113,9 @@ async function diagnoseWith(subject: HealSubject, look: Survey, evidence: Eviden
   const withoutQuorum = (entry: XlVersionEntry | undefined): Diagnosis | [] => {
     const diagnosis = diagnoseRemains(subject, look.responses, entry, evidence);
     // A power cut during a move can leave the source on some drives, without a record of its removal.
-    const hasMoved = entry && copies.some(({ header }) => supersedes(header, entry.header));
+    const hasMoved =
+      entry &&
+      entriesWithId(copies, entry.header.versionId).some(({ header }) => header.modTimeNs >= entry.header.modTimeNs);
     return diagnosis?.isLost && hasMoved
       ? { entry, isLost: false, reason: 'it has moved to another pool' }
       : (diagnosis ?? []);
@@ -131,9 +133,6 @@ async function diagnoseWith(subject: HealSubject, look: Survey, evidence: Eviden
     return { entry, isLost: true, reason: unrecoverableReason(surveyed, state) ?? '' };
   });
 }
-
-const supersedes = (copy: XlVersionEntry['header'], source: XlVersionEntry['header']): boolean =>
-  copy.versionId === source.versionId && copy.modTimeNs >= source.modTimeNs;
 
 async function intactInOtherPools(subject: HealSubject): Promise<XlVersionEntry[]> {
   const others = inUse(subject.context).pools.filter(({ index }) => index !== subject.set.poolIndex);

@@ -38,10 +38,11 @@ export function healItems(
   now: Survey,
 ): HealItem[] {
   if (now.versions.length === 0) return unreadableItem(subject, before, now, results[0]);
+  const initial = new Map(before.versions.map((version) => [version.state.versionId, version]));
   return now.versions.map((version, i) => {
     const { state } = version;
     const result = results[i] ?? { outcome: 'skipped', reason: '' };
-    const first = before.versions.find((one) => one.state.versionId === state.versionId) ?? version;
+    const first = initial.get(state.versionId) ?? version;
     const drives = subject.set.drives.map((_, slot): HealDrive => {
       const was = stateOn(first, slot);
       const isHealed = result.healed?.has(slot) === true;

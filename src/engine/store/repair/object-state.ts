@@ -5,7 +5,7 @@
 import { framedFileSize, shardFileSize, shardSize } from '../../../shared/erasure/index.js';
 import type { FileHash, ObjectVersion, XlMeta, XlVersionEntry } from '../../../shared/format/index.js';
 import { decideFreeVersion, decideVersion, type AgreedVersion, type DriveVersions } from '../quorum.js';
-import { sameHeader } from '../same-version.js';
+import { entriesWithId, sameHeader } from '../same-version.js';
 import type { HealDriveState } from './types.js';
 
 /** One drive's response for an object's xl.meta. */
@@ -90,9 +90,7 @@ function versionIdsOf(responses: readonly MetaResponse[]): string[] {
 }
 
 export function entryOf(response: MetaResponse, versionId: string): XlVersionEntry | undefined {
-  return response.kind === 'meta'
-    ? response.meta.versions.find(({ header }) => header.versionId === versionId)
-    : undefined;
+  return response.kind === 'meta' ? entriesWithId(response.meta.versions, versionId)[0] : undefined;
 }
 
 function metaState(response: MetaResponse, held: XlVersionEntry | undefined, { entry }: AgreedVersion): HealDriveState {

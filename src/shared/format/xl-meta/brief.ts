@@ -15,7 +15,7 @@ import { CHECKSUM_RECORD_KEY } from '../checksum-record.js';
 import { bufferOf } from '../msgpack/reader.js';
 import { nsToMs } from '../time.js';
 import { decodeVersion } from './decode-record.js';
-import { parseXlMetaIndex } from './file.js';
+import { parseXlMetaIndex, versionCountOf } from './file.js';
 import { parseHeader } from './header.js';
 import { findName, INLINE_DATA_KEY } from './meta-sys.js';
 import { REVISION_KEY } from './revision.js';
@@ -36,6 +36,7 @@ export interface BriefObject {
 
 /** The brief form of an xl.meta; undefined if a listing needs more than it holds. Throws metadata-corrupt. */
 export function briefOf(xlMeta: Uint8Array): Uint8Array | undefined {
+  if ((versionCountOf(xlMeta) ?? 1) > 1) return undefined;
   const { versions } = parseXlMetaIndex(xlMeta);
   const [entry] = versions;
   if (entry === undefined || versions.length > 1 || entry.header.type !== 'object') return undefined;

@@ -26,6 +26,7 @@
  * An object of 2016 to 2020 has an xl.json instead (xl-json.ts), and releases of 2020 and later may have renamed it to xl.meta: it is
  * read here as the file that a newer release would make of it, with one legacy version.
  */
+import { unlessStorageError } from '../../base/index.js';
 import { xxh64Low32 } from '../../hash/index.js';
 import { corrupt } from '../corrupt.js';
 import { decodeXlJson } from '../xl-json.js';
@@ -110,7 +111,7 @@ export function serializeXlMeta({ versions, inline }: XlMeta): Uint8Array {
   let sizeMax = inlineDataSizeMax(inline);
   for (const { headerBytes, record } of versions) sizeMax += headerBytes.length + record.length + 10;
   return writeXlMeta({
-    isCurrentFormat,
+    format: writtenFormat(isCurrentFormat),
     sizeMax,
     count: versions.length,
     writeVersions: (writer) => {
@@ -124,10 +125,15 @@ export function serializeXlMeta({ versions, inline }: XlMeta): Uint8Array {
   });
 }
 
+/** The versions of the headers and of the records in an index. */
+type IndexFormat = readonly [header: number, metadata: number];
+
+export const writtenFormat = (isCurrent: boolean): IndexFormat =>
+  isCurrent ? [HEADER_VERSION, METADATA_VERSION] : [OLD_HEADER_VERSION, OLD_METADATA_VERSION];
+
 /** The contents of a file; the callbacks write its sections. */
 interface Contents {
-  /** If false, headers are written in version 2. */
-  readonly isCurrentFormat: boolean;
+  readonly format: IndexFormat;
   /** Approximate size of the versions and inline data together. */
   readonly sizeMax: number;
   readonly count: number;
@@ -136,19 +142,11 @@ interface Contents {
   readonly writeInline: (writer: MsgpackWriter) => void;
 }
 
-export function writeXlMeta({
-  isCurrentFormat,
-  sizeMax,
-  count,
-  writeVersions,
-  inlineCount,
-  writeInline,
-}: Contents): Uint8Array {
+export function writeXlMeta({ format, sizeMax, count, writeVersions, inlineCount, writeInline }: Contents): Uint8Array {
   const writer = new MsgpackWriter(HEAD_SIZE + CRC_SIZE + 64 + sizeMax);
   writer.raw(Uint8Array.of(0x58, 0x4c, 0x32, 0x20, 1, 0, MINOR, 0));
   writer.bin32Length(0);
-  writer.uint(isCurrentFormat ? HEADER_VERSION : OLD_HEADER_VERSION);
-  writer.uint(isCurrentFormat ? METADATA_VERSION : OLD_METADATA_VERSION);
+  for (const version of format) writer.uint(version);
   writer.int(count);
   writeVersions(writer);
   const index = writer.view().subarray(HEAD_SIZE);
@@ -166,20 +164,49 @@ export function writeXlMeta({
  * of the inline data; undefined for any other file. Throws metadata-corrupt.
  */
 export function indexAsWritten(source: Uint8Array): WrittenIndex | undefined {
-  if (isXlJson(source)) return undefined;
-  const { bytes, minor, indexStart, indexEnd, inlineStart } = checkedSections(source);
-  if (minor !== MINOR) return undefined;
-  const reader = new MsgpackReader(bytes, indexStart, indexEnd);
-  const [header, metadata] = [reader.size(), reader.size()];
+  const index = openIndex(source);
+  if (index === undefined) return undefined;
+  const { reader, inlineStart } = index;
+  const [header, metadata] = index.format;
   const isCurrentFormat = header === HEADER_VERSION && metadata === METADATA_VERSION;
   if (!isCurrentFormat && !(header === OLD_HEADER_VERSION && metadata === OLD_METADATA_VERSION)) return undefined;
   return { reader, inlineStart, isCurrentFormat };
 }
 
-interface WrittenIndex {
+interface OpenIndex {
+  /** Positioned at the version count. */
   readonly reader: MsgpackReader;
   readonly inlineStart: number;
+  readonly format: IndexFormat;
+}
+
+interface WrittenIndex extends Omit<OpenIndex, 'format'> {
   readonly isCurrentFormat: boolean;
+}
+
+/** Undefined for a file without version headers, from before late 2021. Throws metadata-corrupt. */
+export function openIndex(source: Uint8Array): OpenIndex | undefined {
+  if (isXlJson(source)) return undefined;
+  const { bytes, minor, indexStart, indexEnd, inlineStart } = checkedSections(source);
+  if (minor !== MINOR) return undefined;
+  const reader = new MsgpackReader(bytes, indexStart, indexEnd);
+  return { reader, inlineStart, format: [reader.size(), reader.size()] };
+}
+
+/**
+ * The number of versions that a file claims in its first 32 bytes, which no checksum has confirmed. Undefined for a file
+ * without version headers, and for one that does not begin like an xl.meta.
+ */
+export function versionCountOf(start: Uint8Array): number | undefined {
+  if (isXlJson(start)) return undefined;
+  return unlessStorageError(() => {
+    const { bytes, minor, indexStart } = findSections(start);
+    if (minor !== MINOR) return undefined;
+    const reader = new MsgpackReader(bytes, indexStart);
+    reader.skip();
+    reader.skip();
+    return reader.size();
+  });
 }
 
 /** True for a JSON document: no xl.meta begins with `{`. */

@@ -147,6 +147,11 @@ export function versionIdAt(start: number): number {
   return start + 3;
 }
 
+/** Where the 8 bytes of the mod time are in a usual header. */
+export function modTimeAt(start: number): number {
+  return start + 20;
+}
+
 function isUsual(bytes: Buffer, start: number, end: number): boolean {
   return (
     end - start === USUAL_SIZE &&

@@ -24,6 +24,60 @@ export function parseInlineData(bytes: Uint8Array, offset: number): Map<string, 
   return inline;
 }
 
+/** A file that is too large to be read whole. */
+export interface FileBytes {
+  readonly size: number;
+  /** Returns the part of `target` that was filled. */
+  read(position: number, target: Uint8Array): Uint8Array;
+}
+
+/** More than the name of an entry and the head of its data take. */
+const ENTRY_HEAD_BYTES = 128;
+/** Reading this much costs about as much as one more system call. */
+const SKIPPED_BYTES_MIN = 8 * 1024;
+const WINDOW_BYTES = 64 * 1024;
+
+/**
+ * Like `parseInlineData`, for some entries only. The data of the others is skipped, unless it is small.
+ *
+ * @param names the wanted names, each with the ID of its version
+ */
+export function findInlineData(
+  file: FileBytes,
+  offset: number,
+  names: ReadonlyMap<string, string>,
+): Map<string, Uint8Array> {
+  const inline = new Map<string, Uint8Array>();
+  const missing = new Set(names.values());
+  const memory = Buffer.allocUnsafe(WINDOW_BYTES);
+  let windowAt = offset;
+  let window = file.read(offset, memory.subarray(0, ENTRY_HEAD_BYTES));
+  if (window[0] !== SECTION_VERSION) return inline;
+  try {
+    // The reader's end is that of the file, so that it can skip data beyond the window.
+    let reader = new MsgpackReader(window, 1, file.size - windowAt);
+    let lastLength = 0;
+    for (let left = reader.mapLength(); left > 0 && missing.size > 0; left--) {
+      if (reader.offset + ENTRY_HEAD_BYTES > window.length) {
+        windowAt += reader.offset;
+        window = file.read(windowAt, lastLength < SKIPPED_BYTES_MIN ? memory : memory.subarray(0, ENTRY_HEAD_BYTES));
+        reader = new MsgpackReader(window, 0, file.size - windowAt);
+      }
+      const name = reader.text();
+      const start = reader.offset;
+      reader.skip();
+      lastLength = reader.offset - start;
+      if (!names.has(name)) continue;
+      const value = new MsgpackReader(file.read(windowAt + start, Buffer.allocUnsafe(lastLength)));
+      inline.set(name, value.takeNil() ? new Uint8Array(0) : value.bin());
+      missing.delete(name);
+    }
+  } catch (error) {
+    if (!isStorageError(error, 'metadata-corrupt')) throw error;
+  }
+  return inline;
+}
+
 /** A byte range of the file: a version in the index, or its ID and data in this section. */
 export interface Piece {
   readonly start: number;

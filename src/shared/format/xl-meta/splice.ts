@@ -6,7 +6,7 @@ import { isStorageError } from '../../base/index.js';
 import { MsgpackReader } from '../msgpack/reader.js';
 import { MsgpackWriter } from '../msgpack/writer.js';
 import { uuidBytes, versionIdBytes } from '../uuid.js';
-import { indexAsWritten, writeXlMeta } from './file.js';
+import { indexAsWritten, writeXlMeta, writtenFormat } from './file.js';
 import { entryOfRecord } from './encode-record.js';
 import {
   compareHeaders,
@@ -114,7 +114,7 @@ export class SpliceableMeta {
     const at = next === undefined ? kept.length : this.#positionOf(next.entry, kept);
     const added = next === undefined ? 0 : next.entry.headerBytes.length + next.entry.record.length;
     return writeXlMeta({
-      isCurrentFormat: this.isCurrentFormat,
+      format: writtenFormat(this.isCurrentFormat),
       sizeMax: this.bytes.length + added + (next?.inline?.length ?? 0),
       count: kept.length + (next === undefined ? 0 : 1),
       writeVersions: (writer) => {
