@@ -69,6 +69,8 @@ export type OneChange = (
       readonly inline?: Uint8Array;
       /** Directory below `.minio.sys` holding this version's part files, renamed to `<object>/<dataDir>` at commit; absent for files created in this transaction. */
       readonly dataFrom?: string;
+      /** A client's write, which is refused with `metadata-full` if it would lengthen a history that is at its limit. */
+      readonly isLimited?: true;
     }
   | { readonly kind: 'remove'; readonly versionId: string }
 ) & {
@@ -138,7 +140,7 @@ export interface StagedTransaction {
    * was set.
    */
   readonly state: 'staged' | 'committed';
-  /** xl.meta as it will be after the commit; empty if the object is deleted; undefined once committed. */
+  /** xl.meta as it will be after the commit, without inline data; empty if the object is deleted; undefined once committed. */
   readonly xlMeta?: Uint8Array;
   /** Set for a change of several versions, if the drive has found the object as it was when that change was staged. */
   readonly isBaseCurrent?: true;

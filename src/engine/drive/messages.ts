@@ -44,6 +44,7 @@ export type PackedChange = (
       readonly record: BytesRef;
       readonly inline?: BytesRef;
       readonly dataFrom?: string;
+      readonly isLimited?: true;
     }
   | { readonly kind: 'remove'; readonly versionId: string }
 ) &

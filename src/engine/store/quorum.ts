@@ -2,6 +2,7 @@
  * Combines the responses of a set's drives into one outcome, by the thresholds of cluster/quorum.ts. Pure functions.
  */
 import {
+  errorMessage,
   getOrInsert,
   isStorageError,
   StorageError,
@@ -75,6 +76,14 @@ export function requireWriteQuorum(
       'bucket-cross-device',
       `${what} failed: the bucket ${named.bucket} is on another file system or subvolume than the rest of its drive; ` +
         'move its data into an ordinary directory of the drive',
+      details,
+    );
+  }
+  if (isBecauseOf('metadata-full')) {
+    const reason = errorMessage(failed.find((error) => isStorageError(error, 'metadata-full')));
+    throw new StorageError(
+      'versions-too-many',
+      `${what} failed: ${reason}; delete old versions, or expire them with a lifecycle rule`,
       details,
     );
   }

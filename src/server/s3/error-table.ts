@@ -87,6 +87,10 @@ export const S3_ERRORS = {
     status: 400,
     message: 'Your POST request fields preceding the upload file were too large.',
   },
+  MaxVersionsExceeded: {
+    status: 400,
+    message: 'The key has reached the limit of its history. Delete old versions and try again.',
+  },
   MetadataTooLarge: { status: 400, message: 'Your metadata headers exceed the maximum allowed metadata size.' },
   MethodNotAllowed: { status: 405, message: 'The specified method is not allowed against this resource.' },
   MissingContentLength: { status: 411, message: 'You must provide the Content-Length HTTP header.' },

@@ -62,6 +62,7 @@ export {
   parseXlMeta,
   parseXlMetaIndex,
   serializeXlMeta,
+  versionCountOf,
   versionHeadersOf,
   xlMetaFileVersion,
   xlMetaIndexLength,

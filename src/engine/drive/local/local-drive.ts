@@ -322,7 +322,7 @@ export class LocalDrive implements Drive {
 
   #pack(change: OneChange): PackedChange {
     if (change.kind === 'remove') return change;
-    const { entry, inline, dataFrom, freeVersionId } = change;
+    const { entry, inline, dataFrom, isLimited, freeVersionId } = change;
     const { signature, ...header } = entry.header;
     return {
       kind: 'put',
@@ -332,6 +332,7 @@ export class LocalDrive implements Drive {
       record: this.#link.pack(entry.record),
       ...(inline !== undefined && { inline: this.#link.pack(inline) }),
       ...(dataFrom !== undefined && { dataFrom }),
+      ...(isLimited && { isLimited }),
       ...(freeVersionId !== undefined && { freeVersionId }),
     };
   }

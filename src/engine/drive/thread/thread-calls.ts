@@ -291,7 +291,7 @@ export class ThreadCalls {
 
 function unpack(change: PackedChange, buffers: readonly ArrayBuffer[]): OneChange {
   if (change.kind === 'remove') return change;
-  const { header, signature, headerBytes, record, inline, dataFrom, freeVersionId } = change;
+  const { header, signature, headerBytes, record, inline, dataFrom, isLimited, freeVersionId } = change;
   return {
     kind: 'put',
     entry: {
@@ -301,6 +301,7 @@ function unpack(change: PackedChange, buffers: readonly ArrayBuffer[]): OneChang
     },
     ...(inline !== undefined && { inline: bytesAt(buffers, inline) }),
     ...(dataFrom !== undefined && { dataFrom }),
+    ...(isLimited && { isLimited }),
     ...(freeVersionId !== undefined && { freeVersionId }),
   };
 }

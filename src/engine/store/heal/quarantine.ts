@@ -28,6 +28,7 @@ import {
 } from '../../../shared/format/index.js';
 import { isClosedPool, locate, lockName, objectRef, withLock, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
+import { readVersions } from '../read/drive-versions.js';
 import { changeDrive, type LockedObject } from './change-drive.js';
 import type { Remnant, DanglingVersion } from '../repair/heal-options.js';
 import {
@@ -232,7 +233,7 @@ export class DriveQuarantine implements Quarantine {
   /** Copies the metadata, moves the data, then removes the version: a crash loses nothing and can be retried. */
   async #move(locked: LockedObject, drive: Drive, versionId: string, id: string, info: EntryInfo): Promise<void> {
     const { volume, path } = locked.subject;
-    const meta = parseXlMeta(await drive.readXlMeta(volume, path, { inline: true }));
+    const meta = await readVersions(drive, volume, path, true, { versionIds: [versionId], allRecords: true });
     const entry = meta.versions.find(({ header }) => header.versionId === versionId);
     if (entry === undefined) return;
     // Without the lock, what was just read may be a newer object.

@@ -49,7 +49,7 @@ export async function standingOf(
   const isUnknown = looks.some(({ responses }) => responses.filter(isSilent).length >= halfOf(responses.length));
   const versions = looks.flatMap((look) => look.versions).filter((one) => !isHidden(entryIn(one)));
   const later = versions.filter((one) => entryIn(one).header.modTimeNs > lostNs);
-  const same = versions.filter((one) => one.state.versionId === versionId && !later.includes(one));
+  const same = versions.filter((one) => one.state.versionId === versionId && entryIn(one).header.modTimeNs <= lostNs);
   const hasRemains =
     same.length > 0 ||
     looks.some(({ responses }) => responses.some(({ kind }) => kind !== 'meta' && kind !== 'absent'));

@@ -256,6 +256,7 @@ async function commit(
       return {
         kind: 'put',
         entry: withShardIndex(entry, distribution[slot] ?? 0),
+        isLimited: true,
         ...(contributions[slot] === 'parts' && { dataFrom: `${directory}/${version.dataDir}` }),
       };
     });

@@ -5,7 +5,7 @@ import type { ChangedName, Drive, StagedTransaction } from '../../drive/index.js
 import { parseXlMeta, type XlVersionEntry } from '../../../shared/format/index.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import { decideVersion } from '../quorum.js';
-import { sameBytes, sameVersions } from '../same-version.js';
+import { entriesWithId, sameBytes, sameVersions } from '../same-version.js';
 
 export interface Leftover {
   readonly drive: Drive;
@@ -96,7 +96,9 @@ export async function isStillNext(drive: Drive, transaction: StagedTransaction):
 }
 
 function contains(entries: readonly XlVersionEntry[], wanted: XlVersionEntry): boolean {
-  return entries.some((entry) => sameBytes(entry.headerBytes, wanted.headerBytes));
+  return entriesWithId(entries, wanted.header.versionId).some((entry) =>
+    sameBytes(entry.headerBytes, wanted.headerBytes),
+  );
 }
 
 /** The versions of a staged xl.meta: empty if the object is being removed, undefined if it is unreadable. */

@@ -1,7 +1,7 @@
 /**
  * Heals an xl.meta that is unreadable on some drives: rewrites it if the object exists, removes it if it is deleted.
  */
-import { errorMessage } from '../../../shared/base/index.js';
+import { errorMessage, inSlices } from '../../../shared/base/index.js';
 import { halfOf, type Held } from '../../cluster/index.js';
 import { serializeXlMeta, type XlMeta, type XlVersionEntry } from '../../../shared/format/index.js';
 import { outcomeOf } from '../outcomes.js';
@@ -24,7 +24,7 @@ export async function rewriteDamaged(subject: HealSubject, look: Survey, lock: H
   await lock.check();
   const written = await Promise.all(
     damaged.map(async (slot) => {
-      const meta = completeMeta(agreed, slot);
+      const meta = await completeMeta(agreed, slot);
       const drive = set.drives[slot];
       return (
         meta !== undefined &&
@@ -37,10 +37,10 @@ export async function rewriteDamaged(subject: HealSubject, look: Survey, lock: H
 }
 
 /** The xl.meta that a drive should have; undefined where inline data cannot be rebuilt. */
-function completeMeta(agreed: readonly SurveyedVersion[], slot: number): XlMeta | undefined {
+async function completeMeta(agreed: readonly SurveyedVersion[], slot: number): Promise<XlMeta | undefined> {
   const versions: XlVersionEntry[] = [];
   const inline = new Map<string, Uint8Array>();
-  for (const one of agreed) {
+  for await (const one of inSlices(agreed)) {
     if (one.state.kind !== 'agreed') continue;
     const streams = inlineStreams(one, one.state, [slot]);
     if (streams === undefined) return undefined;

@@ -7,6 +7,7 @@ import {
   isHidden,
   SYSTEM_VOLUME,
   tierAloneOf,
+  type Version,
   type XlVersionEntry,
 } from '../../../shared/format/index.js';
 import { REDUCED_REDUNDANCY } from '../commit/shape.js';
@@ -61,7 +62,11 @@ export function healItems(
       versionId: state.versionId,
       isDeleteMarker: header.type === 'delete-marker',
       ...(header.isFreeVersion && { isFreeVersion: true }),
-      ...(storedAs(entry) ?? { size: 0, dataShards: 0, parityShards: 0 }),
+      ...((state.kind === 'agreed' ? shapeOf(state.agreed.version) : storedAs(entry)) ?? {
+        size: 0,
+        dataShards: 0,
+        parityShards: 0,
+      }),
       ...(state.kind === 'agreed' &&
         state.agreed.version.kind === 'object' &&
         tierAloneOf(state.agreed.version) !== undefined && { isOnTier: true }),
@@ -74,12 +79,15 @@ export function healItems(
   });
 }
 
+type StoredShape = Pick<HealItem, 'size' | 'dataShards' | 'parityShards' | 'isReduced'>;
+
 /** Undefined for a delete marker and for an unreadable record. */
-export function storedAs(
-  entry: XlVersionEntry,
-): Pick<HealItem, 'size' | 'dataShards' | 'parityShards' | 'isReduced'> | undefined {
+export function storedAs(entry: XlVersionEntry): StoredShape | undefined {
   if (entry.header.type === 'delete-marker') return undefined;
-  const version = unlessStorageError(() => decodeVersion(entry), 'metadata-corrupt');
+  return shapeOf(unlessStorageError(() => decodeVersion(entry), 'metadata-corrupt'));
+}
+
+function shapeOf(version: Version | undefined): StoredShape | undefined {
   if (version?.kind !== 'object') return undefined;
   const { dataShards, parityShards } = version.erasure;
   const isReduced = findName(version.metaUser, 'x-amz-storage-class') === REDUCED_REDUNDANCY;

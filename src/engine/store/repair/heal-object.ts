@@ -1,20 +1,21 @@
 /**
- * Heals one object of a set, version by version: writes what the quorum agrees on to every online drive where it is
+ * Heals the versions of one object of a set: writes what the quorum agrees on to every online drive where it is
  * missing, outdated or corrupted. Nothing readable is ever deleted here: dangling versions are passed to `onDangling`.
  */
-import { orUndefined } from '../../../shared/base/index.js';
+import { inSlices, orUndefined } from '../../../shared/base/index.js';
 import { withCurrentDrives, type Held } from '../../cluster/index.js';
-import { isHidden, type XlVersionEntry } from '../../../shared/format/index.js';
+import { isHidden } from '../../../shared/format/index.js';
 import { withLock } from '../context.js';
 import { hasUnreadable } from './diagnosis.js';
-import { healVersionOnDrives } from './heal-version.js';
+import { removeVersions, type StaleVersion } from './drive-changes.js';
+import { healVersionsOnDrives } from './heal-version.js';
 import { REMNANT, healRemnants, remnantsOf, rewriteDamaged } from './damaged-metadata.js';
 import { healItems, type VersionResult } from './heal-items.js';
-import type { MetaResponse } from './object-state.js';
+import { entryOf } from './object-state.js';
 import { survey, type HealSubject, type Survey, type SurveyedVersion } from './survey.js';
 import type { HealItem } from './types.js';
 import { isCertain, isHealthy, classifyVersion } from './classify.js';
-import type { Assessment, LockedHealOptions, ObjectHealOptions } from './heal-options.js';
+import type { Assessment, DanglingAction, LockedHealOptions, ObjectHealOptions } from './heal-options.js';
 
 /**
  * Returns an item for each version on any drive, or none if no drive has the object. Never rejects for drive errors;
@@ -90,13 +91,9 @@ async function healLocked(subject: HealSubject, options: LockedHealOptions): Pro
   const remnant = await healRemnants(subject, options, before, assessment?.lost.get(''));
   const isChanged = remnant !== undefined || (await rewriteDamaged(subject, before, options.lock));
   const now = isChanged ? await survey(subject, options.scan) : before;
-  const results: VersionResult[] = remnant === undefined ? [] : [remnant];
-  let isDamaged = false;
-  for (const version of now.versions) {
-    const result = await healVersion(subject, options, now, version, assessment);
-    isDamaged ||= result.isDamaged === true;
-    results.push(result);
-  }
+  const ofVersions = await healVersions(subject, options, now, assessment);
+  const results = remnant === undefined ? ofVersions : [remnant, ...ofVersions];
+  const isDamaged = ofVersions.some((result) => result.isDamaged === true);
   const items = withLosses(healItems(subject, before, results, now), assessment);
   await assessment?.keep(new Set(items.flatMap(({ outcome, versionId }) => (outcome === 'healed' ? [] : versionId))));
   const isBare =
@@ -114,8 +111,9 @@ async function healLocked(subject: HealSubject, options: LockedHealOptions): Pro
   if (!isDamaged || options.scan !== 'normal') return { items, unresponsive: unresponsiveSlots(now) };
   // The rebuild found bitrot that a size check does not detect.
   const { items: again, unresponsive } = await healLocked(subject, { ...options, scan: 'deep' });
+  const firstItems = new Map(items.map((item) => [item.versionId, item]));
   const both = again.map((item) => {
-    const first = items.find(({ versionId }) => versionId === item.versionId);
+    const first = firstItems.get(item.versionId);
     const drives = item.drives.map((drive, slot) =>
       drive.before === 'ok' ? { ...drive, before: first?.drives[slot]?.before ?? drive.before } : drive,
     );
@@ -133,17 +131,38 @@ function unresponsiveSlots({ responses, versions }: Survey): ReadonlySet<number>
   );
 }
 
-async function healVersion(
+/** Returns a result for each version of the survey, in its order. */
+async function healVersions(
   subject: HealSubject,
   options: LockedHealOptions,
-  initial: Survey,
-  version: SurveyedVersion,
+  look: Survey,
   assessment: Assessment | undefined,
-): Promise<VersionResult> {
+): Promise<VersionResult[]> {
+  const found = look.versions.map((version) => ({ version, result: classifyVersion(version, look, subject.set.size) }));
+  const healable = found.flatMap(({ version, result }) => (result.outcome === 'healable' ? version : []));
+  // First, because a dangling version takes its data directory along unless a healed version on the drive shares it.
+  const results = await healVersionsOnDrives(subject, options, healable);
+  const stale: StaleVersion[] = [];
+  for await (const { version, result } of inSlices(found)) {
+    const { versionId } = version.state;
+    if (result.outcome === 'healable') continue;
+    const holders = look.responses.flatMap((response, slot) => (entryOf(response, versionId) ? [slot] : []));
+    const action = await handleIfDangling(subject, options, { version, result, holders }, assessment);
+    if (action.isStale === true) stale.push({ versionId, holders, reason: action.reason });
+    else results.set(versionId, action);
+  }
+  for (const [versionId, result] of await removeVersions(subject, stale, options.lock)) results.set(versionId, result);
+  return look.versions.map(({ state }) => results.get(state.versionId) ?? { outcome: 'skipped', reason: '' });
+}
+
+/** Returns `result` for a version that is not dangling. */
+async function handleIfDangling(
+  subject: HealSubject,
+  options: LockedHealOptions,
+  { version, result, holders }: { version: SurveyedVersion; result: VersionResult; holders: readonly number[] },
+  assessment: Assessment | undefined,
+): Promise<VersionResult & DanglingAction> {
   const { state } = version;
-  const result = classifyVersion(version, initial, subject.set.size);
-  if (result.outcome === 'healable' && state.kind === 'agreed')
-    return healVersionOnDrives(subject, options, version, state);
   const entry = state.kind === 'agreed' ? state.agreed.entry : state.entry;
   const loss = assessment?.lost.get(state.versionId);
   const isSplit = loss !== undefined && state.kind === 'undecided';
@@ -152,7 +171,6 @@ async function healVersion(
   // The remains are the only evidence of a loss until the list has it.
   const isUndecided = loss === undefined && assessment?.harmless.has(state.versionId) === false && !isHidden(entry);
   if (isUndecided || loss?.state === 'unsaved') return { ...result, isUndecided };
-  const holders = initial.responses.flatMap((response, slot) => (holds(response, entry) ? [slot] : []));
   return options.onDangling({
     subject,
     lock: options.lock,
@@ -162,8 +180,4 @@ async function healVersion(
     result,
     loss,
   });
-}
-
-function holds(response: MetaResponse, { header }: XlVersionEntry): boolean {
-  return response.kind === 'meta' && response.meta.versions.some((held) => held.header.versionId === header.versionId);
 }

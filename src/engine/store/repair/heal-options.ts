@@ -20,11 +20,14 @@ export interface ObjectHealOptions {
     | ((subject: HealSubject, look: Survey, options: ObjectHealOptions) => Promise<Assessment>)
     | undefined;
   /** Handles a dangling version, which can never be read again. The caller holds the object's lock. */
-  readonly onDangling?:
-    | ((dangling: DanglingVersion) => Promise<Pick<VersionResult, 'outcome' | 'reason' | 'failures'>>)
-    | undefined;
+  readonly onDangling?: ((dangling: DanglingVersion) => Promise<DanglingAction>) | undefined;
   /** Handles a deletion's remnant. The caller holds the object's lock. */
   readonly onRemnant?: ((remnant: Remnant) => Promise<Pick<VersionResult, 'outcome' | 'reason'>>) | undefined;
+}
+
+export interface DanglingAction extends Pick<VersionResult, 'outcome' | 'reason' | 'failures'> {
+  /** The heal is to remove the version from its holders, together with the other stale ones. */
+  readonly isStale?: true;
 }
 
 export interface Loss {

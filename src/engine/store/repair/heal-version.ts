@@ -1,75 +1,146 @@
-/** Writes a version that the set agrees on to the drives where it is missing, outdated or corrupted. */
-import { isStorageError, StorageError } from '../../../shared/base/index.js';
-import type { Held } from '../../cluster/index.js';
-import type { Drive, StageResult, VersionChange } from '../../drive/index.js';
-import { SYSTEM_VOLUME, withShardIndex } from '../../../shared/format/index.js';
+/** Writes versions that the set agrees on to the drives where they are missing, outdated or corrupted. */
+import { getOrInsert, inSlices, StorageError } from '../../../shared/base/index.js';
+import type { Drive, OneChange, VersionChange } from '../../drive/index.js';
+import { withShardIndex } from '../../../shared/format/index.js';
 import { outcomeOf } from '../outcomes.js';
-import type { Outcome } from '../quorum.js';
 import { Latency } from '../read/latency.js';
-import { stageOver } from '../commit/stage-over.js';
+import { batchSize, changeVersions } from './drive-changes.js';
 import { failureReason, type VersionResult } from './heal-items.js';
 import type { LockedHealOptions } from './heal-options.js';
-import { createMissingDirectory } from './lost-buckets.js';
 import { driveState } from './object-state.js';
 import { rebuildInline } from './rebuild-inline.js';
 import { rebuildParts } from './rebuild.js';
 import type { AgreedState, HealSubject, SurveyedVersion } from './survey.js';
 import { needsNoAction } from './classify.js';
 
-export async function healVersionOnDrives(
+/** The most object data in a transaction of several versions: the work that a failure or a stop discards. */
+const BATCH_BYTES_MAX = 256 * 1024 * 1024;
+
+interface Repair {
+  readonly version: SurveyedVersion;
+  readonly state: AgreedState;
+  /** The drives that need it, by slot. */
+  readonly wanting: ReadonlyMap<number, Drive>;
+}
+
+/** Heals `healable` versions, in their order. Returns the results by version ID. Throws aborted. */
+export async function healVersionsOnDrives(
   subject: HealSubject,
   options: LockedHealOptions,
-  version: SurveyedVersion,
-  state: AgreedState,
-): Promise<VersionResult> {
-  const { context, set, volume, path } = subject;
-  const wanting = new Map<number, Drive>();
-  set.drives.forEach((drive, slot) => {
-    if (drive !== undefined && !needsNoAction(driveState(state.metas[slot] ?? 'unknown', version.data[slot])))
-      wanting.set(slot, drive);
+  versions: readonly SurveyedVersion[],
+): Promise<Map<string, VersionResult>> {
+  const repairs = versions.flatMap((version): Repair | [] => {
+    const { state, data } = version;
+    if (state.kind !== 'agreed') return [];
+    const wanting = new Map<number, Drive>();
+    for (const [slot, drive] of subject.set.drives.entries())
+      if (drive !== undefined && !needsNoAction(driveState(state.metas[slot] ?? 'unknown', data[slot])))
+        wanting.set(slot, drive);
+    return { version, state, wanting };
   });
-  const transaction = context.random.uuid();
-  const failures = new Map<number, unknown>();
-  let isDamaged = false;
-  const settle = (): Promise<unknown> =>
-    Promise.all([...wanting.values()].map((drive) => outcomeOf(drive.settle(transaction))));
-  try {
-    const { agreed } = state;
-    const streams = inlineStreams(version, state, [...wanting.keys()]);
-    if (streams === undefined) return { outcome: 'failed', reason: 'its data cannot be rebuilt', isDamaged: true };
-    if (agreed.version.kind === 'object' && version.storage === 'parts') {
-      const targets = new Map([...wanting].filter(([slot]) => version.data[slot] !== 'ok'));
-      if (targets.size > 0) {
-        const rebuilt = await rebuildParts({
-          volume,
-          path,
-          version: agreed.version,
-          sources: version.shards,
-          targets,
-          transaction,
-          latency: new Latency(),
-          signal: options.signal,
-        });
-        for (const [slot, error] of rebuilt.failures) failures.set(slot, error);
-        isDamaged = rebuilt.damaged.size > 0;
-      }
+  const results = new Map<string, VersionResult>();
+  const size = await batchSize(new Set(drivesOf(repairs).values()), repairs.length);
+  for (const batch of batchesOf(repairs, size)) await healBatch(subject, options, batch, results);
+  return results;
+}
+
+const drivesOf = (repairs: readonly Repair[]): Map<number, Drive> =>
+  new Map(repairs.flatMap(({ wanting }) => [...wanting]));
+
+/** Versions that share a data directory, as copies in place do, cannot both write it in one transaction. */
+function* batchesOf(repairs: readonly Repair[], size: number): Generator<Repair[]> {
+  let batch: Repair[] = [];
+  let bytes = 0;
+  const dataDirs = new Set<string>();
+  for (const repair of repairs) {
+    const { version } = repair.state.agreed;
+    const object = version.kind === 'object' && repair.version.storage !== 'none' ? version : undefined;
+    const isFull = batch.length === size || (object !== undefined && bytes + object.size > BATCH_BYTES_MAX);
+    if (batch.length > 0 && (isFull || (object !== undefined && dataDirs.has(object.dataDir)))) {
+      yield batch;
+      [batch, bytes] = [[], 0];
+      dataDirs.clear();
     }
-    await Promise.all(
-      [...wanting].map(async ([slot, drive]) => {
-        if (failures.has(slot)) return;
-        const outcome = await outcomeOf(
-          replace(subject, drive, transaction, changeFor(version, state, slot, streams), options.lock),
-        );
-        if (!outcome.ok) failures.set(slot, outcome.error);
-      }),
-    );
-  } catch (error) {
-    if (!(error instanceof StorageError) || error.code === 'aborted') throw error;
-    return { outcome: 'failed', reason: error.message, isDamaged: error.code === 'read-quorum' };
-  } finally {
-    await settle();
+    batch.push(repair);
+    bytes += object?.size ?? 0;
+    if (object !== undefined) dataDirs.add(object.dataDir);
   }
-  return { ...resultOf(failures, wanting), isDamaged };
+  if (batch.length > 0) yield batch;
+}
+
+/**
+ * One transaction on each drive. A commit would also move the incomplete part files of a version whose rebuild has failed,
+ * so the transaction is then dropped, and the other versions are healed without that one.
+ */
+async function healBatch(
+  subject: HealSubject,
+  options: LockedHealOptions,
+  batch: readonly Repair[],
+  results: Map<string, VersionResult>,
+): Promise<void> {
+  const transaction = subject.context.random.uuid();
+  const drives = drivesOf(batch);
+  const changes = new Map<number, OneChange[]>();
+  const failures = new Map<number, unknown>();
+  const prepared = new Map<Repair, { readonly isDamaged: boolean }>();
+  let failedAt: number | undefined;
+  try {
+    for await (const [at, repair] of inSlices(batch.entries())) {
+      const { version, state, wanting } = repair;
+      const streams = inlineStreams(version, state, [...wanting.keys()]);
+      if (streams === undefined) {
+        results.set(state.versionId, { outcome: 'failed', reason: 'its data cannot be rebuilt', isDamaged: true });
+        continue;
+      }
+      const rebuilt = await outcomeOf(writeParts(subject, repair, transaction, failures, options.signal));
+      if (!rebuilt.ok) {
+        const { error } = rebuilt;
+        if (!(error instanceof StorageError) || error.code === 'aborted') throw error;
+        const isDamaged = error.code === 'read-quorum';
+        results.set(state.versionId, { outcome: 'failed', reason: error.message, isDamaged });
+        failedAt = at;
+        break;
+      }
+      prepared.set(repair, rebuilt.value);
+      for (const slot of wanting.keys())
+        getOrInsert(changes, slot, () => []).push(changeFor(version, state, slot, streams));
+    }
+    const commit = async ([slot, drive]: [number, Drive]): Promise<void> => {
+      const own = changes.get(slot);
+      if (own === undefined || failures.has(slot)) return;
+      const outcome = await outcomeOf(changeVersions(subject, drive, transaction, own, options.lock));
+      if (!outcome.ok) failures.set(slot, outcome.error);
+    };
+    if (failedAt === undefined) await Promise.all([...drives].map(commit));
+  } finally {
+    await Promise.all([...drives.values()].map((drive) => outcomeOf(drive.settle(transaction))));
+  }
+  if (failedAt !== undefined) {
+    for (const rest of [batch.slice(0, failedAt), batch.slice(failedAt + 1)])
+      if (rest.length > 0) await healBatch(subject, options, rest, results);
+    return;
+  }
+  for (const [{ state, wanting }, { isDamaged }] of prepared) {
+    const own = new Map([...failures].filter(([slot]) => wanting.has(slot)));
+    results.set(state.versionId, { ...resultOf(own, wanting), isDamaged });
+  }
+}
+
+/** Adds the drives that fail to `failures`, and skips those that are in it. Throws what `rebuildParts` throws. */
+async function writeParts(
+  { volume, path }: HealSubject,
+  { version: { storage, data, shards }, state, wanting }: Repair,
+  transaction: string,
+  failures: Map<number, unknown>,
+  signal: AbortSignal | undefined,
+): Promise<{ readonly isDamaged: boolean }> {
+  const { version } = state.agreed;
+  const targets = new Map([...wanting].filter(([slot]) => data[slot] !== 'ok' && !failures.has(slot)));
+  if (version.kind !== 'object' || storage !== 'parts' || targets.size === 0) return { isDamaged: false };
+  const latency = new Latency();
+  const rebuilt = await rebuildParts({ volume, path, version, sources: shards, targets, transaction, latency, signal });
+  for (const [slot, error] of rebuilt.failures) failures.set(slot, error);
+  return { isDamaged: rebuilt.damaged.size > 0 };
 }
 
 function resultOf(failures: ReadonlyMap<number, unknown>, wanting: ReadonlyMap<number, Drive>): VersionResult {
@@ -93,25 +164,6 @@ export function changeFor(
   // Uniform numbering by slot is kept: mixed records would have to be resolved by decoding.
   const recorded = isNumberedBySlot === true ? slot + 1 : shardIndex;
   return { kind: 'put', entry: withShardIndex(entry, recorded), ...(inline && { inline }) };
-}
-
-async function replace(
-  { set, volume, path, onLostBucket }: HealSubject,
-  drive: Drive,
-  transaction: string,
-  change: VersionChange,
-  lock: Held,
-): Promise<void> {
-  const stage = (): Promise<Outcome<StageResult>> =>
-    outcomeOf(stageOver(drive, transaction, volume, path, change, () => lock.signal.aborted));
-  let staged = await stage();
-  if (!staged.ok && isStorageError(staged.error, 'volume-not-found') && volume !== SYSTEM_VOLUME) {
-    // The object has a quorum, so its bucket exists.
-    await outcomeOf(createMissingDirectory(set, set.drives.indexOf(drive), volume, onLostBucket, lock));
-    staged = await stage();
-  }
-  if (!staged.ok) throw staged.error;
-  await lock.on(drive).commit(transaction);
 }
 
 /**

@@ -33,39 +33,48 @@ export type VersionState = {
 const DISPUTED = 'the drives hold different metadata for it, and the offline drives are needed to choose';
 
 /** Every version that some drive holds, newest first. */
-export function versionStates(responses: readonly MetaResponse[]): VersionState[] {
+export function* versionStates(responses: readonly MetaResponse[], onlyVersionId?: string): Generator<VersionState> {
   const reports = responses.map(versionsOfResponse);
-  return versionIdsOf(responses).flatMap((versionId): VersionState | [] => {
-    const holders = responses.map((response) => entryOf(response, versionId));
-    const [entry] = holders
-      .flatMap((held) => (held === undefined ? [] : [held]))
-      .sort((a, b) => Number(b.header.modTimeNs - a.header.modTimeNs));
-    if (entry === undefined) throw new Error('assertion failed: a version id comes from some drive');
-    const agreedState = (agreed: AgreedVersion): VersionState => ({
-      kind: 'agreed',
-      versionId,
-      agreed,
-      metas: responses.map((response, slot) => metaState(response, holders[slot], agreed)),
-    });
-    if (entry.header.isFreeVersion) {
-      const agreed = decideFreeVersion(reports, versionId);
-      return agreed === undefined ? [] : agreedState(agreed);
-    }
-    const decision = decideVersion(reports, versionId);
-    // A heal would spread the guess, and destroy the evidence that the other drives can add.
-    const isGuess = decision.kind === 'found' && decision.agreed.isDisputed === true && responses.some(isUnresponsive);
-    if (decision.kind === 'found' && !isGuess) return agreedState(decision.agreed);
-    const metas = responses.map((response, slot): HealDriveState =>
-      holders[slot] !== undefined
-        ? 'ok'
-        : response.kind === 'meta' || response.kind === 'absent'
-          ? 'missing'
-          : response.kind,
-    );
-    return decision.kind === 'absent'
-      ? { kind: 'dangling', versionId, entry, metas }
-      : { kind: 'undecided', versionId, entry, metas, reason: decision.kind === 'found' ? DISPUTED : decision.reason };
+  for (const versionId of versionIdsOf(responses)) {
+    const state = (onlyVersionId ?? versionId) === versionId ? versionState(responses, reports, versionId) : undefined;
+    if (state !== undefined) yield state;
+  }
+}
+
+function versionState(
+  responses: readonly MetaResponse[],
+  reports: readonly DriveVersions[],
+  versionId: string,
+): VersionState | undefined {
+  const holders = responses.map((response) => entryOf(response, versionId));
+  const [entry] = holders
+    .flatMap((held) => (held === undefined ? [] : [held]))
+    .sort((a, b) => Number(b.header.modTimeNs - a.header.modTimeNs));
+  if (entry === undefined) throw new Error('assertion failed: a version id comes from some drive');
+  const agreedState = (agreed: AgreedVersion): VersionState => ({
+    kind: 'agreed',
+    versionId,
+    agreed,
+    metas: responses.map((response, slot) => metaState(response, holders[slot], agreed)),
   });
+  if (entry.header.isFreeVersion) {
+    const agreed = decideFreeVersion(reports, versionId);
+    return agreed && agreedState(agreed);
+  }
+  const decision = decideVersion(reports, versionId);
+  // A heal would spread the guess, and destroy the evidence that the other drives can add.
+  const isGuess = decision.kind === 'found' && decision.agreed.isDisputed === true && responses.some(isUnresponsive);
+  if (decision.kind === 'found' && !isGuess) return agreedState(decision.agreed);
+  const metas = responses.map((response, slot): HealDriveState =>
+    holders[slot] !== undefined
+      ? 'ok'
+      : response.kind === 'meta' || response.kind === 'absent'
+        ? 'missing'
+        : response.kind,
+  );
+  return decision.kind === 'absent'
+    ? { kind: 'dangling', versionId, entry, metas }
+    : { kind: 'undecided', versionId, entry, metas, reason: decision.kind === 'found' ? DISPUTED : decision.reason };
 }
 
 function isUnresponsive({ kind }: MetaResponse): boolean {

@@ -7,7 +7,6 @@ import {
   entryDataDir,
   findName,
   NULL_VERSION_ID,
-  parseXlMeta,
   serializeXlMeta,
   SYSTEM_VOLUME,
   tierAloneOf,
@@ -17,6 +16,7 @@ import { writeQuorum, type Held } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import type { ObjectRef } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
+import { readVersions } from '../read/drive-versions.js';
 import type { FoundVersion } from '../read/read-version.js';
 import type { HealFailure } from './types.js';
 
@@ -102,7 +102,7 @@ export async function quarantineShards(
     throw new StorageError('write-quorum', message, { bucket, key, versionId });
   };
   const prepare = async (drive: Drive): Promise<{ drive: Drive; dataDir: string | undefined }> => {
-    const meta = parseXlMeta(await drive.readXlMeta(bucket, path, { inline: true }));
+    const meta = await readVersions(drive, bucket, path, true, { versionIds: [versionId], allRecords: true });
     const entry = meta.versions.find(({ header }) => header.versionId === versionId);
     if (entry === undefined) throw new StorageError('file-not-found', `${drive.endpoint} lacks the version`);
     const inline = meta.inline.get(versionId);

@@ -1,15 +1,15 @@
 /** Surveys one object on the drives of a set: its metadata, and whether its data is present and intact. */
-import { StorageError, isStorageError, withLimit } from '../../../shared/base/index.js';
+import { StorageError, inSlices, isStorageError, withLimit } from '../../../shared/base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
   LEGACY_DATA_DIR,
   decodeVersion,
   isPurged,
-  parseXlMeta,
   tierAloneOf,
   tierOf,
   type ObjectVersion,
+  type VersionSelection,
 } from '../../../shared/format/index.js';
 import type { StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
@@ -22,6 +22,7 @@ import {
   type RecordedVersion,
   type StoredVersion,
 } from '../read/drive-shard.js';
+import { readVersions } from '../read/drive-versions.js';
 import { isMultipart } from '../read/etag-check.js';
 import { isDecodable } from '../read/held-stripes.js';
 import { areNumberedBySlot, identifyShards } from '../read/identify-shards.js';
@@ -71,15 +72,19 @@ const BUSY_WAIT_MS = 2000;
 /** Queries every drive. Rejects only on bugs. */
 export async function survey(subject: HealSubject, scan: HealScan, onlyVersionId?: string): Promise<Survey> {
   const { set } = subject;
-  const responses = await Promise.all(set.drives.map((drive) => queryMeta(subject, drive)));
+  const only = onlyVersionId === undefined ? undefined : { versionIds: [onlyVersionId], allRecords: true };
+  const responses = await Promise.all(set.drives.map((drive) => queryMeta(subject, drive, only)));
   const versions: SurveyedVersion[] = [];
-  for (const state of versionStates(responses))
-    if ((onlyVersionId ?? state.versionId) === state.versionId)
-      versions.push(await surveyVersion(subject, responses, state, scan));
+  for await (const state of inSlices(versionStates(responses, onlyVersionId)))
+    versions.push(await surveyVersion(subject, responses, state, scan));
   return { responses, versions };
 }
 
-async function queryMeta({ context, set, volume, path }: HealSubject, drive: Drive | undefined): Promise<MetaResponse> {
+async function queryMeta(
+  { context, set, volume, path }: HealSubject,
+  drive: Drive | undefined,
+  only: VersionSelection | undefined,
+): Promise<MetaResponse> {
   if (drive?.state !== 'online') return { kind: 'offline', reason: `the drive is ${drive?.state ?? 'missing'}` };
   // What a drive lacks counts as lost if it is new, and as deleted if it is not.
   if (set.isHealingUnknown(drive)) return { kind: 'unknown', reason: 'its healing tracker could not be read' };
@@ -89,7 +94,7 @@ async function queryMeta({ context, set, volume, path }: HealSubject, drive: Dri
     if (context.driveQueues.pendingChange(drive, `${volume}/${path}`) === busy)
       return { kind: 'offline', reason: 'the drive is still busy with an earlier change' };
   }
-  const outcome = await outcomeOf(drive.readXlMeta(volume, path, { inline: true }).then(parseXlMeta));
+  const outcome = await outcomeOf(readVersions(drive, volume, path, true, only));
   if (outcome.ok) return { kind: 'meta', meta: outcome.value };
   const { error } = outcome;
   if (isStorageError(error, 'file-not-found', 'volume-not-found'))

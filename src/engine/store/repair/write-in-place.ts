@@ -12,7 +12,7 @@ import {
 } from '../../../shared/format/index.js';
 import type { ObjectRef, StoreContext } from '../context.js';
 import { classifyVersion } from './classify.js';
-import { healVersionOnDrives } from './heal-version.js';
+import { healVersionsOnDrives } from './heal-version.js';
 import { survey } from './survey.js';
 import { LONG_GRACE } from '../outcomes.js';
 import { describeShards, indexOfSlot } from '../read/drive-shard.js';
@@ -61,10 +61,11 @@ async function healIfLacking(context: StoreContext, { ref, found, lock }: Locked
   );
   await withLimit(Promise.allSettled(looks), LONG_GRACE.graceMinMs);
   const subject = { context, set: { ...found.queried, drives: [...drives] }, volume: ref.bucket, path: ref.path };
-  const surveyed = await survey(subject, 'normal');
-  const version = surveyed.versions.find(({ state }) => state.versionId === found.version.versionId);
-  if (version?.state.kind === 'agreed' && classifyVersion(version, surveyed, found.set.size).outcome === 'healable')
-    await healVersionOnDrives(subject, { isDryRun: false, scan: 'normal', lock }, version, version.state);
+  const surveyed = await survey(subject, 'normal', found.version.versionId);
+  const healable = surveyed.versions.filter(
+    (one) => classifyVersion(one, surveyed, found.set.size).outcome === 'healable',
+  );
+  await healVersionsOnDrives(subject, { isDryRun: false, scan: 'normal', lock }, healable);
 }
 
 async function writeRevisions(

@@ -6,7 +6,7 @@ import {
   type ObjectVersion,
   type XlVersionEntry,
 } from '../../../shared/format/index.js';
-import type { MetaResponse } from '../repair/object-state.js';
+import { entryOf, type MetaResponse } from '../repair/object-state.js';
 import { checkShard, hasData, type CheckedShard } from '../repair/shard-check.js';
 import type { HealScan } from '../repair/types.js';
 import { decideVersion, heldVersions, type AgreedVersion, type DriveVersions } from '../quorum.js';
@@ -145,5 +145,5 @@ async function assessShards(
 function missingState(response: MetaResponse | undefined, { header }: XlVersionEntry): SalvageState {
   if (response === undefined || response.kind === 'absent') return 'missing';
   if (response.kind !== 'meta') return response.kind;
-  return response.meta.versions.some((other) => other.header.versionId === header.versionId) ? 'outdated' : 'missing';
+  return entryOf(response, header.versionId) !== undefined ? 'outdated' : 'missing';
 }

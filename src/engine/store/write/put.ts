@@ -183,6 +183,7 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
           written.failures?.[slot] ?? {
             kind: 'put',
             entry: withShardIndex(entry, shardIndex),
+            isLimited: true,
             ...(inline && { inline }),
           }
         );

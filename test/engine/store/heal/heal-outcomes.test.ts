@@ -1,5 +1,5 @@
 /** What the heal of one object reports to its callers and hooks when drives, locks or shards fail. */
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 
@@ -135,10 +135,10 @@ it('passes corrupted metadata to its hook as soon as the last dangling version i
   const onRemnant = vi.fn<NonNullable<ObjectHealOptions['onRemnant']>>(({ result }) => Promise.resolve(result));
   await heal('inline', { onRemnant, onDangling: ({ result }) => Promise.resolve(result) });
   expect(onRemnant).not.toHaveBeenCalled();
-  const onDangling: ObjectHealOptions['onDangling'] = async (dangling) => ({
-    ...(await removeStale(dangling)),
-    outcome: 'quarantined',
-  });
+  const onDangling: ObjectHealOptions['onDangling'] = ({ holders }) => {
+    for (const slot of holders) rmSync(files.folders[slot]!, { recursive: true });
+    return Promise.resolve({ outcome: 'quarantined', reason: 'moved' });
+  };
   expect(await heal('inline', { onRemnant, onDangling })).toMatch(/^quarantined: .*, dangling: /);
   await heal('inline', { onRemnant });
   expect(onRemnant.mock.calls.map(([{ holders }]) => holders)).toEqual([[2], [2]]);

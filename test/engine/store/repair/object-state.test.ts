@@ -60,14 +60,14 @@ it.each<[Response[], string[]]>([
     ['1 dangling: missing ok missing missing'],
   ],
 ])('derives the versions of an object, newest first (%#)', (held, expected) => {
-  const states = versionStates(held.map(responseOf));
+  const states = [...versionStates(held.map(responseOf))];
   expect(states.map(({ versionId, kind, metas }) => `${versionId.at(-1)} ${kind}: ${metas.join(' ')}`)).toEqual(
     expected,
   );
 });
 
 function surveyed(held: readonly Response[], more: Partial<SurveyedVersion> = {}): SurveyedVersion {
-  return { state: versionStates(held.map(responseOf))[0]!, storage: 'parts', data: [], shards: [], ...more };
+  return { state: [...versionStates(held.map(responseOf))][0]!, storage: 'parts', data: [], shards: [], ...more };
 }
 
 const ALL = [[one], [one], [one], [one]];

@@ -2,7 +2,7 @@
 import { lstatSync, statSync } from 'node:fs';
 
 import { unlessStorageError } from '../../../../shared/base/index.js';
-import { parseXlMeta, SYSTEM_VOLUME, type XlMeta } from '../../../../shared/format/index.js';
+import { parseXlMeta, SYSTEM_VOLUME, xlMetaIndexLength, type XlMeta } from '../../../../shared/format/index.js';
 import { readLink } from '../files/links.js';
 import type { StagedTransaction } from '../../drive.js';
 import { unlessErrno } from '../../failures.js';
@@ -182,9 +182,7 @@ export function listStaged(root: DriveRoot, area: WorkArea, removals: Removals, 
         path,
         state: 'staged',
         ...(state.notes.includes(BASE) && { isBaseCurrent: true }),
-        xlMeta: state.removesObject
-          ? new Uint8Array(0)
-          : Uint8Array.from(root.read(area.path(id, state.metaMember), WHOLE_FILE_BYTES)),
+        xlMeta: state.removesObject ? new Uint8Array(0) : readIndex(root, area.path(id, state.metaMember)),
       });
   }
   return staged;
@@ -236,6 +234,12 @@ function heldDataDirs(
     if (source !== undefined) dataDirs.set(name, root.resolve(source.volume, source.path));
   }
   return dataDirs;
+}
+
+/** A copy of an xl.meta up to its inline data. */
+function readIndex(root: DriveRoot, file: string): Uint8Array {
+  const bytes = root.read(file, WHOLE_FILE_BYTES, xlMetaIndexLength);
+  return new Uint8Array(bytes.subarray(0, xlMetaIndexLength(bytes)));
 }
 
 /** A staged xl.meta that a crash truncated was never acknowledged. */

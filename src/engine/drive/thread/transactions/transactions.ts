@@ -35,6 +35,7 @@ import { removeLegacyParts } from '../old/old-objects.js';
 import type { DataReaders } from '../parts/data-readers.js';
 import type { PartWriters } from '../parts/part-writers.js';
 import { digestOfVersions, readCurrent, usedDataDirs } from './current-meta.js';
+import { checkHistoryLimit } from './history-limit.js';
 import { ObjectMoves, type MoveTools } from './object-moves.js';
 import { dataDirOf, notesOf, STAGED, StagedFiles } from './staged-files.js';
 import { linkedDataDirs, membersOf, readStagedState, stagedBefore, type StagedState } from './staged-state.js';
@@ -89,6 +90,7 @@ export class Transactions {
     const objectDirectory = root.resolveForWriting(volume, path);
     const action = `stage a change of ${volume}/${path}`;
     const current = readCurrent(root, volume, objectDirectory, change, action);
+    checkHistoryLimit(current, change);
     const { isNew, newest, plan } = planChange(current, change);
     // Before `current`, which is in scratch memory, is overwritten.
     const base = change.kind === 'several' ? digestOfVersions(current) : undefined;

@@ -120,7 +120,7 @@ describe('after a crash', () => {
       ['t2', 'a/committed', 'committed'],
       ['t3', 'a/gone', 'staged'],
     ]);
-    expect(parseXlMeta(found[0]!.xlMeta!).inline.size).toBe(1);
+    expect(parseXlMeta(found[0]!.xlMeta!)).toMatchObject({ versions: [{}], inline: { size: 0 } });
     expect(found[1]!.xlMeta).toBeUndefined();
     expect(found[2]!.xlMeta!.length).toBe(0);
     for (const { id } of found) {

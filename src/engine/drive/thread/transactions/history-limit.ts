@@ -1,0 +1,23 @@
+/**
+ * The limit of a key's history. Every change rewrites the key's xl.meta, and a heal reads it whole from every drive.
+ * MinIO documents 10,000 versions, which take 170 MB with the largest inline shards.
+ */
+import { StorageError, unlessStorageError } from '../../../../shared/base/index.js';
+import { excerptOf, parseExcerpt, versionCountOf } from '../../../../shared/format/index.js';
+import type { VersionChange } from '../../drive.js';
+
+const VERSIONS_MAX = 100_000;
+const META_MIB_MAX = 256;
+
+/** Throws metadata-full if a limited change would add a version to an xl.meta that has reached a limit. */
+export function checkHistoryLimit(current: Uint8Array | undefined, change: VersionChange): void {
+  if (current === undefined || change.kind !== 'put' || change.isLimited !== true) return;
+  const hasMost = (versionCountOf(current) ?? 0) >= VERSIONS_MAX;
+  if (!hasMost && current.length < META_MIB_MAX * 2 ** 20) return;
+  const { versionId } = change.entry.header;
+  // A put replaces a corrupted file.
+  const meta = unlessStorageError(() => parseExcerpt(excerptOf(current, { versionIds: [versionId] }) ?? current));
+  if (meta === undefined || meta.versions.some(({ header }) => header.versionId === versionId)) return;
+  const limit = hasMost ? `${VERSIONS_MAX.toLocaleString('en-US')} versions` : `${META_MIB_MAX} MiB of metadata`;
+  throw new StorageError('metadata-full', `the key has reached the limit of ${limit}`);
+}

@@ -1,0 +1,129 @@
+/** A key with many versions on real drives: what its reads and heals cost, and the limit of its history. */
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, vi } from 'vitest';
+
+import { checkHistoryLimit } from '../../../src/engine/drive/thread/transactions/history-limit.js';
+import { removeStale } from '../../../src/engine/store/heal/remove-stale.js';
+import { healObject } from '../../../src/engine/store/repair/heal-object.js';
+import { deleteObject } from '../../../src/engine/store/write/delete.js';
+import { StorageError } from '../../../src/shared/base/index.js';
+import { parseXlMeta, serializeXlMeta, versionCountOf } from '../../../src/shared/format/index.js';
+import { markerEntry, objectEntry, xlMetaOf } from '../../support/doubles/scripted-drive.js';
+import { BUCKET, content, leftovers, TestSet } from '../../support/drives/test-set.js';
+
+const VERSIONED = { versioning: 'enabled' } as const;
+const folderOn = ({ paths }: TestSet, slot: number): string => join(paths[slot]!, BUCKET, 'key');
+const metaOn = (testSet: TestSet, slot: number): Buffer => readFileSync(join(folderOn(testSet, slot), 'xl.meta'));
+const bodyOf = (number: number): Buffer => content(number % 5 === 2 ? 40_000 : 20_000, number);
+
+/** Every fifth version has part files, and the others are inline. Returns their IDs, oldest first. */
+async function writeHistory(testSet: TestSet, count: number): Promise<string[]> {
+  const ids: string[] = [];
+  while (ids.length < count) ids.push((await testSet.put('key', bodyOf(ids.length), VERSIONED)).versionId);
+  await testSet.idle();
+  return ids;
+}
+
+async function heal({ context }: TestSet): Promise<string[]> {
+  const subject = { context, set: context.deployment.pools[0]!.sets[0]!, volume: BUCKET, path: 'key' };
+  const items = await healObject(subject, { isDryRun: false, scan: 'normal', onDangling: removeStale });
+  return items.map(({ outcome }) => outcome);
+}
+
+it('a read gets little more than its own version from each drive', async () => {
+  await using testSet = await TestSet.begin(4);
+  const ids = await writeHistory(testSet, 20);
+  const spies = testSet.drives.map((drive) => vi.spyOn(drive, 'readXlMeta'));
+  expect((await testSet.get('key')).equals(bodyOf(19))).toBe(true);
+  for (const [number, versionId] of ids.entries())
+    expect((await testSet.get('key', { versionId })).equals(bodyOf(number))).toBe(true);
+  const responses = spies.flatMap(({ mock }) => mock.settledResults.map(({ value }) => value as Uint8Array));
+  expect(Math.max(...responses.map(({ length }) => length))).toBeLessThan(25_000);
+});
+
+it.each([
+  { drive: 'a drive', takesSeveral: true, transactions: 1 },
+  { drive: 'a drive of release 0.6', takesSeveral: false, transactions: 12 },
+])('$drive gets 12 lost versions in $transactions transactions', async ({ takesSeveral, transactions }) => {
+  await using testSet = await TestSet.begin(4);
+  await writeHistory(testSet, 12);
+  const before = parseXlMeta(metaOn(testSet, 1));
+  rmSync(folderOn(testSet, 1), { recursive: true });
+  const drive = testSet.drives[1]!;
+  const { takesSeveral: _, ...oldInfo } = await drive.info();
+  if (!takesSeveral) vi.spyOn(drive, 'info').mockResolvedValue(oldInfo);
+  const stage = vi.spyOn(drive, 'stage');
+  expect(await heal(testSet)).toEqual(Array(12).fill('healed'));
+  expect(stage).toHaveBeenCalledTimes(transactions);
+  expect(parseXlMeta(metaOn(testSet, 1)).versions).toEqual(before.versions);
+  expect([await heal(testSet), leftovers(testSet)]).toEqual([Array(12).fill('ok'), []]);
+});
+
+it('a version that cannot be rebuilt leaves no files, and the others of its transaction are healed', async () => {
+  await using testSet = await TestSet.begin(4);
+  await writeHistory(testSet, 9);
+  rmSync(folderOn(testSet, 1), { recursive: true });
+  const opened: string[] = [];
+  for (const drive of testSet.drives) {
+    const openData = drive.openData.bind(drive);
+    const fail = (): Promise<void> => Promise.reject(new StorageError('drive-faulty', 'I/O error'));
+    vi.spyOn(drive, 'openData').mockImplementation((...args) => {
+      opened.push(args[2]);
+      return args[2] === opened[0] ? { read: fail, readFrames: fail, close: () => undefined } : openData(...args);
+    });
+  }
+  expect(await heal(testSet)).toEqual(['healed', 'failed', ...Array<string>(7).fill('healed')]);
+  expect(await testSet.drives[1]!.listDir(BUCKET, 'key')).not.toContain(`${opened[0]}/`);
+  expect([versionCountOf(metaOn(testSet, 1)), leftovers(testSet)]).toEqual([8, []]);
+});
+
+it('the deletions that a drive missed are applied in one transaction', async () => {
+  await using testSet = await TestSet.begin(4);
+  const ids = await writeHistory(testSet, 10);
+  const missed = metaOn(testSet, 2);
+  for (const versionId of ids.slice(3, 7))
+    await deleteObject(testSet.context, BUCKET, 'key', { ...VERSIONED, versionId });
+  await testSet.idle();
+  const current = metaOn(testSet, 2);
+  writeFileSync(join(folderOn(testSet, 2), 'xl.meta'), missed);
+  const stage = vi.spyOn(testSet.drives[2]!, 'stage');
+  expect((await heal(testSet)).join(' ')).toBe('ok ok ok healed healed healed healed ok ok ok');
+  expect([stage.mock.calls.length, metaOn(testSet, 2).equals(current)]).toEqual([1, true]);
+});
+
+it('a key with 100,000 versions takes no further one, but can be read and deleted', { tags: ['long'] }, async () => {
+  await using testSet = await TestSet.begin(4);
+  const ids = await writeHistory(testSet, 1);
+  const markers = Array.from({ length: 99_998 }, (_, at) =>
+    markerEntry(at + 1, { modTimeNs: 10n ** 18n - BigInt(at) }),
+  );
+  for (const slot of testSet.paths.keys()) {
+    const { versions, inline } = parseXlMeta(metaOn(testSet, slot));
+    const longer = serializeXlMeta({ versions: [...versions, ...markers], inline });
+    writeFileSync(join(folderOn(testSet, slot), 'xl.meta'), longer);
+  }
+  const put = (): Promise<{ versionId: string }> => testSet.put('key', bodyOf(2), VERSIONED);
+  await put();
+  await expect(put()).rejects.toMatchObject({
+    code: 'versions-too-many',
+    message: expect.stringContaining('limit of 100,000 versions; delete old versions') as string,
+  });
+  expect((await testSet.get('key')).equals(bodyOf(2))).toBe(true);
+  const { versionId: markerId } = await deleteObject(testSet.context, BUCKET, 'key', VERSIONED);
+  for (const versionId of [markerId!, ...ids])
+    await deleteObject(testSet.context, BUCKET, 'key', { ...VERSIONED, versionId });
+  await put();
+  await testSet.idle();
+  expect([versionCountOf(metaOn(testSet, 0)), leftovers(testSet)]).toEqual([100_000, []]);
+});
+
+it('256 MiB of xl.meta refuse a new version from a client, but neither an overwrite nor a heal', () => {
+  const file = new Uint8Array(256 * 2 ** 20);
+  file.set(xlMetaOf([objectEntry(1)]));
+  const added = { kind: 'put', entry: objectEntry(2), isLimited: true } as const;
+  expect(() => checkHistoryLimit(file, added)).toThrow('limit of 256 MiB');
+  checkHistoryLimit(file.subarray(0, -1), added);
+  checkHistoryLimit(file, { ...added, entry: objectEntry(1) });
+  checkHistoryLimit(file, { kind: 'put', entry: added.entry });
+});
