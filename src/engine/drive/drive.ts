@@ -190,6 +190,8 @@ export interface WalkOptions {
    * cache if the object's directory is unchanged. A node of an older release sends records for `brief`.
    */
   readonly detail: 'whole' | 'records' | 'brief' | 'headers';
+  /** Allows the drive to leave out all but the newest versions of a long history. Not for the detail `whole`. */
+  readonly latestOnly?: boolean;
   /** How many entries the consumer is likely to take; prefetching stops there. */
   readonly expected?: number;
   readonly signal?: AbortSignal;

@@ -236,6 +236,7 @@ function messageOf(error: StorageError): string | undefined {
     case 'document-unserved':
     case 'tag-invalid':
     case 'tags-too-many':
+    case 'versions-too-many':
     case 'policy-invalid':
     case 'policy-too-costly':
     case 'kms-key-missing':

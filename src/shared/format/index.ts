@@ -57,7 +57,14 @@ export { decodeXlJson } from './xl-json.js';
 export { briefOf, entryInBrief, isBrief, readBrief, type BriefObject } from './xl-meta/brief.js';
 export { decodeVersion } from './xl-meta/decode-record.js';
 export { encodeVersion, isWrittenByMts, signatureOfVersion, withLegacyMetadata } from './xl-meta/encode-record.js';
-export { excerptOf, hasManyVersions, parseExcerpt, type VersionSelection, type XlExcerpt } from './xl-meta/excerpt.js';
+export {
+  excerptOf,
+  hasManyVersions,
+  parseExcerpt,
+  withNewestVersions,
+  type VersionSelection,
+  type XlExcerpt,
+} from './xl-meta/excerpt.js';
 export {
   parseXlMeta,
   parseXlMetaIndex,

@@ -5,8 +5,10 @@ import { expect, it, vi } from 'vitest';
 
 import { checkHistoryLimit } from '../../../src/engine/drive/thread/transactions/history-limit.js';
 import { removeStale } from '../../../src/engine/store/heal/remove-stale.js';
+import { listObjects, listObjectVersions } from '../../../src/engine/store/list/list.js';
 import { healObject } from '../../../src/engine/store/repair/heal-object.js';
 import { deleteObject } from '../../../src/engine/store/write/delete.js';
+import { toS3Error } from '../../../src/server/s3/errors.js';
 import { StorageError } from '../../../src/shared/base/index.js';
 import { parseXlMeta, serializeXlMeta, versionCountOf } from '../../../src/shared/format/index.js';
 import { markerEntry, objectEntry, xlMetaOf } from '../../support/doubles/scripted-drive.js';
@@ -23,6 +25,27 @@ async function writeHistory(testSet: TestSet, count: number): Promise<string[]> 
   while (ids.length < count) ids.push((await testSet.put('key', bodyOf(ids.length), VERSIONED)).versionId);
   await testSet.idle();
   return ids;
+}
+
+/** Appends delete markers. Encoding each would take seconds, so they are copies of one with other IDs. */
+function addOlderVersions(testSet: TestSet, count: number): void {
+  const model = markerEntry(0, { modTimeNs: 10n ** 18n });
+  const id = Buffer.from(model.header.versionId.replaceAll('-', ''), 'hex');
+  const numbered = (bytes: Uint8Array, number: number): Buffer => {
+    const copy = Buffer.from(bytes);
+    copy.writeUInt32BE(number, copy.indexOf(id));
+    return copy;
+  };
+  const markers = Array.from({ length: count }, (_, at) => ({
+    header: model.header,
+    headerBytes: numbered(model.headerBytes, count - at),
+    record: numbered(model.record, count - at),
+  }));
+  for (const slot of testSet.paths.keys()) {
+    const { versions, inline } = parseXlMeta(metaOn(testSet, slot));
+    const longer = serializeXlMeta({ versions: [...versions, ...markers], inline });
+    writeFileSync(join(folderOn(testSet, slot), 'xl.meta'), longer);
+  }
 }
 
 async function heal({ context }: TestSet): Promise<string[]> {
@@ -92,30 +115,43 @@ it('the deletions that a drive missed are applied in one transaction', async () 
   expect([stage.mock.calls.length, metaOn(testSet, 2).equals(current)]).toEqual([1, true]);
 });
 
-it('a key with 100,000 versions takes no further one, but can be read and deleted', { tags: ['long'] }, async () => {
+it('a listing of objects gets only the newest versions, and a listing of versions all of them', async () => {
   await using testSet = await TestSet.begin(4);
-  const ids = await writeHistory(testSet, 1);
-  const markers = Array.from({ length: 99_998 }, (_, at) =>
-    markerEntry(at + 1, { modTimeNs: 10n ** 18n - BigInt(at) }),
-  );
-  for (const slot of testSet.paths.keys()) {
-    const { versions, inline } = parseXlMeta(metaOn(testSet, slot));
-    const longer = serializeXlMeta({ versions: [...versions, ...markers], inline });
-    writeFileSync(join(folderOn(testSet, slot), 'xl.meta'), longer);
+  const [versionId] = await writeHistory(testSet, 1);
+  addOlderVersions(testSet, 200);
+  const sizes: number[] = [];
+  for (const drive of testSet.drives) {
+    const walk = drive.walk.bind(drive);
+    vi.spyOn(drive, 'walk').mockImplementation(async function* (...args) {
+      for await (const batch of walk(...args)) {
+        sizes.push(...batch.map(({ meta }) => meta?.length ?? 0));
+        yield batch;
+      }
+    });
   }
-  const put = (): Promise<{ versionId: string }> => testSet.put('key', bodyOf(2), VERSIONED);
+  const { deployment } = testSet.context;
+  const page = { prefix: '', delimiter: '', after: '', limit: 1000 };
+  const { objects } = await listObjects(deployment, BUCKET, { ...page, mayHoldDeleteMarkers: true });
+  expect([objects, sizes.map((size) => size < 1000)]).toMatchObject([[{ versionId }], [true, true]]);
+  expect(testSet.faulty.map(({ counts }) => counts.get('readXlMeta') ?? 0)).toEqual([0, 0, 0, 0]);
+  expect((await listObjectVersions(deployment, BUCKET, page)).versions).toHaveLength(201);
+});
+
+it('a key with 100,000 versions takes no further one, but can be read and deleted', { tags: ['long'] }, async () => {
+  await using testSet = await TestSet.begin(2);
+  await writeHistory(testSet, 1);
+  addOlderVersions(testSet, 99_998);
+  const put = (): Promise<unknown> => testSet.put('key', bodyOf(2), VERSIONED);
   await put();
-  await expect(put()).rejects.toMatchObject({
-    code: 'versions-too-many',
+  expect(toS3Error(await put().catch((error: unknown) => error))).toMatchObject({
+    code: 'MaxVersionsExceeded',
+    status: 400,
     message: expect.stringContaining('limit of 100,000 versions; delete old versions') as string,
   });
   expect((await testSet.get('key')).equals(bodyOf(2))).toBe(true);
-  const { versionId: markerId } = await deleteObject(testSet.context, BUCKET, 'key', VERSIONED);
-  for (const versionId of [markerId!, ...ids])
-    await deleteObject(testSet.context, BUCKET, 'key', { ...VERSIONED, versionId });
-  await put();
+  expect(await deleteObject(testSet.context, BUCKET, 'key', VERSIONED)).toMatchObject({ isDeleteMarker: true });
   await testSet.idle();
-  expect([versionCountOf(metaOn(testSet, 0)), leftovers(testSet)]).toEqual([100_000, []]);
+  expect([versionCountOf(metaOn(testSet, 0)), leftovers(testSet)]).toEqual([100_001, []]);
 });
 
 it('256 MiB of xl.meta refuse a new version from a client, but neither an overwrite nor a heal', () => {

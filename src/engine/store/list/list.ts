@@ -42,7 +42,7 @@ class DeploymentListing implements Listing {
   constructor(
     deployment: Deployment,
     bucket: string,
-    options: { prefix: string; from: string; recursive: boolean; isBrief: boolean },
+    options: { prefix: string; from: string; recursive: boolean; isBrief: boolean; latestOnly: boolean },
     entriesMax: number,
   ) {
     // A bucket always uses the same drives, which cache its names; different buckets use different drives.
@@ -111,16 +111,22 @@ async function walkPage(
       readonly from: string;
       readonly mustDescend: boolean;
       readonly isBrief: boolean;
+      readonly latestOnly?: boolean;
     },
   isVisible: (entry: SetEntry) => boolean,
   accept: (step: ListStep) => boolean,
 ): Promise<boolean> {
-  const { prefix, delimiter, limit, isBrief } = options;
+  const { prefix, delimiter, limit, isBrief, latestOnly = false } = options;
   // Drives roll up at `/` themselves without descending, unless a prefix may hold only delete markers.
   const recursive = delimiter !== '/' || options.mustDescend;
   const { readFirst = [] } = options;
   const open = (pools: Deployment['pools'], from: string): Listing =>
-    new DeploymentListing({ ...deployment, pools }, bucket, { prefix, from, recursive, isBrief }, limit + 1);
+    new DeploymentListing(
+      { ...deployment, pools },
+      bucket,
+      { prefix, from, recursive, isBrief, latestOnly },
+      limit + 1,
+    );
   const poolsWhere = (isSource: boolean): Deployment['pools'] =>
     deployment.pools.filter(({ index }) => readFirst.includes(index) === isSource);
   const ordered = (from: string): Listing =>
@@ -206,7 +212,7 @@ export async function listObjects(
   const isTruncated = await walkPage(
     deployment,
     bucket,
-    { ...options, from, mustDescend: options.mayHoldDeleteMarkers, isBrief: onBrief !== undefined },
+    { ...options, from, mustDescend: options.mayHoldDeleteMarkers, isBrief: onBrief !== undefined, latestOnly: true },
     isVisible,
     (step) => {
       if (count === limit) return false;

@@ -84,7 +84,10 @@ export function smallestKey(cursors: readonly WalkCursor[]): string | undefined 
   return smallest;
 }
 
-export interface SetListingOptions extends Pick<WalkOptions, 'prefix' | 'from' | 'recursive' | 'signal'> {
+export interface SetListingOptions extends Pick<
+  WalkOptions,
+  'prefix' | 'from' | 'recursive' | 'latestOnly' | 'signal'
+> {
   /** True if the fields that `readBrief` returns are enough for an ordinary object. */
   readonly isBrief?: boolean;
   /** How many entries are likely to be taken. */
@@ -168,12 +171,13 @@ export class SetListing {
       }
       const from = this.#last === undefined ? this.#options.from : keyAfter(this.#last);
       const hasRecords = this.#cursors.some((cursor) => cursor.detail !== 'headers');
-      const { prefix, recursive, isBrief, expected, signal } = this.#options;
+      const { prefix, recursive, isBrief, latestOnly, expected, signal } = this.#options;
       this.#cursors.push(
         new WalkCursor(drive, hasRecords ? 'headers' : isBrief === true ? 'brief' : 'records', this.#bucket, {
           prefix,
           from,
           recursive,
+          ...(latestOnly === true && { latestOnly }),
           ...(expected !== undefined && { expected }),
           ...(signal && { signal }),
         }),

@@ -121,6 +121,11 @@ export function excerptOf(index: Uint8Array, selection: VersionSelection, file?:
   return Buffer.concat([head, write(records, inline)]);
 }
 
+/** An xl.meta with only the newest versions of `index`, or `index` itself. Throws metadata-corrupt. */
+export function withNewestVersions(index: Uint8Array): Uint8Array {
+  return excerptOf(index, { versionIds: [] })?.subarray(HEAD_SIZE) ?? index;
+}
+
 /** The ID of each object version, by the names that its inline data can have: early 2021 used the data directory's. */
 function inlineNames({ versions }: XlMeta): Map<string, string> {
   const names = new Map<string, string>();

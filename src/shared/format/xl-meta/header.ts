@@ -89,8 +89,10 @@ export function encodeHeader(header: XlVersionHeader): Uint8Array {
 /** Converts a version 2 header to version 3; undefined if its length is unusual or `fillShards` fails. */
 export function lengthened(short: Uint8Array, record: Uint8Array): Buffer | undefined {
   if (short.length !== SHORT_SIZE || short[0] !== 0x95) return undefined;
-  const header = Buffer.alloc(USUAL_SIZE);
+  // From the pool: a buffer of its own for each of thousands of versions would be most of the time that parsing takes.
+  const header = Buffer.allocUnsafe(USUAL_SIZE);
   header.set(short);
+  header[USUAL_SIZE - 2] = header[USUAL_SIZE - 1] = 0;
   header[0] = 0x97;
   if (header[TYPE_AT] === OBJECT_TYPE && !fillShards(header, record)) return undefined;
   return isUsual(header, 0, USUAL_SIZE) ? header : undefined;

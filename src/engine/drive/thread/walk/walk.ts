@@ -18,7 +18,9 @@ import {
   isUuid,
   LEGACY_DATA_DIR,
   parseXlMetaIndex,
+  versionCountOf,
   versionHeadersOf,
+  withNewestVersions,
   xlMetaIndexLength,
 } from '../../../../shared/format/index.js';
 import type { WalkRequest } from '../../drive.js';
@@ -41,6 +43,12 @@ const UNREADABLE = new Uint8Array(0);
 const SHORT_PAGE_MAX = 64;
 /** No file system has longer names. */
 const NAME_LENGTH_MAX = 255;
+
+/**
+ * `latestOnly` shortens a history of more versions than this. The object cache is shared with other walks, but has no room
+ * for so many headers.
+ */
+const LISTED_VERSIONS_MAX = 32;
 
 interface WalkStep {
   readonly key: string;
@@ -196,7 +204,7 @@ export class Walk {
         const directories = withoutDataDirs(entries, bytes);
         if (stats !== undefined && directories.length === 0 && bytes.length > 0) {
           const detail = this.#detail(bytes);
-          if (detail.length > 0) cache?.set(name, stats, checkedMs, detail);
+          if (detail.length > 0 && !this.#isShortened(bytes)) cache?.set(name, stats, checkedMs, detail);
           this.observer?.pass({ key, path: directory, stats, dataDirs: entries });
           return { key, meta: detail };
         }
@@ -369,9 +377,14 @@ export class Walk {
     }
   }
 
-  #detail(meta: Uint8Array): Uint8Array {
-    if (this.options.detail === 'whole') return meta;
+  #isShortened(meta: Uint8Array): boolean {
+    return this.options.latestOnly === true && (versionCountOf(meta) ?? 0) > LISTED_VERSIONS_MAX;
+  }
+
+  #detail(whole: Uint8Array): Uint8Array {
+    if (this.options.detail === 'whole') return whole;
     try {
+      const meta = this.#isShortened(whole) ? withNewestVersions(whole) : whole;
       if (this.options.detail === 'headers') return versionHeadersOf(meta);
       return (this.options.detail === 'brief' && briefOf(meta)) || meta.subarray(0, xlMetaIndexLength(meta));
     } catch (error) {
