@@ -8,7 +8,13 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vites
 
 import { isStorageError } from '../../../src/shared/base/index.js';
 import type { Drive } from '../../../src/engine/drive/index.js';
-import { decodeVersion, parseXlMeta, parseXlMetaIndex, SYSTEM_VOLUME } from '../../../src/shared/format/index.js';
+import {
+  decodeVersion,
+  parseExcerpt,
+  parseXlMeta,
+  parseXlMetaIndex,
+  SYSTEM_VOLUME,
+} from '../../../src/shared/format/index.js';
 import { highwayHash256 } from '../../../src/shared/hash/index.js';
 import {
   bytesOf,
@@ -195,6 +201,16 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(index.length).toBeLessThan(1000);
         expect(Buffer.compare(index, whole.subarray(0, index.length))).toBe(0);
         expect(parseXlMetaIndex(index).versions.length).toBe(1);
+      });
+
+      it('send an excerpt of a long history if requested', async () => {
+        const ids = Array.from({ length: 10 }, () => randomUUID());
+        for (const [index, versionId] of ids.entries())
+          await change(drive, 'bucket', 'key', putOf({ versionId, modTimeNs: 10n ** 18n + BigInt(index) }, `${index}`));
+        const only = { versionIds: ids.slice(3, 4) };
+        const { versions, inline } = parseExcerpt(await drive.readXlMeta('bucket', 'key', { inline: true, only }));
+        expect(versions.map(({ header }) => ids.findIndex((id) => id === header.versionId))).toEqual([9, 8, 4, 3]);
+        expect([...inline.values()].map(textOf)).toEqual(['3']);
       });
 
       it('read an index that is longer than the first read', async () => {
