@@ -9,7 +9,7 @@
  * `file-not-found`.
  * Every call ends within the drive's deadline, even when a system call hangs.
  */
-import type { XlVersionEntry } from '../../shared/format/index.js';
+import type { VersionSelection, XlVersionEntry } from '../../shared/format/index.js';
 import type { DriveCalls } from './call-meter.js';
 import type { Measured, Orphan, OrphanAction, OrphanState, SweepOptions, SweepStep } from './space.js';
 
@@ -69,6 +69,8 @@ export type OneChange = (
       readonly inline?: Uint8Array;
       /** Directory below `.minio.sys` holding this version's part files, renamed to `<object>/<dataDir>` at commit; absent for files created in this transaction. */
       readonly dataFrom?: string;
+      /** A client's write, which is refused with `metadata-full` if it would lengthen a history that is at its limit. */
+      readonly isLimited?: true;
     }
   | { readonly kind: 'remove'; readonly versionId: string }
 ) & {
@@ -106,6 +108,16 @@ export interface StageResult {
   readonly occupiedBy?: string;
 }
 
+export interface ReadMetaOptions {
+  /** False leaves the inline data out; the rest of the bytes are unchanged. */
+  readonly inline: boolean;
+  /**
+   * Allows an excerpt in place of a file with many versions, so the result needs `parseExcerpt`. A node of release 0.6
+   * always sends the file.
+   */
+  readonly only?: VersionSelection | undefined;
+}
+
 export interface CommitOptions {
   /** List the transaction as `committed` until it is settled, whatever the change, because another drive missed it. */
   readonly leavesTrace?: boolean;
@@ -128,7 +140,7 @@ export interface StagedTransaction {
    * was set.
    */
   readonly state: 'staged' | 'committed';
-  /** xl.meta as it will be after the commit; empty if the object is deleted; undefined once committed. */
+  /** xl.meta as it will be after the commit, without inline data; empty if the object is deleted; undefined once committed. */
   readonly xlMeta?: Uint8Array;
   /** Set for a change of several versions, if the drive has found the object as it was when that change was staged. */
   readonly isBaseCurrent?: true;
@@ -178,6 +190,8 @@ export interface WalkOptions {
    * cache if the object's directory is unchanged. A node of an older release sends records for `brief`.
    */
   readonly detail: 'whole' | 'records' | 'brief' | 'headers';
+  /** Allows the drive to leave out all but the newest versions of a long history. Not for the detail `whole`. */
+  readonly latestOnly?: boolean;
   /** How many entries the consumer is likely to take; prefetching stops there. */
   readonly expected?: number;
   readonly signal?: AbortSignal;
@@ -269,8 +283,8 @@ export interface Drive {
   /** Removes a file or a directory tree, then parents that became empty up to (not including) the volume. */
   remove(volume: string, path: string): Promise<void>;
 
-  /** The object's xl.meta; `inline: false` leaves the inline data out (the rest of the bytes are unchanged). */
-  readXlMeta(volume: string, path: string, options: { readonly inline: boolean }): Promise<Uint8Array>;
+  /** The object's xl.meta. */
+  readXlMeta(volume: string, path: string, options: ReadMetaOptions): Promise<Uint8Array>;
 
   /** Creates a part file of a transaction: `.minio.sys/tmp/<transaction>.<dataDir>/part.<number>`. Does not wait for the drive. */
   createPart(transaction: string, dataDir: string, partNumber: number): ShardWriter;

@@ -23,8 +23,10 @@ const storageRows: Record<StorageErrorCode, S3ErrorCode> = {
   'file-cross-device': 'InternalError',
   'frame-corrupt': 'InternalError',
   'metadata-corrupt': 'InternalError',
+  'metadata-full': 'InternalError',
   'out-of-files': 'SlowDown',
   'out-of-memory': 'SlowDown',
+  'message-too-large': 'InternalError',
   'bucket-not-found': 'NoSuchBucket',
   'bucket-exists': 'BucketAlreadyOwnedByYou',
   'bucket-not-empty': 'BucketNotEmpty',
@@ -66,6 +68,7 @@ const storageRows: Record<StorageErrorCode, S3ErrorCode> = {
   'server-isolated': 'MethodNotAllowed',
   'primary-unavailable': 'XMinioSiteReplicationNoPrimary',
   'primary-refused': 'XMinioSiteReplicationRefused',
+  'versions-too-many': 'MaxVersionsExceeded',
   'quota-exceeded': 'XMinioAdminBucketQuotaExceeded',
   'object-locked': 'AccessDenied',
   'bucket-locked': 'InvalidBucketState',
@@ -233,6 +236,7 @@ function messageOf(error: StorageError): string | undefined {
     case 'document-unserved':
     case 'tag-invalid':
     case 'tags-too-many':
+    case 'versions-too-many':
     case 'policy-invalid':
     case 'policy-too-costly':
     case 'kms-key-missing':

@@ -58,9 +58,18 @@ export { briefOf, entryInBrief, isBrief, readBrief, type BriefObject } from './x
 export { decodeVersion } from './xl-meta/decode-record.js';
 export { encodeVersion, isWrittenByMts, signatureOfVersion, withLegacyMetadata } from './xl-meta/encode-record.js';
 export {
+  excerptOf,
+  hasManyVersions,
+  parseExcerpt,
+  withNewestVersions,
+  type VersionSelection,
+  type XlExcerpt,
+} from './xl-meta/excerpt.js';
+export {
   parseXlMeta,
   parseXlMetaIndex,
   serializeXlMeta,
+  versionCountOf,
   versionHeadersOf,
   xlMetaFileVersion,
   xlMetaIndexLength,
