@@ -33,8 +33,8 @@ import { SEVERAL_MAX } from '../commit/several.js';
 import type { BucketScan, ScanVisitor } from './hooks.js';
 import { noScanTotals, type ScanTotals } from './totals.js';
 
-/** Keys whose versions are deleted concurrently. */
-const CONCURRENCY = 64;
+/** The scan pauses while this many keys wait for the next round of deletions. */
+const ROUND_KEYS = 64;
 
 interface BucketExpiryOptions {
   readonly bucket: string;
@@ -81,7 +81,9 @@ interface Evaluation {
 }
 
 class BucketExpiry implements ScanVisitor {
-  readonly #inFlight = new Set<Promise<void>>();
+  /** The keys of a round start together, so that their calls share the messages to each drive, and its syncs. */
+  #round: Promise<void> | undefined;
+  readonly #waiting: (() => Promise<void>)[] = [];
   /** As last read: once a rule is gone, the rest of the scan nominates nothing for it. */
   #settings: BucketSettings;
   /** By the versions that deletions have read under the key's lock. Those in one transaction share the entry. */
@@ -104,14 +106,20 @@ class BucketExpiry implements ScanVisitor {
     const isOnlyPool = searched(this.options.context).pools.length === 1;
     if (due.length === 0 && (isOnlyPool || !this.#mayBeDueAsNoncurrent(key, listed))) return undefined;
     const isWhole = isSame && isOnlyPool;
-    const work = this.#expireKey(key, isWhole ? due : undefined).finally(() => this.#inFlight.delete(work));
-    this.#inFlight.add(work);
-    return this.#inFlight.size < CONCURRENCY ? undefined : Promise.race(this.#inFlight);
+    this.#waiting.push(() => this.#expireKey(key, isWhole ? due : undefined));
+    if (this.#round === undefined) this.#startRound();
+    return this.#waiting.length < ROUND_KEYS ? undefined : this.#round;
+  }
+
+  #startRound(): void {
+    const keys = this.#waiting.splice(0);
+    this.#round =
+      keys.length === 0 ? undefined : Promise.all(keys.map((expire) => expire())).then(() => this.#startRound());
   }
 
   /** Waits for the deletions in progress and logs the totals. */
   async end(): Promise<void> {
-    await Promise.all(this.#inFlight);
+    while (this.#round !== undefined) await this.#round;
     const { bucket, context } = this.options;
     const { log } = context;
     if (this.#removed > 0) log.info('lifecycle rules expired objects', { bucket, versions: this.#removed });
