@@ -203,6 +203,21 @@ export interface MissedChanges {
   readonly changes: readonly ChangedName[];
 }
 
+/** A directory in `.minio.sys/multipart`. */
+export interface UploadFolder {
+  readonly name: string;
+  /** The key of its uploads, if the drive knows it. */
+  readonly key?: string;
+}
+
+export interface UploadFolders {
+  readonly folders: readonly UploadFolder[];
+  /** The start of the newest upload of any bucket that does not record its key, unless `folders` includes it. */
+  readonly newestUnnamedMs?: number;
+}
+
+export type FileContent = Uint8Array | 'absent' | 'unreadable';
+
 export interface Drive {
   /** Path or URL, as the operator entered it. */
   readonly endpoint: string;
@@ -245,6 +260,10 @@ export interface Drive {
   listDir(volume: string, path: string): Promise<string[]>;
   /** Removes a file or a directory tree, then parents that became empty up to (not including) the volume. */
   remove(volume: string, path: string): Promise<void>;
+  /** Whole small files of one directory. A call should name at most some hundred, because other calls wait for it. */
+  readFiles(volume: string, directory: string, names: readonly string[]): Promise<FileContent[]>;
+  /** `remove` for some hundred files of one directory. Missing ones are ignored. */
+  removeFiles(volume: string, directory: string, names: readonly string[]): Promise<void>;
 
   /** The object's xl.meta; `inline: false` leaves the inline data out (the rest of the bytes are unchanged). */
   readXlMeta(volume: string, path: string, options: { readonly inline: boolean }): Promise<Uint8Array>;
@@ -293,6 +312,12 @@ export interface Drive {
     partNumber: number,
     partMeta: Uint8Array,
   ): Promise<void>;
+
+  /**
+   * The folders that may hold multipart uploads of keys with this prefix, in any order. An upload that does not record
+   * its key is found only if the prefix is the whole key. Undefined while the drive is still reading records: call again.
+   */
+  findUploads(bucket: string, prefix: string): Promise<UploadFolders | undefined>;
 
   /**
    * @param onlyPart number of the part, if the version has exactly one: an open file then keeps the data readable

@@ -4,18 +4,7 @@
  */
 import { allocateBytes, LARGE_BUFFER_BYTES, type DriveErrorCode } from '../../shared/base/index.js';
 import type { XlVersionHeader } from '../../shared/format/index.js';
-import type {
-  ChangedName,
-  DriveInfo,
-  DriveState,
-  FrameRun,
-  MissedChanges,
-  StagedTransaction,
-  StageResult,
-  VersionChange,
-  VolumeInfo,
-  WalkRequest,
-} from './drive.js';
+import type { ChangedName, DriveInfo, DriveState, FrameRun, MissedChanges, StageResult, StagedTransaction, UploadFolders, VersionChange, VolumeInfo, WalkRequest } from './drive.js';
 import type { Measured, Orphan, OrphanAction, OrphanState, SweepOptions, SweepStep } from './space.js';
 
 /** Place of a byte string in the buffers of its batch, or in the arena. */
@@ -57,6 +46,12 @@ export interface WalkBatch {
   readonly measured?: Measured;
 }
 
+/** The contents of files, one after the other, with the length of each or the reason why it has none. */
+export interface PackedFiles {
+  readonly bytes: Uint8Array;
+  readonly sizes: readonly (number | 'absent' | 'unreadable')[];
+}
+
 /** Every call a thread handles: its arguments and its result. */
 export interface Calls {
   attach: { args: readonly [id: string]; result: void };
@@ -71,6 +66,9 @@ export interface Calls {
   writeFile: { args: readonly [volume: string, path: string, bytes: BytesRef, isFormatting: boolean]; result: void };
   listDir: { args: readonly [volume: string, path: string]; result: string[] };
   remove: { args: readonly [volume: string, path: string]; result: void };
+  readFiles: { args: readonly [volume: string, directory: string, names: readonly string[]]; result: PackedFiles };
+  removeFiles: { args: readonly [volume: string, directory: string, names: readonly string[]]; result: void };
+  findUploads: { args: readonly [bucket: string, prefix: string]; result: UploadFolders | undefined };
   readXlMeta: { args: readonly [volume: string, path: string, inline: boolean]; result: Uint8Array };
   stage: {
     args: readonly [transaction: string, volume: string, path: string, change: PackedChange];

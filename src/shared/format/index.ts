@@ -38,6 +38,7 @@ export {
   type PoolState,
 } from './pool-bin.js';
 export * from './rebalance-bin.js';
+export * from './upload-target.js';
 export { decodeUploadsJson } from './uploads-json.js';
 export {
   decodeUsageJson,

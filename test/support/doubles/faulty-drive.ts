@@ -33,6 +33,9 @@ export type FaultyCall =
   | 'writeFile'
   | 'listDir'
   | 'remove'
+  | 'readFiles'
+  | 'removeFiles'
+  | 'findUploads'
   | 'readXlMeta'
   | 'stage'
   | 'commit'
@@ -160,6 +163,15 @@ export class FaultyDrive implements Drive {
     options?: { readonly isFormatting: boolean },
   ): Promise<void> {
     return this.#do('writeFile', () => this.inner.writeFile(volume, path, bytes, options));
+  }
+  readFiles(...args: Parameters<Drive['readFiles']>): ReturnType<Drive['readFiles']> {
+    return this.#do('readFiles', () => this.inner.readFiles(...args));
+  }
+  removeFiles(...args: Parameters<Drive['removeFiles']>): ReturnType<Drive['removeFiles']> {
+    return this.#do('removeFiles', () => this.inner.removeFiles(...args));
+  }
+  findUploads(...args: Parameters<Drive['findUploads']>): ReturnType<Drive['findUploads']> {
+    return this.#do('findUploads', () => this.inner.findUploads(...args));
   }
   listDir(volume: string, path: string): Promise<string[]> {
     return this.#do('listDir', () => this.inner.listDir(volume, path));

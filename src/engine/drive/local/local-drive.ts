@@ -6,24 +6,7 @@ import { shortageOf, Slots, type Tracer } from '../../../shared/base/index.js';
 import { arenaMemory } from '../../../shared/erasure/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { DriveCalls } from '../call-meter.js';
-import type {
-  ChangedName,
-  CommitOptions,
-  DataReader,
-  Drive,
-  DriveInfo,
-  DriveState,
-  FrameRun,
-  ListStagedOptions,
-  MissedChanges,
-  ShardWriter,
-  StagedTransaction,
-  StageResult,
-  VersionChange,
-  VolumeInfo,
-  WalkEntry,
-  WalkOptions,
-} from '../drive.js';
+import type { ChangedName, CommitOptions, DataReader, Drive, DriveInfo, DriveState, FileContent, FrameRun, ListStagedOptions, MissedChanges, ShardWriter, StageResult, StagedTransaction, UploadFolders, VersionChange, VolumeInfo, WalkEntry, WalkOptions } from '../drive.js';
 import type { PackedChange, ThreadData } from '../messages.js';
 import { DriveThreads } from './drive-threads.js';
 import { LocalDataReader, LocalShardWriter } from './local-data.js';
@@ -160,6 +143,20 @@ export class LocalDrive implements Drive {
     options?: { readonly isFormatting: boolean },
   ): Promise<void> {
     return this.#link.call('writeFile', [volume, path, this.#link.pack(bytes), options?.isFormatting === true]);
+  }
+
+  async readFiles(volume: string, directory: string, names: readonly string[]): Promise<FileContent[]> {
+    const { bytes, sizes } = await this.#link.call('readFiles', [volume, directory, names]);
+    let at = 0;
+    return sizes.map((size) => (typeof size === 'string' ? size : bytes.subarray(at, (at += size))));
+  }
+
+  removeFiles(volume: string, directory: string, names: readonly string[]): Promise<void> {
+    return this.#link.call('removeFiles', [volume, directory, names]);
+  }
+
+  findUploads(bucket: string, prefix: string): Promise<UploadFolders | undefined> {
+    return this.#link.call('findUploads', [bucket, prefix]);
   }
 
   listDir(volume: string, path: string): Promise<string[]> {

@@ -6,25 +6,9 @@ import { isStorageError, StorageError, type DriveErrorCode } from '../../../shar
 import { PeerError, type CallOptions, type Peer } from '../../../shared/net/index.js';
 import { CallMeter, type DriveCalls } from '../call-meter.js';
 import { MINIO_CALLS } from '../call-names.js';
-import type {
-  ChangedName,
-  CommitOptions,
-  DataReader,
-  Drive,
-  DriveInfo,
-  DriveState,
-  FrameRun,
-  ListStagedOptions,
-  MissedChanges,
-  ShardWriter,
-  StagedTransaction,
-  StageResult,
-  VersionChange,
-  VolumeInfo,
-  WalkEntry,
-  WalkOptions,
-} from '../drive.js';
+import type { ChangedName, CommitOptions, DataReader, Drive, DriveInfo, DriveState, FileContent, FrameRun, ListStagedOptions, MissedChanges, ShardWriter, StageResult, StagedTransaction, UploadFolders, VersionChange, VolumeInfo, WalkEntry, WalkOptions } from '../drive.js';
 import type { CallName } from '../messages.js';
+import { findUploadsByListing, readFilesOneByOne, removeFilesOneByOne } from './previous-release.js';
 import type { PlainCall, StatefulResponse, WalkItem } from './remote-calls.js';
 import { RemoteDataReader, RemoteShardWriter, type RemoteCalls } from './remote-data.js';
 import type { Measured, Orphan, OrphanAction, OrphanState, SweepOptions, SweepStep } from '../space.js';
@@ -131,6 +115,18 @@ export class RemoteDrive implements Drive {
     options?: { readonly isFormatting: boolean },
   ): Promise<void> {
     return this.#plain('writeFile', volume, path, bytes, ...(options === undefined ? [] : [options]));
+  }
+
+  readFiles(...args: Parameters<Drive['readFiles']>): Promise<FileContent[]> {
+    return ifUnsupported(this.#plain('readFiles', ...args), () => readFilesOneByOne(this, ...args));
+  }
+
+  removeFiles(...args: Parameters<Drive['removeFiles']>): Promise<void> {
+    return ifUnsupported(this.#plain('removeFiles', ...args), () => removeFilesOneByOne(this, ...args));
+  }
+
+  findUploads(bucket: string, prefix: string): Promise<UploadFolders | undefined> {
+    return ifUnsupported(this.#plain('findUploads', bucket, prefix), () => findUploadsByListing(this));
   }
 
   listDir(volume: string, path: string): Promise<string[]> {
@@ -306,7 +302,7 @@ export class RemoteDrive implements Drive {
     if (!isStorageError(error) && !(error instanceof PeerError)) return error;
     const { message } = error;
     const code = error instanceof PeerError ? codeOf(error) : error.code;
-    this.#meter.recordFailure(code as Parameters<CallMeter['recordFailure']>[0]);
+    if (!isUnsupported(error)) this.#meter.recordFailure(code as Parameters<CallMeter['recordFailure']>[0]);
     const state = STATE_OF[code];
     if (state !== undefined) this.#reportedState = state;
     return new StorageError(code, message, { drive: this.endpoint, cause: error });
@@ -348,6 +344,18 @@ const STATE_OF: Readonly<Partial<Record<string, DriveState>>> = {
 /** A drive on an unreachable node is offline; after a timeout, the node may have executed the call. */
 function codeOf({ fault }: PeerError): DriveErrorCode {
   return fault === 'late' ? 'drive-timeout' : 'drive-not-found';
+}
+
+function isUnsupported(error: unknown): boolean {
+  return error instanceof PeerError && error.fault === 'unsupported';
+}
+
+/** Uses `instead` if the drive's node runs a release that lacks the call. */
+function ifUnsupported<T>(call: Promise<T>, instead: () => Promise<T>): Promise<T> {
+  return call.catch((error: unknown) => {
+    if (!isStorageError(error) || !isUnsupported(error.cause)) throw error;
+    return instead();
+  });
 }
 
 /** Half a surrogate pair would arrive as another name. */

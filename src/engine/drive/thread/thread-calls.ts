@@ -28,6 +28,7 @@ import { PartWriters } from './parts/part-writers.js';
 import { verifyPart } from './parts/verify-part.js';
 import { listStaged } from './transactions/staged-state.js';
 import { Transactions } from './transactions/transactions.js';
+import { UploadIndex } from './upload-index.js';
 import { Volumes } from './volumes.js';
 import { INDEX_PIECE_BYTES, indexLength } from './walk/walk.js';
 import { Walks } from './walk/walks.js';
@@ -47,6 +48,7 @@ const WRITING = new Set<CallName>([
   'commitPart',
   'writeFile',
   'remove',
+  'removeFiles',
   'moveData',
   'makeVolume',
   'deleteVolume',
@@ -76,6 +78,7 @@ export class ThreadCalls {
   readonly #transactions: Transactions;
   readonly #partMoves: PartMoves;
   readonly #volumes: Volumes;
+  readonly #uploads: UploadIndex;
   readonly #walks: Walks;
   readonly #sweeps: Sweeps;
   readonly #orphans: Orphans;
@@ -103,6 +106,7 @@ export class ThreadCalls {
     this.#spares = new SpareFiles(this.#root);
     this.#area = new WorkArea(this.#root, this.#spares);
     this.#writers = new PartWriters(this.#root, this.#syncs, this.#area, memory, writesParts);
+    this.#uploads = new UploadIndex(this.#root);
     const tools = {
       root: this.#root,
       syncs: this.#syncs,
@@ -111,6 +115,7 @@ export class ThreadCalls {
       area: this.#area,
       writers: this.#writers,
       spares: this.#spares,
+      uploads: this.#uploads,
     };
     this.#transactions = new Transactions(tools);
     this.#partMoves = new PartMoves(tools);
@@ -182,7 +187,14 @@ export class ThreadCalls {
       case 'listDir':
         return this.#volumes.listDir(...args);
       case 'remove':
+        this.#uploads.noteChange(...args);
         return this.#volumes.remove(...args);
+      case 'readFiles':
+        return this.#volumes.readFiles(...args);
+      case 'removeFiles':
+        return this.#volumes.removeFiles(...args);
+      case 'findUploads':
+        return this.#uploads.find(...args);
       case 'statParts':
         return this.#readers.statParts(...args);
       case 'commitPart':
@@ -220,11 +232,13 @@ export class ThreadCalls {
       case 'attach':
         this.#missed.recount();
         this.#spares.reset();
+        this.#uploads.clear();
         return this.#root.attach(...args);
       case 'probe':
         return this.#probe();
       case 'close':
         this.#walks.closeAll();
+        this.#uploads.clear();
         this.#sweeps.closeAll();
         this.#readers.closeAll();
         return this.#writers.closeAll();

@@ -13,13 +13,15 @@ import {
 } from 'node:fs';
 import { basename, dirname } from 'node:path';
 
-import { compareKeys, StorageError } from '../../../shared/base/index.js';
+import { compareKeys, StorageError, shortageOf } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { admitsOthers, DRIVE_DIRECTORY_MODE, bytesOfFileSystem, renameSync } from '../../../shared/platform/index.js';
 import { LIVENESS_PROBE_PATH, type DriveInfo, type VolumeInfo } from '../drive.js';
 import { guarded, isErrno } from '../failures.js';
+import type { PackedFiles } from '../messages.js';
 import { entriesIn, hasEntry } from './files/entries.js';
 import { createFile, syncAndClose, unlinkIfThere } from './files/file-steps.js';
+import { checkName } from './files/names.js';
 import { pruneDirectories, renameInto } from './files/object-folder.js';
 import type { Removals } from './files/removals.js';
 import { WHOLE_FILE_BYTES, type DriveRoot } from './files/root.js';
@@ -150,6 +152,38 @@ export class Volumes {
     root.check();
     const file = root.resolve(volume, path);
     return root.inVolume(volume, `read ${volume}/${path}`, () => root.read(file, WHOLE_FILE_BYTES));
+  }
+
+  readFiles(volume: string, path: string, names: readonly string[]): PackedFiles {
+    const { root } = this;
+    root.check();
+    const directory = root.resolve(volume, path);
+    const contents: Uint8Array[] = [];
+    const sizes = names.map(checkName).map((name) => {
+      try {
+        const content = Buffer.from(root.read(`${directory}/${name}`, WHOLE_FILE_BYTES));
+        contents.push(content);
+        return content.length;
+      } catch (error) {
+        if (shortageOf(error) !== undefined) throw error;
+        if (!isErrno(error, 'ENOENT', 'ENOTDIR')) return 'unreadable';
+        const missing = root.missing(volume, `${volume}/${path}/${name}`);
+        if (missing.code !== 'file-not-found') throw missing;
+        return 'absent';
+      }
+    });
+    // A small Buffer is a view of a shared pool, all of which would be copied to the other thread.
+    return { bytes: new Uint8Array(Buffer.concat(contents)), sizes };
+  }
+
+  removeFiles(volume: string, path: string, names: readonly string[]): void {
+    const { root } = this;
+    root.check();
+    const directory = root.resolve(volume, path);
+    root.inVolume(volume, `remove files from ${volume}/${path}`, () => {
+      for (const name of names.map(checkName)) unlinkIfThere(`${directory}/${name}`);
+      pruneDirectories(root, directory, root.folderOf(volume));
+    });
   }
 
   async writeFile(volume: string, path: string, bytes: Uint8Array, isFormatting = false): Promise<void> {

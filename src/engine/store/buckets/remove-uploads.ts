@@ -1,17 +1,10 @@
 /** Removes the multipart uploads of a bucket that no longer exists. See earlier-uploads.ts. */
 import { mapInOrder } from '../../../shared/base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
-import {
-  SYSTEM_VOLUME,
-  decodeVersion,
-  nsToMs,
-  oldUploadsFolder,
-  parseXlMeta,
-  type ObjectVersion,
-} from '../../../shared/format/index.js';
+import { SYSTEM_VOLUME, decodeVersion, nsToMs, oldUploadsFolder, parseXlMeta, targetOf, type ObjectVersion } from '../../../shared/format/index.js';
 import { withLock, type StoreContext } from '../context.js';
-import { allUploads } from '../multipart/list-uploads.js';
-import { removeUpload, targetOf, uploadLock } from '../multipart/upload.js';
+import { findFolders, setsWithUploads, uploadsIn, type FoundUpload } from '../multipart/find-uploads.js';
+import { removeUpload, uploadLock } from '../multipart/upload.js';
 import { onEachDrive } from '../outcomes.js';
 
 const UPLOAD_CONCURRENCY = 16;
@@ -22,24 +15,32 @@ const UPLOAD_CONCURRENCY = 16;
  */
 export async function removeUploads(context: StoreContext, bucket: string): Promise<number | undefined> {
   let newestMs: number | undefined;
-  const visits = mapInOrder(
-    allUploads(context),
-    UPLOAD_CONCURRENCY,
-    async ({ set, directory, version, isUnreadable }) => {
-      const record = isUnreadable ? await recordOnAnyDrive(set, directory) : version;
-      const target = targetOf(record);
-      if (target?.startsWith(`${bucket}/`) !== true && !directory.startsWith(oldUploadsFolder(bucket, '')))
-        return target === undefined ? record : undefined;
-      const ref = { bucket, key: directory, path: directory };
-      await withLock(context, uploadLock({ directory }), (lock) =>
-        removeUpload(context, { set, directory, ref }, lock),
-      );
-      return undefined;
-    },
-  );
-  for await (const unnamed of visits)
-    if (unnamed !== undefined) newestMs = Math.max(newestMs ?? 0, nsToMs(unnamed.modTimeNs));
+  const noteUnnamed = (startMs: number | undefined): void => {
+    if (startMs !== undefined) newestMs = Math.max(newestMs ?? 0, startMs);
+  };
+  for (const set of await setsWithUploads(context)) {
+    const { folders, newestUnnamedMs } = await findFolders(context, set, bucket, '');
+    noteUnnamed(newestUnnamedMs);
+    const uploads = uploadsIn(context, set, folders.map(({ name }) => name));
+    for await (const startMs of mapInOrder(uploads, UPLOAD_CONCURRENCY, (upload) => removeIfOwn(context, bucket, upload)))
+      noteUnnamed(startMs);
+  }
   return newestMs;
+}
+
+/** Returns the upload's start if its bucket is unknown. */
+async function removeIfOwn(
+  context: StoreContext,
+  bucket: string,
+  { set, directory, version, isUnreadable }: FoundUpload,
+): Promise<number | undefined> {
+  const record = isUnreadable ? await recordOnAnyDrive(set, directory) : version;
+  const target = targetOf(record);
+  if (target?.startsWith(`${bucket}/`) !== true && !directory.startsWith(oldUploadsFolder(bucket, '')))
+    return record !== undefined && target === undefined ? nsToMs(record.modTimeNs) : undefined;
+  const ref = { bucket, key: directory, path: directory };
+  await withLock(context, uploadLock({ directory }), (lock) => removeUpload(context, { set, directory, ref }, lock));
+  return undefined;
 }
 
 /** A record without a read quorum can regain it when drives return. */

@@ -22,7 +22,7 @@ import { SYSTEM_VOLUME, encodeObjectPath, msToNs, type HealingTracker } from '..
 import { TaskRun, newRecord, tryLease, type Task, type TaskRecord, type Throttle } from '../../jobs/index.js';
 import type { SetKey } from '../list/set-keys.js';
 import { walkRange, type RemainingRange } from '../list/walk-set.js';
-import type { FoundUpload } from '../multipart/list-uploads.js';
+import type { FoundUpload } from '../multipart/find-uploads.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import { describeOutOfSpace, capacityOf, describeTooSmall } from './drive-capacity.js';
 import { driveOf, type DriveProblems } from './drive-problems.js';

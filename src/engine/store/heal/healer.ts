@@ -8,7 +8,7 @@ import { encodeObjectPath, SYSTEM_VOLUME } from '../../../shared/format/index.js
 import type { StoreContext } from '../context.js';
 import type { TierCheckOptions } from '../losses/tier-check.js';
 import type { LossList } from '../losses/loss-list.js';
-import { uploadsOfSet, type FoundUpload } from '../multipart/list-uploads.js';
+import { uploadsOfSet, type FoundUpload } from '../multipart/find-uploads.js';
 import { onEachDrive } from '../outcomes.js';
 import type { DriveProblems } from './drive-problems.js';
 import { healBucket } from '../repair/heal-bucket.js';

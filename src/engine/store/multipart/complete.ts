@@ -2,7 +2,7 @@
 import { PART_SIZE_MIN, isStorageError, StorageError } from '../../../shared/base/index.js';
 import { isReplica } from '../../../shared/bucket/index.js';
 import { writeQuorum, type Held } from '../../cluster/index.js';
-import { encodeVersion, NULL_VERSION_ID, withShardIndex, type ObjectVersion } from '../../../shared/format/index.js';
+import { encodeVersion, NULL_VERSION_ID, withShardIndex, UPLOAD_TARGET_KEY, type ObjectVersion } from '../../../shared/format/index.js';
 import {
   checkPrecondition,
   lockName,
@@ -35,15 +35,7 @@ import {
 } from './resume.js';
 import { removeOutdatedParts, removeUnlistedFiles } from './outdated-parts.js';
 import { readParts, type AgreedPart } from './part-metas.js';
-import {
-  UPLOAD_TARGET_KEY,
-  findUpload,
-  notFound,
-  removeUpload,
-  removeUploadAndCopies,
-  uploadLock,
-  type Upload,
-} from './upload.js';
+import { findUpload, notFound, removeUpload, removeUploadAndCopies, uploadLock, type Upload } from './upload.js';
 
 /** Metadata that only unfinished uploads have (which checksums the parts carry). */
 const UPLOAD_ONLY_META = new Set(['x-minio-multipart-checksum', 'x-minio-multipart-checksum-type']);

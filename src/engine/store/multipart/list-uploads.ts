@@ -1,43 +1,13 @@
 /** ListMultipartUploads, and the expiry of abandoned uploads. */
-import { allSets, halfOf, type ErasureSet } from '../../cluster/index.js';
-import { errorMessage, compareKeys, mapInOrder, StorageError } from '../../../shared/base/index.js';
+import type { ErasureSet } from '../../cluster/index.js';
+import { errorMessage, compareKeys } from '../../../shared/base/index.js';
 import { bucketLifecycle, uploadDueMs, type BucketSettings } from '../../../shared/bucket/index.js';
-import type { Drive } from '../../drive/index.js';
-import {
-  LEGACY_DATA_DIR,
-  MULTIPART_FOLDER,
-  SYSTEM_VOLUME,
-  decodeUploadId,
-  encodeObjectPath,
-  encodeUploadId,
-  isUploadsFolderName,
-  nsToMs,
-  oldUploadsFolder,
-  uploadStartNs,
-  uploadUuid,
-  uploadsFolder,
-  type ObjectVersion,
-} from '../../../shared/format/index.js';
-import { inUse, movingPools, withLock, type StoreContext } from '../context.js';
-import { SHORT_GRACE, decideInTime, outcomeOf } from '../outcomes.js';
-import { versionsOfError, type Outcome } from '../quorum.js';
+import { LEGACY_DATA_DIR, SYSTEM_VOLUME, decodeUploadId, encodeObjectPath, encodeUploadId, nsToMs, oldUploadsFolder, uploadStartNs, uploadUuid, uploadsFolder, targetOf, type ObjectVersion } from '../../../shared/format/index.js';
+import { withLock, type StoreContext } from '../context.js';
+import { outcomeOf } from '../outcomes.js';
 import type { ListOptions, UploadInfo, UploadListing } from '../types.js';
-import { findUploadIn, isOfEarlierBucket, isSuccessorName, removeUpload, targetOf, uploadInfoOf } from './upload.js';
-
-/** Uploads looked up at once. */
-const LOOKUPS_MAX = 64;
-/** Keys whose uploads are listed at once. */
-const KEY_CONCURRENCY = 32;
-
-export interface FoundUpload {
-  readonly set: ErasureSet;
-  readonly directory: string;
-  readonly name: string;
-  /** undefined if no quorum of drives has it: a leftover of a failed write or removal. */
-  readonly version: ObjectVersion | undefined;
-  /** True if too few drives responded to decide. */
-  readonly isUnreadable: boolean;
-}
+import { allUploads, findFolders, setsWithUploads, uploadsIn, uploadsInHashed, type FoundUpload } from './find-uploads.js';
+import { isOfEarlierBucket, isSuccessorName, removeUpload, uploadInfoOf } from './upload.js';
 
 /**
  * Lists uploads by key, then by start time. Uploads that MinIO began do not record their key, so they are found only if
@@ -48,37 +18,87 @@ export async function listUploads(
   bucket: string,
   options: ListOptions & { readonly afterUploadId?: string },
 ): Promise<UploadListing> {
-  const { prefix } = options;
   const all = new Map<string, UploadInfo>();
-  for await (const { name, directory, version } of allUploads(context)) {
-    const key = version && keyOf(directory, version, bucket, prefix);
-    if (version === undefined || key?.startsWith(prefix) !== true) continue;
-    if (await isOfEarlierBucket(context, bucket, version)) continue;
-    // An ID from before 2022 is returned as its client knows it.
-    const isOld = uploadStartNs(name) === undefined;
-    const legacyUploadId = isSuccessorName(name) ? uploadUuid(name) : undefined;
-    const uploadId = isOld ? name : (legacyUploadId ?? encodeUploadId(context.deployment.id, name));
-    const info = uploadInfoOf(key, uploadId, version);
-    const known = all.get(`${key} ${uploadId}`);
-    if (known === undefined || known.initiatedMs > info.initiatedMs) all.set(`${key} ${uploadId}`, info);
+  for (const set of await setsWithUploads(context)) {
+    for (const info of await firstUploads(context, set, bucket, options)) {
+      const id = `${info.key} ${info.uploadId}`;
+      if (info.initiatedMs < (all.get(id)?.initiatedMs ?? Infinity)) all.set(id, info);
+    }
   }
   return pageOfUploads([...all.values()], options);
 }
 
-/** Returns the requested page of `found`, which holds all uploads whose key begins with the prefix. */
+/** The uploads of one set that the page may need. Keys are looked up in order, until they fill more than a page. */
+async function firstUploads(
+  context: StoreContext,
+  set: ErasureSet,
+  bucket: string,
+  options: ListOptions,
+): Promise<UploadInfo[]> {
+  const { prefix, after, limit } = options;
+  const { folders } = await findFolders(context, set, bucket, prefix);
+  const found: UploadInfo[] = [];
+  const unknown = folders.flatMap(({ name, key }) => (key === undefined ? [name] : []));
+  for await (const upload of uploadsIn(context, set, unknown)) {
+    const info = await listedInfo(context, upload, bucket, prefix);
+    if (info !== undefined) found.push(info);
+  }
+  const known = folders
+    .flatMap(({ name, key }) => (key !== undefined && compareKeys(key, after) >= 0 ? [{ name, key }] : []))
+    .sort((a, b) => compareKeys(a.key, b.key));
+  /** The last key or common prefix that has an upload. */
+  let last = after;
+  let count = 0;
+  function* wanted(): Generator<string> {
+    for (const { name, key } of known) if (commonPrefixOf(key, options) !== last) yield name;
+  }
+  for await (const upload of uploadsInHashed(context, set, wanted())) {
+    const info = await listedInfo(context, upload, bucket, prefix);
+    if (info === undefined) continue;
+    found.push(info);
+    // The marker's own key counts for nothing, because the previous page may have had all its uploads.
+    if (info.key === after) continue;
+    const entry = commonPrefixOf(info.key, options) ?? info.key;
+    if (entry !== last && count++ > limit) break;
+    last = entry;
+  }
+  return found;
+}
+
+/** Undefined unless the upload exists, and is for a key of this bucket that has the prefix. */
+async function listedInfo(
+  context: StoreContext,
+  { name, directory, version }: FoundUpload,
+  bucket: string,
+  prefix: string,
+): Promise<UploadInfo | undefined> {
+  const key = version && keyOf(directory, version, bucket, prefix);
+  if (version === undefined || key?.startsWith(prefix) !== true) return undefined;
+  if (await isOfEarlierBucket(context, bucket, version)) return undefined;
+  // An ID from before 2022 is returned as its client knows it.
+  const isOld = uploadStartNs(name) === undefined;
+  const legacyUploadId = isSuccessorName(name) ? uploadUuid(name) : undefined;
+  return uploadInfoOf(key, isOld ? name : (legacyUploadId ?? encodeUploadId(context.deployment.id, name)), version);
+}
+
+function commonPrefixOf(key: string, { prefix, delimiter }: ListOptions): string | undefined {
+  const end = delimiter === '' ? -1 : key.indexOf(delimiter, prefix.length);
+  return end < 0 ? undefined : key.slice(0, end + delimiter.length);
+}
+
+/** Returns the requested page of `found`: the uploads whose key has the prefix, at least to one past the page. */
 export function pageOfUploads(
   found: readonly UploadInfo[],
   options: ListOptions & { readonly afterUploadId?: string },
 ): UploadListing {
-  const { prefix, delimiter, limit } = options;
+  const { limit } = options;
   const all = found.toSorted(compareUploads);
   const uploads: UploadInfo[] = [];
   const prefixes: string[] = [];
   let nextKey: string | undefined;
   let nextUploadId: string | undefined;
   for (const upload of all.slice(firstAfter(all, options))) {
-    const end = delimiter === '' ? -1 : upload.key.indexOf(delimiter, prefix.length);
-    const rolledUp = end < 0 ? undefined : upload.key.slice(0, end + delimiter.length);
+    const rolledUp = commonPrefixOf(upload.key, options);
     if (rolledUp !== undefined && (rolledUp === prefixes.at(-1) || rolledUp === options.after)) continue;
     if (uploads.length + prefixes.length === limit) {
       return {
@@ -143,83 +163,6 @@ export async function expireUploads(
       });
   }
   return count;
-}
-
-/** Every upload of every set. Pools that uploads are moving out of come first, so that none is missed. */
-export async function* allUploads(context: StoreContext): AsyncGenerator<FoundUpload> {
-  const moving = movingPools(await context.leavingPools());
-  const rank = ({ poolIndex }: ErasureSet): number => (moving.includes(poolIndex) ? 0 : 1);
-  for (const set of allSets(inUse(context)).sort((a, b) => rank(a) - rank(b))) yield* uploadsOfSet(context, set);
-}
-
-/** Throws read-quorum. */
-export async function* uploadsOfSet(context: StoreContext, set: ErasureSet): AsyncGenerator<FoundUpload> {
-  const keyNames = await directoriesIn(context, set, MULTIPART_FOLDER);
-  for (const bucket of keyNames.filter((name) => !isUploadsFolderName(name)))
-    yield* oldUploads(context, set, `${MULTIPART_FOLDER}/${bucket}/`);
-  const directories = uploadDirectories(context, set, keyNames.filter(isUploadsFolderName));
-  yield* mapInOrder(directories, LOOKUPS_MAX, ({ directory, name }) => lookUp(context, set, directory, name));
-}
-
-async function* uploadDirectories(
-  context: StoreContext,
-  set: ErasureSet,
-  keyNames: readonly string[],
-): AsyncGenerator<Pick<FoundUpload, 'directory' | 'name'>> {
-  const list = async (keyName: string): Promise<Pick<FoundUpload, 'directory' | 'name'>[]> => {
-    const parent = `${MULTIPART_FOLDER}/${keyName}`;
-    return (await directoriesIn(context, set, parent)).map((name) => ({ directory: `${parent}/${name}`, name }));
-  };
-  for await (const directories of mapInOrder(keyNames, KEY_CONCURRENCY, list)) yield* directories;
-}
-
-/** Uploads that releases of 2016 and 2017 began, in `multipart/<bucket>/<key>/<upload id>`. */
-async function* oldUploads(context: StoreContext, set: ErasureSet, prefix: string): AsyncGenerator<FoundUpload> {
-  const directories = await onAnyDrive(context, set, async (drive) => {
-    const keys: string[] = [];
-    for await (const batch of drive.walk(SYSTEM_VOLUME, { prefix, from: '', recursive: true, detail: 'headers' }))
-      keys.push(...batch.map(({ key }) => key));
-    return keys;
-  });
-  for (const directory of directories)
-    yield await lookUp(context, set, directory, directory.slice(directory.lastIndexOf('/') + 1));
-}
-
-async function lookUp(context: StoreContext, set: ErasureSet, directory: string, name: string): Promise<FoundUpload> {
-  const ref = { bucket: SYSTEM_VOLUME, key: directory, path: directory };
-  const found = await outcomeOf(findUploadIn(context, { ref, set, directory }));
-  return { set, directory, name, version: found.ok ? found.value : undefined, isUnreadable: !found.ok };
-}
-
-/** Names of the subdirectories of a directory in `.minio.sys`. */
-export function directoriesIn(context: StoreContext, set: ErasureSet, directory: string): Promise<string[]> {
-  return onAnyDrive(context, set, async (drive) =>
-    (await drive.listDir(SYSTEM_VOLUME, directory)).flatMap((name) => (name.endsWith('/') ? [name.slice(0, -1)] : [])),
-  );
-}
-
-/** The sorted union of the drives' responses. Enough drives must respond. */
-async function onAnyDrive(
-  context: StoreContext,
-  set: ErasureSet,
-  query: (drive: Drive) => Promise<readonly string[]>,
-): Promise<string[]> {
-  const requests = set.drives.map(async (drive): Promise<Outcome<readonly string[]>> => {
-    const refusal = context.driveQueues.refuse(drive);
-    if (drive === undefined || refusal !== undefined) return { ok: false, error: refusal };
-    const response = await outcomeOf(query(drive));
-    return !response.ok && versionsOfError(response.error) === 'absent' ? { ok: true, value: [] } : response;
-  });
-  const enough = halfOf(set.size);
-  return decideInTime(requests, enough, SHORT_GRACE, (replies) => {
-    const responses = replies.flatMap((response) => (response?.ok === true ? [response.value] : []));
-    if (responses.length < enough)
-      throw new StorageError(
-        'read-quorum',
-        `Too few drives of set ${set.setIndex + 1} responded to list the multipart uploads`,
-      );
-    return [...new Set(responses.flat())].sort();
-  });
 }
 
 /** The upload's key in this bucket; undefined if it is for another bucket or the key cannot be determined. */

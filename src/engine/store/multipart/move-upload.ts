@@ -4,18 +4,10 @@
  */
 import { StorageError } from '../../../shared/base/index.js';
 import { withCurrentDrives, type ErasureSet, type Held, type SetChooser } from '../../cluster/index.js';
-import { SYSTEM_VOLUME, findName, type ObjectVersion } from '../../../shared/format/index.js';
+import { SYSTEM_VOLUME, findName, targetOf, type ObjectVersion } from '../../../shared/format/index.js';
 import { inUse, objectRef, setWithSpace, underLock, withLock, type ObjectRef, type StoreContext } from '../context.js';
 import { readParts, type AgreedPart } from './part-metas.js';
-import {
-  findUploadIn,
-  removeUpload,
-  targetOf,
-  uploadInfoOf,
-  uploadLock,
-  writeUploadRecord,
-  type Upload,
-} from './upload.js';
+import { findUploadIn, removeUpload, uploadInfoOf, uploadLock, writeUploadRecord, type Upload } from './upload.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import { shapeFor } from '../commit/shape.js';
 import { copyPart } from './copy-part.js';

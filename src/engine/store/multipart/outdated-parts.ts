@@ -2,12 +2,12 @@
  * A drive that missed the replacement of a part still has the shard of the earlier upload, with valid bitrot hashes. It
  * must not become a part of the object.
  */
-import { forEachParallel, isStorageError, StorageError } from '../../../shared/base/index.js';
+import { isStorageError, StorageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
-import { partIdentity, readMeta, READS_MAX, type AgreedPart } from './part-metas.js';
+import { inGroups, partIdentity, readMetas, type AgreedPart } from './part-metas.js';
 import type { Upload } from './upload.js';
 import { unshared, type Held } from '../../cluster/index.js';
 
@@ -34,18 +34,19 @@ export async function removeOutdatedParts(
   const identify = partIdentity(version);
   let hasParts = uncertain.length < chosen.length;
   const present = uncertain.filter(({ meta }) => names.has(`part.${meta.number}`));
-  await forEachParallel(present, READS_MAX, async ({ meta }) => {
-    const path = `${dataDirectory}/part.${meta.number}`;
-    // The drive may only have been too slow to report the part.
-    const own = await readMeta(drive, SYSTEM_VOLUME, `${path}.meta`);
+  // The drive may only have been too slow to report the parts.
+  const metas = await readMetas(drive, SYSTEM_VOLUME, dataDirectory, present.map(({ meta }) => meta.number));
+  const outdated: string[] = [];
+  for (const { meta } of present) {
+    const name = `part.${meta.number}`;
+    const own = metas.get(meta.number);
     if (own === 'unresponsive')
-      throw new StorageError('drive-faulty', `Cannot read ${path}.meta`, { drive: drive.endpoint });
+      throw new StorageError('drive-faulty', `Cannot read ${dataDirectory}/${name}.meta`, { drive: drive.endpoint });
     if (own !== undefined && identify(own) === identify(meta)) hasParts = true;
-    else {
-      if (names.has(`part.${meta.number}.meta`)) await lock.on(drive).remove(SYSTEM_VOLUME, `${path}.meta`);
-      await lock.on(drive).remove(SYSTEM_VOLUME, path);
-    }
-  });
+    else outdated.push(name);
+  }
+  for (const files of [outdated.map((name) => `${name}.meta`), outdated])
+    await inGroups(files, (group) => lock.on(drive).removeFiles(SYSTEM_VOLUME, dataDirectory, group));
   return hasParts;
 }
 
@@ -63,13 +64,16 @@ export async function removeUnlistedFiles(
   const names = new Set(listed.ok ? listed.value.filter((name) => name.startsWith('part.')) : []);
   const identify = partIdentity(version);
   let isReplaced = false;
-  await forEachParallel(chosen, READS_MAX, async ({ meta }) => {
-    const name = `part.${meta.number}`;
-    const own = names.has(`${name}.meta`) ? await readMeta(drive, ref.bucket, `${directory}/${name}.meta`) : undefined;
+  const numbers = chosen.map(({ meta }) => meta.number).filter((number) => names.has(`part.${number}.meta`));
+  const metas = await readMetas(drive, ref.bucket, directory, numbers);
+  for (const { meta } of chosen) {
+    const own = metas.get(meta.number);
     if (typeof own === 'object' && identify(own) !== identify(meta)) isReplaced = true;
-    else names.delete(name);
-  });
+    else names.delete(`part.${meta.number}`);
+  }
   const unused = unshared('no version uses these files, and no other upload has this directory');
-  await Promise.all([...names].map((name) => outcomeOf(unused.on(drive).remove(ref.bucket, `${directory}/${name}`))));
+  await inGroups([...names], async (group) => {
+    await outcomeOf(unused.on(drive).removeFiles(ref.bucket, directory, group));
+  });
   return isReplaced;
 }

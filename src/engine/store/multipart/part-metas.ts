@@ -1,5 +1,5 @@
 /** The parts of an upload, as the `part.N.meta` files of a quorum of drives have them. */
-import { forEachParallel, isStorageError, StorageError } from '../../../shared/base/index.js';
+import { forEachParallel, isStorageError, StorageError, unlessStorageError } from '../../../shared/base/index.js';
 import { readQuorum, writeQuorum } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
@@ -21,8 +21,10 @@ import type { Upload } from './upload.js';
 
 const ALL_PARTS: PartRange = { first: 1, last: Infinity };
 
-/** Files read at once on each drive. */
-export const READS_MAX = 256;
+/** Files in one call to a drive, for which its other calls wait. */
+const FILES_PER_CALL = 128;
+/** Calls in progress on each drive. */
+const CALLS_MAX = 2;
 
 export interface AgreedPart {
   readonly info: PartInfo;
@@ -137,27 +139,23 @@ async function partsOn(drive: Drive, { directory, version }: Upload, range: Part
   const numbers = names.ok ? partNumbersOf(names.value).filter((number) => isIn(range, number)) : [];
   const recorded = await recordedOn(drive, { directory, version });
   const listed = new Set(names.ok ? names.value : []);
-  const held = new Map<number, PartMeta | undefined | 'unresponsive'>();
-  await forEachParallel(numbers, READS_MAX, async (number) => {
-    const name = `part.${number}.meta`;
-    const meta = listed.has(name)
-      ? await readMeta(drive, SYSTEM_VOLUME, `${dataDirectory}/${name}`)
-      : recorded.get(number);
-    held.set(number, meta);
-  });
+  const withMeta = numbers.filter((number) => listed.has(`part.${number}.meta`));
+  const held = await readMetas(drive, SYSTEM_VOLUME, dataDirectory, withMeta);
+  for (const number of numbers) if (!held.has(number)) held.set(number, recorded.get(number));
   return held;
 }
 
-/** A heal asks for each part by itself, so listing the directory for one part would make its cost quadratic. */
+/** A heal asks for each part by itself, and a short page for a few. Listing the directory each time would be quadratic. */
 async function partFilesOn(
   drive: Drive,
   { directory, version }: Pick<Upload, 'directory' | 'version'>,
   { first, last }: PartRange,
 ): Promise<string[]> {
-  if (first !== last || version.parts.length > 0)
+  if (last - first >= FILES_PER_CALL || version.parts.length > 0)
     return drive.listDir(SYSTEM_VOLUME, `${directory}/${version.dataDir}`);
-  const [size = -1] = await drive.statParts(SYSTEM_VOLUME, directory, version.dataDir, [first]);
-  return size < 0 ? [] : [`part.${first}`, `part.${first}.meta`];
+  const numbers = Array.from({ length: last - first + 1 }, (_, index) => first + index);
+  const sizes = await drive.statParts(SYSTEM_VOLUME, directory, version.dataDir, numbers);
+  return numbers.flatMap((number, index) => ((sizes[index] ?? -1) < 0 ? [] : [`part.${number}`, `part.${number}.meta`]));
 }
 
 function isIn({ first, last }: PartRange, number: number): boolean {
@@ -172,15 +170,31 @@ function partNumbersOf(names: readonly string[]): number[] {
   });
 }
 
-/** undefined for a missing or corrupted file; `unresponsive` if the drive failed. */
-export async function readMeta(
+/** Calls `work` with the items in groups that suit one call to a drive. */
+export function inGroups<T>(items: readonly T[], work: (group: readonly T[]) => Promise<void>): Promise<void> {
+  const groups = Array.from({ length: Math.ceil(items.length / FILES_PER_CALL) }, (_, index) =>
+    items.slice(index * FILES_PER_CALL, (index + 1) * FILES_PER_CALL),
+  );
+  return forEachParallel(groups, CALLS_MAX, work);
+}
+
+/** By part number: undefined for a missing or corrupted file; `unresponsive` if the drive failed. */
+export async function readMetas(
   drive: Drive,
   volume: string,
-  path: string,
-): Promise<PartMeta | undefined | 'unresponsive'> {
-  const file = await outcomeOf(drive.readFile(volume, path).then(decodePartMeta));
-  if (file.ok) return file.value;
-  return isStorageError(file.error, 'file-not-found', 'metadata-corrupt') ? undefined : 'unresponsive';
+  directory: string,
+  numbers: readonly number[],
+): Promise<Map<number, PartMeta | undefined | 'unresponsive'>> {
+  const metas = new Map<number, PartMeta | undefined | 'unresponsive'>();
+  await inGroups(numbers, async (group) => {
+    const files = await outcomeOf(drive.readFiles(volume, directory, group.map((number) => `part.${number}.meta`)));
+    group.forEach((number, index) => {
+      const file = (files.ok ? files.value[index] : undefined) ?? 'unreadable';
+      if (typeof file === 'string') metas.set(number, file === 'absent' ? undefined : 'unresponsive');
+      else metas.set(number, unlessStorageError(() => decodePartMeta(file), 'metadata-corrupt'));
+    });
+  });
+  return metas;
 }
 
 /** Equal for two uploads of a part only if they stored the same bytes. */

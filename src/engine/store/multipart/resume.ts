@@ -79,7 +79,7 @@ export async function partsOf(
   return successor === undefined ? own : new Map([...own, ...(await readParts(context, successor, range))]);
 }
 
-/** Part numbers rarely have gaps, so one step usually fills a page. */
+/** Part numbers rarely have gaps, so the first step usually fills a page. Later steps cover at least this many. */
 const STEP_MIN = 1000;
 
 /** The parts after a number, in order; more than `limit` if more exist. Earlier and much later parts are not read. */
@@ -88,10 +88,12 @@ export async function partsAfter(
   upload: Upload,
   { after, limit }: { readonly after: number; readonly limit: number },
 ): Promise<PartInfo[]> {
-  const step = Math.max(Math.min(limit, PART_NUMBER_MAX) + 1, STEP_MIN);
   const found: PartInfo[] = [];
-  for (let first = after + 1; first <= PART_NUMBER_MAX && found.length <= limit; first += step) {
+  let step = Math.min(limit, PART_NUMBER_MAX) + 1;
+  for (let first = after + 1; first <= PART_NUMBER_MAX && found.length <= limit; ) {
     const parts = await partsOf(context, upload, { first, last: first + step - 1 });
+    first += step;
+    step = Math.max(step, STEP_MIN);
     found.push(...[...parts.values()].map(({ info }) => info).sort((a, b) => a.number - b.number));
   }
   return found;

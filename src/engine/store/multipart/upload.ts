@@ -6,20 +6,7 @@ import { isStorageError, StorageError } from '../../../shared/base/index.js';
 import { isReplica, type Versioning } from '../../../shared/bucket/index.js';
 import { deleteQuorum, writeQuorum, type ErasureSet, type Held, type Guard } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
-import {
-  LEGACY_DATA_DIR,
-  NULL_VERSION_ID,
-  SYSTEM_VOLUME,
-  decodeUploadId,
-  encodeVersion,
-  isUuid,
-  oldUploadsFolder,
-  uploadName,
-  uploadUuid,
-  uploadsFolder,
-  withShardIndex,
-  type ObjectVersion,
-} from '../../../shared/format/index.js';
+import { LEGACY_DATA_DIR, NULL_VERSION_ID, SYSTEM_VOLUME, decodeUploadId, encodeVersion, isUuid, oldUploadsFolder, uploadName, uploadUuid, uploadsFolder, withShardIndex, UPLOAD_TARGET_KEY, targetOf, type ObjectVersion } from '../../../shared/format/index.js';
 import { predatesBucket } from './earlier-uploads.js';
 import { locate, movingPools, objectRef, setsOf, type ObjectRef, type StoreContext } from '../context.js';
 import { SHORT_GRACE, gather, outcomeOf } from '../outcomes.js';
@@ -31,9 +18,6 @@ import { runTransaction, type DriveChange } from '../commit/transaction.js';
 import type { ObjectInfo, ObjectStore, UploadInfo } from '../types.js';
 
 export type CreateOptions = Parameters<ObjectStore['createUpload']>[2] & { readonly versioning: Versioning };
-
-/** Internal metadata with an upload's bucket and key, which its hashed directory name hides. Not part of the object. */
-export const UPLOAD_TARGET_KEY = 'x-minio-internal-mts-upload';
 
 export interface Upload {
   readonly ref: ObjectRef;
@@ -118,12 +102,6 @@ export async function writeUploadRecord(
     { ...request, changes: () => changes, quorum, what: `Starting an upload of ${key}` },
     context.log,
   );
-}
-
-/** `bucket/key` of an upload, if its record has it. */
-export function targetOf(version: ObjectVersion | undefined): string | undefined {
-  const target = version?.metaSys.get(UPLOAD_TARGET_KEY);
-  return target && Buffer.from(target).toString();
 }
 
 /** Name of the successor of a pre-2021 upload. The start time is 0 because the old record has none. */

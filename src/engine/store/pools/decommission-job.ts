@@ -23,7 +23,7 @@ import { isTransient, type JobKind, type JobStatus, type Task } from '../../jobs
 import { inUse, isEmptiedPool } from '../context.js';
 import { remainingRanges, walkRange } from '../list/walk-set.js';
 import { isLossSettled } from '../losses/loss-list.js';
-import { uploadsOfSet } from '../multipart/list-uploads.js';
+import { uploadsOfSet } from '../multipart/find-uploads.js';
 import { outcomeOf } from '../outcomes.js';
 import { storedBytes, type MoveOptions } from '../transfer/move-key.js';
 import { moveUpload } from '../multipart/move-upload.js';

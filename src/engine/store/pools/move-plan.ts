@@ -3,7 +3,7 @@ import { halfOf, type ErasureSet, type Pool } from '../../cluster/index.js';
 import type { DriveInfo } from '../../drive/index.js';
 import type { Version } from '../../../shared/format/index.js';
 import type { LeavingPools } from '../context.js';
-import { uploadsOfSet } from '../multipart/list-uploads.js';
+import { uploadsOfSet } from '../multipart/find-uploads.js';
 import { readParts } from '../multipart/part-metas.js';
 import { uploadInfoOf } from '../multipart/upload.js';
 import { SHORT_GRACE, gather, offlineError, outcomeOf } from '../outcomes.js';

@@ -6,7 +6,7 @@ import type { StoreContext } from '../context.js';
 import { WITHOUT_OBJECTS, isListingCache } from '../repair/system-prefixes.js';
 import { keysOfSet, type SetKey } from '../list/set-keys.js';
 import type { WalkRange } from '../list/walk-set.js';
-import { directoriesIn } from '../multipart/list-uploads.js';
+import { directoriesIn } from '../multipart/find-uploads.js';
 import { storedBytes } from '../transfer/move-key.js';
 import { POOL_LIST_PATH, REBALANCE_PATH } from './pool-list.js';
 

@@ -1,14 +1,13 @@
 /** What would stop the move of a resize, or stay behind, apart from a lack of space in the new layout. */
 import { formatSize, orUndefined, plural } from '../../../shared/base/index.js';
-import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import { SYSTEM_VOLUME, targetOf } from '../../../shared/format/index.js';
 import { exhausted } from '../../../shared/health/index.js';
 import { unshared, writeQuorum, type ErasureSet, type Pool, type SetChooser } from '../../cluster/index.js';
 import type { Drive, DriveInfo } from '../../drive/index.js';
 import type { StoreContext } from '../context.js';
 import { documentsOf } from '../documents.js';
-import { uploadsOfSet } from '../multipart/list-uploads.js';
+import { uploadsOfSet } from '../multipart/find-uploads.js';
 import { fateOfUpload } from '../multipart/old-upload.js';
-import { targetOf } from '../multipart/upload.js';
 import { driveInfos } from './move-plan.js';
 import { withPool } from './pool-list.js';
 

@@ -5,7 +5,7 @@
 import { orUndefined } from '../../../shared/base/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
 import type { StoreContext } from '../context.js';
-import { allUploads } from '../multipart/list-uploads.js';
+import { allUploads } from '../multipart/find-uploads.js';
 import { outcomeOf } from '../outcomes.js';
 import type { Documents } from '../documents.js';
 

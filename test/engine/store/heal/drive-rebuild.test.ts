@@ -14,7 +14,7 @@ import { DriveProblems } from '../../../../src/engine/store/heal/drive-problems.
 import { HealQueue } from '../../../../src/engine/store/repair/heal-queue.js';
 import { freshTracker, readTracker, writeTracker } from '../../../../src/engine/store/heal/tracker-file.js';
 import type { HealItem } from '../../../../src/engine/store/repair/types.js';
-import type { FoundUpload } from '../../../../src/engine/store/multipart/list-uploads.js';
+import type { FoundUpload } from '../../../../src/engine/store/multipart/find-uploads.js';
 import { BUCKET, content, TestSet } from '../../../support/drives/test-set.js';
 import { SETUP } from '../../../support/doubles/held-lock.js';
 

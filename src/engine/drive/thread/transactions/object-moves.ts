@@ -16,6 +16,7 @@ import type { DriveRoot } from '../files/root.js';
 import type { Syncs } from '../files/syncs.js';
 import type { WorkArea } from '../files/work-area.js';
 import { gatherLegacyParts, hasBesideParts, moveLegacyParts, removeBesideParts } from '../old/old-objects.js';
+import type { UploadIndex } from '../upload-index.js';
 import { usedDataDirs } from './current-meta.js';
 import { DISPLACED, type StagedState } from './staged-state.js';
 
@@ -24,6 +25,7 @@ export interface MoveTools {
   readonly area: WorkArea;
   readonly removals: Removals;
   readonly syncs: Syncs;
+  readonly uploads: UploadIndex;
 }
 
 export class ObjectMoves {
@@ -37,6 +39,7 @@ export class ObjectMoves {
   moveIntoPlace(transaction: string, state: StagedState): void {
     const { area, root } = this.tools;
     const volumeDirectory = root.folderOf(state.volume);
+    this.tools.uploads.noteChange(state.volume, state.path);
     // A key with another spelling may have been committed since this one was staged.
     root.resolveForWriting(state.volume, state.path);
     if (state.isNew) {

@@ -28,7 +28,7 @@ import { WHOLE_FILE_BYTES, type DriveRoot } from '../files/root.js';
 import { readOldDirectory } from '../old/old-directories.js';
 import { hasObjectMeta, readObjectMeta } from '../old/old-objects.js';
 import { dataDirsOf } from '../transactions/version-change.js';
-import { leadsToKey } from './first-key.js';
+import { FirstKeys } from './first-key.js';
 import type { DirectoryCache } from './directory-cache.js';
 import { DIRECTORY_SUFFIX, firstFrom, nameOf, precedes, SmallDirectory, type DirectoryNames } from './key-parts.js';
 import { isLarge } from './large-directory.js';
@@ -99,6 +99,7 @@ type Pause = 'nothing' | 'slow';
 export class Walk {
   readonly #frames: Frame[] = [];
   readonly #isBeforeFrom: (key: string) => boolean;
+  readonly #firstKeys = new FirstKeys((directory) => this.#isListedKey(directory));
   #first: WalkStep | undefined;
   /** The search for a key below a directory, which is a prefix only if it has one. */
   #search: { readonly prefix: string; readonly walk: Walk } | undefined;
@@ -182,7 +183,7 @@ export class Walk {
       const cache = stats !== undefined && this.root.fileSystemOf(stats).isKnown ? frame.objectCache : undefined;
       const noted = stats && cache?.get(name, stats);
       if (noted !== undefined) return { key, meta: noted };
-      const bytes = this.#readMeta(directory);
+      const bytes = stats !== undefined && this.#isPlainFolder(directory, stats) ? undefined : this.#readMeta(directory);
       if (bytes === 'no directory') {
         if (stats !== undefined) this.observer?.pass({ key, path: directory, stats });
         return 'nothing';
@@ -219,7 +220,7 @@ export class Walk {
       const prefix = { key: keyPrefix, meta: undefined };
       if (below.names === undefined && !this.#hasSubdirectories(directory))
         return readOldDirectory(this.root, directory + DIRECTORY_SUFFIX) === undefined ? 'nothing' : prefix;
-      if (leadsToKey(directory, (path) => this.#isListedKey(path))) return prefix;
+      if (this.#firstKeys.findsKeyBelow(directory)) return prefix;
       // Empty directories, data that is still being read after its deletion, or a key further on.
       const options = { prefix: keyPrefix, from: keyAfter(keyPrefix), recursive: true, detail: 'records' } as const;
       this.#search = { prefix: keyPrefix, walk: new Walk(this.root, this.directories, this.volume, options) };
@@ -237,6 +238,17 @@ export class Walk {
     walk.close();
     this.#search = undefined;
     return isFound ? { key: prefix, meta: undefined } : 'nothing';
+  }
+
+  /** True for a directory with subdirectories and without metadata. Failing to open that costs ten times this check. */
+  #isPlainFolder(directory: string, stats: Stats): boolean {
+    if ((this.root.subdirectoryCount(stats) ?? 0) === 0) return false;
+    try {
+      return !hasObjectMeta(this.root, directory);
+    } catch {
+      // The read that follows classifies the error.
+      return false;
+    }
   }
 
   #isListedKey(directory: string): boolean {

@@ -1,0 +1,157 @@
+/**
+ * Which keys have multipart uploads on the drive. The name of an uploads folder is a hash of bucket and key, so only
+ * the records in it tell the key. Each folder is read once, and again after it has changed.
+ */
+import { readdirSync, statSync } from 'node:fs';
+
+import { shortageOf } from '../../../shared/base/index.js';
+import { decodeVersion, encodeObjectPath, isUploadsFolderName, MULTIPART_FOLDER, nsToMs, parseXlMetaIndex, SYSTEM_VOLUME, targetOf, uploadsFolder, type Version } from '../../../shared/format/index.js';
+import type { UploadFolder, UploadFolders } from '../drive.js';
+import { isErrno, unlessErrno } from '../failures.js';
+import type { DriveRoot } from './files/root.js';
+import { readObjectMeta } from './old/old-objects.js';
+import { DirectoryWatch, drainEvents } from './walk/directory-watch.js';
+import { identityOf } from './walk/large-directory.js';
+import { INDEX_PIECE_BYTES, indexLength } from './walk/walk.js';
+
+/** A call reads folders for this long; other calls wait no longer for it. */
+const SLICE_MS = 5;
+/** Fewer names are read again by each search, which costs less than an inotify watch. */
+const WATCHED_MIN = 256;
+/** The index is dropped once its changes outnumber its folders by this many, because nobody is searching. */
+const UNREAD_CHANGES_MAX = 10_000;
+
+interface Folder {
+  /** `bucket/key`, if a record has it. */
+  readonly target?: string;
+  /** The start of the newest upload whose record does not have it. */
+  readonly newestUnnamedMs?: number;
+  /** True if a record is unreadable, so that the folder may be of any key. */
+  readonly isDamaged?: boolean;
+}
+
+const UNREADABLE: Folder = { isDamaged: true };
+
+export class UploadIndex {
+  readonly #folders = new Map<string, Folder>();
+  /** Folders that must be read before a search can end. */
+  readonly #changed = new Set<string>();
+  /** Of the multipart directory; undefined while nothing is indexed. */
+  #identity: string | undefined;
+  #watch: DirectoryWatch | undefined;
+  /** False if other programs may have added or removed folders unnoticed. */
+  #hasAllNames = false;
+
+  constructor(private readonly root: DriveRoot) {}
+
+  /** See `Drive.findUploads`. */
+  async find(bucket: string, prefix: string): Promise<UploadFolders | undefined> {
+    await drainEvents();
+    this.root.check();
+    const isCurrent = this.root.inVolume(SYSTEM_VOLUME, 'list the multipart uploads', () => this.#update());
+    if (!isCurrent) return undefined;
+    this.#hasAllNames = this.#watch !== undefined;
+    return this.#search(bucket, prefix);
+  }
+
+  /** Call it when this drive has written or removed something at the path. A watch misses changes within a folder. */
+  noteChange(volume: string, path: string): void {
+    if (volume !== SYSTEM_VOLUME || this.#identity === undefined) return;
+    const [top, name] = path.split('/', 2);
+    if (top === MULTIPART_FOLDER && name !== undefined) this.#markChanged(name);
+  }
+
+  clear(): void {
+    this.#watch?.close();
+    this.#watch = undefined;
+    this.#identity = undefined;
+    this.#hasAllNames = false;
+    this.#folders.clear();
+    this.#changed.clear();
+  }
+
+  #markChanged(name: string): void {
+    if (this.#changed.add(name).size > this.#folders.size + UNREAD_CHANGES_MAX) this.clear();
+  }
+
+  /** False if the time ran out first. */
+  #update(): boolean {
+    const directory = this.root.resolve(SYSTEM_VOLUME, MULTIPART_FOLDER);
+    const stats = statSync(directory, { bigint: true, throwIfNoEntry: false });
+    const identity = stats && identityOf(stats);
+    if (identity !== this.#identity) this.clear();
+    if (stats === undefined) return true;
+    this.#identity = identity;
+    if (!this.#hasAllNames) this.#readNames(directory, this.root.fileSystemOf(stats).isKnown);
+    const endMs = performance.now() + SLICE_MS;
+    for (const name of this.#changed) {
+      const folder = this.#readFolder(directory, name);
+      if (folder === undefined) this.#folders.delete(name);
+      else this.#folders.set(name, folder);
+      this.#changed.delete(name);
+      if (performance.now() > endMs) break;
+    }
+    return this.#changed.size === 0;
+  }
+
+  #readNames(directory: string, isWatchable: boolean): void {
+    let names = readdirSync(directory);
+    if (isWatchable && names.length >= WATCHED_MIN) {
+      this.#watch ??= DirectoryWatch.start(directory, {
+        onEntry: (name) => this.#markChanged(name),
+        onLost: () => {
+          this.#watch = undefined;
+          this.#hasAllNames = false;
+        },
+      });
+      // The watch does not report what changed before it began.
+      names = readdirSync(directory);
+    }
+    const present = new Set(names);
+    for (const name of this.#folders.keys()) if (!present.has(name)) this.#folders.delete(name);
+    for (const name of names) {
+      if (this.#folders.has(name)) continue;
+      this.#folders.set(name, UNREADABLE);
+      this.#changed.add(name);
+    }
+    this.#hasAllNames = true;
+  }
+
+  /** Undefined if it does not exist. */
+  #readFolder(directory: string, name: string): Folder | undefined {
+    let folder: Folder = {};
+    try {
+      const uploads = readdirSync(`${directory}/${name}`);
+      for (const upload of isUploadsFolderName(name) ? uploads : []) {
+        for (const version of this.#readRecord(`${directory}/${name}/${upload}`)) {
+          const target = targetOf(version);
+          if (target !== undefined) return { target };
+          folder = { newestUnnamedMs: Math.max(folder.newestUnnamedMs ?? 0, nsToMs(version.modTimeNs)) };
+        }
+      }
+      return folder;
+    } catch (error) {
+      if (shortageOf(error) !== undefined) throw error;
+      return isErrno(error, 'ENOENT', 'ENOTDIR') ? undefined : UNREADABLE;
+    }
+  }
+
+  #readRecord(upload: string): Version[] {
+    const read = (): Uint8Array => readObjectMeta(this.root, upload, INDEX_PIECE_BYTES, indexLength);
+    const meta = unlessErrno(read, 'ENOENT', 'ENOTDIR');
+    return meta === undefined ? [] : parseXlMetaIndex(meta).versions.map(decodeVersion);
+  }
+
+  #search(bucket: string, prefix: string): UploadFolders {
+    const wanted = `${bucket}/${prefix}`;
+    const exact = uploadsFolder(bucket, encodeObjectPath(prefix)).slice(MULTIPART_FOLDER.length + 1);
+    const folders: UploadFolder[] = [];
+    let newestUnnamedMs: number | undefined;
+    this.#folders.forEach((folder, name) => {
+      if (folder.target?.startsWith(wanted) === true) folders.push({ name, key: folder.target.slice(bucket.length + 1) });
+      else if (name === exact || name === bucket || folder.isDamaged === true) folders.push({ name });
+      if (folder.newestUnnamedMs !== undefined) newestUnnamedMs = Math.max(newestUnnamedMs ?? 0, folder.newestUnnamedMs);
+    });
+    return { folders, ...(newestUnnamedMs !== undefined && { newestUnnamedMs }) };
+  }
+}
