@@ -4,7 +4,19 @@
  */
 import { allocateBytes, LARGE_BUFFER_BYTES, type DriveErrorCode } from '../../shared/base/index.js';
 import type { XlVersionHeader } from '../../shared/format/index.js';
-import type { ChangedName, DriveInfo, DriveState, FrameRun, MissedChanges, StageResult, StagedTransaction, UploadFolders, VersionChange, VolumeInfo, WalkRequest } from './drive.js';
+import type {
+  ChangedName,
+  DriveInfo,
+  DriveState,
+  FrameRun,
+  MissedChanges,
+  OneChange,
+  StagedTransaction,
+  StageResult,
+  UploadFolders,
+  VolumeInfo,
+  WalkRequest,
+} from './drive.js';
 import type { Measured, Orphan, OrphanAction, OrphanState, SweepOptions, SweepStep } from './space.js';
 
 /** Place of a byte string in the buffers of its batch, or in the arena. */
@@ -22,7 +34,7 @@ export interface PartName {
   readonly isBuffered?: boolean;
 }
 
-/** VersionChange with its byte strings packed. */
+/** OneChange with its byte strings packed. */
 export type PackedChange = (
   | {
       readonly kind: 'put';
@@ -35,7 +47,7 @@ export type PackedChange = (
     }
   | { readonly kind: 'remove'; readonly versionId: string }
 ) &
-  Pick<VersionChange, 'freeVersionId'>;
+  Pick<OneChange, 'freeVersionId'>;
 
 /** A batch of a walk. Sizes: bytes of each entry's meta, -1 for a prefix. Keys hold no NUL, so it separates them. */
 export interface WalkBatch {
@@ -71,7 +83,7 @@ export interface Calls {
   findUploads: { args: readonly [bucket: string, prefix: string]; result: UploadFolders | undefined };
   readXlMeta: { args: readonly [volume: string, path: string, inline: boolean]; result: Uint8Array };
   stage: {
-    args: readonly [transaction: string, volume: string, path: string, change: PackedChange];
+    args: readonly [transaction: string, volume: string, path: string, changes: readonly PackedChange[]];
     result: StageResult;
   };
   /** True if nothing is left to settle. */
