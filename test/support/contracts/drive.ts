@@ -142,6 +142,17 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(await drive.listDir('bucket', '')).toEqual(['Z', 'a-', 'a/', 'b', '\uffee', '\u{1F600}']);
       });
 
+      it('are read and removed in groups', async () => {
+        for (const name of ['a', 'empty', 'sub/b']) await drive.writeFile('bucket', `group/${name}`, bytesOf(name === 'empty' ? '' : name));
+        const files = await drive.readFiles('bucket', 'group', ['empty', 'missing', 'sub', 'a']);
+        expect(files.map((file) => (typeof file === 'string' ? [file] : textOf(file)))).toEqual(['', ['absent'], ['unreadable'], 'a']);
+        await refusal(drive.readFiles('nowhere', 'group', ['a']), 'volume-not-found');
+        await refusal(drive.readFiles('bucket', 'group', ['sub/b']), 'file-name-invalid');
+        await refusal(drive.removeFiles('bucket', 'group', ['a', '..']), 'file-name-invalid');
+        await drive.removeFiles('bucket', 'group/sub', ['b', 'missing']);
+        expect(await drive.listDir('bucket', 'group')).toEqual(['a', 'empty']);
+      });
+
       it('are removed with their directory', async () => {
         for (let index = 0; index < 20; index++) await drive.writeFile('bucket', `x/y/${index}/file`, bytesOf('x'));
         await drive.remove('bucket', 'x/y');

@@ -89,7 +89,8 @@ export function encodeHeader(header: XlVersionHeader): Uint8Array {
 /** Converts a version 2 header to version 3; undefined if its length is unusual or `fillShards` fails. */
 export function lengthened(short: Uint8Array, record: Uint8Array): Buffer | undefined {
   if (short.length !== SHORT_SIZE || short[0] !== 0x95) return undefined;
-  const header = Buffer.alloc(USUAL_SIZE);
+  // From the pool: a view of a new small buffer, such as the signature, makes V8 move that buffer out of its heap.
+  const header = Buffer.allocUnsafe(USUAL_SIZE).fill(0, SHORT_SIZE);
   header.set(short);
   header[0] = 0x97;
   if (header[TYPE_AT] === OBJECT_TYPE && !fillShards(header, record)) return undefined;

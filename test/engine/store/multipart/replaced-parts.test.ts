@@ -158,7 +158,7 @@ describe('completing an upload with a replaced part', () => {
     await upload.put(1, content(SIZE, 1), [0]);
     await upload.put(2, content(SIZE, 2), [1]);
     await upload.put(3, content(SIZE, 3), [2]);
-    testSet.faulty[0]!.misbehave('remove', { fail: 'drive-faulty' });
+    testSet.faulty[0]!.misbehave('removeFiles', { fail: 'drive-faulty' });
     await upload.complete();
     expect(upload.wrongFiles()).toEqual([]);
     expect((await testSet.get(KEY)).equals(upload.bytes)).toBe(true);
