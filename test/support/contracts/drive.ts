@@ -143,9 +143,15 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
       });
 
       it('are read and removed in groups', async () => {
-        for (const name of ['a', 'empty', 'sub/b']) await drive.writeFile('bucket', `group/${name}`, bytesOf(name === 'empty' ? '' : name));
+        for (const name of ['a', 'empty', 'sub/b'])
+          await drive.writeFile('bucket', `group/${name}`, bytesOf(name === 'empty' ? '' : name));
         const files = await drive.readFiles('bucket', 'group', ['empty', 'missing', 'sub', 'a']);
-        expect(files.map((file) => (typeof file === 'string' ? [file] : textOf(file)))).toEqual(['', ['absent'], ['unreadable'], 'a']);
+        expect(files.map((file) => (typeof file === 'string' ? [file] : textOf(file)))).toEqual([
+          '',
+          ['absent'],
+          ['unreadable'],
+          'a',
+        ]);
         await refusal(drive.readFiles('nowhere', 'group', ['a']), 'volume-not-found');
         await refusal(drive.readFiles('bucket', 'group', ['sub/b']), 'file-name-invalid');
         await refusal(drive.removeFiles('bucket', 'group', ['a', '..']), 'file-name-invalid');

@@ -15,7 +15,15 @@ interface Grant {
 
 type DriveChanges = Pick<
   Drive,
-  'makeVolume' | 'deleteVolume' | 'writeFile' | 'remove' | 'removeFiles' | 'moveData' | 'commit' | 'commitPart' | 'handleOrphan'
+  | 'makeVolume'
+  | 'deleteVolume'
+  | 'writeFile'
+  | 'remove'
+  | 'removeFiles'
+  | 'moveData'
+  | 'commit'
+  | 'commitPart'
+  | 'handleOrphan'
 >;
 
 /** The grant of a lock that cannot be lost. */

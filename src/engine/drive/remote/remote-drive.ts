@@ -6,7 +6,26 @@ import { isStorageError, StorageError, type DriveErrorCode } from '../../../shar
 import { PeerError, type CallOptions, type Peer } from '../../../shared/net/index.js';
 import { CallMeter, type DriveCalls } from '../call-meter.js';
 import { MINIO_CALLS } from '../call-names.js';
-import type { ChangedName, CommitOptions, DataReader, Drive, DriveInfo, DriveState, FileContent, FrameRun, ListStagedOptions, MissedChanges, ShardWriter, StageResult, StagedTransaction, UploadFolders, VersionChange, VolumeInfo, WalkEntry, WalkOptions } from '../drive.js';
+import type {
+  ChangedName,
+  CommitOptions,
+  DataReader,
+  Drive,
+  DriveInfo,
+  DriveState,
+  FileContent,
+  FrameRun,
+  ListStagedOptions,
+  MissedChanges,
+  ShardWriter,
+  StageResult,
+  StagedTransaction,
+  UploadFolders,
+  VersionChange,
+  VolumeInfo,
+  WalkEntry,
+  WalkOptions,
+} from '../drive.js';
 import type { CallName } from '../messages.js';
 import { findUploadsByListing, readFilesOneByOne, removeFilesOneByOne } from './previous-release.js';
 import type { PlainCall, StatefulResponse, WalkItem } from './remote-calls.js';

@@ -5,7 +5,18 @@
 import { readdirSync, statSync } from 'node:fs';
 
 import { shortageOf } from '../../../shared/base/index.js';
-import { decodeVersion, encodeObjectPath, isUploadsFolderName, MULTIPART_FOLDER, nsToMs, parseXlMetaIndex, SYSTEM_VOLUME, targetOf, uploadsFolder, type Version } from '../../../shared/format/index.js';
+import {
+  decodeVersion,
+  encodeObjectPath,
+  isUploadsFolderName,
+  MULTIPART_FOLDER,
+  nsToMs,
+  parseXlMetaIndex,
+  SYSTEM_VOLUME,
+  targetOf,
+  uploadsFolder,
+  type Version,
+} from '../../../shared/format/index.js';
 import type { UploadFolder, UploadFolders } from '../drive.js';
 import { isErrno, unlessErrno } from '../failures.js';
 import type { DriveRoot } from './files/root.js';
@@ -148,9 +159,11 @@ export class UploadIndex {
     const folders: UploadFolder[] = [];
     let newestUnnamedMs: number | undefined;
     this.#folders.forEach((folder, name) => {
-      if (folder.target?.startsWith(wanted) === true) folders.push({ name, key: folder.target.slice(bucket.length + 1) });
+      if (folder.target?.startsWith(wanted) === true)
+        folders.push({ name, key: folder.target.slice(bucket.length + 1) });
       else if (name === exact || name === bucket || folder.isDamaged === true) folders.push({ name });
-      if (folder.newestUnnamedMs !== undefined) newestUnnamedMs = Math.max(newestUnnamedMs ?? 0, folder.newestUnnamedMs);
+      if (folder.newestUnnamedMs !== undefined)
+        newestUnnamedMs = Math.max(newestUnnamedMs ?? 0, folder.newestUnnamedMs);
     });
     return { folders, ...(newestUnnamedMs !== undefined && { newestUnnamedMs }) };
   }

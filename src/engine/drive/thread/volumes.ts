@@ -13,7 +13,7 @@ import {
 } from 'node:fs';
 import { basename, dirname } from 'node:path';
 
-import { compareKeys, StorageError, shortageOf } from '../../../shared/base/index.js';
+import { StorageError, shortageOf } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { admitsOthers, DRIVE_DIRECTORY_MODE, bytesOfFileSystem, renameSync } from '../../../shared/platform/index.js';
 import { LIVENESS_PROBE_PATH, type DriveInfo, type VolumeInfo } from '../drive.js';
@@ -29,6 +29,7 @@ import type { SpareFiles } from './files/spare-files.js';
 import type { Syncs } from './files/syncs.js';
 import type { WorkArea } from './files/work-area.js';
 import type { DataReaders } from './parts/data-readers.js';
+import { sortKeyParts } from './walk/key-parts.js';
 
 /** An S3 bucket name has at least three characters; shorter names and other characters (`lost+found`) are excluded. */
 const BUCKET_LIKE = /^[a-z0-9][a-z0-9._-]{2,}$/i;
@@ -220,9 +221,9 @@ export class Volumes {
     const { root } = this;
     root.check();
     const directory = path === '' ? root.folderOf(volume) : root.resolve(volume, path);
-    const found = root.inVolume(volume, `list ${volume}/${path}`, () => [...entriesIn(directory)]);
-    const names = found.map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name));
-    return names.sort(compareKeys);
+    const found = root.inVolume(volume, `list ${volume}/${path}`, () => [...entriesIn(directory, 128)]);
+    const names = new Set(found.map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name)));
+    return sortKeyParts([...names]);
   }
 
   async remove(volume: string, path: string): Promise<void> {

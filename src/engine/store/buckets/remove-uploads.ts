@@ -1,7 +1,15 @@
 /** Removes the multipart uploads of a bucket that no longer exists. See earlier-uploads.ts. */
 import { mapInOrder } from '../../../shared/base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
-import { SYSTEM_VOLUME, decodeVersion, nsToMs, oldUploadsFolder, parseXlMeta, targetOf, type ObjectVersion } from '../../../shared/format/index.js';
+import {
+  SYSTEM_VOLUME,
+  decodeVersion,
+  nsToMs,
+  oldUploadsFolder,
+  parseXlMeta,
+  targetOf,
+  type ObjectVersion,
+} from '../../../shared/format/index.js';
 import { withLock, type StoreContext } from '../context.js';
 import { findFolders, setsWithUploads, uploadsIn, type FoundUpload } from '../multipart/find-uploads.js';
 import { removeUpload, uploadLock } from '../multipart/upload.js';
@@ -21,8 +29,14 @@ export async function removeUploads(context: StoreContext, bucket: string): Prom
   for (const set of await setsWithUploads(context)) {
     const { folders, newestUnnamedMs } = await findFolders(context, set, bucket, '');
     noteUnnamed(newestUnnamedMs);
-    const uploads = uploadsIn(context, set, folders.map(({ name }) => name));
-    for await (const startMs of mapInOrder(uploads, UPLOAD_CONCURRENCY, (upload) => removeIfOwn(context, bucket, upload)))
+    const uploads = uploadsIn(
+      context,
+      set,
+      folders.map(({ name }) => name),
+    );
+    for await (const startMs of mapInOrder(uploads, UPLOAD_CONCURRENCY, (upload) =>
+      removeIfOwn(context, bucket, upload),
+    ))
       noteUnnamed(startMs);
   }
   return newestMs;

@@ -2,7 +2,13 @@
 import { PART_SIZE_MIN, isStorageError, StorageError } from '../../../shared/base/index.js';
 import { isReplica } from '../../../shared/bucket/index.js';
 import { writeQuorum, type Held } from '../../cluster/index.js';
-import { encodeVersion, NULL_VERSION_ID, withShardIndex, UPLOAD_TARGET_KEY, type ObjectVersion } from '../../../shared/format/index.js';
+import {
+  encodeVersion,
+  NULL_VERSION_ID,
+  withShardIndex,
+  UPLOAD_TARGET_KEY,
+  type ObjectVersion,
+} from '../../../shared/format/index.js';
 import {
   checkPrecondition,
   lockName,

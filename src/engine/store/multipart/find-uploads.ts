@@ -1,6 +1,11 @@
 /** Finds the multipart uploads on the drives: all of them, or those that may belong to a bucket and prefix. */
 import { mapInOrder, StorageError } from '../../../shared/base/index.js';
-import { isUploadsFolderName, MULTIPART_FOLDER, SYSTEM_VOLUME, type ObjectVersion } from '../../../shared/format/index.js';
+import {
+  isUploadsFolderName,
+  MULTIPART_FOLDER,
+  SYSTEM_VOLUME,
+  type ObjectVersion,
+} from '../../../shared/format/index.js';
 import { allSets, halfOf, type ErasureSet } from '../../cluster/index.js';
 import type { Drive, UploadFolder, UploadFolders } from '../../drive/index.js';
 import { inUse, movingPools, type StoreContext } from '../context.js';
@@ -150,4 +155,3 @@ async function onEnoughDrives<T>(
     return responses.flat();
   });
 }
-

@@ -2,11 +2,31 @@
 import type { ErasureSet } from '../../cluster/index.js';
 import { errorMessage, compareKeys } from '../../../shared/base/index.js';
 import { bucketLifecycle, uploadDueMs, type BucketSettings } from '../../../shared/bucket/index.js';
-import { LEGACY_DATA_DIR, SYSTEM_VOLUME, decodeUploadId, encodeObjectPath, encodeUploadId, nsToMs, oldUploadsFolder, uploadStartNs, uploadUuid, uploadsFolder, targetOf, type ObjectVersion } from '../../../shared/format/index.js';
+import {
+  LEGACY_DATA_DIR,
+  SYSTEM_VOLUME,
+  decodeUploadId,
+  encodeObjectPath,
+  encodeUploadId,
+  nsToMs,
+  oldUploadsFolder,
+  uploadStartNs,
+  uploadUuid,
+  uploadsFolder,
+  targetOf,
+  type ObjectVersion,
+} from '../../../shared/format/index.js';
 import { withLock, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
 import type { ListOptions, UploadInfo, UploadListing } from '../types.js';
-import { allUploads, findFolders, setsWithUploads, uploadsIn, uploadsInHashed, type FoundUpload } from './find-uploads.js';
+import {
+  allUploads,
+  findFolders,
+  setsWithUploads,
+  uploadsIn,
+  uploadsInHashed,
+  type FoundUpload,
+} from './find-uploads.js';
 import { isOfEarlierBucket, isSuccessorName, removeUpload, uploadInfoOf } from './upload.js';
 
 /**

@@ -5,11 +5,28 @@
 import { posix } from 'node:path';
 
 import { StorageError, isStorageError } from '../../../shared/base/index.js';
-import { MULTIPART_FOLDER, NULL_VERSION_ID, isUploadsFolderName, oldUploadsFolder, uploadUuid, UPLOAD_TARGET_KEY, targetOf, type ObjectVersion } from '../../../shared/format/index.js';
+import {
+  MULTIPART_FOLDER,
+  NULL_VERSION_ID,
+  isUploadsFolderName,
+  oldUploadsFolder,
+  uploadUuid,
+  UPLOAD_TARGET_KEY,
+  targetOf,
+  type ObjectVersion,
+} from '../../../shared/format/index.js';
 import type { Held, SetChooser } from '../../cluster/index.js';
 import { objectRef, withLock, type ObjectRef, type StoreContext } from '../context.js';
 import { findSuccessor, healParts, isOldUpload, successorDirectory } from './resume.js';
-import { findUploadIn, isSuccessorName, removeUpload, uploadInfoOf, uploadLock, writeUploadRecord, type Upload } from './upload.js';
+import {
+  findUploadIn,
+  isSuccessorName,
+  removeUpload,
+  uploadInfoOf,
+  uploadLock,
+  writeUploadRecord,
+  type Upload,
+} from './upload.js';
 import { shapeFor } from '../commit/shape.js';
 import { determinesSet } from './move-upload.js';
 

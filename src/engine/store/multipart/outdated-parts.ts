@@ -35,7 +35,12 @@ export async function removeOutdatedParts(
   let hasParts = uncertain.length < chosen.length;
   const present = uncertain.filter(({ meta }) => names.has(`part.${meta.number}`));
   // The drive may only have been too slow to report the parts.
-  const metas = await readMetas(drive, SYSTEM_VOLUME, dataDirectory, present.map(({ meta }) => meta.number));
+  const metas = await readMetas(
+    drive,
+    SYSTEM_VOLUME,
+    dataDirectory,
+    present.map(({ meta }) => meta.number),
+  );
   const outdated: string[] = [];
   for (const { meta } of present) {
     const name = `part.${meta.number}`;

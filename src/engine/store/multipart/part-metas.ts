@@ -155,7 +155,9 @@ async function partFilesOn(
     return drive.listDir(SYSTEM_VOLUME, `${directory}/${version.dataDir}`);
   const numbers = Array.from({ length: last - first + 1 }, (_, index) => first + index);
   const sizes = await drive.statParts(SYSTEM_VOLUME, directory, version.dataDir, numbers);
-  return numbers.flatMap((number, index) => ((sizes[index] ?? -1) < 0 ? [] : [`part.${number}`, `part.${number}.meta`]));
+  return numbers.flatMap((number, index) =>
+    (sizes[index] ?? -1) < 0 ? [] : [`part.${number}`, `part.${number}.meta`],
+  );
 }
 
 function isIn({ first, last }: PartRange, number: number): boolean {
@@ -187,11 +189,21 @@ export async function readMetas(
 ): Promise<Map<number, PartMeta | undefined | 'unresponsive'>> {
   const metas = new Map<number, PartMeta | undefined | 'unresponsive'>();
   await inGroups(numbers, async (group) => {
-    const files = await outcomeOf(drive.readFiles(volume, directory, group.map((number) => `part.${number}.meta`)));
+    const files = await outcomeOf(
+      drive.readFiles(
+        volume,
+        directory,
+        group.map((number) => `part.${number}.meta`),
+      ),
+    );
     group.forEach((number, index) => {
       const file = (files.ok ? files.value[index] : undefined) ?? 'unreadable';
       if (typeof file === 'string') metas.set(number, file === 'absent' ? undefined : 'unresponsive');
-      else metas.set(number, unlessStorageError(() => decodePartMeta(file), 'metadata-corrupt'));
+      else
+        metas.set(
+          number,
+          unlessStorageError(() => decodePartMeta(file), 'metadata-corrupt'),
+        );
     });
   });
   return metas;

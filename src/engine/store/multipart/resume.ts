@@ -90,7 +90,7 @@ export async function partsAfter(
 ): Promise<PartInfo[]> {
   const found: PartInfo[] = [];
   let step = Math.min(limit, PART_NUMBER_MAX) + 1;
-  for (let first = after + 1; first <= PART_NUMBER_MAX && found.length <= limit; ) {
+  for (let first = after + 1; first <= PART_NUMBER_MAX && found.length <= limit;) {
     const parts = await partsOf(context, upload, { first, last: first + step - 1 });
     first += step;
     step = Math.max(step, STEP_MIN);

@@ -6,7 +6,22 @@ import { isStorageError, StorageError } from '../../../shared/base/index.js';
 import { isReplica, type Versioning } from '../../../shared/bucket/index.js';
 import { deleteQuorum, writeQuorum, type ErasureSet, type Held, type Guard } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
-import { LEGACY_DATA_DIR, NULL_VERSION_ID, SYSTEM_VOLUME, decodeUploadId, encodeVersion, isUuid, oldUploadsFolder, uploadName, uploadUuid, uploadsFolder, withShardIndex, UPLOAD_TARGET_KEY, targetOf, type ObjectVersion } from '../../../shared/format/index.js';
+import {
+  LEGACY_DATA_DIR,
+  NULL_VERSION_ID,
+  SYSTEM_VOLUME,
+  decodeUploadId,
+  encodeVersion,
+  isUuid,
+  oldUploadsFolder,
+  uploadName,
+  uploadUuid,
+  uploadsFolder,
+  withShardIndex,
+  UPLOAD_TARGET_KEY,
+  targetOf,
+  type ObjectVersion,
+} from '../../../shared/format/index.js';
 import { predatesBucket } from './earlier-uploads.js';
 import { locate, movingPools, objectRef, setsOf, type ObjectRef, type StoreContext } from '../context.js';
 import { SHORT_GRACE, gather, outcomeOf } from '../outcomes.js';

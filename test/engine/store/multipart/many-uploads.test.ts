@@ -77,7 +77,7 @@ describe('among many open uploads', () => {
     ['d2/k29', '/', 1, ['d2/k29', 'd2/k290', 'd2/k293', 'd2/k296', 'd2/k299']],
   ])('the pages of prefix "%s" and delimiter "%s" hold each entry once', async (prefix, delimiter, limit, expected) => {
     const seen: string[] = [];
-    for (let page = await list({ prefix, delimiter, limit }); ; ) {
+    for (let page = await list({ prefix, delimiter, limit }); ;) {
       seen.push(...page.uploads.map(({ key }) => key), ...page.prefixes);
       if (!page.isTruncated) break;
       page = await list({ prefix, delimiter, limit, after: page.nextKey!, afterUploadId: page.nextUploadId ?? '' });
@@ -156,7 +156,10 @@ describe('an upload with many parts', () => {
     expect(await callsOf(['readFile', 'readFiles', 'remove', 'removeFiles'], complete)).toBeLessThan(4 * 15);
     for (const path of testSet.paths)
       expect(readdirSync(join(path, BUCKET, key, version.dataDir)).sort()).toEqual(
-        parts.slice(1).map(({ number }) => `part.${number}`).sort(),
+        parts
+          .slice(1)
+          .map(({ number }) => `part.${number}`)
+          .sort(),
       );
   });
 });

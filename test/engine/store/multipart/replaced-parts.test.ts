@@ -188,9 +188,9 @@ describe('completing an upload with a replaced part', () => {
     const hasNew = (path: string): boolean =>
       [...filesBelow(join(path, '.minio.sys/multipart')).values()].some((file) => file.includes(md5(content(SIZE, 1))));
     await until(() => testSet.paths.slice(0, 8).every(hasNew));
-    const before = held[0]!.counts.get('listDir') ?? 0;
+    const before = held[0]!.counts.get('statParts') ?? 0;
     const listing = listParts(testSet.context, BUCKET, KEY, upload.id, { after: 0, limit: 0 });
-    await until(() => (held[0]!.counts.get('listDir') ?? 0) > before + 1);
+    await until(() => (held[0]!.counts.get('statParts') ?? 0) > before + 1);
     for (const drive of held) drive.behave();
     expect((await listing).parts).toMatchObject([{ number: 1, etag: md5(content(SIZE, 1)) }]);
     await replacing;

@@ -183,7 +183,8 @@ export class Walk {
       const cache = stats !== undefined && this.root.fileSystemOf(stats).isKnown ? frame.objectCache : undefined;
       const noted = stats && cache?.get(name, stats);
       if (noted !== undefined) return { key, meta: noted };
-      const bytes = stats !== undefined && this.#isPlainFolder(directory, stats) ? undefined : this.#readMeta(directory);
+      const bytes =
+        stats !== undefined && this.#isPlainFolder(directory, stats) ? undefined : this.#readMeta(directory);
       if (bytes === 'no directory') {
         if (stats !== undefined) this.observer?.pass({ key, path: directory, stats });
         return 'nothing';
