@@ -13,6 +13,7 @@ import type {
   OneChange,
   StagedTransaction,
   StageResult,
+  UploadFolders,
   VolumeInfo,
   WalkRequest,
   ReadMetaOptions,
@@ -59,6 +60,12 @@ export interface WalkBatch {
   readonly measured?: Measured;
 }
 
+/** The contents of files, one after the other, with the length of each or the reason why it has none. */
+export interface PackedFiles {
+  readonly bytes: Uint8Array;
+  readonly sizes: readonly (number | 'absent' | 'unreadable')[];
+}
+
 /** Every call a thread handles: its arguments and its result. */
 export interface Calls {
   attach: { args: readonly [id: string]; result: void };
@@ -73,6 +80,9 @@ export interface Calls {
   writeFile: { args: readonly [volume: string, path: string, bytes: BytesRef, isFormatting: boolean]; result: void };
   listDir: { args: readonly [volume: string, path: string]; result: string[] };
   remove: { args: readonly [volume: string, path: string]; result: void };
+  readFiles: { args: readonly [volume: string, directory: string, names: readonly string[]]; result: PackedFiles };
+  removeFiles: { args: readonly [volume: string, directory: string, names: readonly string[]]; result: void };
+  findUploads: { args: readonly [bucket: string, prefix: string]; result: UploadFolders | undefined };
   readXlMeta: {
     args: readonly [volume: string, path: string, inline: boolean, only?: ReadMetaOptions['only']];
     result: Uint8Array;

@@ -14,6 +14,7 @@ import type {
   Drive,
   DriveInfo,
   DriveState,
+  FileContent,
   FrameRun,
   ListStagedOptions,
   MissedChanges,
@@ -21,6 +22,7 @@ import type {
   ShardWriter,
   StagedTransaction,
   StageResult,
+  UploadFolders,
   VersionChange,
   VolumeInfo,
   WalkEntry,
@@ -163,6 +165,20 @@ export class LocalDrive implements Drive {
     options?: { readonly isFormatting: boolean },
   ): Promise<void> {
     return this.#link.call('writeFile', [volume, path, this.#link.pack(bytes), options?.isFormatting === true]);
+  }
+
+  async readFiles(volume: string, directory: string, names: readonly string[]): Promise<FileContent[]> {
+    const { bytes, sizes } = await this.#link.call('readFiles', [volume, directory, names]);
+    let at = 0;
+    return sizes.map((size) => (typeof size === 'string' ? size : bytes.subarray(at, (at += size))));
+  }
+
+  removeFiles(volume: string, directory: string, names: readonly string[]): Promise<void> {
+    return this.#link.call('removeFiles', [volume, directory, names]);
+  }
+
+  findUploads(bucket: string, prefix: string): Promise<UploadFolders | undefined> {
+    return this.#link.call('findUploads', [bucket, prefix]);
   }
 
   listDir(volume: string, path: string): Promise<string[]> {

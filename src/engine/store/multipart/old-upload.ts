@@ -11,17 +11,17 @@ import {
   isUploadsFolderName,
   oldUploadsFolder,
   uploadUuid,
+  UPLOAD_TARGET_KEY,
+  targetOf,
   type ObjectVersion,
 } from '../../../shared/format/index.js';
 import type { Held, SetChooser } from '../../cluster/index.js';
 import { objectRef, withLock, type ObjectRef, type StoreContext } from '../context.js';
 import { findSuccessor, healParts, isOldUpload, successorDirectory } from './resume.js';
 import {
-  UPLOAD_TARGET_KEY,
   findUploadIn,
   isSuccessorName,
   removeUpload,
-  targetOf,
   uploadInfoOf,
   uploadLock,
   writeUploadRecord,

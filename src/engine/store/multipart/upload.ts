@@ -18,6 +18,8 @@ import {
   uploadUuid,
   uploadsFolder,
   withShardIndex,
+  UPLOAD_TARGET_KEY,
+  targetOf,
   type ObjectVersion,
 } from '../../../shared/format/index.js';
 import { predatesBucket } from './earlier-uploads.js';
@@ -31,9 +33,6 @@ import { runTransaction, type DriveChange } from '../commit/transaction.js';
 import type { ObjectInfo, ObjectStore, UploadInfo } from '../types.js';
 
 export type CreateOptions = Parameters<ObjectStore['createUpload']>[2] & { readonly versioning: Versioning };
-
-/** Internal metadata with an upload's bucket and key, which its hashed directory name hides. Not part of the object. */
-export const UPLOAD_TARGET_KEY = 'x-minio-internal-mts-upload';
 
 export interface Upload {
   readonly ref: ObjectRef;
@@ -118,12 +117,6 @@ export async function writeUploadRecord(
     { ...request, changes: () => changes, quorum, what: `Starting an upload of ${key}` },
     context.log,
   );
-}
-
-/** `bucket/key` of an upload, if its record has it. */
-export function targetOf(version: ObjectVersion | undefined): string | undefined {
-  const target = version?.metaSys.get(UPLOAD_TARGET_KEY);
-  return target && Buffer.from(target).toString();
 }
 
 /** Name of the successor of a pre-2021 upload. The start time is 0 because the old record has none. */

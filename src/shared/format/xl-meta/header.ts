@@ -90,9 +90,8 @@ export function encodeHeader(header: XlVersionHeader): Uint8Array {
 export function lengthened(short: Uint8Array, record: Uint8Array): Buffer | undefined {
   if (short.length !== SHORT_SIZE || short[0] !== 0x95) return undefined;
   // From the pool: a buffer of its own for each of thousands of versions would be most of the time that parsing takes.
-  const header = Buffer.allocUnsafe(USUAL_SIZE);
+  const header = Buffer.allocUnsafe(USUAL_SIZE).fill(0, SHORT_SIZE);
   header.set(short);
-  header[USUAL_SIZE - 2] = header[USUAL_SIZE - 1] = 0;
   header[0] = 0x97;
   if (header[TYPE_AT] === OBJECT_TYPE && !fillShards(header, record)) return undefined;
   return isUsual(header, 0, USUAL_SIZE) ? header : undefined;

@@ -158,7 +158,7 @@ describe('completing an upload with a replaced part', () => {
     await upload.put(1, content(SIZE, 1), [0]);
     await upload.put(2, content(SIZE, 2), [1]);
     await upload.put(3, content(SIZE, 3), [2]);
-    testSet.faulty[0]!.misbehave('remove', { fail: 'drive-faulty' });
+    testSet.faulty[0]!.misbehave('removeFiles', { fail: 'drive-faulty' });
     await upload.complete();
     expect(upload.wrongFiles()).toEqual([]);
     expect((await testSet.get(KEY)).equals(upload.bytes)).toBe(true);
@@ -188,9 +188,9 @@ describe('completing an upload with a replaced part', () => {
     const hasNew = (path: string): boolean =>
       [...filesBelow(join(path, '.minio.sys/multipart')).values()].some((file) => file.includes(md5(content(SIZE, 1))));
     await until(() => testSet.paths.slice(0, 8).every(hasNew));
-    const before = held[0]!.counts.get('listDir') ?? 0;
+    const before = held[0]!.counts.get('statParts') ?? 0;
     const listing = listParts(testSet.context, BUCKET, KEY, upload.id, { after: 0, limit: 0 });
-    await until(() => (held[0]!.counts.get('listDir') ?? 0) > before + 1);
+    await until(() => (held[0]!.counts.get('statParts') ?? 0) > before + 1);
     for (const drive of held) drive.behave();
     expect((await listing).parts).toMatchObject([{ number: 1, etag: md5(content(SIZE, 1)) }]);
     await replacing;
