@@ -5,10 +5,9 @@ import {
   checkJsonSize,
   documentText,
   parseJson,
+  payloadKeysOf,
   SchemaError,
-  sealPayload,
   UnsealError,
-  unsealPayload,
   validate,
   type defineSchema,
 } from '../../shared/encoding/index.js';
@@ -58,7 +57,8 @@ export async function readSealedText(request: AdminRequest): Promise<string> {
   const { secretKey } = request;
   if (secretKey === undefined) return body.toString('utf8');
   try {
-    const plain = await derivingKey(request, () => unsealPayload(secretKey, body));
+    const keys = payloadKeysOf({ accessKey: request.who.accessKey, secretKey });
+    const plain = await derivingKey(request, () => keys.unseal(body));
     await ownTurn();
     request.confirm();
     return plain.toString('utf8');
@@ -83,9 +83,9 @@ export const sealedJson = (request: AdminRequest, value: unknown): Promise<Admin
 export async function sealedText(request: AdminRequest, text: string): Promise<AdminResponse> {
   const { secretKey } = request;
   if (secretKey === undefined) return { bytes: Buffer.from(text), contentType: 'application/json' };
-  const plain = Buffer.from(text);
+  const keys = payloadKeysOf({ accessKey: request.who.accessKey, secretKey });
   return {
-    bytes: await derivingKey(request, () => sealPayload(secretKey, plain)),
+    bytes: await derivingKey(request, () => keys.seal(Buffer.from(text))),
     contentType: 'application/octet-stream',
   };
 }

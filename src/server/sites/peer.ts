@@ -3,7 +3,7 @@ import { errorMessage, isolatedError, type Clock } from '../../shared/base/index
 import { SENDER_HEADER } from '../../shared/bucket/index.js';
 import { loadPolicyWrites, S3 } from '../../shared/client/index.js';
 import { SITE_ACCESS_KEY } from '../iam/index.js';
-import { sealPayload } from '../../shared/encoding/index.js';
+import { payloadKeysOf } from '../../shared/encoding/index.js';
 import { isBehind, type Epoch, type Epochs } from './epochs.js';
 import { OutdatedSite, REMOVED_BY_PEER, SiteError } from './errors.js';
 import { readMessage, siteInfoSchema, siteListSchema, type SiteInfo } from './messages.js';
@@ -107,7 +107,7 @@ export class PeerClient {
   }
 
   async putSealed(path: string, message: unknown): Promise<void> {
-    const body = await sealPayload(this.s3.alias.secretKey, Buffer.from(JSON.stringify(message)));
+    const body = await payloadKeysOf(this.s3.alias).seal(Buffer.from(JSON.stringify(message)));
     await this.call('PUT', `site-replication/${path}`, { body });
   }
 

@@ -7,4 +7,5 @@ export * from './xml/index.js';
 export * from './zip/index.js';
 export { eventMessage, readEventMessages } from './event-stream.js';
 export { decodeJwt, signJwt, verifyJwt, type JwtClaims } from './jwt.js';
+export { payloadKeysOf } from './payload-keys.js';
 export { openChunks, sealChunks, sealPayload, UnsealError, unsealPayload, type SealKind } from './sealed-payload.js';

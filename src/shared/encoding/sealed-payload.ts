@@ -36,14 +36,18 @@ export const sealDefaults: { kind: SealKind } = { kind: 'argon2id-aes' };
 
 interface SealOptions {
   readonly kind?: SealKind;
-  /** For tests; random by default. */
+  /** Random by default. */
   readonly salt?: Uint8Array;
+  /** For tests; random by default. */
   readonly nonce?: Uint8Array;
+  readonly derive?: typeof deriveKey;
 }
 
+export const newSalt = (): Uint8Array => randomBytes(SALT_SIZE);
+
 export async function sealPayload(secret: string, plain: Uint8Array, options: SealOptions = {}): Promise<Buffer> {
-  const { kind = sealDefaults.kind, salt = randomBytes(SALT_SIZE), nonce = randomBytes(NONCE_SIZE) } = options;
-  const cipher = new ChunkCipher(kind, await deriveKey(kind, secret, salt), nonce);
+  const { kind = sealDefaults.kind, salt = newSalt(), nonce = randomBytes(NONCE_SIZE), derive = deriveKey } = options;
+  const cipher = new ChunkCipher(kind, await derive(kind, secret, salt), nonce);
   return Buffer.concat([salt, Uint8Array.of(KINDS.indexOf(kind)), nonce, ...sealAll(cipher, plain)]);
 }
 
@@ -74,10 +78,10 @@ function sealAll(cipher: ChunkCipher, plain: Uint8Array): Buffer[] {
 }
 
 /** Throws UnsealError. */
-export async function unsealPayload(secret: string, sealed: Uint8Array): Promise<Buffer> {
+export async function unsealPayload(secret: string, sealed: Uint8Array, derive = deriveKey): Promise<Buffer> {
   const kind = kindOf(sealed);
   if (kind === undefined) throw new UnsealError('The body is not an encrypted admin payload.');
-  const key = await deriveKey(kind, secret, sealed.subarray(0, SALT_SIZE));
+  const key = await derive(kind, secret, sealed.subarray(0, SALT_SIZE));
   const cipher = new ChunkCipher(kind, key, sealed.subarray(SALT_SIZE + 1, HEADER_SIZE));
   return openAll(cipher, sealed.subarray(HEADER_SIZE));
 }
@@ -98,7 +102,7 @@ function kindOf(sealed: Uint8Array): SealKind | undefined {
   return sealed.length < HEADER_SIZE + TAG_SIZE ? undefined : KINDS[sealed[SALT_SIZE] ?? KINDS.length];
 }
 
-function deriveKey(kind: SealKind, secret: string, salt: Uint8Array): Promise<Uint8Array> {
+export function deriveKey(kind: SealKind, secret: string, salt: Uint8Array): Promise<Uint8Array> {
   return kind === 'pbkdf2-aes' ? promisify(pbkdf2)(secret, salt, 8192, KEY_SIZE, 'sha256') : argon2Key(secret, salt);
 }
 

@@ -1,5 +1,5 @@
 /** Admin API calls for identities. Bodies that contain secrets are encrypted with the caller's secret key. */
-import { sealPayload, unsealPayload, type SealKind } from '../../encoding/index.js';
+import { payloadKeysOf, type SealKind } from '../../encoding/index.js';
 import { jsonObjects } from '../admin/json-stream.js';
 import { responseBytes } from '../admin/response.js';
 import type { S3 } from '../s3.js';
@@ -48,7 +48,7 @@ export class IdentityCalls {
   async seal(value: unknown): Promise<Buffer> {
     await this.s3.refreshCredentials();
     const plain = Buffer.from(typeof value === 'string' ? value : JSON.stringify(value));
-    return sealPayload(this.#secret, plain, this.sealKind && { kind: this.sealKind });
+    return payloadKeysOf(this.s3.credentials).seal(plain, this.sealKind);
   }
 
   /** Decrypts and parses the response; undefined if it is empty. */
@@ -63,10 +63,6 @@ export class IdentityCalls {
   }
 
   async unseal(bytes: Buffer): Promise<string> {
-    return bytes.length === 0 ? '' : (await unsealPayload(this.#secret, bytes)).toString('utf8');
-  }
-
-  get #secret(): string {
-    return this.s3.credentials.secretKey;
+    return bytes.length === 0 ? '' : (await payloadKeysOf(this.s3.credentials).unseal(bytes)).toString('utf8');
   }
 }
