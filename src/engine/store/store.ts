@@ -142,8 +142,8 @@ export function createStore(options: StoreOptions): Store {
     activity.reading(reportingUnreadable(context, read));
   const listings = listingsOf(context, settings, poolStates);
   const buckets = new Buckets({ context, settings });
-  const listBuckets: Store['listBuckets'] = () => buckets.list();
   const checked = new RecentlyChecked((bucket) => buckets.check(bucket), clock);
+  const listBuckets: Store['listBuckets'] = (wanted) => checked.checkAll(() => buckets.list(wanted));
   const { cluster, isBusy = () => activity.isBusy, speeds = () => DEFAULT_SPEEDS } = options;
   const activeThrottles = new Set<Throttle>();
   const jobs = new JobManager(

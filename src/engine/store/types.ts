@@ -311,7 +311,8 @@ export interface ObjectStore {
       readonly documents?: BucketSettings['documents'];
     },
   ): Promise<void>;
-  listBuckets(): Promise<BucketInfo[]>;
+  /** With `skipsSettings`, a bucket has the creation time of its directory, which saves a read for each bucket. */
+  listBuckets(options?: { readonly skipsSettings?: boolean }): Promise<BucketInfo[]>;
   capacity(bucket: string): Promise<BucketCapacity>;
   /** Throws bucket-not-found. */
   bucketSettings(bucket: string): Promise<BucketSettings>;

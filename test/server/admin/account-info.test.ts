@@ -1,5 +1,5 @@
 /** Account information under concurrent changes. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 
 import { accountInfo } from '../../../src/server/admin/calls/account-info.js';
 import type { AdminRequest, AdminContext } from '../../../src/server/admin/context.js';
@@ -28,4 +28,21 @@ it('omits a bucket that is deleted concurrently, but not one that is unreadable'
   expect(await accountInfo(roomWhere(gone), request)).toMatchObject({ json: { Buckets: [{ name: 'kept' }] } });
   const away = new StorageError('read-quorum', 'Too few drives answer');
   await expect(accountInfo(roomWhere(away), request)).rejects.toBe(away);
+});
+
+it('describes the one bucket of a console page without listing the others', async () => {
+  const listBuckets = vi.fn(() => Promise.resolve([{ name: 'other', createdMs: 1 }]));
+  const bucketSettings = (name: string): Promise<object> =>
+    name === 'absent'
+      ? Promise.reject(new StorageError('bucket-not-found', 'The bucket absent does not exist'))
+      : Promise.resolve({ versioning: 'off', documents: new Map(), createdMs: 1 });
+  const context = { ...roomWhere(new StorageError('aborted', '')), store: { listBuckets, bucketSettings } };
+  const about = (name: string): Promise<unknown> =>
+    accountInfo(
+      context as unknown as AdminContext,
+      { ...request, query: new Map([['mts-bucket', name]]) } as unknown as AdminRequest,
+    );
+  expect(await about('wanted')).toMatchObject({ json: { Buckets: [{ name: 'wanted' }] } });
+  expect(listBuckets).not.toHaveBeenCalled();
+  expect(await about('absent')).toMatchObject({ json: { Buckets: [] } });
 });

@@ -91,8 +91,12 @@ export class Volumes {
   }
 
   stat(volume: string): VolumeInfo {
+    this.root.check();
+    return this.#infoOf(volume);
+  }
+
+  #infoOf(volume: string): VolumeInfo {
     const { root } = this;
-    root.check();
     return root.inVolume(volume, `stat volume ${volume}`, () => {
       const stat = statSync(root.folderOf(volume), { throwIfNoEntry: false });
       if (stat?.isDirectory() !== true) throw root.missing(volume, `volume ${volume}`);
@@ -112,7 +116,7 @@ export class Volumes {
     const names = found
       .filter((entry) => entry.isDirectory() && entry.name !== SYSTEM_VOLUME && BUCKET_LIKE.test(entry.name))
       .map((entry) => entry.name);
-    return names.sort().map((name) => this.stat(name));
+    return names.sort().map((name) => this.#infoOf(name));
   }
 
   async delete(volume: string, force: boolean): Promise<void> {

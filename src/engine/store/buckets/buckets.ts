@@ -4,7 +4,7 @@
  * directories and removed after them, so no failure leaves a bucket without the settings that it was created with.
  */
 import { checkNewBucketName, isBucketName, type BucketSettings } from '../../../shared/bucket/index.js';
-import { getOrInsert, isStorageError, orUndefined, StorageError } from '../../../shared/base/index.js';
+import { getOrInsert, isStorageError, mapParallel, orUndefined, StorageError } from '../../../shared/base/index.js';
 import { unshared, allSets, halfOf, majorityOf, type ErasureSet, type Held } from '../../cluster/index.js';
 import type { Drive, VolumeInfo } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
@@ -34,6 +34,9 @@ export interface BucketsOptions {
   readonly context: StoreContext;
   readonly settings: BucketSettingsFile;
 }
+
+/** Starting the reads of all buckets at once would hold up the event loop and the drives. */
+const SETTINGS_AT_ONCE = 128;
 
 const RESPONSES = ['volume-not-found', 'volume-exists', 'volume-not-empty', 'file-not-found'] as const;
 
@@ -130,7 +133,7 @@ export class Buckets {
    * Buckets by name; a directory that only a few drives have is a leftover. One bucket whose state needs offline drives
    * does not fail the listing: it is listed, with the time of its directory. Throws read-quorum.
    */
-  async list(): Promise<BucketInfo[]> {
+  async list({ skipsSettings = false } = {}): Promise<BucketInfo[]> {
     const { settings } = this.options;
     const found = new Map<string, VolumeInfo>();
     const uncertain = new Map<string, VolumeInfo>();
@@ -155,15 +158,15 @@ export class Buckets {
     for (const [name, volume] of uncertain)
       if (!found.has(name) && (await orUndefined(settings.exists(name), 'read-quorum')) !== false)
         found.set(name, volume);
-    return Promise.all(
-      [...found.values()]
-        .sort((a, b) => (a.name < b.name ? -1 : 1))
-        .map(async ({ name, createdMs }): Promise<BucketInfo> => {
-          // A bucket that was created with mkdir has no recorded time.
-          const recordedMs = (await orUndefined(settings.read(name), 'read-quorum'))?.createdMs ?? 0;
-          return { name, createdMs: recordedMs > 0 ? recordedMs : createdMs };
-        }),
-    );
+    const all = [...found.values()]
+      .map(({ name, createdMs }): BucketInfo => ({ name, createdMs }))
+      .sort((a, b) => (a.name < b.name ? -1 : 1));
+    if (skipsSettings) return all;
+    return mapParallel(all, SETTINGS_AT_ONCE, async ({ name, createdMs }) => {
+      // A bucket that was created with mkdir has no recorded time.
+      const recordedMs = (await orUndefined(settings.read(name), 'read-quorum'))?.createdMs ?? 0;
+      return { name, createdMs: recordedMs > 0 ? recordedMs : createdMs };
+    });
   }
 
   /** Throws bucket-not-found if half of each set's drives report it missing, read-quorum if too few respond. */

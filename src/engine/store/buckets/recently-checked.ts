@@ -6,6 +6,7 @@ const CHECKED_MAX = 10_000;
 
 export class RecentlyChecked {
   readonly #checkedMs = new Map<string, number>();
+  #invalidations = 0;
 
   constructor(
     private readonly checkBucket: (bucket: string) => Promise<void>,
@@ -18,11 +19,25 @@ export class RecentlyChecked {
     const checkedMs = this.#checkedMs.get(bucket);
     if (checkedMs !== undefined && nowMs - checkedMs < RECHECK_MS) return;
     await this.checkBucket(bucket);
-    if (this.#checkedMs.size >= CHECKED_MAX) this.#checkedMs.clear();
-    this.#checkedMs.set(bucket, nowMs);
+    this.#remember(bucket, nowMs);
+  }
+
+  /** Runs a listing and counts it as the check of each bucket, because its callers go on to read their settings. */
+  async checkAll<Bucket extends { readonly name: string }>(list: () => Promise<Bucket[]>): Promise<Bucket[]> {
+    const [nowMs, invalidations] = [this.clock.monotonicMs(), this.#invalidations];
+    const buckets = await list();
+    // A bucket that was deleted during the listing may still be in its result.
+    if (invalidations === this.#invalidations) for (const { name } of buckets) this.#remember(name, nowMs);
+    return buckets;
+  }
+
+  #remember(bucket: string, checkedMs: number): void {
+    if (this.#checkedMs.size >= CHECKED_MAX && !this.#checkedMs.has(bucket)) this.#checkedMs.clear();
+    this.#checkedMs.set(bucket, checkedMs);
   }
 
   invalidate(bucket: string): void {
+    this.#invalidations++;
     this.#checkedMs.delete(bucket);
   }
 }

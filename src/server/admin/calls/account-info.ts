@@ -1,6 +1,7 @@
 /** `accountinfo`: the requester's permissions and accessible buckets. */
 import { isStorageError, matchesWildcard, orUndefined } from '../../../shared/base/index.js';
 import { bucketQuota, parseTagging, type BucketSettings } from '../../../shared/bucket/index.js';
+import type { BucketInfo } from '../../../engine/store/index.js';
 import { policyOf, policyOfUser, type Directory, type Requester } from '../../iam/index.js';
 import { listingOf, sampleKeys, usableFolders, type Permission } from '../../s3/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
@@ -10,7 +11,7 @@ import { backendOf } from './info.js';
 export async function accountInfo(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { who, permission } = request;
   const directory = await context.changes.directory();
-  const [reports, buckets] = await Promise.all([context.nodes.reports(), context.store.listBuckets()]);
+  const [reports, buckets] = await Promise.all([context.nodes.reports(), bucketsFor(context, request)]);
   const usage = context.healing.usage();
   // Lets the console flag public buckets without one request per bucket.
   const withPolicies = request.query.get('mts-policies') === 'true';
@@ -61,6 +62,15 @@ export async function accountInfo(context: AdminContext, request: AdminRequest):
       ...(request.query.get('mts-owner') === 'true' && { mts: { isOwner: who.isOwner } }),
     },
   };
+}
+
+/** A page of the console asks for its own bucket only, so that it does not get slower with the number of buckets. */
+async function bucketsFor({ store }: AdminContext, { query }: AdminRequest): Promise<readonly BucketInfo[]> {
+  const name = query.get('mts-bucket');
+  if (name === undefined) return store.listBuckets();
+  const { createdMs = 0 } = (await orUndefined(store.bucketSettings(name), 'bucket-not-found', 'read-quorum')) ?? {};
+  // Only the listing knows the creation time of a bucket without readable settings.
+  return createdMs > 0 ? [{ name, createdMs }] : (await store.listBuckets()).filter((one) => one.name === name);
 }
 
 /** The policies of a role are in the settings of its provider, and are attached to no user. */

@@ -17,7 +17,7 @@ export async function serverInfo(context: AdminContext, request: AdminRequest): 
   const [reports, buckets, kmsStatus, warnings, replication, { first, ...losses }, moves, primarySite] =
     await Promise.all([
       context.nodes.reports(),
-      context.store.listBuckets().catch(() => undefined),
+      context.store.listBuckets({ skipsSettings: true }).catch(() => undefined),
       kmsServers(context),
       // Without a quorum the state of the drives must still be reported.
       context.sites.warnings().catch(() => []),

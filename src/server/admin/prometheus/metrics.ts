@@ -57,7 +57,7 @@ function scrapeOf(context: AdminContext, isLocal: boolean, bucket?: string): Scr
     ),
     // Without a quorum, the state of the drives must still be reported.
     buckets: once(async () =>
-      (await context.store.listBuckets().catch(() => undefined))
+      (await context.store.listBuckets({ skipsSettings: true }).catch(() => undefined))
         ?.map(({ name }) => name)
         .filter((name) => bucket === undefined || name === bucket),
     ),

@@ -43,8 +43,15 @@ export interface Bucket {
 export const quotaOf = ({ details }: Bucket): number => details.quota?.size || details.quota?.quota || 0;
 
 /** The buckets that the user may see. */
-export async function listBuckets(signal?: AbortSignal, { withPolicies = false } = {}): Promise<readonly Bucket[]> {
-  const query = { 'mts-console': 'true', 'mts-policies': withPolicies ? 'true' : undefined };
+export const listBuckets = (signal?: AbortSignal, { withPolicies = false } = {}): Promise<readonly Bucket[]> =>
+  bucketsBy({ 'mts-policies': withPolicies ? 'true' : undefined }, signal);
+
+/** Undefined if it does not exist or the user may not see it. A node of release 0.6 responds with all buckets. */
+export const findBucket = async (name: string, signal?: AbortSignal): Promise<Bucket | undefined> =>
+  (await bucketsBy({ 'mts-bucket': name }, signal)).find((one) => one.name === name);
+
+async function bucketsBy(filter: Query, signal: AbortSignal | undefined): Promise<readonly Bucket[]> {
+  const query = { 'mts-console': 'true', ...filter };
   const { Buckets } = await adminGet<{ Buckets: readonly Bucket[] | null }>('accountinfo', query, signal);
   return Buckets ?? [];
 }

@@ -1,5 +1,5 @@
 /** Whether deleting or overwriting objects of a bucket can be undone. */
-import { listBuckets } from './admin.js';
+import { findBucket } from './admin.js';
 import { readDocument } from './documents.js';
 import { isDenied } from './http.js';
 import { parse, pathOf } from './s3.js';
@@ -27,7 +27,7 @@ export async function readVersioning(bucket: string, signal?: AbortSignal): Prom
   } catch (error) {
     if (!isDenied(error)) throw error;
     // The bucket list has the status but not the excluded prefixes.
-    const details = (await listBuckets(signal)).find(({ name }) => name === bucket)?.details;
+    const details = (await findBucket(bucket, signal))?.details;
     if (details === undefined || details.versioning) return { status: 'unknown', excludedPrefixes: [] };
     return { status: details.versioningSuspended ? 'suspended' : 'unversioned', excludedPrefixes: [] };
   }

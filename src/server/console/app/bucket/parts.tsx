@@ -1,7 +1,7 @@
 /** Bucket settings that are a single choice each: versioning, quota, default encryption and default retention. */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { listBuckets, quotaOf, adminRequest, type Bucket } from '../base/admin.js';
+import { findBucket, quotaOf, adminRequest, type Bucket } from '../base/admin.js';
 import { expectUnchanged, replaceDocument, useDocument } from '../base/documents.js';
 import { size } from '../base/format.js';
 import { useAction, type Loaded } from '../base/load.js';
@@ -115,7 +115,7 @@ export function Quota({ bucket, onChange }: PartProps<Bucket>): JSX.Element {
   const { isBusy, error, run } = useAction();
   const bytes = Math.ceil(Number(text) * GIB);
   const apply = async (): Promise<void> => {
-    const current = (await listBuckets()).find((one) => one.name === name);
+    const current = await findBucket(name);
     expectUnchanged(known, current && quotaOf(current));
     await adminRequest('PUT', 'set-bucket-quota', { bucket: name }, { quota: bytes, size: bytes, quotatype: 'hard' });
     onChange();

@@ -1,7 +1,7 @@
 /** The bucket settings page. Each section is saved separately. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { listBuckets, type Bucket } from '../base/admin.js';
+import { findBucket, type Bucket } from '../base/admin.js';
 import { call } from '../base/http.js';
 import { useAction, useLoad } from '../base/load.js';
 import { onBucket, usePermissions } from '../base/permissions.js';
@@ -24,7 +24,7 @@ import { Website } from './website.js';
 
 export function BucketSettings({ bucket }: { readonly bucket: string }): JSX.Element {
   const { value, error, reload } = useLoad(async (signal) => {
-    const found = (await listBuckets(signal)).find(({ name }) => name === bucket);
+    const found = await findBucket(bucket, signal);
     if (found === undefined)
       throw new Error(t('The bucket {name} does not exist, or you do not have access to it.', { name: bucket }));
     return found;

@@ -1,7 +1,7 @@
 /** The object browser for one prefix of a bucket. */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { listBuckets } from '../base/admin.js';
+import { findBucket } from '../base/admin.js';
 import { useCell } from '../base/cell.js';
 import { isDenied } from '../base/http.js';
 import { useAction, useLoad } from '../base/load.js';
@@ -31,11 +31,7 @@ export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
     isDeep: query.get('deep') === 'yes',
     withDeleted: query.get('deleted') === 'yes',
   };
-  const {
-    value: bucketInfo,
-    error,
-    reload,
-  } = useLoad(async (signal) => (await listBuckets(signal)).find(({ name }) => name === bucket), bucket);
+  const { value: bucketInfo, error, reload } = useLoad((signal) => findBucket(bucket, signal), bucket);
   const [round, setRound] = useState(0);
   const seen = round + useCell(stored);
   const listing = useListing(question, seen);

@@ -1,0 +1,26 @@
+import { expect, it, vi } from 'vitest';
+
+import { RecentlyChecked } from '../../../../src/engine/store/buckets/recently-checked.js';
+
+function open() {
+  const clock = { ms: 0, now: () => 0, monotonicMs: (): number => clock.ms, nextModTimeNs: () => 0n };
+  const onDrives = vi.fn<(bucket: string) => Promise<void>>(() => Promise.resolve());
+  return { clock, onDrives, checked: new RecentlyChecked(onDrives, clock) };
+}
+
+it('does not look up a listed bucket on the drives until the listing is a second old', async () => {
+  const { clock, onDrives, checked } = open();
+  await checked.checkAll(() => Promise.resolve([{ name: 'listed' }]));
+  for (const bucket of ['listed', 'other']) await checked.check(bucket);
+  expect(onDrives.mock.calls).toEqual([['other']]);
+  clock.ms = 1000;
+  await checked.check('listed');
+  expect(onDrives).toHaveBeenLastCalledWith('listed');
+});
+
+it('looks up a bucket that was deleted during the listing', async () => {
+  const { onDrives, checked } = open();
+  await checked.checkAll(() => Promise.resolve([{ name: 'deleted' }]).finally(() => checked.invalidate('deleted')));
+  await checked.check('deleted');
+  expect(onDrives).toHaveBeenCalledOnce();
+});
