@@ -3,8 +3,8 @@
  * so either server delivers what the other left. mts starts names with the time, because MinIO's order is only as precise
  * as modification times.
  */
-import { unlink as unlinkFile, writeFile as writeText } from 'node:fs';
-import { readdir, readFile, stat } from 'node:fs/promises';
+import { readFile as readText, unlink as unlinkFile, writeFile as writeText } from 'node:fs';
+import { readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -13,7 +13,7 @@ import { isErrno, mapParallel, shortageOf, withLimit } from '../../shared/base/i
 import { createQueueDirectory, QueueHome } from './queue-home.js';
 
 /** These use a third less CPU time than those of fs/promises. */
-const [writeFile, unlink] = [promisify(writeText), promisify(unlinkFile)];
+const [readFile, writeFile, unlink] = [promisify(readText), promisify(writeText), promisify(unlinkFile)];
 
 const ENDING = '.event';
 /** Events that are also cached in memory, so a target that keeps up causes no disk reads. */

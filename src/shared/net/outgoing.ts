@@ -6,6 +6,7 @@
  * such as an event, in about 95 µs of CPU time against 170 µs, but takes about 90 ms of CPU time to import, which every
  * command would have to wait for.
  */
+import type { SecureContext } from 'node:tls';
 import type { Agent, buildConnector, Dispatcher } from 'undici';
 import { getOrInsert } from '../base/index.js';
 import { addressOptions, connectThrough, isForwarded, portOf, proxyFor, secureContextOf } from '../http/index.js';
@@ -26,18 +27,24 @@ const CONNECT_MS = 10_000;
 export async function openAgent({ authorities, identity, ...options }: OutgoingOptions): Promise<Dispatcher> {
   const [undici, ca] = await Promise.all([import('undici'), trusted(authorities)]);
   const timeoutMs = options.connectTimeout ?? CONNECT_MS;
-  // Created once: parsing the CA certificates takes longer than opening a connection.
-  const secureContext = secureContextOf({ ca, ...identity });
-  let proxyContext = identity === undefined ? secureContext : undefined;
-  const tls = () => ({ secureContext: (proxyContext ??= secureContextOf({ ca })) });
-  const connectors = new Map<number, buildConnector.connector>();
+  // Parsing the CA certificates blocks the event loop for longer than opening a connection takes, and a target that is
+  // offline gets a new agent for each attempt. A context is therefore created once, and only for TLS.
+  let anonymous: SecureContext | undefined;
+  const tls = () => ({ secureContext: (anonymous ??= secureContextOf({ ca })) });
+  // An invalid client certificate must fail here, not in the middle of a connection attempt.
+  const own = identity && { secureContext: secureContextOf({ ca, ...identity }) };
+  const connectors = new Map<string, buildConnector.connector>();
 
   const connect: buildConnector.connector = (target, done) => {
     const url = new URL(`${target.protocol}//${target.host ?? target.hostname}`);
     const proxy = proxyFor(url);
     const port = portOf(url);
-    const direct = getOrInsert(connectors, port, () =>
-      undici.buildConnector({ secureContext, timeout: timeoutMs, ...addressOptions(port) }),
+    const direct = getOrInsert(connectors, `${url.protocol}${port}`, () =>
+      undici.buildConnector({
+        ...(url.protocol === 'https:' && (own ?? tls())),
+        timeout: timeoutMs,
+        ...addressOptions(port),
+      }),
     );
     if (proxy === undefined) return direct(target, done);
     connectThrough(proxy, url, { tls, timeoutMs })
