@@ -36,6 +36,10 @@ export interface IamDocuments {
   remove(path: string, guard: Guard): Promise<void>;
   /** Runs a change with the documents that it must use, and with no lock held. It may run the change more than once. */
   routed?<T>(attempt: (documents: IamDocuments) => Promise<T>): Promise<T>;
+  /** True if a change must write one document at a time. */
+  readonly isSerial?: boolean;
+  /** Called after a write without the lock of all identities, so that a revocation in another process can find it. */
+  issued?(path: string): Promise<void>;
   /** Called after a change, with no lock held, before the change is acknowledged. Never rejects. */
   settled?(): Promise<void>;
 }
@@ -168,7 +172,7 @@ export class Identities {
       Buffer.from(JSON.stringify(document)),
       unshared('the access key is new and random'),
     );
-    await this.#learn(path);
+    await Promise.all([this.#learn(path), this.documents.issued?.(path)]);
     await this.documents.settled?.();
   }
 
@@ -210,7 +214,7 @@ export class Identities {
   async refresh(only?: readonly string[]): Promise<readonly string[]> {
     await this.whole();
     const folders = only ?? [...RIGHTS, ...ACCOUNTS];
-    // A partial refresh precedes each removal of a user, so it checks only the documents that this process knows.
+    // A partial refresh can precede each removal of a user, so it checks only the documents that this process knows.
     if (only === undefined) await this.documents.losses?.scan(canDeny);
     const listed = new Map<string, string>();
     const gone = new Set([...this.#tags.keys()].filter((path) => folders.some((folder) => path.startsWith(folder))));

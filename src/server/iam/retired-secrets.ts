@@ -2,7 +2,14 @@
 import { hash, randomBytes, scrypt } from 'node:crypto';
 import type { Guard } from '../../engine/cluster/index.js';
 import type { Documents } from '../../engine/store/index.js';
-import { errorMessage, forEachParallel, getOrInsert, isStorageError, type Log } from '../../shared/base/index.js';
+import {
+  errorMessage,
+  forEachParallel,
+  getOrInsert,
+  isStorageError,
+  Slots,
+  type Log,
+} from '../../shared/base/index.js';
 import { storedDocument, type StoredSchema } from '../../shared/encoding/index.js';
 import { accountOf, identityAt, parseDocument } from './accounts/documents.js';
 import type { IamDocuments } from './identities.js';
@@ -10,6 +17,9 @@ import type { IamDocuments } from './identities.js';
 /** A guess costs 8 MiB and about 20 ms, as does each removal of an account. */
 const SCRYPT_COST = 8192;
 const READ_AT_ONCE = 8;
+
+/** More digests at once would take the threads of libuv's pool that the drives need. */
+const digesting = new Slots(2);
 
 export interface RetiredAccount {
   readonly name: string;
@@ -48,6 +58,9 @@ export interface RetiredAccounts {
 }
 
 export class RetiredSecrets {
+  /** By path. One change can retire many secret keys at once, and two edits of a document would lose a record. */
+  readonly #editing = new Map<string, Slots>();
+
   constructor(private readonly documents: Documents) {}
 
   /** Throws store errors. */
@@ -98,9 +111,13 @@ export class RetiredSecrets {
   /** The lock is that of all identities. */
   async #add(name: string, secret: string, lock: Guard): Promise<void> {
     const path = pathOf(name);
+    await getOrInsert(this.#editing, path, () => new Slots(1)).run(() => this.#addTo(path, name, secret, lock));
+  }
+
+  async #addTo(path: string, name: string, secret: string, lock: Guard): Promise<void> {
     const { accounts = [] } = (await this.documents.load(path, SHARD)) ?? {};
     const { salt = newSalt(), digests = [] } = accounts.find((one) => one.name === name) ?? {};
-    const digest = await slowDigest(secret, salt);
+    const digest = await digesting.run(() => slowDigest(secret, salt));
     if (digests.includes(digest)) return;
     const others = accounts.filter((one) => one.name !== name);
     await this.documents.write(

@@ -263,7 +263,18 @@ async function openServices(
   // Workers release the requests that they hold, so the event and audit targets must be open by now.
   await workers?.serve(
     { layout, standardClass, reducedClass, allowRootDrive, endpoint, storedSettings: served.atStart.stored },
-    { opened, drives, locker, store, announceBucket, targets, replication, sites, admission: node.admission },
+    {
+      opened,
+      drives,
+      locker,
+      store,
+      announceBucket,
+      targets,
+      replication,
+      sites,
+      admission: node.admission,
+      workerWrote: identities.workerWrote,
+    },
   );
 
   const forAdmin = { documents, identities, replication, tiers, settings, targets, records, ownOldDrives };

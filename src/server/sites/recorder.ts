@@ -98,7 +98,8 @@ export class SiteRecorder {
         const calls = sites();
         if (calls.changeIdentities === undefined || (await this.state()) === undefined)
           return attempt(through(refuseDuringJoin));
-        return calls.changeIdentities((write) => attempt(through(write)));
+        // The primary counts changes one by one, and a follower may have to end the attempt at any write.
+        return calls.changeIdentities((write) => attempt({ ...through(write), isSerial: true }));
       },
       settled: async () => {
         if (hasQueued) await sites().deliver();

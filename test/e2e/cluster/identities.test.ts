@@ -7,6 +7,7 @@ import { Identities } from '../../../src/shared/client/identities/index.js';
 import { S3 } from '../../../src/shared/client/s3.js';
 import { ACCESS_KEY, SECRET_KEY } from '../../support/servers/server-process.js';
 import { TestCluster, outcomeOf, type TestNode } from '../../support/cluster/harness.js';
+import { assumeRole } from '../../support/sites/site.js';
 import { until } from '../../support/wait.js';
 
 /** More than a node has workers: each request comes on a connection of its own, and none may be left out. */
@@ -55,7 +56,28 @@ it(
     await third.users.setStatus('alice', 'enabled');
     expect(await everywhere('alice', 'alice-secret')).toEqual(['served']);
 
+    // The first listing of access keys compares the drives; later ones rely on what the other processes report.
+    const sessions = async (): Promise<string[]> => {
+      const { alice } = await second.accessKeys.list(['alice'], 'all');
+      return (alice?.stsKeys ?? []).map(({ accessKey }) => accessKey).sort();
+    };
+    const issueEverywhere = async (): Promise<string[]> => {
+      const alice = { accessKey: 'alice', secretKey: 'alice-secret' };
+      const issued = await Promise.all(
+        cluster.nodes.flatMap(({ url }) => [url, url].map((at) => assumeRole(at, alice))),
+      );
+      return issued.map(({ accessKey }) => accessKey);
+    };
+    const issued: string[] = [];
+    for (let round = 0; round < 3; round++) {
+      issued.push(...(await issueEverywhere()));
+      expect(await sessions()).toEqual(issued.sort());
+    }
+    const latest = await issueEverywhere();
+
     await second.users.remove('alice');
+    for (const accessKey of latest)
+      expect([...(await answers(cluster.nodes[0]!, accessKey, 'any-secret'))]).toEqual(['InvalidAccessKeyId']);
     expect(await everywhere('alice', 'alice-secret')).toEqual(['InvalidAccessKeyId']);
     expect(await everywhere(key.accessKey, key.secretKey)).toEqual(['InvalidAccessKeyId']);
     for (const { transport } of connections) transport.close();

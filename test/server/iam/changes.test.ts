@@ -52,10 +52,13 @@ interface Server {
 }
 
 /** Drives that take a moment for everything, and servers that share them. */
-function openServers(count: number): { readonly drives: Map<string, Uint8Array>; readonly servers: readonly Server[] } {
+function openServers(
+  count: number,
+  onStep: () => void = () => undefined,
+): { readonly drives: Map<string, Uint8Array>; readonly servers: readonly Server[] } {
   const drives = new Map<string, Uint8Array>();
   let busy: Promise<unknown> = Promise.resolve();
-  const moment = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+  const moment = (): Promise<void> => new Promise<void>((resolve) => setImmediate(resolve)).then(onStep);
   const documents: IamDocuments = {
     async *list(folder) {
       await moment();
@@ -80,7 +83,9 @@ function openServers(count: number): { readonly drives: Map<string, Uint8Array>;
         return done;
       },
       announce: async (paths) => {
-        await Promise.all(all.filter((other) => other !== identities).map((other) => other.learn(paths)));
+        // Another process loads the documents of one notification in any order.
+        for (const other of all.filter((one) => one !== identities))
+          for (const path of paths.toSorted().toReversed()) await other.learn([path]);
       },
     });
     const authority = new Authority(ROOT, identities, clock, () => NO_SOURCES);
@@ -295,6 +300,77 @@ describe('a change of identities', () => {
       ['root', expect.stringContaining('root user')],
       ['staff', expect.stringContaining('user does not exist: "nobody"')],
     ]);
+  });
+
+  const DENIES = { ...READS, Statement: [{ ...READS.Statement[0], Effect: 'Deny' }] };
+  const user = { secretKey: 'a-secret-key', status: 'enabled' };
+  /** Alice is denied by her own policy, Bob by his group, and Carol by nothing. */
+  const RESTRICTED = {
+    policies: { reads: READS, denies: DENIES },
+    users: { alice: user, bob: user, carol: user },
+    groups: { readers: { members: ['alice', 'carol'] }, denied: { members: ['bob'] } },
+    svcaccts: { 'key-of-bob': { parent: 'bob', secretKey: 'a-secret-key' } },
+    user_mappings: { alice: { policy: 'denies' }, bob: { policy: 'reads' } },
+    group_mappings: { readers: { policy: 'reads' }, denied: { policy: 'denies' } },
+  };
+  const readersOn = (server: Server): string[] =>
+    ['alice', 'bob', 'carol', 'key-of-bob'].filter(
+      (name) => server.identities.directory().account(name)?.isEnabled === true && mayRead(server, name),
+    );
+
+  it('lets no server grant what the archive denies, at any moment of an import', async () => {
+    const readers = new Set<string>();
+    let watched: readonly Server[] = [];
+    const { servers } = openServers(2, () => watched.flatMap(readersOn).forEach((name) => readers.add(name)));
+    await Promise.all(servers.map(({ identities }) => identities.load()));
+    watched = servers;
+    expect((await importAs(servers[0]!, RESTRICTED)).filter(({ outcome }) => outcome !== 'added')).toEqual([]);
+    expect([...readers]).toEqual(['carol']);
+    for (const { authority } of servers)
+      for (const name of ['alice', 'bob', 'key-of-bob']) expect(authority.secretOf(name)).toBe('a-secret-key');
+  });
+
+  it.each([
+    ['attachment', 'alice', { user_mappings: { ...RESTRICTED.user_mappings, alice: { policy: 'denies,absent' } } }],
+    ['group', 'bob', { groups: { ...RESTRICTED.groups, denied: { members: ['bob', 'nobody'] } } }],
+    [
+      "group's attachment",
+      'bob',
+      { group_mappings: { ...RESTRICTED.group_mappings, denied: { policy: 'denies,absent' } } },
+    ],
+  ])('leaves a new user disabled whose %s was not imported', async (_, name, fault) => {
+    const [server] = openServers(1).servers as [Server];
+    const imported = await importAs(server, { ...RESTRICTED, ...fault });
+    expect(imported.filter(({ kind, outcome }) => kind === 'users' && outcome !== 'added')).toMatchObject([
+      { name, outcome: { failure: expect.stringContaining('stored but disabled') as string } },
+    ]);
+    expect(readersOn(server)).toEqual(['carol']);
+    expect((await importAs(server, RESTRICTED)).filter(({ outcome }) => outcome !== 'added')).toEqual([]);
+    expect(server.authority.secretOf(name)).toBe('a-secret-key');
+  });
+
+  it('imports an enabled user whose only attachment fails, because the user can do nothing', async () => {
+    const [server] = openServers(1).servers as [Server];
+    const imported = await importAs(server, { users: { alice: user }, user_mappings: { alice: { policy: 'absent' } } });
+    expect(imported.map(({ outcome }) => outcome === 'added')).toEqual([true, false]);
+  });
+
+  it('refuses an imported access key whose owner is another access key of the archive', async () => {
+    const [server] = openServers(1).servers as [Server];
+    const keyOf = (parent: string): object => ({ parent, secretKey: 'a-secret-key' });
+    const imported = await importAs(server, { svcaccts: { inner: keyOf('outer'), outer: keyOf('root') } });
+    expect(imported.filter(({ outcome }) => outcome === 'added').map(({ name }) => name)).toEqual(['outer']);
+  });
+
+  it('writes the entries of an import concurrently', async () => {
+    const { servers, drives } = openServers(1);
+    let turns = 0;
+    const count = (): void => void (drives.size < 200 && ++turns < 1000 && setImmediate(count));
+    count();
+    const users = Object.fromEntries(Array.from({ length: 200 }, (_, n) => [`user${n}`, user]));
+    await importAs(servers[0]!, { users });
+    // Each drive call takes one turn of the event loop.
+    expect([drives.size, turns < 50]).toEqual([200, true]);
   });
 
   it('imports the policies of disabled groups and of LDAP groups', async () => {

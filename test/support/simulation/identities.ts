@@ -6,6 +6,7 @@ import type { PeerService } from '../../../src/shared/net/index.js';
 import { CacheSync } from '../../../src/server/main/node/cache-sync.js';
 import { IDENTITIES, IDENTITIES_LOCK } from '../../../src/server/main/node/identities.js';
 import type { Peers } from '../../../src/server/main/node/peers.js';
+import { RecentWrites } from '../../../src/server/main/node/recent-writes.js';
 import { shareIdentities } from '../../../src/server/main/node/shared-identities.js';
 import { Documents, type Store } from '../../../src/engine/store/index.js';
 
@@ -41,7 +42,8 @@ export async function openIdentities({ store, service, isAlone, announce, ...too
   const caches = await CacheSync.open({ ...tools, documents: all, role: isAlone ? 'alone' : 'peer' });
   const identities = new Identities(documents, tools.log);
   // A peer that reconnects triggers no reload here, as it does in a server: polling alone must be enough.
-  const cluster: Pick<Peers, 'broadcast' | 'followIdentities'> = {
+  const cluster: Pick<Peers, 'broadcast' | 'followIdentities' | 'shareIdentityWrites'> = {
+    shareIdentityWrites: () => [{ loaded: undefined, since: () => Promise.resolve(undefined) }],
     broadcast: announce,
     followIdentities: (learn) =>
       service.handle('identities.changed', ({ payload }) => learn(payload as readonly string[])),
@@ -51,7 +53,8 @@ export async function openIdentities({ store, service, isAlone, announce, ...too
     documents,
     exclusively: <T>(work: (lock: Held) => Promise<T>) => all.locked(IDENTITIES_LOCK, work, 10_000),
   };
-  const { changes } = shareIdentities({ ...tools, open, caches, root: 'root', peers: cluster, workers: undefined });
+  const node = { root: 'root', peers: cluster, workers: undefined, writes: new RecentWrites() };
+  const { changes } = shareIdentities({ ...tools, ...node, open, caches });
   caches.start();
   return {
     changes,

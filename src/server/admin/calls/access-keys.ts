@@ -218,7 +218,7 @@ export async function listKeysOf(
 ): Promise<AdminResponse> {
   const { who } = request;
   const { named, isAll, isOwn, hasKeys, hasTemporary } = keyListOptions(request, parameter);
-  const directory = await changes.latest();
+  const directory = await changes.latestDependents();
   const found = isAll ? all : isOwn ? [who.user] : await Promise.all(named.map(find));
   const lists = found.flatMap((user) => {
     if (user === undefined) return [];
@@ -272,7 +272,7 @@ export async function revokeTokens(context: AdminContext, request: AdminRequest)
   // Temporary credentials may always end their own kind of session, however narrow their policy.
   if (own === undefined || own !== kind)
     for (const user of users) request.demandForKeysOf(user, 'RemoveServiceAccount');
-  await changes.latest();
+  await changes.latestDependents();
   const [unreadable] = changes.unreadableTemporary();
   for (const user of users) await changes.make((draft) => revokeTemporary(draft, user, kind));
   if (unreadable !== undefined)

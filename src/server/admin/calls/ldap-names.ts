@@ -38,7 +38,7 @@ export async function sessionOwners(
   name: string,
   isLdap: boolean,
 ): Promise<readonly string[]> {
-  const directory = await changes.latest();
+  const directory = await changes.latestDependents();
   if (!isLdap && (name === changes.root || directory.users.has(name) || directory.derivedFrom(name).length > 0))
     return [name];
   const current = await authority.sources().ldap?.userNamed(name);

@@ -93,7 +93,7 @@ export async function listKeysOfExternalUser(context: AdminContext, request: Adm
   if (!['all', 'sts-only', 'svcacc-only'].includes(listType))
     throw invalidArgument('The list type must be all, sts-only or svcacc-only.');
   const user = (await ldapName(context, 'user', named)) ?? nobody('user', named);
-  const directory = await context.changes.latest();
+  const directory = await context.changes.latestDependents();
   return sealedJson(request, {
     serviceAccounts: wireKeys(listType === 'sts-only' ? [] : keysOf(directory, user)),
     stsKeys: wireKeys(listType === 'svcacc-only' ? [] : temporaryOf(directory, user)),

@@ -11,7 +11,7 @@ export async function listProvidersKeys(context: AdminContext, request: AdminReq
   const { named, isAll, isOwn, hasKeys, hasTemporary } = keyListOptions(request, 'users');
   const { query, who } = request;
   const asked = query.get('allConfigs') === 'true' ? [...providers.keys()] : [query.get('configName') || MAIN_TARGET];
-  const { accessKeys, temporary } = await context.changes.latest();
+  const { accessKeys, temporary } = await context.changes.latestDependents();
   const answer = asked.sort().map((configName) => {
     const provider = providers.get(configName);
     // The default provider counts as existing even if it is not configured.

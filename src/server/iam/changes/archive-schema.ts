@@ -92,7 +92,7 @@ const mappings = byName((v) =>
   v.fields({ version: v.optional(version()), policy: v.string(), updatedAt: v.optional(time()) }, ANY_CASE),
 );
 
-/** In the order in which they depend on each other. Each is a file of this name. */
+/** Each is a file of this name. */
 const SCHEMAS = {
   policies: byName(() => policySchema()()),
   users: byName(user),

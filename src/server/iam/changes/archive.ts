@@ -5,13 +5,18 @@ import type { Directory } from '../accounts/directory.js';
 import { namesIn, SITE_ACCESS_KEY, type Account, type Attachment, type Document } from '../accounts/documents.js';
 import { ldapNameClaims, sessionPolicyIn, sessionPolicyOf, tokenClaims } from '../accounts/session-token.js';
 import { importAccessKey, type NewAccessKey } from './access-keys.js';
-import type { ArchivedKey, ArchiveKind, IdentityArchive } from './archive-schema.js';
+import { ARCHIVE_KINDS, type ArchivedKey, type ArchiveKind, type IdentityArchive } from './archive-schema.js';
 import type { Draft } from './draft.js';
 import type { Grantor } from './grantor.js';
 import { joinGroup } from './groups.js';
 import { knownGroup, refuseSiteKey } from './known.js';
 import { putPolicy, removePolicy, setPolicies, type PolicyHolder } from './policies.js';
 import { putUser } from './users.js';
+
+const MAPPINGS = ['user_mappings', 'group_mappings', 'stsuser_mappings'] as const;
+const isMapping = (kind: ArchiveKind): kind is (typeof MAPPINGS)[number] => kind.endsWith('_mappings');
+/** Another process must be able to load this many documents within the second that a notification may take. */
+const PUBLISHED_AT_ONCE = 256;
 
 export interface Imported {
   readonly kind: ArchiveKind;
@@ -45,61 +50,134 @@ export function exportIdentities(directory: Directory): Readonly<Record<ArchiveK
 }
 
 /**
- * Imports a validated archive and reports the outcome of each entry. Each entry is a single write that replaces an existing
- * one; an entry that conflicts with this deployment, or that the grantor may not give, fails without changing it.
+ * Imports a validated archive and reports the outcome of each entry. An entry replaces an existing one; one that conflicts
+ * with this deployment, or that the grantor may not give, fails without changing it.
+ *
+ * A user who is new or disabled is enabled only after all groups and attachments, and access keys come last. Otherwise
+ * an account could be used with the Allow of one document before the Deny of another has been written.
  */
 export async function importIdentities(
   draft: Draft,
   archive: IdentityArchive,
   grantor: Grantor,
 ): Promise<readonly Imported[]> {
-  const all: Imported[] = [];
-  const apply = async (
-    entry: Omit<Imported, 'outcome'>,
-    change: () => Promise<unknown>,
-    isRemoval = false,
-  ): Promise<void> => {
-    try {
-      await change();
-      all.push({ ...entry, outcome: isRemoval ? 'removed' : 'added' });
-    } catch (error) {
-      if (!(error instanceof StorageError)) throw error;
-      all.push({ ...entry, outcome: { failure: error.message } });
-    }
-  };
-  for (const [name, document] of archive.policies ?? []) {
-    // As in MinIO, an empty policy stands for its removal.
-    const isEmpty = document.Statement.length === 0;
-    const change = (): Promise<void> => {
-      grantor.checkPolicy(name, isEmpty ? undefined : document);
-      return isEmpty ? removePolicy(draft, name) : putPolicy(draft, name, document);
-    };
-    await apply({ kind: 'policies', name, policies: [] }, change, isEmpty);
-  }
-  for (const [name, { secretKey, status, sshKeys }] of archive.users ?? [])
-    await apply({ kind: 'users', name, policies: [] }, () => {
-      grantor.checkUser(name);
-      return putUser(draft, name, { secretKey, isEnabled: status, sshKeys });
+  const entries = new Entries(draft);
+  await entries.import('policies', archive.policies, (name, document) => {
+    grantor.checkPolicy(name, isRemoval(document) ? undefined : document);
+    return isRemoval(document) ? removePolicy(draft, name) : putPolicy(draft, name, document);
+  });
+  const hasRestrictions = (['groups', ...MAPPINGS] as const).some((kind) => (archive[kind]?.size ?? 0) > 0);
+  const waiting = new Map<string, Parameters<typeof putUser>[2]>();
+  await entries.import('users', archive.users, async (name, { secretKey, status, sshKeys }) => {
+    grantor.checkUser(name);
+    const waits = status && hasRestrictions && draft.directory.users.get(name)?.isEnabled !== true;
+    await putUser(draft, name, { secretKey, isEnabled: status && !waits, sshKeys });
+    if (waits) waiting.set(name, { secretKey, isEnabled: true });
+  });
+  await entries.import('groups', archive.groups, (name, { members, status }) => {
+    grantor.checkMembers(name, members);
+    return joinGroup(draft, name, members, { disables: !status });
+  });
+  for (const kind of MAPPINGS)
+    await entries.import(kind, archive[kind], (name, { policy }) => {
+      const holder = holderOf(draft, kind, name);
+      grantor.checkAttachments(holder, namesIn(policy));
+      return setPolicies(draft, holder, policy);
     });
-  for (const [name, { members, status }] of archive.groups ?? [])
-    await apply({ kind: 'groups', name, policies: [] }, () => {
-      grantor.checkMembers(name, members);
-      return joinGroup(draft, name, members, { disables: !status });
-    });
-  for (const [name, archived] of archive.svcaccts ?? [])
-    await apply({ kind: 'svcaccts', name, policies: [] }, () => {
+  const missingFor = missingRestrictions(draft.directory, archive, entries);
+  await entries.import('users', waiting, (name, user) => {
+    const missing = missingFor(name);
+    if (missing === undefined) return putUser(draft, name, user);
+    const problem = `${missing} was not imported and may restrict the user; correct it and import again`;
+    throw new StorageError('identity-refused', `The user ${name} is stored but disabled, because ${problem}`);
+  });
+  // An access key cannot own another one. That check needs the supposed owner to be imported first.
+  const keys = [...(archive.svcaccts ?? [])];
+  const isOfKey = ([, { parent }]: (typeof keys)[number]): boolean => archive.svcaccts?.has(parent) === true;
+  for (const some of [keys.filter((key) => !isOfKey(key)), ...keys.filter(isOfKey).map((key) => [key])])
+    await entries.import('svcaccts', some, (name, archived) => {
       const key = keyIn(name, archived);
       grantor.checkImportedKey(key);
       return importAccessKey(draft, key);
     });
-  for (const kind of ['user_mappings', 'group_mappings', 'stsuser_mappings'] as const)
-    for (const [name, { policy }] of archive[kind] ?? [])
-      await apply({ kind, name, policies: namesIn(policy) }, () => {
-        const holder = holderOf(draft, kind, name);
-        grantor.checkAttachments(holder, namesIn(policy));
-        return setPolicies(draft, holder, policy);
-      });
-  return all;
+  return outcomesOf(archive, entries);
+}
+
+/** As in MinIO, an empty policy stands for its removal. */
+const isRemoval = (policy: { readonly Statement: readonly unknown[] } | undefined): boolean =>
+  policy?.Statement.length === 0;
+
+/** Writes the entries of one kind concurrently, and keeps their failures. */
+class Entries {
+  readonly #failures = new Map<string, string>();
+
+  constructor(private readonly draft: Draft) {}
+
+  /** Resolves when the other processes have loaded the entries, so that none loads a later kind first. */
+  async import<Entry>(
+    kind: ArchiveKind,
+    entries: Iterable<readonly [string, Entry]> | undefined,
+    change: (name: string, entry: Entry) => Promise<unknown>,
+  ): Promise<void> {
+    let count = 0;
+    await this.draft.each(entries ?? [], async ([name, entry]) => {
+      try {
+        await change(name, entry);
+      } catch (error) {
+        if (!(error instanceof StorageError)) throw error;
+        this.#failures.set(`${kind}/${name}`, error.message);
+      }
+      if (++count % PUBLISHED_AT_ONCE === 0) await this.draft.publish();
+    });
+    await this.draft.publish();
+  }
+
+  failureOf(kind: ArchiveKind, name: string): string | undefined {
+    return this.#failures.get(`${kind}/${name}`);
+  }
+}
+
+/** The returned function names a failed entry whose Deny a user would lack. A user without any policy needs none. */
+function missingRestrictions(
+  directory: Directory,
+  archive: IdentityArchive,
+  entries: Entries,
+): (user: string) => string | undefined {
+  const hasFailed = (kind: ArchiveKind) => (name: string) => entries.failureOf(kind, name) !== undefined;
+  const failedGroupOf = new Map(
+    [...(archive.groups ?? [])].flatMap(([group, { members }]) =>
+      hasFailed('groups')(group) ? members.map((member) => [member, group] as const) : [],
+    ),
+  );
+  return (user) => {
+    const groups = directory.groupsOf(user);
+    const policies = [
+      directory.userAttachments.get(user) ?? directory.externalAttachments.get(user),
+      ...groups.map((group) => directory.groupAttachments.get(group)),
+    ].flatMap((attachment) => attachment?.policies ?? []);
+    if (policies.length === 0) return undefined;
+    if (hasFailed('user_mappings')(user)) return 'their policy attachment';
+    if (failedGroupOf.has(user)) return `the group ${failedGroupOf.get(user)}`;
+    const [group, policy] = [groups.find(hasFailed('group_mappings')), policies.find(hasFailed('policies'))];
+    if (group !== undefined) return `the policy attachment of the group ${group}`;
+    return policy && `the policy ${policy}`;
+  };
+}
+
+function outcomesOf(archive: IdentityArchive, entries: Entries): Imported[] {
+  return ARCHIVE_KINDS.flatMap((kind) => {
+    const mappings = isMapping(kind) ? archive[kind] : undefined;
+    return [...(archive[kind]?.keys() ?? [])].map((name): Imported => {
+      const failure = entries.failureOf(kind, name);
+      const isRemoved = kind === 'policies' && isRemoval(archive.policies?.get(name));
+      return {
+        kind,
+        name,
+        policies: namesIn(mappings?.get(name)?.policy),
+        outcome: failure !== undefined ? { failure } : isRemoved ? 'removed' : 'added',
+      };
+    });
+  });
 }
 
 function holderOf(draft: Draft, kind: ArchiveKind, name: string): PolicyHolder {

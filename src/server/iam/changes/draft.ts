@@ -1,10 +1,15 @@
 /** IAM changes: serialized across the cluster, and acknowledged only when all serving processes have loaded them. */
-import type { Clock } from '../../../shared/base/index.js';
+import { forEachParallel, type Clock } from '../../../shared/base/index.js';
 import type { Directory } from '../accounts/directory.js';
 import { parseDocument, type Document } from '../accounts/documents.js';
 import type { IamDocuments, Identities } from '../identities.js';
 import { completeRevocations } from './silo-cleanup.js';
 import type { Held } from '../../../engine/cluster/index.js';
+
+/** Concurrent writes share their messages to the drives, and their syncs. */
+const WRITES_AT_ONCE = 64;
+/** What ends with a user: memberships, access keys and temporary credentials. */
+const DEPENDENTS = ['groups/', 'service-accounts/', 'sts/'];
 
 /** The operations available to a change while it holds the exclusive lock. */
 export interface Draft {
@@ -19,6 +24,10 @@ export interface Draft {
   write(path: string, document: Document): Promise<void>;
   /** Does nothing if the document does not exist. */
   remove(path: string): Promise<void>;
+  /** Runs steps that change different documents, in any order. After a failure, it awaits only those that have begun. */
+  each<T>(items: Iterable<T>, step: (item: T) => Promise<void>): Promise<void>;
+  /** Has the other processes load the documents that are written so far. Without it, they load all in any order. */
+  publish(): Promise<void>;
 }
 
 interface ChangesOptions {
@@ -30,8 +39,13 @@ interface ChangesOptions {
   readonly exclusively: <T>(work: (lock: Held) => Promise<T>) => Promise<T>;
   /** Loads unannounced changes by other processes, by default under all prefixes. Throws store errors. */
   readonly refresh: (folders?: readonly string[]) => Promise<void>;
-  /** Resolves when all other serving processes have reloaded these documents. */
-  readonly announce: (paths: readonly string[]) => Promise<void>;
+  /** Loads all changes by other processes without a listing. False if some may be missing. */
+  readonly catchUp?: () => Promise<boolean>;
+  /**
+   * Resolves when all other serving processes have reloaded these documents.
+   * @param logged what the change log gets, for processes that miss the notification; by default the same
+   */
+  readonly announce: (paths: readonly string[], logged?: readonly string[]) => Promise<void>;
   /** Throws if the requester of a change may no longer make it. */
   readonly authorize?: () => void;
 }
@@ -60,8 +74,7 @@ export class Changes {
   }
 
   /**
-   * Like `directory`, but includes temporary credentials that other processes just issued, which are not announced.
-   * Throws store errors.
+   * Like `directory`, but compared with a listing of all documents, which also detects lost ones. Throws store errors.
    */
   async latest(): Promise<Directory> {
     await this.options.refresh();
@@ -69,12 +82,18 @@ export class Changes {
   }
 
   /**
-   * Like `latest`, but only for what ends with a user: memberships, access keys and temporary credentials. Listing all
-   * users for each removal would take quadratic time for many removals.
+   * Like `directory`, with the current memberships, access keys and temporary credentials. Other processes do not
+   * announce the temporary credentials that they issue. Throws store errors.
    */
   async latestDependents(): Promise<Directory> {
-    await this.options.refresh(['groups/', 'service-accounts/', 'sts/']);
+    await this.#update(DEPENDENTS);
     return this.directory();
+  }
+
+  /** Lists the prefixes, by default all, only if another process cannot name the documents that it has written. */
+  async #update(folders: readonly string[] | undefined): Promise<void> {
+    await this.directory();
+    if ((await this.options.catchUp?.()) !== true) await this.options.refresh(folders);
   }
 
   /** Like `latest`, but only for these documents. `unusable` names those that cannot be read. */
@@ -86,10 +105,10 @@ export class Changes {
 
   /** Loads what ends with a user, and the user too if this node has missed their creation. Throws store errors. */
   async prepareRemoval(user: string): Promise<void> {
-    await ((await this.directory()).users.has(user) ? this.latestDependents() : this.latest());
+    await this.#update((await this.directory()).users.has(user) ? DEPENDENTS : undefined);
   }
 
-  /** The paths of temporary credentials that `latest` lacks because they cannot be read. */
+  /** The paths of temporary credentials that `latestDependents` lacks because they cannot be read. */
   unreadableTemporary(): readonly string[] {
     return this.options.identities.unreadable('sts/');
   }
@@ -121,9 +140,15 @@ export class Changes {
       this.options.authorize?.();
       const nowMs = clock.now();
       const changed = new Set<string>();
+      const unpublished = new Set<string>();
+      const publish = (logged: readonly string[]): Promise<void> => {
+        const paths = [...unpublished];
+        unpublished.clear();
+        return announce(paths, logged);
+      };
       const change = (path: string, apply: () => Promise<void>): Promise<void> => {
         changed.add(path);
-        return identities.change(path, apply);
+        return identities.change(path, apply).finally(() => unpublished.add(path));
       };
       const draft: Draft = {
         directory,
@@ -137,12 +162,14 @@ export class Changes {
         write: (path, document) =>
           change(path, () => documents.write(path, Buffer.from(JSON.stringify(document)), lock)),
         remove: (path) => change(path, () => documents.remove(path, lock)),
+        each: (items, step) => forEachParallel(items, documents.isSerial === true ? 1 : WRITES_AT_ONCE, step),
+        publish: () => publish([]),
       };
       try {
         await completeRevocations(draft, identities);
         return await work(draft);
       } finally {
-        if (changed.size > 0) await announce([...changed]);
+        if (changed.size > 0) await publish([...changed]);
       }
     });
   }

@@ -75,10 +75,9 @@ export async function removeUser(draft: Draft, name: string): Promise<void> {
 
 /** Removes access keys and temporary credentials. */
 export async function removeDerived(draft: Draft, accessKeys: readonly string[]): Promise<void> {
-  for (const accessKey of accessKeys)
-    await draft.remove(
-      draft.directory.accessKeys.has(accessKey) ? pathOf.accessKey(accessKey) : pathOf.temporary(accessKey),
-    );
+  await draft.each(accessKeys, (accessKey) =>
+    draft.remove(draft.directory.accessKeys.has(accessKey) ? pathOf.accessKey(accessKey) : pathOf.temporary(accessKey)),
+  );
 }
 
 export const statusOf = (isEnabled: boolean): 'on' | 'off' => (isEnabled ? 'on' : 'off');

@@ -51,6 +51,7 @@ interface Tools {
   readonly onPolicy?: PolicyListener | undefined;
   readonly deploymentId: string;
   readonly sites: () => SiteCalls;
+  readonly onIssued: NonNullable<IamDocuments['issued']>;
 }
 
 export interface OpenIdentities {
@@ -66,7 +67,7 @@ export interface OpenIdentities {
 
 export function openIdentities(
   settings: IdentitySettings,
-  { documents: all, store, served, clock, log, onPolicy, deploymentId, sites }: Tools,
+  { documents: all, store, served, clock, log, onPolicy, deploymentId, sites, onIssued }: Tools,
 ): OpenIdentities {
   const cachedSecret = (name: string): string | undefined => identities.directory().account(name)?.secretKey;
   const stored = new RetiredSecrets(all).following(
@@ -87,7 +88,7 @@ export function openIdentities(
     identities: () => identities,
     sites,
   });
-  const documents = recorder.identityDocuments(unrecorded);
+  const documents: IamDocuments = { ...recorder.identityDocuments(unrecorded), issued: onIssued };
   const identities: Identities = new Identities(documents, log, onPolicy);
   let sources: Sources | undefined;
   const openAll = async (): Promise<void> => {

@@ -1,8 +1,7 @@
 /** Identities in a node's main process: loading, changes, cleanup, and their replication to peer sites. */
 import { policyWarnings, type PolicyListener } from '../../../shared/policy/index.js';
-import type { IdentitySync } from '../../admin/index.js';
 import type { Log } from '../../../shared/base/index.js';
-import { sourceSettings, type Authority, type Changes, type RootUser } from '../../iam/index.js';
+import { sourceSettings, type Authority, type RootUser } from '../../iam/index.js';
 import type { Replication } from '../../replication/index.js';
 import { Sites } from '../../sites/index.js';
 import type { Store, Documents } from '../../../engine/store/index.js';
@@ -14,7 +13,8 @@ import { startIdentityCleanup } from '../upkeep/identities.js';
 import type { CacheSync } from './cache-sync.js';
 import { adoptFormerRoot, adoptRootOnce, type AdoptedRoot } from './former-root.js';
 import { openIdentities } from './identities.js';
-import { shareIdentities } from './shared-identities.js';
+import { RecentWrites } from './recent-writes.js';
+import { shareIdentities, type SharedIdentities } from './shared-identities.js';
 
 interface Tools extends Pick<OpenNode, 'served' | 'kms' | 'peers' | 'workers' | 'isReadOnly' | 'clock'> {
   readonly store: Store;
@@ -25,10 +25,8 @@ interface Tools extends Pick<OpenNode, 'served' | 'kms' | 'peers' | 'workers' | 
   readonly replication: Replication;
 }
 
-export interface NodeIdentities {
+export interface NodeIdentities extends SharedIdentities {
   readonly authority: Authority;
-  readonly changes: Changes;
-  readonly identitySync: () => IdentitySync;
   readonly sites: Sites;
   /** The store for clients' requests: its changes of buckets apply to all sites. */
   readonly clientStore: Store;
@@ -43,9 +41,11 @@ export function openNodeIdentities(settings: S3Settings, tools: Tools): NodeIden
   const onPolicy = policyWarnings(log, settings);
   if (settings.policyRules === 'minio')
     log.warn('MTS_POLICY_EVALUATION=minio: policies can grant more than they say; unset it once they are corrected');
-  const open = openIdentities(settings, { ...tools, onPolicy, sites: () => sites });
+  const writes = new RecentWrites();
+  const onIssued = (path: string): Promise<void> => Promise.resolve(writes.add([path]));
+  const open = openIdentities(settings, { ...tools, onPolicy, onIssued, sites: () => sites });
   services.defer(open.close);
-  const { changes, identitySync } = shareIdentities({ ...tools, open, root: settings.accessKey });
+  const { changes, identitySync, workerWrote } = shareIdentities({ ...tools, open, writes, root: settings.accessKey });
   const sites: Sites = new Sites({
     ...tools,
     documents: tools.documents.plain,
@@ -69,6 +69,7 @@ export function openNodeIdentities(settings: S3Settings, tools: Tools): NodeIden
     authority: open.authority,
     changes,
     identitySync,
+    workerWrote,
     sites,
     clientStore: isReadOnly ? tools.store : open.recorder.store(tools.store),
     onPolicy,

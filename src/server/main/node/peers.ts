@@ -24,6 +24,7 @@ import {
   type PeerState,
 } from '../../../shared/net/index.js';
 import { olderThanPrevious } from './previous-release.js';
+import type { RecentWrites, WritePosition, Writer, WritesSince } from './recent-writes.js';
 
 interface PeersOptions {
   readonly layout: ClusterLayout;
@@ -171,7 +172,20 @@ export class Peers {
     this.server.handle('identities.changed', ({ payload }) => learn(payload as readonly string[]));
   }
 
-  /** The same for settings, which are one document. */
+  /** Lets the other nodes query this node's writes of IAM documents, and returns the means to query theirs. */
+  shareIdentityWrites(own: RecentWrites): Writer[] {
+    this.server.handle('identities.written', ({ payload }) => own.since(payload as WritePosition | undefined));
+    const options = { connectionKind: 'control', deadlineMs: ANNOUNCE_MS } as const;
+    return this.all.map((peer) => ({
+      loaded: undefined,
+      since: async (from) =>
+        peer.state.kind === 'connected'
+          ? ((await peer.call('identities.written', from, options).catch(() => undefined)) as WritesSince | undefined)
+          : undefined,
+    }));
+  }
+
+  /** Subscribes to changes of the settings, which are one document. */
   followSettings(refresh: () => Promise<void>): void {
     this.server.handle('settings.changed', refresh);
   }

@@ -6,14 +6,17 @@ import type { RequestWorkers } from '../workers/request-workers.js';
 import type { CacheSync } from './cache-sync.js';
 import { IDENTITIES, type OpenIdentities } from './identities.js';
 import type { Peers } from './peers.js';
+import { missedWrites, RecentWrites, type Writer } from './recent-writes.js';
 
 interface Options {
   readonly open: Pick<OpenIdentities, 'identities' | 'documents' | 'exclusively'>;
-  readonly caches: CacheSync;
+  readonly caches: Pick<CacheSync, 'follow' | 'record' | 'reloadAll'>;
   /** The root user's access key. */
   readonly root: string;
-  readonly peers: Pick<Peers, 'broadcast' | 'followIdentities'> | undefined;
-  readonly workers: RequestWorkers | undefined;
+  readonly peers: Pick<Peers, 'broadcast' | 'followIdentities' | 'shareIdentityWrites'> | undefined;
+  readonly workers: Pick<RequestWorkers, 'reloadDocuments' | 'reloadCaches'> | undefined;
+  /** The writes of all processes of this node. */
+  readonly writes: RecentWrites;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -21,10 +24,12 @@ interface Options {
 export interface SharedIdentities {
   readonly changes: Changes;
   readonly identitySync: () => IdentitySync;
+  /** A request worker has stored temporary credentials or a login's policies, and awaits this before it responds. */
+  readonly workerWrote: (path: string) => void;
 }
 
 export function shareIdentities(options: Options): SharedIdentities {
-  const { open, caches, root, peers, workers, clock, log } = options;
+  const { open, caches, root, peers, workers, writes, clock, log } = options;
   const { identities, documents, exclusively } = open;
   const whole = (paths: readonly string[]): string[] => paths.map((path) => IDENTITIES + path);
   let sync: IdentitySync = { successes: 0, failures: 0, last: undefined };
@@ -36,11 +41,18 @@ export function shareIdentities(options: Options): SharedIdentities {
     return result;
   };
   void timed(identities.load());
+  const ofWorkers = new RecentWrites();
+  const writers: readonly Writer[] = [
+    { since: (from) => Promise.resolve(ofWorkers.since(from)), loaded: ofWorkers.position },
+    ...(peers?.shareIdentityWrites(writes) ?? []),
+  ];
   let isFailing = false;
   let knownLosses = new Set<string>();
   const refresh = async (folders?: readonly string[]): Promise<void> => {
     try {
+      const missed = folders === undefined ? await missedWrites(writers) : undefined;
       const changed = await timed(identities.refresh(folders));
+      missed?.markLoaded();
       isFailing = false;
       if (changed.length > 0) await workers?.reloadDocuments(whole(changed));
       // A worker that has never read a lost document finds its remains or its record only by a listing.
@@ -57,6 +69,15 @@ export function shareIdentities(options: Options): SharedIdentities {
       throw error;
     }
   };
+  const catchUp = async (): Promise<boolean> => {
+    const { paths, markLoaded } = await missedWrites(writers);
+    // After that listing of all documents, later calls can rely on the recent writes again.
+    if (paths === 'outdated') caches.reloadAll();
+    if (typeof paths === 'string') return false;
+    await identities.reload(paths);
+    markLoaded();
+    return identities.unreadable('').length === 0;
+  };
   peers?.followIdentities(async (paths) => {
     await Promise.all([identities.learn(paths), workers?.reloadDocuments(whole(paths))]);
   });
@@ -72,15 +93,20 @@ export function shareIdentities(options: Options): SharedIdentities {
       root,
       clock,
       refresh,
+      catchUp,
       exclusively,
-      announce: async (paths) => {
+      announce: async (paths, logged = paths) => {
+        writes.add(paths);
         await Promise.all([
-          caches.record(whole(paths)),
-          peers?.broadcast('identities.changed', paths),
-          workers?.reloadDocuments(whole(paths)),
+          logged.length > 0 && caches.record(whole(logged)),
+          paths.length > 0 && peers?.broadcast('identities.changed', paths),
+          paths.length > 0 && workers?.reloadDocuments(whole(paths)),
         ]);
       },
     }),
     identitySync: () => sync,
+    workerWrote(path) {
+      for (const list of [ofWorkers, writes]) list.add([path]);
+    },
   };
 }

@@ -25,11 +25,13 @@ export interface NodeContext {
   readonly replication: Replication;
   readonly sites: Sites;
   readonly admission: Admission;
+  /** Takes the path of an IAM document that a worker has stored. */
+  readonly workerWrote: (path: string) => void;
 }
 
 export function serveWorkers(
   service: PeerService,
-  { opened, drives, locker, store, announceBucket, targets, replication, sites, admission }: NodeContext,
+  { opened, drives, locker, store, announceBucket, targets, replication, sites, admission, workerWrote }: NodeContext,
 ): void {
   // Serves the drives of all nodes. Workers name them as on the command line.
   serveDrives(service, { find: opened.findDrive, openUnattached: (name) => drives.openUnattached(name) });
@@ -41,6 +43,7 @@ export function serveWorkers(
     store.forgetBucket(payload as string);
     await announceBucket(payload as string);
   });
+  service.handle('identities.issued', ({ payload }) => workerWrote(payload as string));
   service.handle('event.tell', ({ payload }) => targets.publish(...(payload as Parameters<EventTargets['publish']>)));
   service.handle('tier.work', ({ payload }) => store.tiering.notify(...(payload as [string, string])));
   service.handle('replication.recorded', ({ payload }) => replication.recorded(payload as RecordedChange));

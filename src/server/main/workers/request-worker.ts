@@ -189,6 +189,7 @@ export class RequestWorker implements WorkerCalls {
       log: this.#log,
       deploymentId: this.#opened.deployment.id,
       sites: () => workerSiteCalls(node),
+      onIssued: async (path) => void (await node.call('identities.issued', path)),
     });
     const { identities } = this.#identities;
     caches.follow(IDENTITIES, {
