@@ -250,7 +250,6 @@ async function openServices(
     clock,
     log,
   });
-  const { sites } = identities;
   services.defer(identities.close);
   caches.start();
   await served.loadedSoon();
@@ -263,18 +262,7 @@ async function openServices(
   // Workers release the requests that they hold, so the event and audit targets must be open by now.
   await workers?.serve(
     { layout, standardClass, reducedClass, allowRootDrive, endpoint, storedSettings: served.atStart.stored },
-    {
-      opened,
-      drives,
-      locker,
-      store,
-      announceBucket,
-      targets,
-      replication,
-      sites,
-      admission: node.admission,
-      workerWrote: identities.workerWrote,
-    },
+    { opened, drives, locker, store, announceBucket, targets, replication, identities, admission: node.admission },
   );
 
   const forAdmin = { documents, identities, replication, tiers, settings, targets, records, ownOldDrives };

@@ -16,13 +16,16 @@ interface Credentials {
   readonly secretKey: string;
 }
 
-class PayloadKeys {
+export class PayloadKeys {
   /** By kind and salt. */
   readonly #keys = new Map<string, Promise<Uint8Array>>();
   #salt = newSalt();
   #sealedCount = 0;
 
-  constructor(readonly secretKey: string) {}
+  constructor(
+    readonly secretKey: string,
+    private readonly deriveAnew = deriveKey,
+  ) {}
 
   seal(plain: Uint8Array, kind: SealKind = sealDefaults.kind): Promise<Buffer> {
     if (++this.#sealedCount > BODIES_PER_SALT) [this.#salt, this.#sealedCount] = [newSalt(), 1];
@@ -36,7 +39,7 @@ class PayloadKeys {
 
   readonly #derive: typeof deriveKey = (kind, secret, salt) => {
     const name = `${kind} ${Buffer.from(salt).toString('base64')}`;
-    const key = this.#keys.get(name) ?? deriveKey(kind, secret, salt);
+    const key = this.#keys.get(name) ?? this.deriveAnew(kind, secret, salt);
     key.catch(() => this.#keys.delete(name));
     return remember(this.#keys, name, key, KEYS_MAX);
   };

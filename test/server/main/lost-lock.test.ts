@@ -132,8 +132,13 @@ it.each(Object.entries(WRITERS))('%s needs its lock', async (_name, writer) => {
 it('an import for an older client reports how many entries failed', async () => {
   const server = await AccessServer.start();
   const user = { secretKey: 'long-enough', status: 'enabled' };
-  const bytes = Buffer.from(JSON.stringify({ aaron: user, alice: user, bob: user }));
-  const body = Buffer.from(writeZip([{ name: 'iam-assets/users.json', bytes }]));
+  const policy = { Version: '2012-10-17', Statement: [{ Effect: 'Allow', Action: 's3:GetObject', Resource: '*' }] };
+  const files = Object.entries({ policies: { reads: policy }, users: { alice: user }, groups: { staff: {} } });
+  const body = Buffer.from(
+    writeZip(
+      files.map(([kind, all]) => ({ name: `iam-assets/${kind}.json`, bytes: Buffer.from(JSON.stringify(all)) })),
+    ),
+  );
   loseLock(USER);
   const response = await request(server.port, {
     method: 'PUT',

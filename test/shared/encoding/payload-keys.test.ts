@@ -1,35 +1,29 @@
-import { createHmac } from 'node:crypto';
-import { afterAll, beforeEach, expect, it, vi } from 'vitest';
+import { expect, it, vi } from 'vitest';
 
-import * as argon2 from '../../../src/shared/encoding/argon2.js';
-import { payloadKeysOf, sealPayload, UnsealError, unsealPayload } from '../../../src/shared/encoding/index.js';
+import { PayloadKeys, payloadKeysOf } from '../../../src/shared/encoding/payload-keys.js';
+import { deriveKey, sealPayload, UnsealError, unsealPayload } from '../../../src/shared/encoding/sealed-payload.js';
 
-const argon2Key = vi
-  .spyOn(argon2, 'argon2Key')
-  .mockImplementation((secret, salt) => Promise.resolve(createHmac('sha256', salt).update(secret).digest()));
-afterAll(() => argon2Key.mockRestore());
-
-const kind = 'argon2id-aes';
+const kind = 'pbkdf2-aes';
 const PLAIN = Buffer.from('a body');
 const saltOf = (sealed: Buffer): string => sealed.toString('hex', 0, 32);
 const nonceOf = (sealed: Buffer): string => sealed.toString('hex', 33, 41);
 
-beforeEach(() => void argon2Key.mockClear());
-
 it('derives one key for up to 1,024 bodies, and gives each its own nonce', async () => {
-  const seal = () => payloadKeysOf({ accessKey: 'sender', secretKey: 'secret' }).seal(PLAIN, kind);
-  const bodies = await Promise.all(Array.from({ length: 1025 }, seal));
+  const derive = vi.fn(deriveKey);
+  const [sender, receiver] = [new PayloadKeys('secret', derive), new PayloadKeys('secret', derive)];
+  const bodies = await Promise.all(Array.from({ length: 1025 }, () => sender.seal(PLAIN, kind)));
   expect([new Set(bodies.map(saltOf)).size, new Set(bodies.map(nonceOf)).size]).toEqual([2, 1025]);
-  expect(argon2Key).toHaveBeenCalledTimes(2);
-  const receiver = payloadKeysOf({ accessKey: 'receiver', secretKey: 'secret' });
+  expect(derive).toHaveBeenCalledTimes(2);
   for (const body of bodies) expect(await receiver.unseal(body)).toEqual(PLAIN);
-  expect(argon2Key).toHaveBeenCalledTimes(4);
+  expect(derive).toHaveBeenCalledTimes(4);
   expect(await unsealPayload('secret', bodies[7]!)).toEqual(PLAIN);
 });
 
-it('does not reveal that two access keys have the same secret key', async () => {
-  const bodies = ['one', 'other'].map((accessKey) => payloadKeysOf({ accessKey, secretKey: 'same' }).seal(PLAIN, kind));
-  expect(new Set((await Promise.all(bodies)).map(saltOf)).size).toBe(2);
+it('keeps a salt for an access key, but does not reveal that another has the same secret key', async () => {
+  const seal = (accessKey: string) => payloadKeysOf({ accessKey, secretKey: 'same' }).seal(PLAIN, kind);
+  const [one, other, again] = (await Promise.all(['one', 'other', 'one'].map(seal))).map(saltOf);
+  expect(again).toBe(one);
+  expect(other).not.toBe(one);
 });
 
 it('refuses a body of the old secret key after a rotation', async () => {
@@ -39,8 +33,7 @@ it('refuses a body of the old secret key after a rotation', async () => {
 });
 
 it('derives a key again after a failure', async () => {
-  const keys = payloadKeysOf({ accessKey: 'failing', secretKey: 'secret' });
-  argon2Key.mockRejectedValueOnce(new Error('out of memory'));
+  const keys = new PayloadKeys('secret', vi.fn(deriveKey).mockRejectedValueOnce(new Error('out of memory')));
   await expect(keys.seal(PLAIN, kind)).rejects.toThrow('out of memory');
   expect(await unsealPayload('secret', await keys.seal(PLAIN, kind))).toEqual(PLAIN);
 });

@@ -23,16 +23,15 @@ export interface NodeContext {
   readonly announceBucket: (bucket: string) => Promise<unknown>;
   readonly targets: EventTargets;
   readonly replication: Replication;
-  readonly sites: Sites;
+  readonly identities: { readonly sites: Sites; readonly workerWrote: (path: string) => void };
   readonly admission: Admission;
-  /** Takes the path of an IAM document that a worker has stored. */
-  readonly workerWrote: (path: string) => void;
 }
 
 export function serveWorkers(
   service: PeerService,
-  { opened, drives, locker, store, announceBucket, targets, replication, sites, admission, workerWrote }: NodeContext,
+  { opened, drives, locker, store, announceBucket, targets, replication, identities, admission }: NodeContext,
 ): void {
+  const { sites, workerWrote } = identities;
   // Serves the drives of all nodes. Workers name them as on the command line.
   serveDrives(service, { find: opened.findDrive, openUnattached: (name) => drives.openUnattached(name) });
   serveNodeLocks(service, locker, () => store.reported.changed());
