@@ -6,8 +6,8 @@ import type { IamDocuments, Identities } from '../identities.js';
 import { completeRevocations } from './silo-cleanup.js';
 import type { Held } from '../../../engine/cluster/index.js';
 
-/** Concurrent writes share their messages to the drives, and their syncs. */
-const WRITES_AT_ONCE = 64;
+/** Concurrent writes share their messages to the drives and their syncs. Many more would delay other requests. */
+const WRITES_AT_ONCE = 32;
 /** What ends with a user: memberships, access keys and temporary credentials. */
 const DEPENDENTS = ['groups/', 'service-accounts/', 'sts/'];
 
