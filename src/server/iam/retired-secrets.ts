@@ -2,7 +2,14 @@
 import { hash, randomBytes } from 'node:crypto';
 import type { Guard } from '../../engine/cluster/index.js';
 import type { Documents } from '../../engine/store/index.js';
-import { errorMessage, forEachParallel, getOrInsert, isStorageError, type Log } from '../../shared/base/index.js';
+import {
+  errorMessage,
+  forEachParallel,
+  getOrInsert,
+  isStorageError,
+  Slots,
+  type Log,
+} from '../../shared/base/index.js';
 import type { RetiredAccount, RetiredAccounts } from '../../shared/client/index.js';
 import { storedDocument, type StoredSchema } from '../../shared/encoding/index.js';
 import { slowDigest } from '../../shared/hash/index.js';
@@ -10,6 +17,9 @@ import { accountOf, identityAt, parseDocument } from './accounts/documents.js';
 import type { IamDocuments } from './identities.js';
 
 const READ_AT_ONCE = 8;
+
+/** More digests at once would take the threads of libuv's pool that the drives need. */
+const digesting = new Slots(2);
 
 export const retiredAccountSchema: StoredSchema<RetiredAccount> = (v) =>
   v.openFields({ name: v.string(), salt: v.string(), digests: v.array(v.string()) });
@@ -26,6 +36,9 @@ const pathOf = (name: string): string => `mts/retired-secrets/${hash('sha256', n
 const newSalt = (): string => randomBytes(16).toString('base64url');
 
 export class RetiredSecrets {
+  /** By path. One change can retire many secret keys at once, and two edits of a document would lose a record. */
+  readonly #editing = new Map<string, Slots>();
+
   constructor(private readonly documents: Documents) {}
 
   /** Throws store errors. */
@@ -76,9 +89,13 @@ export class RetiredSecrets {
   /** The lock is that of all identities. */
   async add(name: string, secret: string, lock: Guard): Promise<void> {
     const path = pathOf(name);
+    await getOrInsert(this.#editing, path, () => new Slots(1)).run(() => this.#addTo(path, name, secret, lock));
+  }
+
+  async #addTo(path: string, name: string, secret: string, lock: Guard): Promise<void> {
     const { accounts = [] } = (await this.documents.load(path, SHARD)) ?? {};
     const { salt = newSalt(), digests = [] } = accounts.find((one) => one.name === name) ?? {};
-    const digest = await slowDigest(secret, salt);
+    const digest = await digesting.run(() => slowDigest(secret, salt));
     if (digests.includes(digest)) return;
     const others = accounts.filter((one) => one.name !== name);
     await this.documents.write(

@@ -23,14 +23,15 @@ export interface NodeContext {
   readonly announceBucket: (bucket: string) => Promise<unknown>;
   readonly targets: EventTargets;
   readonly replication: Replication;
-  readonly sites: Sites;
+  readonly identities: { readonly sites: Sites; readonly workerWrote: (path: string) => void };
   readonly admission: Admission;
 }
 
 export function serveWorkers(
   service: PeerService,
-  { opened, drives, locker, store, announceBucket, targets, replication, sites, admission }: NodeContext,
+  { opened, drives, locker, store, announceBucket, targets, replication, identities, admission }: NodeContext,
 ): void {
+  const { sites, workerWrote } = identities;
   // Serves the drives of all nodes. Workers name them as on the command line.
   serveDrives(service, { find: opened.findDrive, openUnattached: (name) => drives.openUnattached(name) });
   serveNodeLocks(service, locker, () => store.reported.changed());
@@ -41,6 +42,7 @@ export function serveWorkers(
     store.forgetBucket(payload as string);
     await announceBucket(payload as string);
   });
+  service.handle('identities.issued', ({ payload }) => workerWrote(payload as string));
   service.handle('event.tell', ({ payload }) => targets.publish(...(payload as Parameters<EventTargets['publish']>)));
   service.handle('tier.work', ({ payload }) => store.tiering.notify(...(payload as [string, string])));
   service.handle('replication.recorded', ({ payload }) => replication.recorded(payload as RecordedChange));
