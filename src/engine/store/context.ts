@@ -201,6 +201,8 @@ export interface LocateOptions {
   readonly inline: boolean;
   /** Query every drive. */
   readonly queryAll?: boolean;
+  /** Get every version of the key, with its inline data if `inline` is set. */
+  readonly withAllData?: boolean;
   /** The version will be updated in place: query every drive, and wait for enough of them. */
   readonly isForChange?: boolean;
   /** Pools from which the caller has just removed the version. Drives that are being rebuilt could not prove that. */

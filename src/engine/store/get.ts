@@ -1,20 +1,22 @@
 /** GetObject and HeadObject: the version that the drives agree on, and its bytes. */
-import { isStorageError, StorageError } from '../../shared/base/index.js';
+import { isStorageError, orUndefined, StorageError } from '../../shared/base/index.js';
 import type { ErasureSet } from '../cluster/index.js';
 import { LEGACY_DATA_DIR, tierOf, type ObjectVersion } from '../../shared/format/index.js';
 import { locate, objectRef, requireLocated, type ObjectRef, type StoreContext } from './context.js';
 import { objectInfo } from './object-info.js';
 import { notFoundError } from './quorum.js';
 import { identityOf } from './same-version.js';
-import type { ByteRange, ObjectInfo, OpenedObject, OpenOptions } from './types.js';
+import type { ByteRange, ObjectInfo, ObjectStore, OpenedObject, OpenOptions } from './types.js';
 import { checkRange } from './read/block-plan.js';
 import type { StoredVersion } from './read/drive-shard.js';
 import { storedVersionOf } from './read/identify-shards.js';
 import { decodeInline } from './read/inline-reader.js';
+import { otherVersion } from './read/other-versions.js';
 import type { FoundVersion } from './read/read-version.js';
 import { StripeReader } from './read/stripe-reader.js';
 import { tierReader } from './read/tier-reader.js';
 import { lostCopyError, describeTier } from './read/tiers.js';
+import { isOnlyPool } from './transfer/only-pool.js';
 
 /** The most attempts to open a version that is being overwritten concurrently. */
 const OPEN_TRIES_MAX = 50;
@@ -30,16 +32,21 @@ export async function statObject(
   return objectInfo(ref, await requireLocated(context, ref, { inline: false }));
 }
 
-/** Like statObject. The opened object stays readable if it is overwritten or deleted meanwhile. */
+/**
+ * Like statObject. The opened object stays readable if it is overwritten or deleted meanwhile.
+ *
+ * @param known the result of a lookup with data that the caller has already made
+ */
 export async function openObject(
   context: StoreContext,
   bucket: string,
   key: string,
   options: OpenOptions,
+  known?: FoundVersion,
 ): Promise<OpenedObject> {
   const ref = objectRef(bucket, key, options.versionId);
   const startedMs = performance.now();
-  let found = await requireLocated(context, ref, { inline: true });
+  let found = known ?? (await requireLocated(context, ref, { inline: true }));
   const lookupMs = performance.now() - startedMs;
   // Only each drive's own record has the hash of its legacy part file.
   if (isLegacy(found)) found = await requireLocated(context, ref, { inline: true, queryAll: true });
@@ -62,6 +69,34 @@ export async function openObject(
     }
     found = next;
   }
+}
+
+/**
+ * `stat` and `open` for many versions of one key, from one read of its history. They do not see later changes of those
+ * versions. Other keys and versions are looked up as usual.
+ */
+export async function readHistory(
+  context: StoreContext,
+  bucket: string,
+  key: string,
+): Promise<Pick<ObjectStore, 'stat' | 'open'>> {
+  const ref = objectRef(bucket, key);
+  const options = { inline: true, queryAll: true, withAllData: true };
+  const latest = await orUndefined(locate(context, ref, options), 'read-quorum');
+  const lookup = latest && (await isOnlyPool(context, ref, latest.set)) ? latest : undefined;
+  const known = (inBucket: string, ofKey: string, versionId: string | undefined): FoundVersion | undefined => {
+    if (lookup === undefined || inBucket !== bucket || ofKey !== key || versionId === undefined) return undefined;
+    const found = otherVersion(lookup, versionId);
+    return typeof found === 'string' ? undefined : found;
+  };
+  return {
+    async stat(inBucket, ofKey, { versionId }) {
+      const found = known(inBucket, ofKey, versionId);
+      if (found !== undefined) return objectInfo({ ...ref, versionId }, found);
+      return statObject(context, inBucket, ofKey, versionId === undefined ? {} : { versionId });
+    },
+    open: (inBucket, ofKey, open) => openObject(context, inBucket, ofKey, open, known(inBucket, ofKey, open.versionId)),
+  };
 }
 
 /** Opens an object whose metadata is on the drives and whose data is on a tier. */

@@ -24,6 +24,7 @@ export { walkSet, type WalkedKey } from './list/walk-set.js';
 export type { ScanHook } from './scan/hooks.js';
 export { countDrive } from './space/one-drive.js';
 export { exportVersion, type VersionSource } from './transfer/version-source.js';
+export { SEVERAL_MAX } from './commit/several.js';
 export { DEFAULT_SPEEDS, type Speeds } from './speeds.js';
 export * from './types.js';
 export type { TierActivity, TierEvent, TransitionCount } from './tier/types.js';

@@ -23,6 +23,7 @@ type Changes = Pick<
   | 'abortUpload'
   | 'importBucket'
   | 'importVersion'
+  | 'importVersions'
   | 'recover'
   | 'rememberPools'
   | 'expireUploads'
@@ -66,6 +67,7 @@ export function rejectedChanges(reason: string, jobs?: Jobs): Changes {
     // An FS drive has no versions.
     records: {
       ofKey: () => Promise.resolve([]),
+      find: () => Promise.resolve(undefined),
       list: () => Promise.resolve({ keys: [], isTruncated: false }),
       update: refuse,
     },
@@ -90,6 +92,7 @@ export function rejectedChanges(reason: string, jobs?: Jobs): Changes {
     abortUpload: refuse,
     importBucket: refuse,
     importVersion: refuse,
+    importVersions: refuse,
     jobs: readOnlyJobs(refuse, jobs),
     addScanHook: () => undefined,
     recover: () => Promise.resolve({ completed: 0, dropped: 0, unread: [] }),

@@ -26,7 +26,7 @@ import { announcePools, openPools } from './pools/open-pools.js';
 import { rememberPools } from './pools/pool-list.js';
 import { PoolStates } from './pools/pool-states.js';
 import type { Pools } from './pools/types.js';
-import { openObject, statObject } from './get.js';
+import { openObject, readHistory, statObject } from './get.js';
 import { Latency } from './read/latency.js';
 import type { RecorderOptions } from './write/change-recorder.js';
 import { versionRecords, type VersionRecords } from './replication/version-records.js';
@@ -36,7 +36,7 @@ import { openVisitors } from './scan/visitors.js';
 import { DEFAULT_SPEEDS } from './speeds.js';
 import { StoreTiering, type TieringOptions } from './tier/tiering.js';
 import type { Tiering } from './tier/types.js';
-import { importVersion, type ImportOptions } from './write/import-version.js';
+import { importVersion, importVersions, type ImportOptions } from './write/import-version.js';
 import type { VersionSource } from './transfer/version-source.js';
 import type { DeleteResult, ObjectStore, Tiers, GuardedChanges } from './types.js';
 import { DriveQueues } from './encode/drive-queues.js';
@@ -102,6 +102,8 @@ export interface Store extends ObjectStore {
   readonly tiering: Tiering;
   /** The versions that a quorum holds of a key, in all pools, newest first. It takes no lock. Throws read-quorum. */
   keyVersions(bucket: string, key: string): Promise<readonly XlVersionEntry[]>;
+  /** Reads many versions of a key, as they are now, with one lookup. It holds the key's inline data in memory. */
+  readHistory(bucket: string, key: string): Promise<Pick<ObjectStore, 'stat' | 'open'>>;
   readonly records: VersionRecords;
   readonly quotas: QuotaLedgers;
   /** Lets a feature act on every key that the scanner visits on this node. */
@@ -116,6 +118,8 @@ export interface Store extends ObjectStore {
   importBucket(bucket: string, settings: BucketSettings): Promise<void>;
   /** Stores a version with its ID, time, parts and metadata, and verifies the copy. */
   importVersion(source: VersionSource, options?: ImportOptions): Promise<void>;
+  /** The same for versions of one key that the store lacks, in one transaction. */
+  importVersions(sources: readonly VersionSource[]): Promise<void>;
   /** The endpoints of the drives that an upload in this process is being written without. */
   skippedDrives(): string[];
   /** Resolves when no drive has a change in progress, including changes that were already acknowledged. */
@@ -203,6 +207,7 @@ export function createStore(options: StoreOptions): Store {
     configuredTiers: async () => (await options.tiers?.configured()) ?? new Map(),
     tiering,
     keyVersions: async (bucket, key) => keyVersions(context, objectRef(bucket, key)),
+    readHistory: (bucket, key) => readHistory(context, bucket, key),
 
     list: reportingUnreadable(context, listings.list),
     listVersions: reading(listings.listVersions),
@@ -238,6 +243,7 @@ export function createStore(options: StoreOptions): Store {
     },
     importBucket: (bucket, imported) => buckets.import(bucket, imported),
     importVersion: activity.working((source, imported) => importVersion(context, source, imported)),
+    importVersions: activity.working((sources) => importVersions(context, sources)),
     expireUploads: (olderThanMs) => expireUploads(context, olderThanMs, (bucket) => settings.read(bucket)),
     skippedDrives: () => context.uploads.skippedDrives(),
     idle: () => drivesIdle(context),

@@ -3,7 +3,8 @@ import { halfOf, type ErasureSet } from '../../cluster/index.js';
 import { mayBeSuperseded, parseXlMetaIndex, type XlVersionEntry } from '../../../shared/format/index.js';
 import { setsOf, type ObjectRef, type StoreContext } from '../context.js';
 import { offlineError, outcomeOf } from '../outcomes.js';
-import { decideVersion, hasNewerVersion, versionsOfError, type DriveVersions } from '../quorum.js';
+import { versionsOfError, type DriveVersions } from '../quorum.js';
+import { decideIfClear } from '../read/other-versions.js';
 import type { FoundVersion } from '../read/read-version.js';
 
 /** By version ID: the version, after the next newer one if there is any. */
@@ -32,14 +33,9 @@ export class KeyHistory {
       const reports = histories.map((one): DriveVersions =>
         typeof one === 'string' ? one : (one.get(versionId) ?? []),
       );
-      const decision = decideVersion(reports, versionId);
-      if (decision.kind === 'unknown' || hasNewerVersion(reports, versionId, decision)) return 'unclear';
-      if (decision.kind === 'absent') {
-        if (decision.isFinal) continue;
-        return 'unclear';
-      }
-      const { agreed } = decision;
-      if (found !== undefined || mayBeSuperseded(agreed.version)) return 'unclear';
+      const agreed = decideIfClear(reports, versionId);
+      if (agreed === 'absent') continue;
+      if (agreed === 'unclear' || found !== undefined || mayBeSuperseded(agreed.version)) return 'unclear';
       const metas = reports.map((one) => (typeof one === 'string' ? undefined : { versions: one, inline: new Map() }));
       const isLatest = agreed.slots.every((slot) => metas[slot]?.versions.length === 1);
       found = { ...agreed, set, queried: set, isLatest, metas };

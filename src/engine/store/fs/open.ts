@@ -47,6 +47,7 @@ export function openFsStore(root: string, reason: string): Store {
     ...rejectedChanges(reason),
     locker: new LocalLocker(),
     keyVersions: () => Promise.reject(new StorageError('store-read-only', `The server is read-only: ${reason}`)),
+    readHistory: () => Promise.resolve(fs),
     configuredTiers: () => Promise.resolve(new Map()),
     listBuckets: () => fs.listBuckets(),
     // Nothing can be written, and nothing counts the objects.

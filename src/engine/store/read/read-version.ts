@@ -33,6 +33,8 @@ export interface VersionQuery extends Named {
   readonly inline: boolean;
   /** True to query every drive. */
   readonly queryAll?: boolean;
+  /** True to get the records of all versions, and with `inline` the inline data of all of them. */
+  readonly withAllData?: boolean;
   /**
    * True if the version will be updated on the drives that report it: waits for late drives until those form a write
    * quorum.

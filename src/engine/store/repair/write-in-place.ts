@@ -1,14 +1,16 @@
-/** Replaces the record of a version in one set. Inline data is written again with the record. */
-import { isStorageError, StorageError, withLimit } from '../../../shared/base/index.js';
-import { writeQuorum, type Held } from '../../cluster/index.js';
-import type { Drive } from '../../drive/index.js';
+/** Replaces the records of versions in one set. Inline data is written again with its record. */
+import { assert, inSlices, isStorageError, StorageError, withLimit } from '../../../shared/base/index.js';
+import { deleteQuorum, writeQuorum, type Held } from '../../cluster/index.js';
+import { together, type Drive, type OneChange } from '../../drive/index.js';
 import {
   LEGACY_DATA_DIR,
   encodeVersion,
+  revisionOf,
   withLegacyMetadata,
   withRevision,
   withShardIndex,
   type ObjectVersion,
+  type Version,
 } from '../../../shared/format/index.js';
 import type { ObjectRef, StoreContext } from '../context.js';
 import { classifyVersion } from './classify.js';
@@ -19,9 +21,10 @@ import { describeShards, indexOfSlot } from '../read/drive-shard.js';
 import { areNumberedBySlot } from '../read/identify-shards.js';
 import { findVersion, type FoundVersion } from '../read/read-version.js';
 import { revisionSteps, type RevisionStep } from '../commit/revisions.js';
+import { markerSteps } from '../commit/remove-from.js';
 import { runTransaction, type DriveChange } from '../commit/transaction.js';
 
-export interface LockedVersion {
+export interface LockedVersion extends Pick<RecordUpdate, 'keepsRevision'> {
   readonly ref: ObjectRef;
   readonly found: FoundVersion;
   readonly lock: Held;
@@ -31,13 +34,12 @@ export interface LockedVersion {
 export async function writeInPlace(
   context: StoreContext,
   locked: LockedVersion,
-  current: ObjectVersion,
   version: ObjectVersion,
 ): Promise<void> {
-  const { ref, found } = locked;
+  const { ref, found, keepsRevision } = locked;
   const { versionId } = version;
   try {
-    await writeRevisions(context, locked, current, version);
+    await writeRecords(context, locked, [{ found, next: version, keepsRevision }]);
   } catch (error) {
     // Drives that were too slow for the lookup can stand in, and so can those that have yet to receive the version.
     const hasOthers = found.set.drives.some((drive, slot) => drive?.state === 'online' && !found.slots.includes(slot));
@@ -47,8 +49,8 @@ export async function writeInPlace(
     const again = await findVersion({ ...query, needsLateDrives: true }, context.metaLatency).catch(() => undefined);
     if (again?.version.kind !== 'object' || again.slots.every((slot) => found.slots.includes(slot))) throw error;
     // Recovery may have completed an interrupted overwrite, whose data the new record does not describe.
-    if (![current.modTimeNs, version.modTimeNs].includes(again.version.modTimeNs)) throw error;
-    await writeRevisions(context, { ...locked, found: again }, again.version, version);
+    if (![found.version.modTimeNs, version.modTimeNs].includes(again.version.modTimeNs)) throw error;
+    await writeRecords(context, locked, [{ found: again, next: version, keepsRevision }]);
   }
 }
 
@@ -67,24 +69,46 @@ async function healIfLacking(context: StoreContext, { ref, found, lock }: Locked
     await healVersionOnDrives(subject, { isDryRun: false, scan: 'normal', lock }, version, version.state);
 }
 
-async function writeRevisions(
+/** A version that was found with its inline data, and its next record, which is of the same kind. */
+export interface RecordUpdate {
+  readonly found: FoundVersion;
+  readonly next: Version;
+  /** True if `next` is the found record, which is written again only so that a write quorum has it. */
+  readonly keepsRevision?: boolean | undefined;
+}
+
+/** By slot. */
+type Step = readonly (OneChange | StorageError)[];
+
+/**
+ * Writes the records of versions from one lookup in one transaction, or in up to three if a drive is behind. Unlike
+ * `writeInPlace`, it heals nothing first. More than one version requires `takesSeveral`. Throws what a transaction throws.
+ */
+export async function writeRecords(
   context: StoreContext,
-  { ref, found, lock }: LockedVersion,
-  current: ObjectVersion,
-  version: ObjectVersion,
+  { ref, lock }: Pick<LockedVersion, 'ref' | 'lock'>,
+  updates: readonly RecordUpdate[],
 ): Promise<void> {
-  const { dataShards, parityShards } = current.erasure;
-  for (const step of revisionSteps(found, current, version)) {
-    const changes = driveChanges(found, current, step, ref.key);
+  const rounds: Step[][] = [];
+  let quorum = 0;
+  for await (const update of inSlices(updates)) {
+    const { version, set } = update.found;
+    const erasure = version.kind === 'object' ? version.erasure : undefined;
+    quorum = Math.max(quorum, erasure ? writeQuorum(erasure.dataShards, erasure.parityShards) : deleteQuorum(set.size));
+    for (const [round, step] of stepsOf(update, ref.key).entries()) (rounds[round] ??= []).push(step);
+  }
+  const drives = updates[0]?.found.queried.drives ?? [];
+  for (const steps of rounds) {
+    const changes = drives.map((_, slot) => changeOfSlot(steps, slot));
     await runTransaction(
       context.driveQueues,
       {
         ...ref,
         id: context.random.uuid(),
-        drives: found.queried.drives,
+        drives,
         volume: ref.bucket,
         changes: () => changes,
-        quorum: writeQuorum(dataShards, parityShards),
+        quorum,
         lock,
         isInPlace: true,
         what: `Changing the metadata of ${ref.key}`,
@@ -94,13 +118,32 @@ async function writeRevisions(
   }
 }
 
+/** A drive that cannot take the change of one version misses the whole transaction, and is healed. */
+export function changeOfSlot(steps: readonly Step[], slot: number): DriveChange {
+  const changes: OneChange[] = [];
+  for (const { [slot]: change } of steps) {
+    if (change instanceof StorageError) return change;
+    if (change !== undefined) changes.push(change);
+  }
+  return together(changes);
+}
+
+function stepsOf({ found, next, keepsRevision = false }: RecordUpdate, key: string): Step[] {
+  const { version, queried } = found;
+  if (next.kind === 'delete-marker')
+    return markerSteps(keepsRevision ? undefined : found, next).map((step) => queried.drives.map(() => step));
+  assert(version.kind === 'object', 'only an object version takes the metadata of one');
+  const steps = keepsRevision ? [{ version: next, ...revisionOf(next) }] : revisionSteps(found, version, next);
+  return steps.map((step) => driveChanges(found, version, step, key));
+}
+
 /** Each drive's new record keeps describing that drive's shard: its index, data directory, inline data and hashes. */
 function driveChanges(
   found: FoundVersion,
   current: ObjectVersion,
   step: RevisionStep<ObjectVersion>,
   key: string,
-): DriveChange[] {
+): Step {
   const next = withRevision(step.version, step);
   const { drives } = found.queried;
   const holders = drives.map((drive, slot) =>
@@ -109,7 +152,7 @@ function driveChanges(
   const shards = describeShards({ entry: found.entry, version: current }, holders);
   const isBySlot = areNumberedBySlot(shards, current);
   const common = next.dataDir === LEGACY_DATA_DIR ? undefined : encodeVersion(next, { shardIndex: 1 });
-  return drives.map((drive, slot): DriveChange => {
+  return drives.map((drive, slot): Step[number] => {
     const shard = shards.find(({ source }) => source === slot);
     // A drive that missed the version has no data for it: it needs a heal, not metadata alone.
     if (shard?.record === undefined) {

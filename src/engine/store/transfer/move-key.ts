@@ -1,12 +1,12 @@
 /**
- * Moves the versions of a key from one pool to another. Each version is removed from the source under the key's lock,
- * after its copy is durable and verified; a crash in between leaves two copies, which the next move resolves.
+ * Moves the versions of a key from one pool to another, in batches. A batch is removed from the source under the key's
+ * lock, after its copy is durable and verified; a crash in between leaves two copies, which the next move resolves.
  *
  * The newest version goes first. New writes then follow it to the destination, and a delete marker is never the only
  * version left in the source, where MinIO would drop it. `move-marks.ts` keeps the older versions from being read as
  * the latest meanwhile.
  */
-import { StorageError, isStorageError } from '../../../shared/base/index.js';
+import { StorageError, inSlices, isStorageError, sum } from '../../../shared/base/index.js';
 import { halfOf, withCurrentDrives, type ErasureSet, type Held } from '../../cluster/index.js';
 import type { Drive, DriveInfo } from '../../drive/index.js';
 import {
@@ -14,8 +14,6 @@ import {
   sharesTierData,
   tierAloneOf,
   tieredObject,
-  withoutSupersededMark,
-  withSupersededMark,
   type Version,
 } from '../../../shared/format/index.js';
 import { isLater, lockName, setWithSpace, setsOf, withLock, type ObjectRef, type StoreContext } from '../context.js';
@@ -24,23 +22,27 @@ import { decideFreeVersion, versionsOfError, type DriveVersions } from '../quoru
 import { storedVersionOf } from '../read/identify-shards.js';
 import { decodeInline } from '../read/inline-reader.js';
 import { agreedVersions } from '../read/merge-versions.js';
+import { olderIdsOf, otherVersion } from '../read/other-versions.js';
 import { findVersion, type FoundVersion } from '../read/read-version.js';
 import { StripeReader } from '../read/stripe-reader.js';
 import type { ByteRange } from '../types.js';
 import { keyVersions } from '../commit/key-versions.js';
 import { removeFrom } from '../commit/remove-from.js';
-import { markBeforeCopy, markedIdsOf, markNextOlder, unmarkIfReunited } from './move-marks.js';
-import { StagedCopy } from './staged-copy.js';
+import { SEVERAL_MAX, takesSeveral } from '../commit/several.js';
+import { markBeforeCopy, markedIdsOf, markNextOlder, unmarkIfReunited, type Batch } from './move-marks.js';
+import { StagedCopy, type Source } from './staged-copy.js';
 import { isSameVersion, type VersionSource } from './version-source.js';
 
-/** Larger versions are copied without the key's lock, so that writers do not wait for them. */
+/** Larger batches are copied without the key's lock, so that writers do not wait for them. */
 const LOCKED_COPY_BYTES_MAX = 1024 * 1024;
+/** Of a batch of several versions. It bounds the inline shards in memory, and the space that both pools hold at once. */
+const BATCH_BYTES_MAX = 32 * 1024 * 1024;
 
 export interface MoveOptions {
   readonly signal?: AbortSignal | undefined;
   /** Called between the blocks of a copy that runs without the lock. */
   readonly pace?: () => Promise<void>;
-  /** Replaces `Drive.info` when the destination of a small version is chosen. */
+  /** Replaces `Drive.info` when the destination of a small batch is chosen. */
   readonly infoOf?: ((drive: Drive) => Promise<DriveInfo>) | undefined;
   /** Called for each version that has left the source. */
   readonly onMoved?: (version: Version, isLatest: boolean) => void;
@@ -53,20 +55,25 @@ export interface MoveFailure {
 }
 
 /** A version in the source set. */
-interface HeldVersion extends Pick<VersionSource, 'version' | 'read'> {
+interface HeldVersion extends Source {
   readonly set: ErasureSet;
-  /** True if no drive has anything else under this key. */
-  readonly isOnly: boolean;
   /** Absent for a free version. */
   readonly found?: FoundVersion;
 }
 
+/** Consecutive versions that move together, newest first. */
+type HeldBatch = readonly [HeldVersion, ...HeldVersion[]];
+
+/** If `kept` does not use the removed version's data on a tier, a free version remains and is moved next. */
+interface Removal {
+  readonly removed: Version;
+  readonly kept: Version;
+}
+
 /** What other pools have of the key. */
 interface Elsewhere {
-  /** Versions with the same ID. */
+  /** The versions with the IDs of the batch. */
   readonly copies: readonly FoundVersion[];
-  /** Pools that have any version; those with a copy come first. */
-  readonly pools: readonly number[];
   /** The latest version of each pool. */
   readonly latest: readonly FoundVersion[];
 }
@@ -104,10 +111,13 @@ class KeyMove {
   readonly #movedFree = new Set<string>();
   /** The versions that failed because the next older one took no mark. They are retried when another version has left. */
   readonly #deferred = new Set<string>();
-  /** The versions that had a mark in another pool at the last step. */
-  #markedElsewhere: readonly string[] = [];
+  /** The latest versions of the other pools at the last step, and the copies to which that step gave a mark. */
+  #lastStep: { readonly latest: readonly FoundVersion[]; readonly markedIds: readonly string[] } | undefined;
   /** The outcome of the last copy without the lock. */
-  #staged: { readonly version: Version; readonly copy: StagedCopy | StorageError } | undefined;
+  #staged: { readonly versions: readonly Version[]; readonly copy: StagedCopy | StorageError } | undefined;
+  /** The most versions in the next batch. It halves when a batch fails, until the version at fault is alone. */
+  #batchLimit = SEVERAL_MAX;
+  #takesSeveral: Promise<boolean> | undefined;
 
   constructor(
     private readonly context: StoreContext,
@@ -128,7 +138,8 @@ class KeyMove {
     } finally {
       await this.#discard();
     }
-    await unmarkIfReunited(context, ref, new Set(this.#markedElsewhere), options.signal);
+    const { latest = [], markedIds = [] } = this.#lastStep ?? {};
+    await unmarkIfReunited(context, ref, [...new Set([...latest.flatMap(markedIdsOf), ...markedIds])], options.signal);
     return [...this.#failures.values()];
   }
 
@@ -139,48 +150,93 @@ class KeyMove {
     const elsewhere = await this.#elsewhere(held.version);
     // A replica can be older than the versions that stay.
     const latest = versionId === undefined ? undefined : await this.#find(this.from, undefined, false);
-    await this.#replace(held, await this.#stage(held, elsewhere), elsewhere, latest ? [latest] : [], lock);
+    await this.#replace([held], await this.#stage([held], elsewhere), elsewhere, latest ? [latest] : [], lock);
   }
 
-  /** Moves the next version, or returns the work to do without the lock first. */
+  /** Moves the next batch, or returns the work to do without the lock first. */
   async #step(lock: Held): Promise<'done' | 'continue' | (() => Promise<void>)> {
-    const held = (await this.#nextVersion()) ?? (await this.#nextFreeVersion());
-    if (held === undefined) return 'done';
-    const { version } = held;
+    const first = (await this.#nextVersion()) ?? (await this.#nextFreeVersion());
+    if (first === undefined) return 'done';
+    const { version } = first;
+    let batch: HeldBatch = [first];
     try {
-      const elsewhere = await this.#elsewhere(version);
-      this.#markedElsewhere = elsewhere.latest.flatMap(markedIdsOf);
-      const superseding = await this.#superseding(held, elsewhere);
-      const staged = this.#staged !== undefined && isSameData(this.#staged.version, version) ? this.#staged : undefined;
+      let elsewhere = await this.#elsewhere(version);
+      const { latest } = elsewhere;
+      this.#lastStep = { latest, markedIds: [] };
+      const superseding = await this.#superseding(first, elsewhere);
       if (superseding !== undefined) {
-        await this.#markNextOlder(held, lock);
-        await this.#remove(held, superseding, lock);
-      } else if (staged?.copy instanceof StorageError) throw staged.copy;
-      else if (staged === undefined && storedBytes(version) > LOCKED_COPY_BYTES_MAX)
-        return () => this.#stageUnlocked(held, elsewhere);
-      else {
-        const copy = staged?.copy ?? (await this.#stage(held, elsewhere));
-        await this.#replace(held, copy, elsewhere, [...this.#failures.values()], lock);
+        await this.#markNextOlder(batch, lock);
+        await this.#remove(first.set, [{ removed: version, kept: superseding }], lock);
+      } else {
+        [batch, elsewhere] = await this.#withOlder(first, elsewhere);
+        const staged = this.#stagedCopyOf(batch);
+        if (staged instanceof StorageError) throw staged;
+        if (staged === undefined && bytesOf(batch) > LOCKED_COPY_BYTES_MAX)
+          return () => this.#stageUnlocked(batch, elsewhere);
+        const copy = staged ?? (await this.#stage(batch, elsewhere));
+        this.#lastStep = { latest, markedIds: batch.slice(1).map((held) => held.version.versionId) };
+        await this.#replace(batch, copy, elsewhere, [...this.#failures.values()], lock);
       }
       if (isFree(version)) this.#movedFree.add(version.versionId);
       for (const versionId of this.#deferred) this.#failures.delete(versionId);
       this.#deferred.clear();
-      this.options.onMoved?.(version, !isFree(version) && !hasNewer(elsewhere.latest, version));
+      this.#batchLimit = Math.min(2 * this.#batchLimit, SEVERAL_MAX);
+      const isLatest = !isFree(version) && !hasNewer(latest, version);
+      for (const held of batch) this.options.onMoved?.(held.version, isLatest && held === first);
     } catch (error) {
       if (!isStorageError(error) || error.code === 'aborted') throw error;
+      this.#batchLimit = Math.ceil(batch.length / 2);
+      if (batch.length > 1) return 'continue';
       this.#failures.set(version.versionId, { version, error });
     }
-    return held.isOnly ? 'done' : 'continue';
+    return isWholeKey(batch) ? 'done' : 'continue';
   }
 
-  /** An error counts only if the version is still the same under the lock: an overwrite makes its data unreadable. */
-  async #stageUnlocked(held: HeldVersion, elsewhere: Elsewhere): Promise<void> {
-    const read = paced(held.read, this.options.pace);
-    const copy = await this.#stage({ ...held, read }, elsewhere).catch((error: unknown) => {
+  /**
+   * Adds the next older versions to the batch of `first`. It ends before a version that needs a step of its own: one on
+   * which the drives disagree, that has failed, or whose copy in another pool may be the one to keep.
+   */
+  async #withOlder(first: HeldVersion, { copies, latest }: Elsewhere): Promise<[HeldBatch, Elsewhere]> {
+    const batch: [HeldVersion, ...HeldVersion[]] = [first];
+    const elsewhere = { copies: [...copies], latest };
+    const olderIds = first.found === undefined ? [] : [...olderIdsOf(first.found)].slice(0, this.#batchLimit - 1);
+    if (first.found === undefined || olderIds.length === 0) return [batch, elsewhere];
+    this.#takesSeveral ??= takesSeveral([this.from, ...this.#otherSets()].flatMap(({ drives }) => drives));
+    if (!(await this.#takesSeveral)) return [batch, elsewhere];
+    let bytes = storedBytes(first.version);
+    for await (const versionId of inSlices(olderIds)) {
+      const found = otherVersion(first.found, versionId);
+      if (typeof found === 'string' || this.#failures.has(versionId)) break;
+      const others = latest.map((lookup) => otherVersion(lookup, versionId));
+      const itsCopies = others.filter((other) => typeof other !== 'string');
+      if (others.includes('unclear') || itsCopies.some((copy) => isPreferred(copy, found))) break;
+      bytes += storedBytes(found.version);
+      if (bytes > BATCH_BYTES_MAX) break;
+      batch.push(this.#held(found));
+      elsewhere.copies.push(...itsCopies);
+    }
+    return [batch, elsewhere];
+  }
+
+  /** An error counts only if the versions are still the same under the lock: an overwrite makes the data unreadable. */
+  async #stageUnlocked(batch: HeldBatch, elsewhere: Elsewhere): Promise<void> {
+    const sources = batch.map(({ version, read }) => ({ version, read: paced(read, this.options.pace) }));
+    const copy = await this.#stage(sources, elsewhere).catch((error: unknown) => {
       if (!isStorageError(error) || error.code === 'aborted') throw error;
       return error;
     });
-    this.#staged = { version: held.version, copy };
+    this.#staged = { versions: batch.map(({ version }) => version), copy };
+  }
+
+  #stagedCopyOf(batch: HeldBatch): StagedCopy | StorageError | undefined {
+    if (this.#staged === undefined) return undefined;
+    const { versions, copy } = this.#staged;
+    const isSame = (version: Version, index: number): boolean =>
+      batch[index] !== undefined && isSameData(version, batch[index].version);
+    if (versions.length === batch.length && versions.every(isSame)) return copy;
+    // The key changes faster than this batch is copied. The next attempt is smaller.
+    if (batch.length > 1) throw new StorageError('precondition-failed', `${this.ref.key} changed while it was copied`);
+    return undefined;
   }
 
   async #discard(): Promise<void> {
@@ -189,65 +245,69 @@ class KeyMove {
     if (copy instanceof StagedCopy) await copy.discard();
   }
 
-  async #stage(held: HeldVersion, { pools }: Elsewhere): Promise<StagedCopy> {
+  async #stage(batch: readonly Source[], { copies, latest }: Elsewhere): Promise<StagedCopy> {
     const { context, ref, from, options } = this;
-    const size = storedBytes(held.version);
+    const size = bytesOf(batch);
     const set = await setWithSpace(context, ref, size, {
-      preferred: pools,
+      preferred: [...new Set([...copies, ...latest].map((found) => found.set.poolIndex))],
       infoOf: size > LOCKED_COPY_BYTES_MAX ? undefined : options.infoOf,
       except: from.poolIndex,
     });
-    return StagedCopy.stage(context, { ref, set }, held, options.signal);
+    return StagedCopy.stage(context, { ref, set }, batch, options.signal);
   }
 
   /** @param staying the versions that stay in the source and may be newer */
   async #replace(
-    held: HeldVersion,
+    batch: HeldBatch,
     copy: StagedCopy,
     { copies, latest }: Elsewhere,
     staying: readonly { readonly version: Version }[],
     lock: Held,
   ): Promise<void> {
-    const { version, found } = held;
-    const outside = [...staying, ...latest.filter(({ set }) => set.poolIndex !== copy.set.poolIndex)];
-    const isSuperseded = !isFree(version) && hasNewer(outside, version);
+    const [{ version, set }] = batch;
+    const found = foundOf(batch);
+    const outside = [...staying, ...latest.filter((other) => other.set.poolIndex !== copy.set.poolIndex)];
     try {
-      await this.#markNextOlder(held, lock);
-      const record = found ? await markBeforeCopy(this.context, { ref: this.ref, lock }, found) : version;
-      await copy.commit(lock, isSuperseded ? withSupersededMark(record) : withoutSupersededMark(record));
+      await this.#markNextOlder(batch, lock);
+      const key = { ref: this.ref, lock };
+      await copy.commit(lock, found && (await markBeforeCopy(this.context, key, found, hasNewer(outside, version))));
     } finally {
       await copy.discard();
     }
-    for (const { queried: requested, version: other } of copies)
-      if (requested.poolIndex !== copy.set.poolIndex)
-        await this.#remove({ set: requested, version: other }, version, lock);
-    await this.#remove(held, version, lock);
+    const moved = new Map(batch.map((held) => [held.version.versionId, held.version]));
+    const removal = ({ version: removed }: Pick<HeldVersion, 'version'>): Removal => ({
+      removed,
+      kept: moved.get(removed.versionId) ?? removed,
+    });
+    for (const other of this.#otherSets().filter(({ poolIndex }) => poolIndex !== copy.set.poolIndex))
+      await this.#remove(other, copies.filter((one) => one.set.poolIndex === other.poolIndex).map(removal), lock);
+    await this.#remove(set, batch.map(removal), lock);
   }
 
-  async #markNextOlder({ found }: HeldVersion, lock: Held): Promise<void> {
+  async #markNextOlder(batch: HeldBatch, lock: Held): Promise<void> {
+    const found = foundOf(batch);
     if (found === undefined) return;
     try {
       await markNextOlder(this.context, { ref: this.ref, lock }, found, (older) => this.#isIntact(older));
     } catch (error) {
-      this.#deferred.add(found.version.versionId);
+      if (batch.length === 1) this.#deferred.add(found[0].version.versionId);
       throw error;
     }
   }
 
-  /** If `kept` does not use the removed version's data on a tier, a free version remains and is moved next. */
-  async #remove({ set, version }: Pick<HeldVersion, 'set' | 'version'>, kept: Version, lock: Held): Promise<void> {
-    const keepsTierData = sharesTierData(kept, version);
-    await removeFrom(this.context, this.ref, set, version.versionId, lock, { keepsTierData });
+  async #remove(set: ErasureSet, removals: readonly Removal[], lock: Held): Promise<void> {
+    for (const keepsTierData of [true, false]) {
+      const alike = removals.filter(({ removed, kept }) => sharesTierData(kept, removed) === keepsTierData);
+      const versionIds = alike.map(({ removed }) => removed.versionId);
+      if (versionIds.length > 0) await removeFrom(this.context, this.ref, set, versionIds, lock, { keepsTierData });
+    }
   }
 
   /** The version in another pool that clients already get instead of this one; the source then needs no copy. */
-  async #superseding({ version, set }: HeldVersion, { copies }: Elsewhere): Promise<Version | undefined> {
+  async #superseding(held: HeldVersion, { copies }: Elsewhere): Promise<Version | undefined> {
     for (const copy of copies) {
-      if (copy.version.modTimeNs > version.modTimeNs) return copy.version;
-      // Of two equal copies, reads and metadata changes use the one in the earlier pool.
-      const isPreferred =
-        isLater(copy.version, version) || (!isLater(version, copy.version) && copy.set.poolIndex < set.poolIndex);
-      if (isPreferred && (await this.#isIntact(copy))) return copy.version;
+      if (copy.version.modTimeNs > held.version.modTimeNs) return copy.version;
+      if (isPreferred(copy, held) && (await this.#isIntact(copy))) return copy.version;
     }
     return undefined;
   }
@@ -268,17 +328,15 @@ class KeyMove {
 
   /** Throws read-quorum unless every pool responds: one that does not may have a newer copy. */
   async #elsewhere(version: Version): Promise<Elsewhere> {
-    const others = setsOf(this.context, this.ref).filter(({ poolIndex }) => poolIndex !== this.from.poolIndex);
     const lookUp = async (sets: readonly ErasureSet[], versionId: string | undefined): Promise<FoundVersion[]> =>
       (await Promise.all(sets.map((set) => this.#find(set, versionId, false)))).filter((found) => found !== undefined);
-    const latest = await lookUp(others, undefined);
+    const latest = await lookUp(this.#otherSets(), undefined);
     const holders = latest.map(({ set }) => set);
-    const copies = await lookUp(holders, version.versionId);
-    return {
-      copies,
-      pools: [...copies, ...latest].map(({ set }) => set.poolIndex),
-      latest,
-    };
+    return { copies: await lookUp(holders, version.versionId), latest };
+  }
+
+  #otherSets(): ErasureSet[] {
+    return setsOf(this.context, this.ref).filter(({ poolIndex }) => poolIndex !== this.from.poolIndex);
   }
 
   async #nextVersion(): Promise<HeldVersion | undefined> {
@@ -289,7 +347,7 @@ class KeyMove {
       versionId = versions.find(({ header }) => !this.#failures.has(header.versionId))?.header.versionId;
       if (versionId === undefined) return undefined;
     }
-    const found = await this.#find(from, versionId, true);
+    const found = await this.#find(from, versionId, 'all');
     return found && this.#held(found);
   }
 
@@ -311,36 +369,59 @@ class KeyMove {
       const isAgreed = holders.filter((report) => report !== 'absent').length >= halfOf(set.size);
       const version = decideFreeVersion(isAgreed ? holders : reports, versionId)?.version;
       const isUsed = (await keyVersions(context, ref)).some((live) => tieredObject(live) === tieredObject(entry));
-      if (version !== undefined && !isUsed) return { set, version, read: noBytes, isOnly: false };
+      if (version !== undefined && !isUsed) return { set, version, read: noBytes };
     }
     return undefined;
   }
 
-  #find(set: ErasureSet, versionId: string | undefined, withData: boolean): Promise<FoundVersion | undefined> {
+  #find(set: ErasureSet, versionId: string | undefined, withData: boolean | 'all'): Promise<FoundVersion | undefined> {
     return findInSet(this.context, { ref: this.ref, set }, versionId, withData);
   }
 
   #held(found: FoundVersion): HeldVersion {
     const { context, ref, options } = this;
-    const { version, queried: set, metas } = found;
-    return {
-      set,
-      version,
-      found,
-      isOnly: tieredObject(found.entry) === undefined && metas.every((meta) => (meta?.versions.length ?? 0) <= 1),
-      read: storedReader(context, ref, found, { signal: options.signal }),
-    };
+    const { version, queried: set } = found;
+    return { set, version, found, read: storedReader(context, ref, found, { signal: options.signal }) };
   }
 }
 
-/** Queries every drive of one set. Throws read-quorum, bucket-not-found. */
+/** Undefined for a free version, which always moves alone. */
+function foundOf([{ found }, ...others]: HeldBatch): Batch | undefined {
+  return found && [found, ...others.flatMap((held) => held.found ?? [])];
+}
+
+/** True if no drive has anything else under the key, and the removal of the batch leaves no free version. */
+function isWholeKey(batch: HeldBatch): boolean {
+  const ids = new Set(batch.map(({ version }) => version.versionId));
+  return (
+    batch.every(({ found }) => found !== undefined && tieredObject(found.entry) === undefined) &&
+    batch[0].found?.metas.every((meta) => meta?.versions.every(({ header }) => ids.has(header.versionId)) ?? true) ===
+      true
+  );
+}
+
+/** Of two equal copies, reads and metadata changes use the one in the earlier pool. */
+function isPreferred(copy: FoundVersion, { version, set }: Pick<HeldVersion, 'version' | 'set'>): boolean {
+  return isLater(copy.version, version) || (!isLater(version, copy.version) && copy.set.poolIndex < set.poolIndex);
+}
+
+function bytesOf(batch: readonly Source[]): number {
+  return sum(batch.map(({ version }) => storedBytes(version)));
+}
+
+/**
+ * Queries every drive of one set. Throws read-quorum, bucket-not-found.
+ *
+ * @param withData `all` for the inline data of the key's other versions too
+ */
 export function findInSet(
   context: StoreContext,
   { ref: { bucket, key, path }, set }: { readonly ref: ObjectRef; readonly set: ErasureSet },
   versionId: string | undefined,
-  withData: boolean,
+  withData: boolean | 'all',
 ): Promise<FoundVersion | undefined> {
-  const query = { set, bucket, key, versionId, volume: bucket, path, inline: withData, queryAll: true };
+  const [inline, withAllData] = [withData !== false, withData === 'all'];
+  const query = { set, bucket, key, versionId, volume: bucket, path, inline, withAllData, queryAll: true };
   return findVersion(query, context.metaLatency);
 }
 

@@ -1,33 +1,42 @@
 /** The marks that let a move be killed and canceled after any step. See docs/internals/pools.md. */
-import { errorMessage, isStorageError } from '../../../shared/base/index.js';
+import { errorMessage, inSlices, isStorageError } from '../../../shared/base/index.js';
 import {
   hasSupersededMark,
   mayBeSuperseded,
   revisionOf,
   SYSTEM_VOLUME,
+  withoutSupersededMark,
   withRevision,
+  withSupersededMark,
   type Version,
 } from '../../../shared/format/index.js';
+import { SEVERAL_MAX, takesSeveral } from '../commit/several.js';
 import { isComplete, lockName, setsOf, withLock, type ObjectRef, type StoreContext } from '../context.js';
-import type { FoundVersion } from '../read/read-version.js';
-import { findIn, mark, unmark, type LockedKey } from './superseded-mark.js';
+import { olderIdsOf, otherVersion } from '../read/other-versions.js';
+import { findVersion, type FoundVersion } from '../read/read-version.js';
+import { findIn, mark, markFound, markRevisionOf, unmark, type LockedKey } from './superseded-mark.js';
+
+/** Consecutive versions of a key in one set, from one lookup, newest first. */
+export type Batch = readonly [FoundVersion, ...FoundVersion[]];
 
 /**
- * Marks the version that is the latest in the source once `leaving` is gone. A lost version that takes no mark is skipped:
- * it cannot be read, and must not hold back the newer ones. Throws what a metadata update throws.
+ * Marks the version that is the latest in the source once the versions `leaving` are gone. A lost version that takes no
+ * mark is skipped: it cannot be read, and must not hold back the newer ones. Throws what a metadata update throws.
  */
 export async function markNextOlder(
   context: StoreContext,
   key: LockedKey,
-  leaving: FoundVersion,
+  leaving: Batch,
   isIntact: (found: FoundVersion) => Promise<boolean>,
 ): Promise<void> {
-  const { queried: set } = leaving;
-  for (const versionId of olderIdsOf(leaving)) {
+  const [{ queried: set }] = leaving;
+  const olderIds = olderIdsOf(leaving[0]);
+  for (const { version } of leaving) olderIds.delete(version.versionId);
+  for (const versionId of olderIds) {
     let older: FoundVersion | undefined;
     try {
       older = await findIn(context, key.ref, set, versionId);
-      if (older !== undefined && (await mark(context, key, set, versionId)) > 0) return;
+      if (older !== undefined && (await mark(context, key, set, versionId))) return;
     } catch (error) {
       const mayBeLost = isStorageError(error, 'read-quorum', 'write-quorum') && isComplete(set);
       if (!mayBeLost || (older !== undefined && (await isIntact(older)))) throw error;
@@ -35,34 +44,45 @@ export async function markNextOlder(
   }
 }
 
-/** The IDs of the older versions that any drive has, newest first. */
-function olderIdsOf({ metas, version }: FoundVersion): Set<string> {
-  const older = metas
-    .flatMap((meta) => meta?.versions.map(({ header }) => header) ?? [])
-    .filter(
-      ({ isFreeVersion, versionId, modTimeNs }) =>
-        !isFreeVersion && versionId !== version.versionId && modTimeNs <= version.modTimeNs,
-    )
-    .sort((a, b) => Number(b.modTimeNs - a.modTimeNs));
-  return new Set(older.map(({ versionId }) => versionId));
-}
-
 /**
- * Marks a version before it gets a copy, because a write that follows a crash cannot mark it while its pool is offline.
- * Drives that have no space for the mark do not stop the move, which is what frees their space. Returns the record
- * to copy.
+ * Marks versions before they get copies, because a write that follows a crash cannot mark them while their pool is
+ * offline. Drives that have no space for the mark of a single version do not stop the move, which is what frees their
+ * space. Returns the records to copy. Throws what a metadata update throws, for several versions.
+ *
+ * Only the copy of the first version can do without a mark. After a crash both pools have the batch, and a change of the
+ * first version's tags, for example, removes one of its copies. The second version is then the latest in that pool.
+ *
+ * @param isSuperseded true if a version that is newer than the batch stays outside the destination
  */
 export async function markBeforeCopy(
   context: StoreContext,
   key: LockedKey,
-  { version, queried }: FoundVersion,
-): Promise<Version> {
+  [first, ...others]: Batch,
+  isSuperseded: boolean,
+): Promise<Version[]> {
   // The server must be able to read its own documents while a pool is offline.
-  if (key.ref.bucket === SYSTEM_VOLUME || mayBeSuperseded(version)) return version;
-  const marked = (await mark(context, key, queried, version.versionId).catch(ignoreStorageError)) ?? 0;
-  // The mark takes several revisions if a drive is offline, and the next change of the copy must still outrank it.
+  const needsMark = key.ref.bucket !== SYSTEM_VOLUME && !mayBeSuperseded(first.version);
+  let isMarked = needsMark;
+  await markFound(context, key, needsMark ? [first, ...others] : others).catch((error: unknown) => {
+    if (others.length > 0) throw error;
+    ignoreStorageError(error);
+    isMarked = false;
+  });
+  const records = [copyOf(first.version, isMarked ? markRevisionOf(first) : 0, isSuperseded)];
+  for await (const found of inSlices(others)) records.push(copyOf(found.version, markRevisionOf(found), true));
+  return records;
+}
+
+/**
+ * The next change of the copy must outrank the source, whose mark takes several revisions if a drive is offline. Of two
+ * records with one number, the one without a mark is the later.
+ */
+function copyOf(version: Version, markRevision: number, hasMark: boolean): Version {
+  const record = hasMark ? withSupersededMark(version) : withoutSupersededMark(version);
+  const least = hasMark ? markRevision : markRevision - 1;
+  if (least <= 0) return record;
   const { number, replaced } = revisionOf(version);
-  return marked > number + 1 ? withRevision(version, { number: marked - 1, replaced }) : version;
+  return least > number ? withRevision(record, { number: least, replaced }) : record;
 }
 
 /** The IDs of the versions that may have a mark in the set of `found`. */
@@ -70,23 +90,38 @@ export function markedIdsOf({ metas }: FoundVersion): string[] {
   return metas.flatMap((meta) => meta?.versions.filter(hasSupersededMark) ?? []).map(({ header }) => header.versionId);
 }
 
+const ALL_FOR_CHANGE = { inline: true, isForChange: true, withAllData: true } as const;
+
 /** Removes the marks if only one pool has the key. A mark that stays is safe, so a failure does not fail the move. */
 export async function unmarkIfReunited(
   context: StoreContext,
   ref: ObjectRef,
-  versionIds: Iterable<string>,
+  versionIds: readonly string[],
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const unmarkIfAlone = async (key: LockedKey, versionId: string): Promise<boolean> => {
+  let done = 0;
+  const unmarkNext = async (key: LockedKey): Promise<void> => {
     const latest = await Promise.all(setsOf(context, ref).map((set) => findIn(context, ref, set, undefined)));
     const [only, ...others] = latest.filter((found) => found !== undefined);
-    if (only === undefined || others.length > 0) return false;
-    await unmark(context, key, only.queried, versionId);
-    return true;
+    if (only === undefined || others.length > 0) return void (done = versionIds.length);
+    const first = await findVersion(
+      { ...ref, ...ALL_FOR_CHANGE, set: only.queried, volume: ref.bucket, versionId: versionIds[done++] },
+      context.metaLatency,
+    );
+    if (first === undefined) return;
+    const batch = [first];
+    const hasMore = done < versionIds.length && (await takesSeveral(first.queried.drives));
+    for await (const versionId of inSlices(hasMore ? versionIds.slice(done, done + SEVERAL_MAX - 1) : [])) {
+      const found = otherVersion(first, versionId);
+      if (found === 'unclear') break;
+      if (found !== 'absent') batch.push(found);
+      done++;
+    }
+    await unmark(context, key, batch);
   };
   try {
-    for (const versionId of versionIds)
-      if (!(await withLock(context, lockName(ref), (lock) => unmarkIfAlone({ ref, lock }, versionId), signal))) return;
+    while (done < versionIds.length)
+      await withLock(context, lockName(ref), (lock) => unmarkNext({ ref, lock }), signal);
   } catch (error) {
     ignoreStorageError(error);
     context.log.warn('a moved version keeps its superseded mark; reading it as the latest version requires all pools', {

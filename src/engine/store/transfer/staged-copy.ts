@@ -1,10 +1,11 @@
 /**
- * The write side of a transfer. The copy keeps the version's ID, time, parts and metadata; only the erasure coding
- * changes. Staging needs no lock and makes nothing visible. The commit needs the key's lock.
+ * The write side of a transfer of one version, or of several versions of a key in one transaction. A copy keeps the
+ * version's ID, time, parts and metadata; only the erasure coding changes. Staging needs no lock and makes nothing
+ * visible. The commit needs the key's lock.
  */
-import { StorageError } from '../../../shared/base/index.js';
+import { assert, inSlices, StorageError } from '../../../shared/base/index.js';
 import { deleteQuorum, writeQuorum, type ErasureSet, type Held } from '../../cluster/index.js';
-import type { Drive } from '../../drive/index.js';
+import { partsOf as changesIn, type Drive, type OneChange, type VersionChange } from '../../drive/index.js';
 import {
   INLINE_DATA_KEY,
   NULL_VERSION_ID,
@@ -17,16 +18,15 @@ import {
   type ObjectPart,
   type ObjectVersion,
   type Version,
-  type XlVersionEntry,
 } from '../../../shared/format/index.js';
 import type { ObjectRef, StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
 import { requireWriteQuorum, type Outcome } from '../quorum.js';
-import { sameBytes } from '../same-version.js';
 import { BodyReader } from '../encode/body-reader.js';
 import { encodeInline } from '../encode/inline-shards.js';
 import { isInlineSize, shapeFor, type Shape } from '../commit/shape.js';
 import { runTransaction } from '../commit/transaction.js';
+import { changeOfSlot } from '../repair/write-in-place.js';
 import { discardStaged, stagePart, type SlotFailures } from './stage-part.js';
 import type { VersionSource } from './version-source.js';
 
@@ -44,15 +44,12 @@ interface StagedData {
   readonly failures?: SlotFailures;
 }
 
-interface DrivePut {
-  readonly kind: 'put';
-  readonly entry: XlVersionEntry;
-  readonly inline?: Uint8Array;
-}
+export type Source = Pick<VersionSource, 'version' | 'read'>;
 
 export class StagedCopy {
   readonly #transaction: string;
-  #data: StagedData | undefined;
+  /** By version ID. */
+  readonly #data = new Map<string, StagedData>();
   /** From the start of the commit, the transaction removes its own files. */
   #isFinished = false;
 
@@ -60,47 +57,54 @@ export class StagedCopy {
     private readonly context: StoreContext,
     private readonly ref: ObjectRef,
     readonly set: ErasureSet,
-    readonly version: Version,
+    readonly versions: readonly Version[],
   ) {
     this.#transaction = context.random.uuid();
   }
 
   /**
    * Writes and verifies the stored bytes. Delete markers, free versions and versions whose data is only on a tier have
-   * none. Throws write-quorum, storage-full, aborted and what the source throws.
+   * none. More than one version requires `takesSeveral`. Throws write-quorum, storage-full, aborted and what a source
+   * throws.
    */
   static async stage(
     context: StoreContext,
     { ref, set }: { readonly ref: ObjectRef; readonly set: ErasureSet },
-    { version, read }: Pick<VersionSource, 'version' | 'read'>,
+    source: Source | readonly Source[],
     signal?: AbortSignal,
   ): Promise<StagedCopy> {
-    const copy = new StagedCopy(context, ref, set, version);
-    if (version.kind === 'object') copy.#data = await copy.#stageData(version, read, signal);
+    const sources = [source].flat();
+    const versions = sources.map(({ version }) => version);
+    const copy = new StagedCopy(context, ref, set, versions);
+    try {
+      for await (const { version, read } of inSlices(sources))
+        if (version.kind === 'object') copy.#data.set(version.versionId, await copy.#stageData(version, read, signal));
+    } catch (error) {
+      await copy.discard();
+      throw error;
+    }
     return copy;
   }
 
   /**
-   * Makes the copy durable and visible, in place of a version with the same ID, and reads its record back from a write
-   * quorum. Throws what a transaction throws.
+   * Makes the copies durable and visible, in place of versions with the same IDs, and reads their records back from a
+   * write quorum. Throws what a transaction throws.
    *
-   * @param current the source's record as it is now: tags and retention can change while the bytes are staged
+   * @param current the source's records as they are now: tags and retention can change while the bytes are staged
    * @param drivesMin raises the write quorum
    */
-  async commit(lock: Held, current: Version = this.version, drivesMin = 0): Promise<void> {
+  async commit(lock: Held, current: Version | readonly Version[] = this.versions, drivesMin = 0): Promise<void> {
     const { context, ref, set } = this;
-    const data = this.#data;
-    const record = current.kind === 'object' && data !== undefined ? recordOf(current, data) : current;
-    const entry = encodeVersion(record, { shardIndex: 1 });
-    const erasure = data?.shape.erasure;
-    const usual = erasure ? writeQuorum(erasure.dataShards, erasure.parityShards) : deleteQuorum(set.size);
-    const quorum = Math.max(usual, drivesMin);
-    const changes = set.drives.map((_, slot): DrivePut | StorageError => {
-      const index = erasure?.distribution[slot];
-      if (index === undefined) return { kind: 'put', entry };
-      const inline = data?.inline?.[index - 1];
-      return data?.failures?.[slot] ?? { kind: 'put', entry: withShardIndex(entry, index), ...(inline && { inline }) };
-    });
+    const puts: (OneChange | StorageError)[][] = [];
+    let quorum = drivesMin;
+    for await (const version of inSlices([current].flat())) {
+      const data = this.#data.get(version.versionId);
+      const erasure = data?.shape.erasure;
+      const usual = erasure ? writeQuorum(erasure.dataShards, erasure.parityShards) : deleteQuorum(set.size);
+      quorum = Math.max(quorum, usual);
+      puts.push(putsOf(version, data, set));
+    }
+    const changes = set.drives.map((_, slot) => changeOfSlot(puts, slot));
     const request = { ...ref, id: this.#transaction, drives: set.drives, volume: ref.bucket, quorum, lock };
     this.#isFinished = true;
     await runTransaction(
@@ -112,7 +116,7 @@ export class StagedCopy {
     const votes = changes.map((change, slot): Promise<Outcome<void>> => {
       const drive = set.drives[slot];
       if (change instanceof Error || drive === undefined) return Promise.resolve({ ok: false, error: change });
-      return outcomeOf(verifyRecord(drive, ref, change));
+      return outcomeOf(verifyRecords(drive, ref, change));
     });
     const outcomes = await context.driveQueues.outcomes(set.drives, votes, quorum);
     const results = outcomes.map((outcome): Outcome<void> => outcome ?? { ok: false, error: undefined });
@@ -121,7 +125,7 @@ export class StagedCopy {
 
   /** Removes the staged files, unless the commit has begun. Never rejects. */
   async discard(): Promise<void> {
-    if (this.#isFinished || this.#data?.failures === undefined) return;
+    if (this.#isFinished || ![...this.#data.values()].some(({ failures }) => failures !== undefined)) return;
     this.#isFinished = true;
     await discardStaged(this.context, { set: this.set, transaction: this.#transaction });
   }
@@ -156,6 +160,18 @@ export class StagedCopy {
   }
 }
 
+/** By slot: the version's record with the drive's inline shard, or why the drive has no part files of it. */
+function putsOf(version: Version, data: StagedData | undefined, set: ErasureSet): (OneChange | StorageError)[] {
+  assert((version.kind === 'object') === (data !== undefined), 'the committed versions are the staged ones');
+  const entry = encodeVersion(version.kind === 'object' && data ? recordOf(version, data) : version, { shardIndex: 1 });
+  return set.drives.map((_, slot) => {
+    const index = data?.shape.erasure.distribution[slot];
+    if (index === undefined) return { kind: 'put', entry };
+    const inline = data?.inline?.[index - 1];
+    return data?.failures?.[slot] ?? { kind: 'put', entry: withShardIndex(entry, index), ...(inline && { inline }) };
+  });
+}
+
 /** Without the fields that only old releases wrote. */
 function partsOf({ parts, size }: ObjectVersion): ObjectPart[] {
   if (parts.length === 0) return [{ number: 1, size, actualSize: size }];
@@ -178,19 +194,24 @@ function recordOf(version: ObjectVersion, { shape, dataDir, inline }: StagedData
   return { ...version, dataDir, erasure: shape.erasure, parts, metaSys };
 }
 
-/** Throws checksum-mismatch unless the drive has exactly the record and the inline shard that it was sent. */
-async function verifyRecord(
-  drive: Drive,
-  { bucket, key, path }: ObjectRef,
-  { entry, inline }: DrivePut,
-): Promise<void> {
-  const meta = parseXlMeta(await drive.readXlMeta(bucket, path, { inline: inline !== undefined }));
-  const { versionId, isFreeVersion } = entry.header;
-  // A drive drops a free version whose remote data another version still uses.
-  if (isFreeVersion && meta.versions.some((other) => tieredObject(other) === tieredObject(entry))) return;
-  const stored = meta.versions.find(({ header }) => header.versionId === versionId);
-  const hasData = inline === undefined || Buffer.compare(meta.inline.get(versionId) ?? new Uint8Array(), inline) === 0;
-  if (stored !== undefined && sameBytes(stored.record, entry.record) && hasData) return;
+/** Throws checksum-mismatch unless the drive has exactly the records and the inline shards that it was sent. */
+async function verifyRecords(drive: Drive, { bucket, key, path }: ObjectRef, change: VersionChange): Promise<void> {
+  const puts = changesIn(change).filter((one) => one.kind === 'put');
+  const hasInline = puts.some(({ inline }) => inline !== undefined);
+  const meta = parseXlMeta(await drive.readXlMeta(bucket, path, { inline: hasInline }));
+  const records = new Map(meta.versions.map(({ header, record }) => [header.versionId, record]));
+  const isStored = ({ entry, inline }: (typeof puts)[number]): boolean => {
+    const { versionId, isFreeVersion } = entry.header;
+    // A drive drops a free version whose remote data another version still uses.
+    if (isFreeVersion && meta.versions.some((other) => tieredObject(other) === tieredObject(entry))) return true;
+    const isSame = (stored: Uint8Array | undefined, sent: Uint8Array): boolean =>
+      Buffer.compare(stored ?? new Uint8Array(), sent) === 0;
+    return (
+      isSame(records.get(versionId), entry.record) &&
+      (inline === undefined || isSame(meta.inline.get(versionId), inline))
+    );
+  };
+  if (puts.every(isStored)) return;
   throw new StorageError('checksum-mismatch', `The copy of ${bucket}/${key} differs from what was written`, {
     drive: drive.endpoint,
   });

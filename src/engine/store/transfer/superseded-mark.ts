@@ -2,18 +2,17 @@
 import { isStorageError, Slots } from '../../../shared/base/index.js';
 import {
   mayBeSuperseded,
+  revisionOf,
   withoutSupersededMark,
   withSupersededMark,
-  type Version,
   type XlVersionEntry,
 } from '../../../shared/format/index.js';
 import type { ErasureSet, Held } from '../../cluster/index.js';
-import { replaceWithMarker } from '../commit/remove-from.js';
 import { revisionSteps } from '../commit/revisions.js';
 import { isEmptiedPool, type ObjectRef, type StoreContext } from '../context.js';
 import { agreedVersions } from '../read/merge-versions.js';
 import { findVersion, type FoundVersion } from '../read/read-version.js';
-import { writeInPlace } from '../repair/write-in-place.js';
+import { writeInPlace, writeRecords, type RecordUpdate } from '../repair/write-in-place.js';
 
 export interface LockedKey {
   readonly ref: ObjectRef;
@@ -23,9 +22,36 @@ export interface LockedKey {
 /** Concurrent marks can each hold a spare file of one full drive and wait for that of another, until all of them fail. */
 const oneAtATime = new Slots(1);
 
-/** Returns the number of the revision that has the mark, or 0 if the version does not exist. */
-export async function mark(context: StoreContext, key: LockedKey, set: ErasureSet, id: string): Promise<number> {
-  const write = (): Promise<number> => writeMark(context, key, set, id);
+/** False if the version does not exist. */
+export function mark(context: StoreContext, key: LockedKey, set: ErasureSet, id: string): Promise<boolean> {
+  return inTurnIfFull(async () => {
+    const found = await findIn(context, key.ref, set, id, true);
+    if (found !== undefined) await rewrite(context, key, [marking(found)]);
+    return found !== undefined;
+  });
+}
+
+/** Marks versions that one lookup has found with their data. More than one requires `takesSeveral`. */
+export function markFound(context: StoreContext, key: LockedKey, versions: readonly FoundVersion[]): Promise<void> {
+  return inTurnIfFull(() => rewrite(context, key, versions.map(marking)));
+}
+
+/**
+ * An existing mark is written again, because a failed attempt may have left it on too few drives. It keeps its revision:
+ * an interrupted move may have left a copy in another pool, and a change that only the copy got must stay the later one.
+ */
+function marking(found: FoundVersion): RecordUpdate {
+  return { found, next: withSupersededMark(found.version), keepsRevision: mayBeSuperseded(found.version) };
+}
+
+/** The number of the revision that the version has once it is marked. */
+export function markRevisionOf(found: FoundVersion): number {
+  const { version } = found;
+  if (mayBeSuperseded(version)) return revisionOf(version).number;
+  return revisionSteps(found, version, version).at(-1)?.number ?? 0;
+}
+
+function inTurnIfFull<T>(write: () => Promise<T>): Promise<T> {
   if (!oneAtATime.isIdle) return oneAtATime.run(write);
   return write().catch((error: unknown) => {
     if (!isStorageError(error, 'storage-full')) throw error;
@@ -33,29 +59,18 @@ export async function mark(context: StoreContext, key: LockedKey, set: ErasureSe
   });
 }
 
-async function writeMark(context: StoreContext, key: LockedKey, set: ErasureSet, id: string): Promise<number> {
-  const found = await findIn(context, key.ref, set, id, true);
-  if (found === undefined) return 0;
-  // An existing mark is written again, because a failed attempt may have left it on too few drives.
-  await rewrite(context, key, found, withSupersededMark);
-  return revisionSteps(found, found.version, found.version).at(-1)?.number ?? 0;
+/** As `markFound`, in reverse. The caller has seen, under the lock, that no other pool has the key. */
+export function unmark(context: StoreContext, key: LockedKey, versions: readonly FoundVersion[]): Promise<void> {
+  const marked = versions.filter(({ version }) => mayBeSuperseded(version));
+  const updates = marked.map((found) => ({ found, next: withoutSupersededMark(found.version) }));
+  return rewrite(context, key, updates);
 }
 
-/** The caller has seen, under the lock, that no other pool has the key. */
-export async function unmark(context: StoreContext, key: LockedKey, set: ErasureSet, id: string): Promise<void> {
-  const found = await findIn(context, key.ref, set, id, true);
-  if (found !== undefined && mayBeSuperseded(found.version)) await rewrite(context, key, found, withoutSupersededMark);
-}
-
-async function rewrite(
-  context: StoreContext,
-  { ref, lock }: LockedKey,
-  found: FoundVersion,
-  change: <T extends Version>(version: T) => T,
-): Promise<void> {
-  const { version } = found;
-  if (version.kind === 'object') await writeInPlace(context, { ref, found, lock }, version, change(version));
-  else await replaceWithMarker(context, ref, found, change(version), lock);
+function rewrite(context: StoreContext, key: LockedKey, updates: readonly RecordUpdate[]): Promise<void> {
+  const [only] = updates;
+  if (updates.length > 1 || only?.next.kind !== 'object') return writeRecords(context, key, updates);
+  const { found, next, keepsRevision } = only;
+  return writeInPlace(context, { ref: key.ref, lock: key.lock, found, keepsRevision }, next);
 }
 
 /**

@@ -1,13 +1,16 @@
 /** Stores a version that comes from elsewhere: from other drives, or back from a tier. */
-import { assert } from '../../../shared/base/index.js';
-import { withCurrentDrives } from '../../cluster/index.js';
+import { assert, StorageError, sum } from '../../../shared/base/index.js';
+import { withCurrentDrives, type ErasureSet, type Held } from '../../cluster/index.js';
 import { isPurged, tierAloneOf, type Version } from '../../../shared/format/index.js';
-import { locate, lockName, objectRef, setForWrite, withLock, type StoreContext } from '../context.js';
+import { keyVersions } from '../commit/key-versions.js';
+import { SEVERAL_MAX, takesSeveral } from '../commit/several.js';
+import { locate, lockName, objectRef, setForWrite, withLock, type ObjectRef, type StoreContext } from '../context.js';
 import { keepingLock, rejectIfReplacingLocked } from '../locks.js';
 import { objectInfo } from '../object-info.js';
 import type { FoundVersion } from '../read/read-version.js';
 import type { ObjectInfo } from '../types.js';
 import { writeOnlyCopy } from './only-copy.js';
+import { storedBytes } from '../transfer/move-key.js';
 import { StagedCopy, type VersionMetadata } from '../transfer/staged-copy.js';
 import { isSameVersion, overwrittenError, type VersionSource } from '../transfer/version-source.js';
 
@@ -53,17 +56,53 @@ export async function importVersion(
     inPlace === undefined
       ? await setForWrite(context, ref, version.kind === 'object' ? version.size : 0)
       : withCurrentDrives((await findSame()).set);
-  const copy = await StagedCopy.stage(context, { ref, set }, source, signal);
+  await store(context, { ref, set }, [source], async () => [await finalRecord()], signal);
+}
+
+/**
+ * As `importVersion`, for up to `SEVERAL_MAX` versions of one key in one transaction. Throws precondition-failed, and
+ * stores none of them, if the key has one of their IDs or a drive cannot take such a transaction.
+ */
+export async function importVersions(context: StoreContext, sources: readonly VersionSource[]): Promise<void> {
+  const [first] = sources;
+  if (first === undefined) return;
+  const { bucket, key } = first;
+  assert(sources.length <= SEVERAL_MAX, 'one transaction can take the versions');
+  assert(
+    sources.every((source) => source.bucket === bucket && source.key === key),
+    'the versions are of one key',
+  );
+  const ref = objectRef(bucket, key);
+  const versions = sources.map(({ version }) => version);
+  const set = await setForWrite(context, ref, sum(versions.map(storedBytes)));
+  const refusal = (reason: string): StorageError =>
+    new StorageError('precondition-failed', `Cannot import versions of ${bucket}/${key}: ${reason}`, { bucket, key });
+  if (sources.length > 1 && !(await takesSeveral(set.drives))) throw refusal('a node takes only one at a time');
+  await store(context, { ref, set }, sources, async () => {
+    const held = new Set((await keyVersions(context, ref)).map(({ header }) => header.versionId));
+    if (versions.some(({ versionId }) => held.has(versionId))) throw refusal('one of them exists');
+    return versions;
+  });
+}
+
+/** @param finalRecords called under the key's lock */
+async function store(
+  context: StoreContext,
+  { ref, set }: { readonly ref: ObjectRef; readonly set: ErasureSet },
+  sources: readonly VersionSource[],
+  finalRecords: () => Promise<readonly Version[]>,
+  signal?: AbortSignal,
+): Promise<void> {
+  const copy = await StagedCopy.stage(context, { ref, set }, sources, signal);
+  const commit = async (lock: Held): Promise<void> => {
+    const records = await finalRecords();
+    let committed: Promise<void> | undefined;
+    const write = (): Promise<void> => (committed ??= copy.commit(lock, records));
+    for (const record of records)
+      await writeOnlyCopy(context, { ref, set, lock, versionId: record.versionId, record }, write);
+  };
   try {
-    await withLock(
-      context,
-      lockName(ref),
-      async (lock) => {
-        const record = await finalRecord();
-        await writeOnlyCopy(context, { ref, set, lock, versionId, record }, () => copy.commit(lock, record));
-      },
-      signal,
-    );
+    await withLock(context, lockName(ref), commit, signal);
   } finally {
     await copy.discard();
   }

@@ -24,7 +24,7 @@ export async function updateMetadata(
     const laterNs = modTimeNs !== undefined && modTimeNs <= current.modTimeNs ? current.modTimeNs + 1n : modTimeNs;
     const changed: ObjectVersion = { ...current, metaUser, metaSys, modTimeNs: laterNs ?? current.modTimeNs };
     const version = (await options.recorder?.updated(current, changed)) ?? changed;
-    await rewriteVersion(context, { ref, found, lock }, current, version);
+    await rewriteVersion(context, { ref, found, lock }, version);
     return { ...current, ...version };
   });
 }
@@ -33,11 +33,10 @@ export async function updateMetadata(
 export async function rewriteVersion(
   context: StoreContext,
   locked: LockedVersion,
-  current: ObjectVersion,
   version: ObjectVersion,
 ): Promise<void> {
   const { ref, found, lock } = locked;
   const { versionId } = version;
   const copy = { ref, set: found.set, lock, versionId, record: version, staysInPool: true };
-  await writeOnlyCopy(context, copy, () => writeInPlace(context, locked, current, version));
+  await writeOnlyCopy(context, copy, () => writeInPlace(context, locked, version));
 }

@@ -11,21 +11,10 @@ import { findUpload, writeUploadRecord } from '../../../../src/engine/store/mult
 import { updatePoolList } from '../../../../src/engine/store/pools/pool-list.js';
 import { moveKey } from '../../../../src/engine/store/transfer/move-key.js';
 import { body, content, contextOver, finalizeWithMd5 } from '../../../support/drives/test-set.js';
-import { ALL, BUCKET, GIB, TwoPools, WAIT, put, read, snapshot } from './two-pools.js';
+import { ALL, BUCKET, GIB, transition, TwoPools, WAIT, put, read, snapshot } from './two-pools.js';
 import { SETUP } from '../../../support/doubles/held-lock.js';
 
 const LARGE = 1_200_000;
-
-async function transition(store: Store, key: string): Promise<string> {
-  const written = await put(store, key, content(100));
-  const tier = { 'transition-status': 'complete', 'transition-tier': 'COLD', 'transitioned-object': key };
-  const metaSys = new Map(
-    Object.entries(tier).map(([name, value]) => [`x-minio-internal-${name}`, Buffer.from(value)]),
-  );
-  const onTier = { ...written, metaSys };
-  await store.importVersion(exportVersion(store, BUCKET, onTier), { inPlace: () => onTier });
-  return written.versionId;
-}
 
 async function complete(store: Store, key: string, uploadId: string): Promise<Buffer> {
   const { parts } = await store.listParts(BUCKET, key, uploadId);

@@ -4,6 +4,7 @@ import { expect, it, vi } from 'vitest';
 
 import { StorageError } from '../../../../src/shared/base/index.js';
 import { setFor } from '../../../../src/engine/cluster/index.js';
+import { addsVersion, partsOf } from '../../../../src/engine/drive/index.js';
 import { objectRef } from '../../../../src/engine/store/context.js';
 import { moveKey } from '../../../../src/engine/store/transfer/move-key.js';
 import { storeOver } from '../../../support/drives/deployment.js';
@@ -32,7 +33,9 @@ async function latestWithout(pools: TwoPools, offline: number): Promise<unknown>
   return result;
 }
 
-async function moveOneVersion({ deployment }: TwoPools): Promise<void> {
+async function moveOneVersion(pools: TwoPools): Promise<void> {
+  const { deployment } = pools;
+  pools.runOldRelease(1);
   const onMoved = (): never => {
     throw new Error('stopped');
   };
@@ -101,7 +104,7 @@ async function killedMove(pools: TwoPools, count: number, pool = 0): Promise<boo
   return seen.size > count;
 }
 
-/** Leaves the only version in both pools, after the transactions of the mark and of the copy. */
+/** Leaves the versions in both pools, after the transactions of the mark and of the copy. */
 async function killBeforeRemoval(pools: TwoPools, source: number, isDegraded = false): Promise<void> {
   const drive = pools.faulty[source]![0]!;
   if (isDegraded) drive.pretend('offline');
@@ -123,16 +126,42 @@ async function changeWithout(pools: TwoPools, offline: number, change: () => Pro
   return isDone;
 }
 
-it('a move that is killed after any step exposes no older version, and the next move completes it', async () => {
-  for (let count = 1, isKilled = true; isKilled; count++) {
-    await using pools = await begin([1, 2, 3]);
-    isKilled = await killedMove(pools, count);
-    expect(await pools.store.stat(BUCKET, 'key', {})).toMatchObject({ size: 3 });
-    for (const offline of [0, 1]) expect([3, 'read-quorum']).toContain(await latestWithout(pools, offline));
-    expect(await move(pools)).toEqual([]);
-    expect(await latestWithout(pools, 0)).toBe(3);
-  }
-});
+it.each([false, true])(
+  'a move that is killed after any step exposes no older version, and the next move completes it (in batches: %s)',
+  async (isBatched) => {
+    for (let count = 1, isKilled = true; isKilled; count++) {
+      await using pools = await begin([1, 2, 3]);
+      if (!isBatched) pools.runOldRelease(1);
+      isKilled = await killedMove(pools, count);
+      expect(await pools.store.stat(BUCKET, 'key', {})).toMatchObject({ size: 3 });
+      for (const offline of [0, 1]) expect([3, 'read-quorum']).toContain(await latestWithout(pools, offline));
+      expect(await move(pools)).toEqual([]);
+      expect(await latestWithout(pools, 0)).toBe(3);
+    }
+  },
+);
+
+const paint = ({ store }: TwoPools, versionId: string): Promise<unknown> =>
+  store.updateMetadata(BUCKET, 'key', { versionId }, ({ metaUser, metaSys }) => ({
+    metaUser: new Map(metaUser).set('x-amz-meta-color', 'red'),
+    metaSys,
+  }));
+
+const idsOf = async ({ store }: TwoPools): Promise<string[]> =>
+  (await store.keyVersions(BUCKET, 'key')).map(({ header }) => header.versionId);
+
+it.each([0, 1].flatMap((source) => [0, 1].map((deleted) => ({ source, deleted }))))(
+  'after a killed batch out of pool $source and $deleted deletions, a change of the latest version exposes no older one',
+  async ({ source, deleted }) => {
+    await using pools = await begin([1, 2, 3], source);
+    await killBeforeRemoval(pools, source);
+    const ids = await idsOf(pools);
+    for (const versionId of ids.splice(0, deleted)) await pools.store.delete(BUCKET, 'key', { versionId });
+    // The change keeps only one copy of the version.
+    await paint(pools, ids[0]!);
+    for (const offline of [0, 1]) expect([3 - deleted, 'read-quorum']).toContain(await latestWithout(pools, offline));
+  },
+);
 
 it.each([0, 1].flatMap((source) => ['PUT', 'delete marker'].map((write) => ({ source, write }))))(
   'a $write supersedes both copies that a killed move out of pool $source has left',
@@ -157,22 +186,20 @@ it.each([0, 1])(
   },
 );
 
-it.each([
-  ...[0, 1].flatMap((source) => [0, 1].map((offline) => ({ source, offline, isDegraded: false }))),
-  { source: 0, offline: 0, isDegraded: true },
-])(
-  'after a killed move out of pool $source, a metadata change without pool $offline survives the next move (degraded: $isDegraded)',
-  async ({ source, offline, isDegraded }) => {
-    await using pools = await begin([1], source);
+it.each(
+  [
+    ...[0, 1].flatMap((source) => [0, 1].map((offline) => ({ source, offline, isDegraded: false }))),
+    { source: 0, offline: 0, isDegraded: true },
+  ].flatMap((row) => [1, 2].map((count) => ({ ...row, count }))),
+)(
+  'after a killed move out of pool $source, a metadata change without pool $offline survives the next move (degraded: $isDegraded, versions: $count)',
+  async ({ source, offline, isDegraded, count }) => {
+    await using pools = await begin([1, 2].slice(0, count), source);
     await killBeforeRemoval(pools, source, isDegraded);
-    const { store } = pools;
-    const { versionId } = await store.stat(BUCKET, 'key', {});
-    const change = (): Promise<unknown> =>
-      store.updateMetadata(BUCKET, 'key', { versionId }, ({ metaUser, metaSys }) => ({
-        metaUser: new Map(metaUser).set('x-amz-meta-color', 'red'),
-        metaSys,
-      }));
-    const color = async (): Promise<unknown> => (await store.stat(BUCKET, 'key', {})).metaUser.get('x-amz-meta-color');
+    const versionId = (await idsOf(pools)).at(-1)!;
+    const change = (): Promise<unknown> => paint(pools, versionId);
+    const color = async (): Promise<unknown> =>
+      (await pools.store.stat(BUCKET, 'key', { versionId })).metaUser.get('x-amz-meta-color');
     expect(await changeWithout(pools, offline, change)).toBe(true);
     expect(await color()).toBe('red');
     expect(await move(pools, source)).toEqual([]);
@@ -180,9 +207,24 @@ it.each([
   },
 );
 
+it('a PUT does not bring back the metadata that a killed move has left in the source', async () => {
+  await using pools = await begin([1]);
+  await killBeforeRemoval(pools, 0);
+  const [versionId = ''] = await idsOf(pools);
+  expect(await changeWithout(pools, 0, () => paint(pools, versionId))).toBe(true);
+  await put(pools.store, 'key', content(2));
+  expect((await pools.store.stat(BUCKET, 'key', { versionId })).metaUser.get('x-amz-meta-color')).toBe('red');
+});
+
 it('an older version that moves past a failed one is not read as the latest', async () => {
   await using pools = await begin();
-  for (const drive of pools.faulty[1]!) drive.misbehave('stage', { fail: 'drive-full' }, 1);
+  const [newest] = await idsOf(pools);
+  for (const drive of pools.faulty[1]!)
+    vi.spyOn(drive, 'stage').mockImplementation((...request) =>
+      partsOf(request[3]).some((change) => change.kind === 'put' && change.entry.header.versionId === newest)
+        ? Promise.reject(new StorageError('drive-full', 'full'))
+        : drive.inner.stage(...request),
+    );
   expect(await move(pools)).toMatchObject([{ version: { size: 2 } }]);
   expect(await latestWithout(pools, 0)).toBe('read-quorum');
   expect(await pools.store.stat(BUCKET, 'key', {})).toMatchObject({ size: 2 });
@@ -193,9 +235,7 @@ it('moves the older versions first if the source has no space to mark them', asy
   const before = await snapshot(pools.store);
   for (const drive of pools.faulty[0]!)
     vi.spyOn(drive, 'stage').mockImplementation((...request) =>
-      request[3].kind === 'put'
-        ? Promise.reject(new StorageError('drive-full', 'full'))
-        : drive.inner.stage(...request),
+      addsVersion(request[3]) ? Promise.reject(new StorageError('drive-full', 'full')) : drive.inner.stage(...request),
     );
   expect(await move(pools)).toEqual([]);
   expect(await snapshot(pools.only(1))).toEqual(before);

@@ -15,7 +15,7 @@ import {
 } from '../../../../src/shared/format/index.js';
 import { FaultyDrive } from '../../../support/doubles/faulty-drive.js';
 import { FreshDeployment, poolOf, storeOver } from '../../../support/drives/deployment.js';
-import { body, contextOver, finalizeWithMd5, md5 } from '../../../support/drives/test-set.js';
+import { body, content, contextOver, finalizeWithMd5, md5 } from '../../../support/drives/test-set.js';
 
 export const BUCKET = 'bucket';
 export const ALL = { prefix: '', delimiter: '', after: '', limit: 1000 };
@@ -69,6 +69,17 @@ export class TwoPools implements AsyncDisposable {
 
   has(pool: number, key: string): boolean {
     return this.paths(pool).some((path) => existsSync(join(path, BUCKET, key, 'xl.meta')));
+  }
+
+  /** Makes a pool's drives report what those of a node of release 0.6 do, which take one version per transaction. */
+  runOldRelease(pool: number): void {
+    for (const drive of this.faulty[pool]!) {
+      const info = drive.info.bind(drive);
+      drive.info = async () => {
+        const { takesSeveral: _, ...old } = await info();
+        return old;
+      };
+    }
   }
 
   moves(): Promise<PoolMoves> {
@@ -129,6 +140,18 @@ export function put(
   options: Partial<Parameters<Store['put']>[3]> = {},
 ): Promise<ObjectInfo> {
   return store.put(BUCKET, key, body(bytes), { metaUser: new Map(), finalize: finalizeWithMd5, ...options });
+}
+
+/** Writes a version whose data is on a tier, under the name `remote`, and returns its ID. */
+export async function transition(store: Store, key: string, remote = key): Promise<string> {
+  const written = await put(store, key, content(100));
+  const tier = { 'transition-status': 'complete', 'transition-tier': 'COLD', 'transitioned-object': remote };
+  const metaSys = new Map(
+    Object.entries(tier).map(([name, value]) => [`x-minio-internal-${name}`, Buffer.from(value)]),
+  );
+  const onTier = { ...written, metaSys };
+  await store.importVersion(exportVersion(store, BUCKET, onTier), { inPlace: () => onTier });
+  return written.versionId;
 }
 
 export async function read(store: Store, key: string): Promise<Buffer> {

@@ -1,0 +1,14 @@
+/** Whether one lookup stands for all versions of a key. */
+import type { ErasureSet } from '../../cluster/index.js';
+import { setsOf, type ObjectRef, type StoreContext } from '../context.js';
+import { outcomeOf } from '../outcomes.js';
+import { findIn } from './superseded-mark.js';
+
+/** True if every other pool responds that it lacks the key, and no move out of this pool can have begun a copy. */
+export async function isOnlyPool(context: StoreContext, ref: ObjectRef, { poolIndex }: ErasureSet): Promise<boolean> {
+  const others = setsOf(context, ref).filter((set) => set.poolIndex !== poolIndex);
+  if (others.length === 0) return true;
+  const outcomes = await Promise.all(others.map((other) => outcomeOf(findIn(context, ref, other, undefined))));
+  const isMoving = (await context.leavingPools()).has(poolIndex);
+  return !isMoving && outcomes.every((outcome) => outcome.ok && outcome.value === undefined);
+}
