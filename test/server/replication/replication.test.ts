@@ -4,6 +4,7 @@ import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { legalHoldDocument, retentionDocument } from '../../../src/shared/bucket/index.js';
 import { loadAdmin, md5Header } from '../../../src/shared/client/index.js';
+import { LocalDrive } from '../../../src/engine/drive/index.js';
 import { inspectVersion } from '../../../src/server/replication/transfer/inspect.js';
 import { startServer, type RunningServer } from '../../../src/server/main/index.js';
 import { temporaryFolder } from '../../support/folders.js';
@@ -108,6 +109,27 @@ describe('a rule', () => {
     await converged();
     expect(await b.keys(bucket)).toEqual(['hidden', 'note']);
     await a.call({ method: 'GET', bucket, query: { 'replication-check': '' } });
+  });
+
+  it('records the versions and deletions of a long history together', async () => {
+    const ids: string[] = [];
+    for (let i = 0; i < 30; i++) ids.push(await (i % 10 === 5 ? a.mark(bucket, 'key') : a.put(bucket, 'key', `${i}`)));
+    const stage = vi.spyOn(LocalDrive.prototype, 'stage');
+    onTestFinished(() => stage.mockRestore());
+    const batchedKinds = (): string[] =>
+      stage.mock.calls.flatMap(([, , , change]) => (change.kind === 'several' ? change.changes[0]!.kind : []));
+    await a.replicate(bucket, link.address);
+    await converged();
+    expect(batchedKinds()).toContain('put');
+    for (const versionId of [ids[0], ids[29]]) expect(await a.statusOf(bucket, 'key', versionId)).toBe('COMPLETED');
+
+    await a.s3.deleteMany(
+      bucket,
+      ids.slice(1).map((versionId) => ({ key: 'key', versionId })),
+    );
+    await converged();
+    expect(await b.contents(bucket)).toMatchObject([{ versionId: ids[0] }]);
+    expect(batchedKinds()).toContain('remove');
   });
 
   it('sends to each target what its rule with the highest priority selects', async () => {

@@ -61,6 +61,12 @@ import { syncReplica, type SyncOutcome } from './version-sync.js';
 
 /** A change that has waited this long may have been overtaken by one on the target. */
 const LATE_MS = 2000;
+/**
+ * Versions that were sent are recorded together, because each transaction rewrites the key's whole history. That
+ * happens before the next transfer once the first of them has waited this long, or if the next one has this size.
+ */
+const UNRECORDED_MS_MAX = 2000;
+const LONG_TRANSFER_BYTES = 16 * 1024 * 1024;
 
 export interface KeyFailure {
   readonly message: string;
@@ -116,6 +122,24 @@ export interface KeyRequest {
   readonly tagChecks?: readonly ReplacedTags[] | undefined;
 }
 
+/** A version that the target now has. */
+interface Sent {
+  readonly work: PendingVersion;
+  readonly outcome: SyncOutcome;
+  readonly etag: string | undefined;
+  /** By the monotonic clock. */
+  readonly atMs: number;
+}
+
+/** The result of recording a sent version. */
+interface Success {
+  readonly next: Version | 'remove' | undefined;
+  /** False if the target still lacks something of the version. */
+  readonly isComplete: boolean;
+  /** The ARNs of the targets that need the key again. */
+  readonly needed: readonly string[];
+}
+
 export class KeySync {
   readonly #done = { count: 0, bytes: 0 };
   readonly #remaining = { count: 0, bytes: 0, sinceMs: Infinity };
@@ -125,6 +149,7 @@ export class KeySync {
   #hasAppended = false;
   /** The target lacked the previous version. */
   #wasSent = false;
+  readonly #unrecorded: Sent[] = [];
 
   constructor(
     private readonly options: KeySyncOptions,
@@ -197,6 +222,7 @@ export class KeySync {
       const isExtra = isResynced || this.#isSuperseded(version);
       const work = pending.get(version.versionId) ?? (isExtra ? { version, sinceMs: clock.now() } : undefined);
       if (work === undefined) continue;
+      if (this.#isRecordDue(work)) await this.#recordSent(settings);
       const failure: KeyFailure | undefined = isStopped ? undefined : await this.#sendOne(settings, work);
       if (isStopped) this.#keep(work);
       this.#failure ??= failure;
@@ -204,6 +230,16 @@ export class KeySync {
       const holdsOrder = this.#isPlain && remoteVersionOf(version, arn) === undefined;
       isStopped ||= failure !== undefined && (!failure.isRejection || holdsOrder);
     }
+    await this.#recordSent(settings);
+  }
+
+  /** A plain target would get a second copy of a version whose remote ID a crash has lost, so those never wait. */
+  #isRecordDue(next: PendingVersion): boolean {
+    const [oldest] = this.#unrecorded;
+    if (oldest === undefined) return false;
+    const { clock, destination } = this.options;
+    const mayTakeLong = destination.isThrottled === true || sizeOf(next.version) >= LONG_TRANSFER_BYTES;
+    return this.#isPlain || mayTakeLong || clock.monotonicMs() - oldest.atMs >= UNRECORDED_MS_MAX;
   }
 
   #isFirstAttempt(version: Version): boolean {
@@ -238,6 +274,7 @@ export class KeySync {
       // It was deleted or replaced while it was read, and that change has queued the key again.
       if (isStorageError(error, 'object-not-found', 'version-not-found', 'delete-marker', 'precondition-failed'))
         return undefined;
+      await this.#recordSent(settings);
       this.#keep(work);
       const status = isPurged(version.metaSys) ? purgeStatusOf(version, arn) : statusOf(version, arn);
       if (status !== 'FAILED' && !destination.signal.aborted) {
@@ -246,15 +283,54 @@ export class KeySync {
       }
       return failureOf(error);
     }
-    if (await this.#recordSuccess(settings, version, outcome)) {
+    this.#unrecorded.push({ work, outcome, etag: object?.etag, atMs: clock.monotonicMs() });
+    return undefined;
+  }
+
+  /** Throws if a record could not be stored, after the others have been reported. */
+  async #recordSent(settings: BucketSettings): Promise<void> {
+    const { store, bucket, arn, counts, onOutcome, onPending } = this.options;
+    const { key } = this.request;
+    const all = this.#unrecorded.splice(0);
+    const changed = all.filter(
+      ({ work: { version }, outcome }) =>
+        outcome.wasSent || isPendingFor(version, arn) || statusOf(version, arn) !== 'COMPLETED',
+    );
+    const successes = new Map<Sent, Success>();
+    let failure: PromiseRejectedResult | undefined;
+    if (changed.length > 0) {
+      // Read again, because a rule may have been added during the transfers.
+      const arns = replicationRules(await store.bucketSettings(bucket)).map((rule) => rule.arn);
+      const updates = changed.map((sent) =>
+        store.records.update(bucket, key, sent.work.version.versionId, (found) => {
+          const success = this.#successOf(settings, arns, sent, found);
+          successes.set(sent, success);
+          return success.next;
+        }),
+      );
+      const results = await Promise.allSettled(updates);
+      for (const [index, sent] of changed.entries()) {
+        const result = results[index];
+        if (result?.status !== 'rejected') continue;
+        successes.set(sent, { next: undefined, isComplete: false, needed: [] });
+        failure ??= result;
+      }
+    }
+    for (const one of new Set([...successes.values()].flatMap(({ needed }) => needed)))
+      if (one !== arn) onPending(one, key);
+    for (const sent of all) {
+      const { version } = sent.work;
+      if (successes.get(sent)?.isComplete === false) {
+        this.#keep(sent.work);
+        continue;
+      }
       this.#done.count++;
       this.#done.bytes += sizeOf(version);
-      if (outcome.wasSent || isPendingFor(version, arn)) {
-        counts.replicated({ count: 1, bytes: sizeOf(version) });
-        await onOutcome({ bucket, key, version, etag: object?.etag, isFailed: false });
-      }
-    } else this.#keep(work);
-    return undefined;
+      if (!sent.outcome.wasSent && !isPendingFor(version, arn)) continue;
+      counts.replicated({ count: 1, bytes: sizeOf(version) });
+      await onOutcome({ bucket, key, version, etag: sent.etag, isFailed: false });
+    }
+    if (failure !== undefined) throw failure.reason;
   }
 
   async #send(settings: BucketSettings, version: Version, object: OutgoingObject | undefined): Promise<SyncOutcome> {
@@ -310,52 +386,50 @@ export class KeySync {
   }
 
   async #confirm({ versionId, modTimeNs }: Version): Promise<Version> {
-    const versions = await this.options.store.records.ofKey(this.options.bucket, this.request.key);
-    const entry = versions.find(({ header }) => header.versionId === versionId && header.modTimeNs === modTimeNs);
-    if (entry === undefined) throw new StorageError('version-not-found', `The version ${versionId} was deleted`);
-    return decodeVersion(entry);
+    const version = await this.options.store.records.find(this.options.bucket, this.request.key, versionId);
+    if (version?.modTimeNs !== modTimeNs)
+      throw new StorageError('version-not-found', `The version ${versionId} was deleted`);
+    return version;
   }
 
-  /** Returns false where the target still lacks something of the version. */
-  async #recordSuccess(settings: BucketSettings, sent: Version, outcome: SyncOutcome): Promise<boolean> {
-    const { store, bucket, arn, clock } = this.options;
-    const { key } = this.request;
-    const remoteId = this.#isPlain ? outcome.versionId : undefined;
-    const isRecorded = !isPendingFor(sent, arn) && statusOf(sent, arn) === 'COMPLETED';
-    if (isRecorded && !outcome.wasSent) return true;
-    let isComplete = true;
-    // Read again, because a rule may have been added during the transfer.
-    const arns = replicationRules(await store.bucketSettings(bucket)).map((rule) => rule.arn);
+  /**
+   * @param arns of the bucket's current rules
+   * @param found the version's record under the key's lock
+   */
+  #successOf(
+    settings: BucketSettings,
+    arns: readonly string[],
+    { work: { version: sent }, outcome }: Sent,
+    found: Version | undefined,
+  ): Success {
+    const { arn, clock, destination } = this.options;
     const repeated = outcome.mayHaveSpread === true ? siteArns(settings).filter((one) => one !== arn) : [];
+    if (found === undefined) {
+      // The target's own deletion may have overtaken this copy, which must not survive there alone.
+      const mayBeOvertaken = outcome.wasSent && !this.#isPlain && (isPendingFor(sent, arn) || isReplica(sent));
+      const next = mayBeOvertaken ? afterDeletion(settings, this.request.key, sent, msToNs(clock.now())) : undefined;
+      return { next, isComplete: next === undefined, needed: repeated };
+    }
+    const remoteId = this.#isPlain ? outcome.versionId : undefined;
     const transfer = {
       sent,
       arn,
-      isMinio: !this.#isPlain && !isMts(this.options.destination),
+      isMinio: !this.#isPlain && !isMts(destination),
       isSite: siteArns(settings).includes(arn),
       keepsOtherTags: outcome.keepsOtherTags === true,
     };
-    let checked: string[] = [];
-    await store.records.update(bucket, key, sent.versionId, (found) => {
-      if (found === undefined) {
-        // The target's own deletion may have overtaken this copy, which must not survive there alone.
-        const mayBeOvertaken = outcome.wasSent && !this.#isPlain && (isPendingFor(sent, arn) || isReplica(sent));
-        const tombstone = mayBeOvertaken ? afterDeletion(settings, key, sent, msToNs(clock.now())) : undefined;
-        isComplete = tombstone === undefined;
-        return tombstone;
-      }
-      const current = remoteId === undefined ? afterTransfer(found, transfer) : withRemoteVersion(found, arn, remoteId);
-      if (!isUnchanged(sent, current)) {
-        isComplete = false;
-        return current === found ? undefined : current;
-      }
-      const completed = this.#withStatus(withoutFormerTargets(current, arns), 'COMPLETED');
-      let next = afterLastTransfer(sent, completed);
-      checked = next === completed ? [] : arns.filter((one) => isPendingFor(next, one));
-      for (const one of repeated) next = withPurgeStatus(next, one, 'PENDING', msToNs(clock.now()));
-      return isPurged(next.metaSys) && !awaitsDeletion(settings, next) ? 'remove' : next;
-    });
-    for (const one of new Set([...repeated, ...checked])) if (one !== arn) this.options.onPending(one, key);
-    return isComplete && !checked.includes(arn);
+    const current = remoteId === undefined ? afterTransfer(found, transfer) : withRemoteVersion(found, arn, remoteId);
+    if (!isUnchanged(sent, current))
+      return { next: current === found ? undefined : current, isComplete: false, needed: repeated };
+    const completed = this.#withStatus(withoutFormerTargets(current, arns), 'COMPLETED');
+    let next = afterLastTransfer(sent, completed);
+    const checked = next === completed ? [] : arns.filter((one) => isPendingFor(next, one));
+    for (const one of repeated) next = withPurgeStatus(next, one, 'PENDING', msToNs(clock.now()));
+    return {
+      next: isPurged(next.metaSys) && !awaitsDeletion(settings, next) ? 'remove' : next,
+      isComplete: !checked.includes(arn),
+      needed: [...repeated, ...checked],
+    };
   }
 
   /** Changes the record unless the version has changed since it was read. */
