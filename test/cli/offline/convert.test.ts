@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { silentLog } from '../../../src/shared/base/index.js';
 import { settingsOf } from '../../../src/shared/bucket/index.js';
@@ -12,10 +12,13 @@ import { findName, type BucketDocumentName } from '../../../src/shared/format/in
 import { sealPayload } from '../../../src/shared/encoding/index.js';
 import { convertDrives } from '../../../src/cli/offline/convert/index.js';
 import { openSource, openTarget } from '../../../src/cli/offline/convert/open-drives.js';
+import { LocalDrive } from '../../../src/engine/drive/index.js';
 import type { Store } from '../../../src/engine/store/index.js';
 import { ofFixture, unpackFixture, type Fixture } from '../../support/fixtures/fixture.js';
 import { snapshotOf } from '../../support/fixtures/snapshot.js';
 import { contentKeys } from '../../support/fixtures/content-keys.js';
+import { body, content, finalizeWithMd5 } from '../../support/drives/test-set.js';
+import { snapshot } from '../../engine/store/pools/two-pools.js';
 import { convertListener } from '../../support/doubles/convert-listener.js';
 
 let root: string;
@@ -185,6 +188,50 @@ it('does not copy data that fails to match its ETag', async () => {
   } finally {
     await opened.close();
   }
+});
+
+describe('a key with many versions', () => {
+  const SIZES = Array.from({ length: 40 }, (_, i) => (i % 10 === 3 ? 70_000 : i));
+
+  async function using<T>(name: string, work: (store: Store) => Promise<T>): Promise<T> {
+    const opened = await openTarget([join(root, name)], silentLog);
+    return work(opened.store).finally(() => opened.close());
+  }
+
+  /** Returns the snapshot of the source, in which the version of `wrongSize` does not match its ETag. */
+  function fill(wrongSize?: number): Promise<object[]> {
+    return using('old{1...4}', async (store) => {
+      await store.makeBucket('bucket', { versioning: 'enabled' });
+      for (const size of SIZES) {
+        const finalize = size === wrongSize ? () => ({ etag: '0'.repeat(32) }) : finalizeWithMd5;
+        await store.put('bucket', 'key', body(content(size, size + 1)), { metaUser: new Map(), finalize });
+        if (size === 20) await store.delete('bucket', 'key', {});
+      }
+      return snapshot(store);
+    });
+  }
+
+  const convert = (): ReturnType<typeof run> => run({ layout: [join(root, 'old{1...4}')] }, join(root, 'new{1...4}'));
+
+  it('is read a few times and written in one transaction', async () => {
+    const before = await fill();
+    const [stage, read] = [vi.spyOn(LocalDrive.prototype, 'stage'), vi.spyOn(LocalDrive.prototype, 'readXlMeta')];
+    onTestFinished(() => void vi.restoreAllMocks());
+    expect(await convert()).toMatchObject({ failures: [], doneCount: 41, foundCount: 0 });
+    expect(stage.mock.calls.filter(([, volume]) => volume === 'bucket')).toHaveLength(4);
+    expect(read.mock.calls.filter(([volume]) => volume === 'bucket').length).toBeLessThan(30);
+    expect(await using('new{1...4}', snapshot)).toEqual(before);
+  });
+
+  it('is converted except for a version that is damaged, and the next run finds the others', async () => {
+    const before = await fill(17);
+    // Without a spare shard, nothing vouches for data that differs from its ETag.
+    for (const drive of ['old1', 'old2']) rmSync(join(root, drive, 'bucket/key'), { recursive: true });
+    const failures = [{ reason: expect.stringContaining('ETag') as string }];
+    expect(await convert()).toMatchObject({ failures, doneCount: 40, foundCount: 0 });
+    expect(await convert()).toMatchObject({ failures, doneCount: 40, foundCount: 40 });
+    expect(await using('new{1...4}', snapshot)).toEqual(before.filter((one) => !('size' in one && one.size === 17)));
+  });
 });
 
 /** Bucket and key of an object of one PUT with contents. */

@@ -8,26 +8,33 @@ import {
   etagOf,
   exportVersion,
   requireOnDrives,
+  SEVERAL_MAX,
   type ObjectInfo,
+  type ObjectStore,
   type Store,
   type VersionInfo,
   type VersionSource,
 } from '../../../engine/store/index.js';
 import { counted, type OnBytes } from '../content/counted.js';
 import type { SourceStore } from './open-drives.js';
-import { ALREADY_CONFIGURED, occupied, type ConvertTarget, type SettingNote } from './target.js';
+import {
+  ALREADY_CONFIGURED,
+  occupied,
+  sizeOf,
+  type ConvertTarget,
+  type KeyTarget,
+  type SettingNote,
+} from './target.js';
+
+/** Of a batch of several versions, whose inline shards are in memory until its commit. */
+const BATCH_BYTES_MAX = 32 * 1024 * 1024;
 
 export function drivesTarget(source: SourceStore, target: Store): ConvertTarget {
   return {
     passCount: 1,
     beginBucket: (bucket, settings) => importBucket(target, bucket, settings),
     endBucket: () => Promise.resolve(),
-    key: (bucket) => ({
-      take: async (version, onBytes) => ({
-        isFound: await takeVersion(version, { source, target, bucket, onBytes }),
-        differences: [],
-      }),
-    }),
+    key: (bucket, _, versions) => openKey({ source, target, bucket }, versions),
   };
 }
 
@@ -43,31 +50,103 @@ async function importBucket(target: Store, bucket: string, settings: BucketSetti
     .map(([document]) => ({ bucket, document, reason: ALREADY_CONFIGURED }));
 }
 
-interface Work {
+interface Stores {
   readonly source: SourceStore;
   readonly target: Store;
   readonly bucket: string;
-  readonly onBytes: OnBytes;
+}
+
+/** The readers of one key. */
+interface KeyStores extends Stores {
+  readonly from: Pick<ObjectStore, 'open'>;
+  readonly copies: Pick<ObjectStore, 'stat' | 'open'>;
+}
+
+/** @param versions newest first */
+async function openKey(stores: Stores, versions: readonly VersionInfo[]): Promise<KeyTarget> {
+  const { source, target, bucket } = stores;
+  const key = versions[0]?.key ?? '';
+  if (versions.length <= 1) return new KeyImport({ ...stores, from: source, copies: target }, []);
+  try {
+    const held = new Set((await target.keyVersions(bucket, key)).map(({ header }) => header.versionId));
+    const from = (await source.readHistory?.(bucket, key)) ?? source;
+    const copies = held.size === 0 ? target : await target.readHistory(bucket, key);
+    const missing = versions.filter(({ versionId }) => !held.has(versionId));
+    return new KeyImport({ ...stores, from, copies }, missing);
+  } catch (error) {
+    if (!isStorageError(error)) throw error;
+    // Each version then reports the error as its own failure.
+    return new KeyImport({ ...stores, from: source, copies: target }, []);
+  }
+}
+
+/** Imports the versions that the target lacks in batches, because each transaction rewrites the key's whole history. */
+class KeyImport implements KeyTarget {
+  readonly #imported = new Set<VersionInfo>();
+  /** The most versions in the next batch. It halves when a batch fails, until the version at fault is alone. */
+  #batchLimit = SEVERAL_MAX;
+
+  /** @param missing the versions that the target is known to lack and that no batch has taken yet, newest first */
+  constructor(
+    private readonly stores: KeyStores,
+    private readonly missing: VersionInfo[],
+  ) {}
+
+  async take(version: VersionInfo, onBytes: OnBytes): ReturnType<KeyTarget['take']> {
+    if (this.missing.at(-1) === version) await this.#importBatch();
+    const isFound = !this.#imported.has(version) && (await takeVersion(version, this.stores, onBytes));
+    return { isFound, differences: [] };
+  }
+
+  /** Imports the oldest missing versions, or leaves the oldest one to `takeVersion`. */
+  async #importBatch(): Promise<void> {
+    for (let batch = this.#nextBatch(); batch.length > 1; batch = this.#nextBatch()) {
+      try {
+        await this.stores.target.importVersions(batch.map((version) => sourceOf(version, this.stores)));
+      } catch (error) {
+        if (!isStorageError(error) || error.code === 'aborted') throw error;
+        this.#batchLimit = Math.floor(batch.length / 2);
+        continue;
+      }
+      for (const version of batch) this.#imported.add(version);
+      this.missing.length -= batch.length;
+      this.#batchLimit = Math.min(2 * this.#batchLimit, SEVERAL_MAX);
+      return;
+    }
+    this.missing.pop();
+    this.#batchLimit = Math.max(this.#batchLimit, 2);
+  }
+
+  #nextBatch(): VersionInfo[] {
+    let bytes = 0;
+    const oldest = this.missing.slice(-this.#batchLimit).reverse();
+    return oldest.filter((version) => (bytes += sizeOf(version)) <= BATCH_BYTES_MAX);
+  }
 }
 
 /** Returns true if the version already existed. */
-async function takeVersion(version: VersionInfo, { source, target, bucket, onBytes }: Work): Promise<boolean> {
-  const stored = exportVersion(source, bucket, version);
-  const exported: VersionSource = { ...stored, read: (range) => counted(stored.read(range), onBytes) };
-  const found = await findCopy(target, bucket, version);
-  if (version.kind === 'delete-marker') {
-    if (found === undefined) await target.importVersion(exported);
-    return found !== undefined;
-  }
-  if (found === undefined || found === 'marker' || !hasSameMetadata(found, version)) {
-    requireOnDrives(version);
-    await target.importVersion(withEtagCheck({ ...exported, version }, source));
+async function takeVersion(version: VersionInfo, stores: KeyStores, onBytes: OnBytes): Promise<boolean> {
+  const { from, copies, target, bucket } = stores;
+  const found = await findCopy(copies, bucket, version);
+  if (found !== undefined && version.kind === 'delete-marker') return true;
+  if (typeof found !== 'object' || version.kind === 'delete-marker' || !hasSameMetadata(found, version)) {
+    await target.importVersion(sourceOf(version, stores, onBytes));
     return false;
   }
   const all = { start: 0, length: version.size };
-  if ((await digestOf(exportVersion(target, bucket, found).read(all))) !== (await digestOf(exported.read(all))))
+  const written = counted(exportVersion(from, bucket, version).read(all), onBytes);
+  if ((await digestOf(exportVersion(copies, bucket, found).read(all))) !== (await digestOf(written)))
     throw new StorageError('checksum-mismatch', 'the data read back from the target does not match the data written');
   return true;
+}
+
+/** Throws if the version's data is not on the source's drives. */
+function sourceOf(version: VersionInfo, { source, from, bucket }: KeyStores, onBytes?: OnBytes): VersionSource {
+  const stored = exportVersion(from, bucket, version);
+  if (version.kind === 'delete-marker') return stored;
+  requireOnDrives(version);
+  const read: VersionSource['read'] = onBytes ? (range) => counted(stored.read(range), onBytes) : stored.read;
+  return withEtagCheck({ ...stored, version, read }, source);
 }
 
 /** Fails the import before its commit if the bytes do not match the ETag. An import reads each range once, in order. */
@@ -107,7 +186,7 @@ function hasSameMetadata(found: ObjectInfo, wanted: ObjectInfo): boolean {
 
 /** The target's copy of a version. Throws precondition-failed if another write has the same key and version ID. */
 async function findCopy(
-  target: Store,
+  target: Pick<ObjectStore, 'stat'>,
   bucket: string,
   version: VersionInfo,
 ): Promise<ObjectInfo | 'marker' | undefined> {

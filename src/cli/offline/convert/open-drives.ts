@@ -28,6 +28,8 @@ import { loadServer } from '../format/server-setup.js';
 export interface SourceStore extends Pick<ObjectStore, 'listBuckets' | 'bucketSettings' | 'open' | 'listVersions'> {
   /** True if a version has more shards than needed and all are consistent; never true without shards. */
   isConsistent?(bucket: string, key: string, versionId: string): Promise<boolean>;
+  /** Absent for an FS drive, which has no versions. */
+  readonly readHistory?: Store['readHistory'];
 }
 
 interface OpenedStore<T> {
@@ -70,6 +72,7 @@ export async function openSource(paths: readonly string[], log: Log): Promise<Op
       bucketSettings: (bucket) => store.bucketSettings(bucket),
       open: (bucket, key, options) => store.open(bucket, key, options),
       listVersions: (bucket, options) => store.listVersions(bucket, options),
+      readHistory: (bucket, key) => store.readHistory(bucket, key),
       isConsistent: (bucket, key, versionId) => isConsistent(store, bucket, key, versionId),
     },
   };

@@ -5,13 +5,13 @@
  */
 import type { BucketSettings } from '../../../shared/bucket/index.js';
 import { createHash } from 'node:crypto';
-import { errorMessage, forEachParallel, isStorageError, StorageError } from '../../../shared/base/index.js';
+import { errorMessage, forEachParallel, isStorageError, Slots, StorageError, sum } from '../../../shared/base/index.js';
 import { ConnectionError } from '../../../shared/client/index.js';
 import { withoutTier } from '../../../shared/format/index.js';
 import type { TransferTotals } from '../../operations/index.js';
 import type { VersionInfo } from '../../../engine/store/index.js';
 import type { SourceStore } from './open-drives.js';
-import type { ConvertTarget, Difference, SettingNote } from './target.js';
+import { sizeOf, type ConvertTarget, type Difference, type SettingNote } from './target.js';
 
 export interface ConvertTotals {
   bucketCount: number;
@@ -44,7 +44,10 @@ export interface ConvertListener {
   onDifference(difference: ConvertDifference): void;
 }
 
-const KEYS_AT_ONCE = 4;
+/** Small keys share syncs and messages to the drives. Large ones gain nothing from that, and each holds buffers. */
+const KEYS_AT_ONCE = 32;
+const LARGE_KEYS_AT_ONCE = 4;
+const LARGE_BYTES = 1024 * 1024;
 const PAGE_SIZE = 1000;
 
 interface Counted {
@@ -64,7 +67,7 @@ export async function countSource(source: SourceStore, signal: AbortSignal): Pro
       totals.versionCount += versions.length;
       for (const version of versions) {
         const { key, versionId, kind, modTimeNs } = version;
-        const size = kind === 'object' ? version.size : 0;
+        const size = sizeOf(version);
         totals.sizeBytes += size;
         hash.update(`${JSON.stringify([key, versionId, kind, String(modTimeNs), size])}\n`);
       }
@@ -93,12 +96,15 @@ export async function convert(
     differences: new Map<Difference, number>(),
     notes: [] as SettingNote[],
   };
+  const largeKeys = new Slots(LARGE_KEYS_AT_ONCE);
   for (const { name } of await source.listBuckets()) {
     const settings = await source.bucketSettings(name);
     outcome.notes.push(...(await target.beginBucket(name, settings)));
-    await forEachParallel(keysOf(source, name, signal), KEYS_AT_ONCE, (versions) =>
-      convertKey(versions, { target, bucket: name, settings, totals, listener, outcome }),
-    );
+    await forEachParallel(keysOf(source, name, signal), KEYS_AT_ONCE, (versions) => {
+      const work = (): Promise<void> =>
+        convertKey(versions, { target, bucket: name, settings, totals, listener, outcome }, signal);
+      return sum(versions.map(sizeOf)) < LARGE_BYTES ? work() : largeKeys.run(work);
+    });
     await target.endBucket(name);
   }
   return outcome;
@@ -117,11 +123,13 @@ interface KeyWork {
 async function convertKey(
   versions: readonly VersionInfo[],
   { target, bucket, settings, totals, listener, outcome }: KeyWork,
+  signal: AbortSignal,
 ): Promise<void> {
+  stopIfAborted(signal);
   const { progress } = listener;
   const keyTarget = await target.key(bucket, settings, versions);
   for (const version of [...versions].reverse()) {
-    const file = { name: `${bucket}/${version.key}`, sizeBytes: version.kind === 'object' ? version.size : 0 };
+    const file = { name: `${bucket}/${version.key}`, sizeBytes: sizeOf(version) };
     try {
       const { isFound, differences } = await progress.whileReading(file, target.passCount, (onBytes) =>
         keyTarget.take(version, onBytes),
@@ -145,6 +153,11 @@ async function convertKey(
   }
 }
 
+function stopIfAborted(signal: AbortSignal): void {
+  if (signal.aborted)
+    throw new StorageError('aborted', 'The conversion was interrupted; run the same command again to resume');
+}
+
 /** All versions of each key in turn. */
 async function* keysOf(
   source: SourceStore,
@@ -154,8 +167,7 @@ async function* keysOf(
   let marker: { after: string; afterVersionId?: string } = { after: '' };
   let current: VersionInfo[] = [];
   for (;;) {
-    if (signal.aborted)
-      throw new StorageError('aborted', 'The conversion was interrupted; run the same command again to resume');
+    stopIfAborted(signal);
     const page = await source.listVersions(bucket, { prefix: '', delimiter: '', limit: PAGE_SIZE, ...marker });
     for (const version of page.versions) {
       if (current.length > 0 && current[0]?.key !== version.key) {

@@ -38,6 +38,8 @@ export interface ConvertTarget {
   key(bucket: string, settings: BucketSettings, versions: readonly VersionInfo[]): KeyTarget | Promise<KeyTarget>;
 }
 
+export const sizeOf = (version: VersionInfo): number => (version.kind === 'object' ? version.size : 0);
+
 /** The error for a version whose key and ID are taken on the target. */
 export function occupied({ bucket, key }: { readonly bucket: string; readonly key: string }): StorageError {
   return new StorageError(
