@@ -1,8 +1,15 @@
 /** The expire job and its dry run. The latest version of a key decides which of its versions are deleted. */
-import { isStorageError, StorageError } from '../../shared/base/index.js';
+import { forEachParallel, getOrInsert, isStorageError, StorageError } from '../../shared/base/index.js';
 import { awaitsReplication, isLocked, keptUntilMs, lockOf, lockText, removalEvent } from '../../shared/bucket/index.js';
-import { decodeVersion, isHidden, nsToMs, NULL_VERSION_ID, type Version } from '../../shared/format/index.js';
-import type { VersionInfo } from '../../engine/store/index.js';
+import {
+  decodeVersion,
+  isHidden,
+  nsToMs,
+  NULL_VERSION_ID,
+  type Version,
+  type XlVersionEntry,
+} from '../../shared/format/index.js';
+import { SEVERAL_MAX, type DeleteOptions, type VersionInfo } from '../../engine/store/index.js';
 import type { ExpireDefinition } from './definition/definition.js';
 import { ruleFor } from './filter.js';
 import { byKey, localLister } from './keys.js';
@@ -34,8 +41,13 @@ function doomed(definition: ExpireDefinition, versions: readonly VersionInfo[], 
 export function expire(run: Run<ExpireDefinition>): Promise<void> {
   const { definition, startedMs } = run.options;
   return run.walkLocal(async ({ versions }) => {
-    for (const version of doomed(definition, versions, startedMs))
-      await run.attempt(itemOf(version), () => deleteVersion(run, version));
+    const attempt = (version: VersionInfo): Promise<void> =>
+      run.attempt(itemOf(version), () => deleteVersion(run, version));
+    const older = doomed(definition, versions, startedMs);
+    const latest = older.at(-1) === versions[0] ? older.pop() : undefined;
+    // Concurrent deletions of a key share a transaction. The latest version may only go when no other is left.
+    await forEachParallel(older, SEVERAL_MAX, attempt);
+    if (latest !== undefined) await attempt(latest);
   });
 }
 
@@ -44,7 +56,8 @@ async function deleteVersion(run: Run<ExpireDefinition>, version: VersionInfo): 
   const { bucket } = definition;
   const { key, versionId } = version;
   try {
-    const precondition = (current: VersionInfo | undefined): Promise<void> => requireDoomed(run, version, current);
+    const precondition: DeleteOptions['precondition'] = async (current, versions) =>
+      requireDoomed(run, version, current, historyOf(await versions()));
     // As on MinIO, and like lifecycle expiration, the deletion is not replicated.
     const result = await tools.store.delete(bucket, key, { versionId, precondition, isLocal: true });
     const { user: principal, client } = starter.delegation;
@@ -64,16 +77,32 @@ async function deleteVersion(run: Run<ExpireDefinition>, version: VersionInfo): 
   }
 }
 
+/** The versions of a key that clients see, newest first, and the position of each ID among them. */
+interface History {
+  readonly entries: readonly XlVersionEntry[];
+  readonly positions: ReadonlyMap<string, number>;
+}
+
+/** The deletions of one transaction get the same list of versions. */
+const histories = new WeakMap<readonly XlVersionEntry[], History>();
+
+function historyOf(versions: readonly XlVersionEntry[]): History {
+  return getOrInsert(histories, versions, () => {
+    const entries = versions.filter((entry) => !isHidden(entry));
+    return { entries, positions: new Map(entries.map(({ header }, index) => [header.versionId, index])) };
+  });
+}
+
 /** Decides again under the key's lock. The store itself refuses a locked version. */
 async function requireDoomed(
   run: Run<ExpireDefinition>,
   listed: VersionInfo,
   current: VersionInfo | undefined,
+  { entries, positions }: History,
 ): Promise<void> {
   const { tools, definition, starter, startedMs } = run.options;
   const { key, versionId } = listed;
-  const entries = (await tools.store.keyVersions(definition.bucket, key)).filter((entry) => !isHidden(entry));
-  const index = entries.findIndex(({ header }) => header.versionId === versionId);
+  const index = positions.get(versionId) ?? -1;
   const latest = index === 0 ? current : entries[0] && decodeVersion(entries[0]);
   if (current?.modTimeNs !== listed.modTimeNs || index < retainedCount(definition, key, latest, startedMs))
     throw new StorageError('precondition-failed', `${key} no longer matches a rule`);
