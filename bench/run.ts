@@ -4,6 +4,7 @@
  * (5).
  */
 import { run as benchApply } from './apply.js';
+import { run as benchBulk } from './bulk.js';
 import { run as benchCli } from './cli.js';
 import { run as benchDecommission } from './decommission.js';
 import { run as benchEvents } from './events.js';
@@ -73,6 +74,7 @@ if (wants('reactions')) {
   else console.log('latency during failures: requires root to create network namespaces');
 }
 if (wants('heal')) await benchHeal();
+if (wants('bulk')) await benchBulk();
 // Only on request: it needs the services of `npm run test:rest`.
 if (sections.includes('events')) await benchEvents(process.env['MTS_BENCH_TARGETS']);
 if (sections.includes('large-bodies')) await benchLargeBodies(process.env['MTS_BENCH_ROUTES']);

@@ -58,6 +58,8 @@ function commandOn({ cluster, machine }: TestNode, ...words: string[]): [string,
   return [program, args];
 }
 
+type Launch = Pick<NonNullable<Parameters<TestNode['launch']>[0]>, 'args' | 'env'>;
+
 /** Launches nodes whose syncs, and whose packets to each other, pass through `delay.c`. */
 export class Delays implements Disposable {
   readonly #program: string;
@@ -72,7 +74,7 @@ export class Delays implements Disposable {
     execFileSync('cc', ['-O2', '-o', this.#program, fileURLToPath(new URL('delay.c', import.meta.url))]);
   }
 
-  readonly launch = (node: TestNode): void => {
+  readonly launch = (node: TestNode, more: Launch = {}): void => {
     const peers = node.cluster.nodes.filter((other) => other !== node);
     // The node's own packets go to the device. When they return from it, they are forwarded by the main table.
     const script = [
@@ -87,12 +89,12 @@ export class Delays implements Disposable {
     execFileSync(...commandOn(node, 'sh', '-ec', script.join('\n')));
     const relay = commandOn(node, this.#program, 'packets', String(ROUND_TRIP_US / 2), 'delay');
     this.#relays.push(spawn(...relay, { stdio: 'inherit' }));
-    this.relaunch(node);
+    this.relaunch(node, more);
   };
 
   /** Starts a node again, whose packets are still delayed. */
-  relaunch(node: TestNode): void {
-    node.launch({ before: this.syncUs === 0 ? [] : [this.#program, 'syncs', String(this.syncUs)] });
+  relaunch(node: TestNode, more: Launch = {}): void {
+    node.launch({ ...more, before: this.syncUs === 0 ? [] : [this.#program, 'syncs', String(this.syncUs)] });
   }
 
   [Symbol.dispose](): void {
