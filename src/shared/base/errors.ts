@@ -22,8 +22,10 @@ const DRIVE_ERROR_CODES = [
   'file-cross-device',
   'frame-corrupt',
   'metadata-corrupt',
+  'metadata-full',
   'out-of-files',
   'out-of-memory',
+  'message-too-large',
 ] as const;
 export type DriveErrorCode = (typeof DRIVE_ERROR_CODES)[number];
 
@@ -71,6 +73,7 @@ const OBJECT_ERROR_CODES = [
   'primary-unavailable',
   'primary-refused',
   'quota-exceeded',
+  'versions-too-many',
   'object-locked',
   'bucket-locked',
   'lock-unavailable',

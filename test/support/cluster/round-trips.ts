@@ -58,9 +58,9 @@ export async function countRoundTrips(request: () => Promise<unknown>, delayMs =
   const held: (() => void)[] = [];
   const deliver = (): void => held.splice(0).forEach((one) => one());
   prototype.send = function (message) {
-    if (this.isClosed) return false;
-    held.push(() => send.call(this, message) || message.release?.());
-    return true;
+    if (this.isClosed) return send.call(this, message);
+    held.push(() => send.call(this, message) && message.release?.());
+    return undefined;
   };
   prototype.sendFrame = function (kind, id, body) {
     if (kind === KIND.ping || kind === KIND.pong) sendFrame.call(this, kind, id, body);

@@ -25,6 +25,7 @@ import type {
   VolumeInfo,
   WalkEntry,
   WalkOptions,
+  ReadMetaOptions,
 } from '../drive.js';
 import type { PackedChange, ThreadData } from '../messages.js';
 import { DriveThreads } from './drive-threads.js';
@@ -172,8 +173,8 @@ export class LocalDrive implements Drive {
     return this.#link.call('remove', [volume, path]);
   }
 
-  readXlMeta(volume: string, path: string, options: { readonly inline: boolean }): Promise<Uint8Array> {
-    return this.#link.call('readXlMeta', [volume, path, options.inline]);
+  readXlMeta(volume: string, path: string, options: ReadMetaOptions): Promise<Uint8Array> {
+    return this.#link.call('readXlMeta', [volume, path, options.inline, options.only]);
   }
 
   createPart(transaction: string, dataDir: string, partNumber: number): ShardWriter {
@@ -321,7 +322,7 @@ export class LocalDrive implements Drive {
 
   #pack(change: OneChange): PackedChange {
     if (change.kind === 'remove') return change;
-    const { entry, inline, dataFrom, freeVersionId } = change;
+    const { entry, inline, dataFrom, isLimited, freeVersionId } = change;
     const { signature, ...header } = entry.header;
     return {
       kind: 'put',
@@ -331,6 +332,7 @@ export class LocalDrive implements Drive {
       record: this.#link.pack(entry.record),
       ...(inline !== undefined && { inline: this.#link.pack(inline) }),
       ...(dataFrom !== undefined && { dataFrom }),
+      ...(isLimited && { isLimited }),
       ...(freeVersionId !== undefined && { freeVersionId }),
     };
   }
