@@ -8,6 +8,7 @@ import { unlessStorageError } from '../../../shared/base/index.js';
 import { majorityOf } from '../../cluster/index.js';
 import { decodeVersion, revisionOf, type Revision, type Version } from '../../../shared/format/index.js';
 import type { FoundVersion } from '../read/read-version.js';
+import { entriesWithId } from '../same-version.js';
 
 export interface RevisionStep<T extends Version> extends Pick<Revision, 'number' | 'replaced'> {
   readonly version: T;
@@ -39,7 +40,7 @@ export function revisionSteps<T extends Version>(found: FoundVersion, current: T
 function heldRevisions({ metas, slots, version: { versionId } }: FoundVersion): Revision[] {
   const bySignature = new Map<string, Revision | undefined>();
   return slots.flatMap((slot) => {
-    const entry = metas[slot]?.versions.find(({ header }) => header.versionId === versionId);
+    const entry = entriesWithId(metas[slot]?.versions ?? [], versionId)[0];
     if (entry === undefined) return [];
     const signature = entry.header.signature.join();
     const revision =

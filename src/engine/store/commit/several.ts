@@ -4,6 +4,8 @@ import type { Drive } from '../../drive/index.js';
 
 /** The most versions in one transaction. It bounds the size of its messages, and the time for which the key is locked. */
 export const SEVERAL_MAX = 1000;
+/** For `inSlices`, where each version of a batch is decoded, hashed or encoded for every drive. */
+export const VERSIONS_PER_TURN = 25;
 /** A drive that responds later is likely to miss the transaction anyway, and is then healed. */
 const INFO_WAIT_MS = 1000;
 

@@ -22,6 +22,7 @@ import { areNumberedBySlot } from '../read/identify-shards.js';
 import { findVersion, type FoundVersion } from '../read/read-version.js';
 import { revisionSteps, type RevisionStep } from '../commit/revisions.js';
 import { markerSteps } from '../commit/remove-from.js';
+import { VERSIONS_PER_TURN } from '../commit/several.js';
 import { runTransaction, type DriveChange } from '../commit/transaction.js';
 
 export interface LockedVersion extends Pick<RecordUpdate, 'keepsRevision'> {
@@ -92,7 +93,7 @@ export async function writeRecords(
 ): Promise<void> {
   const rounds: Step[][] = [];
   let quorum = 0;
-  for await (const update of inSlices(updates)) {
+  for await (const update of inSlices(updates, VERSIONS_PER_TURN)) {
     const { version, set } = update.found;
     const erasure = version.kind === 'object' ? version.erasure : undefined;
     quorum = Math.max(quorum, erasure ? writeQuorum(erasure.dataShards, erasure.parityShards) : deleteQuorum(set.size));

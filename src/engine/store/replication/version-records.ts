@@ -7,7 +7,7 @@ import { listKeys, type KeyPage } from '../list/list.js';
 import { keyVersions } from '../commit/key-versions.js';
 import { removeFrom, replaceWithMarker } from '../commit/remove-from.js';
 import { KeyBatches, type Waiting } from '../commit/key-batches.js';
-import { takesSeveral } from '../commit/several.js';
+import { takesSeveral, VERSIONS_PER_TURN } from '../commit/several.js';
 import { otherVersion } from '../read/other-versions.js';
 import { writeRecords, type RecordUpdate } from '../repair/write-in-place.js';
 import { isOnlyPool } from '../transfer/only-pool.js';
@@ -89,7 +89,7 @@ async function updateTogether(
   const [rewritten, removed] = [[] as RecordUpdate[], [] as string[]];
   const [shared, alone] = [[] as WaitingUpdate[], [] as WaitingUpdate[]];
   const seen = new Set<string>();
-  for await (const waiting of inSlices(batch)) {
+  for await (const waiting of inSlices(batch, VERSIONS_PER_TURN)) {
     const {
       ref: { versionId },
       change,

@@ -28,7 +28,7 @@ import { StripeReader } from '../read/stripe-reader.js';
 import type { ByteRange } from '../types.js';
 import { keyVersions } from '../commit/key-versions.js';
 import { removeFrom } from '../commit/remove-from.js';
-import { SEVERAL_MAX, takesSeveral } from '../commit/several.js';
+import { SEVERAL_MAX, takesSeveral, VERSIONS_PER_TURN } from '../commit/several.js';
 import { markBeforeCopy, markedIdsOf, markNextOlder, unmarkIfReunited, type Batch } from './move-marks.js';
 import { StagedCopy, type Source } from './staged-copy.js';
 import { isSameVersion, type VersionSource } from './version-source.js';
@@ -204,7 +204,7 @@ class KeyMove {
     this.#takesSeveral ??= takesSeveral([this.from, ...this.#otherSets()].flatMap(({ drives }) => drives));
     if (!(await this.#takesSeveral)) return [batch, elsewhere];
     let bytes = storedBytes(first.version);
-    for await (const versionId of inSlices(olderIds)) {
+    for await (const versionId of inSlices(olderIds, VERSIONS_PER_TURN)) {
       const found = otherVersion(first.found, versionId);
       if (typeof found === 'string' || this.#failures.has(versionId)) break;
       const others = latest.map((lookup) => otherVersion(lookup, versionId));
@@ -327,12 +327,16 @@ class KeyMove {
   }
 
   /** Throws read-quorum unless every pool responds: one that does not may have a newer copy. */
-  async #elsewhere(version: Version): Promise<Elsewhere> {
-    const lookUp = async (sets: readonly ErasureSet[], versionId: string | undefined): Promise<FoundVersion[]> =>
-      (await Promise.all(sets.map((set) => this.#find(set, versionId, false)))).filter((found) => found !== undefined);
-    const latest = await lookUp(this.#otherSets(), undefined);
-    const holders = latest.map(({ set }) => set);
-    return { copies: await lookUp(holders, version.versionId), latest };
+  async #elsewhere({ versionId }: Version): Promise<Elsewhere> {
+    const lookups = await Promise.all(this.#otherSets().map((set) => this.#find(set, undefined, false)));
+    const latest = lookups.filter((found) => found !== undefined);
+    const copies = await Promise.all(
+      latest.map(async (lookup) => {
+        const copy = otherVersion(lookup, versionId);
+        return copy === 'unclear' ? this.#find(lookup.set, versionId, false) : copy;
+      }),
+    );
+    return { copies: copies.filter((copy) => typeof copy === 'object'), latest };
   }
 
   #otherSets(): ErasureSet[] {

@@ -10,7 +10,7 @@ import {
   withSupersededMark,
   type Version,
 } from '../../../shared/format/index.js';
-import { SEVERAL_MAX, takesSeveral } from '../commit/several.js';
+import { SEVERAL_MAX, takesSeveral, VERSIONS_PER_TURN } from '../commit/several.js';
 import { isComplete, lockName, setsOf, withLock, type ObjectRef, type StoreContext } from '../context.js';
 import { olderIdsOf, otherVersion } from '../read/other-versions.js';
 import { findVersion, type FoundVersion } from '../read/read-version.js';
@@ -69,7 +69,7 @@ export async function markBeforeCopy(
     isMarked = false;
   });
   const records = [copyOf(first.version, isMarked ? markRevisionOf(first) : 0, isSuperseded)];
-  for await (const found of inSlices(others)) records.push(copyOf(found.version, markRevisionOf(found), true));
+  for await (const found of inSlices(others, VERSIONS_PER_TURN)) records.push(copyOf(found.version, markRevisionOf(found), true));
   return records;
 }
 
@@ -111,7 +111,7 @@ export async function unmarkIfReunited(
     if (first === undefined) return;
     const batch = [first];
     const hasMore = done < versionIds.length && (await takesSeveral(first.queried.drives));
-    for await (const versionId of inSlices(hasMore ? versionIds.slice(done, done + SEVERAL_MAX - 1) : [])) {
+    for await (const versionId of inSlices(hasMore ? versionIds.slice(done, done + SEVERAL_MAX - 1) : [], VERSIONS_PER_TURN)) {
       const found = otherVersion(first, versionId);
       if (found === 'unclear') break;
       if (found !== 'absent') batch.push(found);

@@ -11,7 +11,6 @@ import {
   NULL_VERSION_ID,
   encodeVersion,
   findName,
-  parseXlMeta,
   tierAloneOf,
   tieredObject,
   withShardIndex,
@@ -22,9 +21,11 @@ import {
 import type { ObjectRef, StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
 import { requireWriteQuorum, type Outcome } from '../quorum.js';
+import { readVersions } from '../read/drive-versions.js';
 import { BodyReader } from '../encode/body-reader.js';
 import { encodeInline } from '../encode/inline-shards.js';
 import { isInlineSize, shapeFor, type Shape } from '../commit/shape.js';
+import { VERSIONS_PER_TURN } from '../commit/several.js';
 import { runTransaction } from '../commit/transaction.js';
 import { changeOfSlot } from '../repair/write-in-place.js';
 import { discardStaged, stagePart, type SlotFailures } from './stage-part.js';
@@ -77,7 +78,7 @@ export class StagedCopy {
     const versions = sources.map(({ version }) => version);
     const copy = new StagedCopy(context, ref, set, versions);
     try {
-      for await (const { version, read } of inSlices(sources))
+      for await (const { version, read } of inSlices(sources, VERSIONS_PER_TURN))
         if (version.kind === 'object') copy.#data.set(version.versionId, await copy.#stageData(version, read, signal));
     } catch (error) {
       await copy.discard();
@@ -97,7 +98,7 @@ export class StagedCopy {
     const { context, ref, set } = this;
     const puts: (OneChange | StorageError)[][] = [];
     let quorum = drivesMin;
-    for await (const version of inSlices([current].flat())) {
+    for await (const version of inSlices([current].flat(), VERSIONS_PER_TURN)) {
       const data = this.#data.get(version.versionId);
       const erasure = data?.shape.erasure;
       const usual = erasure ? writeQuorum(erasure.dataShards, erasure.parityShards) : deleteQuorum(set.size);
@@ -198,7 +199,9 @@ function recordOf(version: ObjectVersion, { shape, dataDir, inline }: StagedData
 async function verifyRecords(drive: Drive, { bucket, key, path }: ObjectRef, change: VersionChange): Promise<void> {
   const puts = changesIn(change).filter((one) => one.kind === 'put');
   const hasInline = puts.some(({ inline }) => inline !== undefined);
-  const meta = parseXlMeta(await drive.readXlMeta(bucket, path, { inline: hasInline }));
+  const headers = puts.map(({ entry }) => entry.header);
+  const only = { versionIds: headers.map(({ versionId }) => versionId), allRecords: headers.some(({ isFreeVersion }) => isFreeVersion) };
+  const meta = await readVersions(drive, bucket, path, hasInline, only);
   const records = new Map(meta.versions.map(({ header, record }) => [header.versionId, record]));
   const isStored = ({ entry, inline }: (typeof puts)[number]): boolean => {
     const { versionId, isFreeVersion } = entry.header;
