@@ -41,6 +41,11 @@ export class Administrator {
     );
   }
 
+  /** The returning site is the last one. */
+  async rejoin(): Promise<void> {
+    await this.#run(`admin replicate add ${this.sites.map(({ name }) => name).join(' ')} --force --yes`, true);
+  }
+
   /** Returns the plan. */
   promote({ name }: SiteProcess, { force = false } = {}): Promise<string> {
     return this.#run(`admin replicate promote ${name}${force ? ' --force --yes' : ''}`);
@@ -88,9 +93,7 @@ export class Administrator {
     this.note(`mts ${line}: ${(stdout + stderr).trim().replaceAll('\n', '\n    ')}`);
     // The plan of a promotion changes if the site learns of another one meanwhile.
     if (stderr.includes('Run the command again')) return this.#run(line, forPeers);
-    // MinIO reports this at a join if a peer asks it for the same rule at the same time. The sites must converge all the same.
-    if (code !== 0 && !(stdout + stderr).includes('Remote already exists'))
-      throw new Error(`"mts ${line}" has failed: ${stderr}`);
+    if (code !== 0) throw new Error(`"mts ${line}" has failed: ${stderr}`);
     return stdout + stderr;
   }
 
