@@ -69,7 +69,8 @@ export async function markBeforeCopy(
     isMarked = false;
   });
   const records = [copyOf(first.version, isMarked ? markRevisionOf(first) : 0, isSuperseded)];
-  for await (const found of inSlices(others, VERSIONS_PER_TURN)) records.push(copyOf(found.version, markRevisionOf(found), true));
+  for await (const found of inSlices(others, VERSIONS_PER_TURN))
+    records.push(copyOf(found.version, markRevisionOf(found), true));
   return records;
 }
 
@@ -111,7 +112,10 @@ export async function unmarkIfReunited(
     if (first === undefined) return;
     const batch = [first];
     const hasMore = done < versionIds.length && (await takesSeveral(first.queried.drives));
-    for await (const versionId of inSlices(hasMore ? versionIds.slice(done, done + SEVERAL_MAX - 1) : [], VERSIONS_PER_TURN)) {
+    for await (const versionId of inSlices(
+      hasMore ? versionIds.slice(done, done + SEVERAL_MAX - 1) : [],
+      VERSIONS_PER_TURN,
+    )) {
       const found = otherVersion(first, versionId);
       if (found === 'unclear') break;
       if (found !== 'absent') batch.push(found);

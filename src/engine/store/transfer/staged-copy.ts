@@ -200,7 +200,10 @@ async function verifyRecords(drive: Drive, { bucket, key, path }: ObjectRef, cha
   const puts = changesIn(change).filter((one) => one.kind === 'put');
   const hasInline = puts.some(({ inline }) => inline !== undefined);
   const headers = puts.map(({ entry }) => entry.header);
-  const only = { versionIds: headers.map(({ versionId }) => versionId), allRecords: headers.some(({ isFreeVersion }) => isFreeVersion) };
+  const only = {
+    versionIds: headers.map(({ versionId }) => versionId),
+    allRecords: headers.some(({ isFreeVersion }) => isFreeVersion),
+  };
   const meta = await readVersions(drive, bucket, path, hasInline, only);
   const records = new Map(meta.versions.map(({ header, record }) => [header.versionId, record]));
   const isStored = ({ entry, inline }: (typeof puts)[number]): boolean => {
