@@ -3,9 +3,9 @@
  * MTS_MINIO=/path/to/minio, MinIO runs the same jobs after mts. MTS_BENCH_SCALE multiplies the work, and MTS_BENCH_ONLY
  * selects among node and cluster.
  */
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { forEachParallel, sum } from '../src/shared/base/index.js';
 import { PoolsClient } from '../src/shared/client/admin/index.js';
@@ -75,11 +75,11 @@ async function ratesOf(
   try {
     using delays = new Delays(folder, syncUs);
     const layout = { nodes, drivesPerNode, network: 'namespaces', ...(minio !== undefined && { minio }) } as const;
-    await using cluster = await startCluster(layout, (node) => delays.launch(node, { args: argsOf(node, 1) }));
+    await using cluster = await startCluster(layout, (node) => delays.launch(node, launchOf(node, 1)));
     await entryOf(cluster);
     const restart: Subject['restart'] = async ({ poolCount, env = {} }) => {
       await Promise.all(cluster.nodes.map((node) => node.stop()));
-      for (const node of cluster.nodes) delays.relaunch(node, { args: argsOf(node, poolCount), env });
+      for (const node of cluster.nodes) delays.relaunch(node, { ...launchOf(node, poolCount), env });
       await Promise.all(cluster.nodes.map((node) => node.ready()));
       await entryOf(cluster);
     };
@@ -96,20 +96,21 @@ async function ratesOf(
   }
 }
 
-function drivesOf({ drives }: TestNode, pool: number): readonly string[] {
-  return drives.slice((pool * drives.length) / 2, ((pool + 1) * drives.length) / 2);
-}
-
-/** The nodes share a file system, so their paths differ. Only a configuration file can list such pools. */
-function argsOf({ cluster, machine }: TestNode, poolCount: number): string[] {
-  const endpointsOf = (node: TestNode, pool: number): string[] =>
-    drivesOf(node, pool).map((path) => (cluster.nodes.length === 1 ? path : node.url + path));
-  const pools = Array.from({ length: poolCount }, (_, pool) => ({
-    args: cluster.nodes.flatMap((node) => endpointsOf(node, pool)),
-  }));
-  const file = join(cluster.root, `config-${machine}.yaml`);
-  writeFileSync(file, JSON.stringify({ version: 'v2', pools }));
-  return ['--config', file];
+/** The arguments of a pool name the same paths on every node, so each node mounts its own directory there, privately. */
+function launchOf(node: TestNode, poolCount: number): { args: string[]; before: string[] } {
+  const { cluster, drives } = node;
+  const [own, common] = [dirname(node.drive(1)), join(cluster.root, 'drives')];
+  for (const path of [...drives, common]) mkdirSync(path, { recursive: true });
+  const hosts = cluster.node(1).host.replace(/1$/, `{1...${cluster.nodes.length}}`);
+  const size = drives.length / 2;
+  const poolOf = (pool: number): string =>
+    cluster.nodes.length === 1
+      ? `${common}/e{${pool * size + 1}...${(pool + 1) * size}}`
+      : `http://${hosts}:${cluster.port}${common}/e${pool + 1}`;
+  return {
+    args: Array.from({ length: poolCount }, (_, pool) => poolOf(pool)),
+    before: ['unshare', '--mount', 'sh', '-c', 'mount --bind "$0" "$1" && shift && exec "$@"', own, common],
+  };
 }
 
 function fill(site: Site, bucket: string): Promise<void> {
@@ -124,7 +125,8 @@ async function rateOf(count: number, work: () => Promise<unknown>): Promise<numb
 
 /** The keys that the first drive of a pool has of the buckets. */
 function countKeys({ cluster }: Subject, pool: number, ...buckets: string[]): number {
-  const directories = buckets.map((bucket) => join(drivesOf(cluster.node(1), pool)[0] ?? '', bucket));
+  const node = cluster.node(1);
+  const directories = buckets.map((bucket) => join(node.drive((pool * node.drives.length) / 2 + 1), bucket));
   return sum(directories.filter((path) => existsSync(path)).map((path) => readdirSync(path).length));
 }
 

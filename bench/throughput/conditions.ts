@@ -58,7 +58,7 @@ function commandOn({ cluster, machine }: TestNode, ...words: string[]): [string,
   return [program, args];
 }
 
-type Launch = Pick<NonNullable<Parameters<TestNode['launch']>[0]>, 'args' | 'env'>;
+type Launch = Pick<NonNullable<Parameters<TestNode['launch']>[0]>, 'args' | 'env' | 'before'>;
 
 /** Launches nodes whose syncs, and whose packets to each other, pass through `delay.c`. */
 export class Delays implements Disposable {
@@ -94,7 +94,8 @@ export class Delays implements Disposable {
 
   /** Starts a node again, whose packets are still delayed. */
   relaunch(node: TestNode, more: Launch = {}): void {
-    node.launch({ ...more, before: this.syncUs === 0 ? [] : [this.#program, 'syncs', String(this.syncUs)] });
+    const delayed = this.syncUs === 0 ? [] : [this.#program, 'syncs', String(this.syncUs)];
+    node.launch({ ...more, before: [...(more.before ?? []), ...delayed] });
   }
 
   [Symbol.dispose](): void {
