@@ -25,6 +25,7 @@ import { agreedVersions } from '../read/merge-versions.js';
 import { olderIdsOf, otherVersion } from '../read/other-versions.js';
 import { findVersion, type FoundVersion } from '../read/read-version.js';
 import { StripeReader } from '../read/stripe-reader.js';
+import { entriesWithId } from '../same-version.js';
 import type { ByteRange } from '../types.js';
 import { keyVersions } from '../commit/key-versions.js';
 import { removeFrom } from '../commit/remove-from.js';
@@ -155,7 +156,8 @@ class KeyMove {
 
   /** Moves the next batch, or returns the work to do without the lock first. */
   async #step(lock: Held): Promise<'done' | 'continue' | (() => Promise<void>)> {
-    const first = (await this.#nextVersion()) ?? (await this.#nextFreeVersion());
+    const next = await this.#nextVersion();
+    const [first, ...free] = next === undefined ? await this.#nextFreeVersions() : [next];
     if (first === undefined) return 'done';
     const { version } = first;
     let batch: HeldBatch = [first];
@@ -168,16 +170,17 @@ class KeyMove {
         await this.#markNextOlder(batch, lock);
         await this.#remove(first.set, [{ removed: version, kept: superseding }], lock);
       } else {
-        [batch, elsewhere] = await this.#withOlder(first, elsewhere);
+        if (next === undefined) batch = [first, ...free];
+        else [batch, elsewhere] = await this.#withOlder(first, elsewhere);
         const staged = this.#stagedCopyOf(batch);
         if (staged instanceof StorageError) throw staged;
         if (staged === undefined && bytesOf(batch) > LOCKED_COPY_BYTES_MAX)
           return () => this.#stageUnlocked(batch, elsewhere);
         const copy = staged ?? (await this.#stage(batch, elsewhere));
-        this.#lastStep = { latest, markedIds: batch.slice(1).map((held) => held.version.versionId) };
+        this.#lastStep = { latest, markedIds: batch.slice(1).flatMap(({ found }) => found?.version.versionId ?? []) };
         await this.#replace(batch, copy, elsewhere, [...this.#failures.values()], lock);
       }
-      if (isFree(version)) this.#movedFree.add(version.versionId);
+      for (const held of batch) if (isFree(held.version)) this.#movedFree.add(held.version.versionId);
       for (const versionId of this.#deferred) this.#failures.delete(versionId);
       this.#deferred.clear();
       this.#batchLimit = Math.min(2 * this.#batchLimit, SEVERAL_MAX);
@@ -200,9 +203,7 @@ class KeyMove {
     const batch: [HeldVersion, ...HeldVersion[]] = [first];
     const elsewhere = { copies: [...copies], latest };
     const olderIds = first.found === undefined ? [] : [...olderIdsOf(first.found)].slice(0, this.#batchLimit - 1);
-    if (first.found === undefined || olderIds.length === 0) return [batch, elsewhere];
-    this.#takesSeveral ??= takesSeveral([this.from, ...this.#otherSets()].flatMap(({ drives }) => drives));
-    if (!(await this.#takesSeveral)) return [batch, elsewhere];
+    if (first.found === undefined || olderIds.length === 0 || !(await this.#mayBatch())) return [batch, elsewhere];
     let bytes = storedBytes(first.version);
     for await (const versionId of inSlices(olderIds, VERSIONS_PER_TURN)) {
       const found = otherVersion(first.found, versionId);
@@ -216,6 +217,10 @@ class KeyMove {
       elsewhere.copies.push(...itsCopies);
     }
     return [batch, elsewhere];
+  }
+
+  #mayBatch(): Promise<boolean> {
+    return (this.#takesSeveral ??= takesSeveral([this.from, ...this.#otherSets()].flatMap(({ drives }) => drives)));
   }
 
   /** An error counts only if the versions are still the same under the lock: an overwrite makes the data unreadable. */
@@ -355,7 +360,7 @@ class KeyMove {
     return found && this.#held(found);
   }
 
-  async #nextFreeVersion(): Promise<HeldVersion | undefined> {
+  async #nextFreeVersions(): Promise<HeldVersion[]> {
     const { context, ref } = this;
     const set = withCurrentDrives(this.from);
     const reads = await onEachDrive(set, async (drive) =>
@@ -363,19 +368,23 @@ class KeyMove {
     );
     const reports = reads.map(({ value, error }): DriveVersions => value?.versions ?? versionsOfError(error));
     const free = reads.flatMap(({ value }) => value?.versions.filter(({ header }) => header.isFreeVersion) ?? []);
-    for (const entry of free) {
-      const { versionId } = entry.header;
-      if (this.#movedFree.has(versionId) || this.#failures.has(versionId)) continue;
+    const byId = new Map(free.map((entry) => [entry.header.versionId, entry]));
+    for (const versionId of [...this.#movedFree, ...this.#failures.keys()]) byId.delete(versionId);
+    if (byId.size === 0) return [];
+    const limit = byId.size > 1 && (await this.#mayBatch()) ? this.#batchLimit : 1;
+    const used = new Set((await keyVersions(context, ref)).map(tieredObject));
+    const batch: HeldVersion[] = [];
+    for await (const [versionId, entry] of inSlices(byId, VERSIONS_PER_TURN)) {
       // A drive that missed the deletion still has the live version; it does not count against half of the set.
       const holders = reports.map((report) =>
-        typeof report !== 'string' && report.some(({ header }) => header.versionId === versionId) ? report : 'absent',
+        typeof report !== 'string' && entriesWithId(report, versionId).length > 0 ? report : 'absent',
       );
       const isAgreed = holders.filter((report) => report !== 'absent').length >= halfOf(set.size);
       const version = decideFreeVersion(isAgreed ? holders : reports, versionId)?.version;
-      const isUsed = (await keyVersions(context, ref)).some((live) => tieredObject(live) === tieredObject(entry));
-      if (version !== undefined && !isUsed) return { set, version, read: noBytes };
+      if (version !== undefined && !used.has(tieredObject(entry))) batch.push({ set, version, read: noBytes });
+      if (batch.length === limit) break;
     }
-    return undefined;
+    return batch;
   }
 
   #find(set: ErasureSet, versionId: string | undefined, withData: boolean | 'all'): Promise<FoundVersion | undefined> {
@@ -389,7 +398,7 @@ class KeyMove {
   }
 }
 
-/** Undefined for a free version, which always moves alone. */
+/** Undefined for a batch of free versions. */
 function foundOf([{ found }, ...others]: HeldBatch): Batch | undefined {
   return found && [found, ...others.flatMap((held) => held.found ?? [])];
 }

@@ -206,10 +206,11 @@ async function verifyRecords(drive: Drive, { bucket, key, path }: ObjectRef, cha
   };
   const meta = await readVersions(drive, bucket, path, hasInline, only);
   const records = new Map(meta.versions.map(({ header, record }) => [header.versionId, record]));
+  const onTiers = new Set(only.allRecords ? meta.versions.map(tieredObject) : []);
   const isStored = ({ entry, inline }: (typeof puts)[number]): boolean => {
     const { versionId, isFreeVersion } = entry.header;
     // A drive drops a free version whose remote data another version still uses.
-    if (isFreeVersion && meta.versions.some((other) => tieredObject(other) === tieredObject(entry))) return true;
+    if (isFreeVersion && onTiers.has(tieredObject(entry))) return true;
     const isSame = (stored: Uint8Array | undefined, sent: Uint8Array): boolean =>
       Buffer.compare(stored ?? new Uint8Array(), sent) === 0;
     return (

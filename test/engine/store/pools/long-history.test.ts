@@ -63,6 +63,21 @@ it('takes as many transactions and reads for 40 versions as for 5, and keeps eac
   expect(counts).toEqual([expected, expected]);
 });
 
+it('moves the free versions of a key together', async () => {
+  await using pools = await begin(['tiered', 'tiered', 'tiered', 1]);
+  const own = pools.only(0);
+  for (const { header } of (await own.keyVersions(BUCKET, 'key')).slice(1))
+    await own.delete(BUCKET, 'key', { versionId: header.versionId });
+  await own.idle();
+  const stage = vi.spyOn(pools.faulty[1]![0]!, 'stage');
+  expect(await move(pools)).toEqual([]);
+  expect(stage.mock.calls.map(([, , , { kind }]) => kind)).toEqual(['put', 'several']);
+  expect(filesOfKey(pools, 0)).toEqual([]);
+  const { versions } = parseXlMeta(readFileSync(join(pools.paths(1)[0]!, BUCKET, 'key/xl.meta')));
+  const free = versions.filter(({ header }) => header.isFreeVersion).map(tieredObject);
+  expect(free.sort()).toEqual([0, 1, 2].map((index) => `COLD\nremote-${index}\n`));
+});
+
 it('ends a batch at 32 MiB', async () => {
   await using pools = await begin([1, 20 * 2 ** 20, 20 * 2 ** 20, 1]);
   const stage = vi.spyOn(pools.faulty[0]![0]!, 'stage');
