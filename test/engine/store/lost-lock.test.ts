@@ -270,8 +270,18 @@ const WRITERS: Record<string, Record<string, Writer>> = {
       isLost: only('tier-work'),
     },
   },
-  'replication/version-records.ts': {
+  'commit/key-batches.ts': {
     'a record change': { write: record((now) => (now?.kind === 'object' ? { ...now, metaUser } : undefined)) },
+    'record changes that share a transaction': {
+      bucket: VERSIONED,
+      given: [put, put],
+      write: async ({ store: { records } }) =>
+        Promise.all(
+          (await records.ofKey(BUCKET, KEY)).map(({ header }) =>
+            records.update(BUCKET, KEY, header.versionId, (now) => now && { ...now, metaUser }),
+          ),
+        ),
+    },
     'a record removal': { write: record(() => 'remove') },
     'a tombstone': { write: record(() => MARKER) },
   },
@@ -339,6 +349,7 @@ const WRITERS: Record<string, Record<string, Writer>> = {
   },
   'transfer/move-key.ts': {
     'a pool move': { hasTwoPools: true, write: move },
+    'a pool move of several versions': { hasTwoPools: true, bucket: VERSIONED, given: [put, put], write: move },
     'a pool move that copies without the lock': {
       hasTwoPools: true,
       given: [(scene) => scene.put(content(1_100_000))],
