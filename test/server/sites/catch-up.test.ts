@@ -28,10 +28,11 @@ class Bucket {
   #settings = {
     createdMs: 100,
     versioning: 'enabled',
+    objectLockEnabled: false,
     updatedMs: new Map(),
     documents: new Map([
       ['VersioningConfigXML', Buffer.from(EXCLUDING)],
-      ...siteStateDocuments({ originMs: 100, replacedMs: 0, liveMs: 100, awaited: ['id'], isPartlyLinked: false }),
+      ...siteStateDocuments({ originMs: 100, replacedMs: 0, liveMs: 100, awaited: ['id'] }),
     ]),
   } as BucketSettings;
 

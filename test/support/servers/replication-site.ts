@@ -108,7 +108,12 @@ export class Site {
   }
 
   tag(bucket: string, key: string, versionId: string | undefined, tags: Record<string, string>): Promise<void> {
-    return this.putDocument(bucket, key, { tagging: '', versionId }, taggingDocument(Object.entries(tags)));
+    return this.putDocument(
+      bucket,
+      key,
+      { tagging: '', ...(versionId !== undefined && { versionId }) },
+      taggingDocument(Object.entries(tags)),
+    );
   }
 
   async untag(bucket: string, key: string, versionId?: string): Promise<void> {
