@@ -51,7 +51,7 @@ it("applies MinIO's removal of tags that mts has set, also after a restart or an
   for (const key of versions.keys()) await expectTags(sites, key, undefined);
   await settled(sites);
 
-  await near.tag('docs', 'from-mts', versions.get('from-mts')!, { state: 'third' });
+  await near.tag('docs', 'from-mts', versions.get('from-mts'), { state: 'third' });
   await settled(sites);
   await far.stop();
   await old.untag('docs', 'from-mts');

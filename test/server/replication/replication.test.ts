@@ -377,7 +377,7 @@ it('a plain S3 service gets each version once, in order, with its changes', asyn
   ];
   await a.mark(bucket, 'note');
   await expect.poll(() => a.isDrained(bucket), WAIT).toBe(true);
-  await a.tag(bucket, 'note', ids[0]!, { state: 'read' });
+  await a.tag(bucket, 'note', ids[0], { state: 'read' });
   await a.s3.delete(bucket, 'note', { versionId: ids[1] });
   await expect.poll(() => a.isDrained(bucket), WAIT).toBe(true);
   const withoutIds = async (site: Site) =>
