@@ -40,10 +40,10 @@ it('skips a rule that needs a confirmation, applies the rest, and reports each d
   expect(state).not.toHaveProperty('buckets.0.lifecycle');
   expect(warn).toHaveBeenCalledWith(
     expect.stringMatching(/^bucket files does not match .*needs a confirmation/),
-    expect.objectContaining({ command: `mts apply --yes ALIAS ${apply}` }),
+    expect.objectContaining({ command: `mts apply ALIAS ${apply}` }),
   );
   expect(await reported()).toMatchObject({
-    findings: [{ subject: 'bucket files', command: `mts apply --yes srv ${apply}` }],
+    findings: [{ subject: 'bucket files', command: `mts apply srv ${apply}` }],
     metric: [1],
   });
   expect(await mtsOn(server, ['apply', '--yes', 'srv', apply])).toMatchObject({ code: 0 });

@@ -18,8 +18,8 @@ export function resolutionOf({ section, name, cause }: Difference, alias: string
   const editFirst = `${shell`vi ${path}`} && ${apply}`;
   const review = 'Change the file if the server is right. Otherwise review all changes with --dry-run, then';
   const [advice, command] = {
-    secret: ['Replace the secret key in the file, or delete it. Only "mts apply --yes" puts it back.', editFirst],
-    confirmation: [`${review} confirm them.`, shell`mts apply --yes ${alias} ${path}`],
+    secret: ['Replace the secret key in the file, or delete it. Only a confirmed "mts apply" puts it back.', editFirst],
+    confirmation: [`${review} confirm them.`, apply],
     refusal: ['Correct the entry or the server, then apply the file or restart.', editFirst],
     withheld: [`${review} apply them.`, apply],
   }[cause] as [string, string];
@@ -38,7 +38,9 @@ export async function findDifferences(
   const { plan, skipped } = await planStart(start);
   const declined = skipped.map(({ place: [section, name, field], cause, reason }): Difference => {
     if (cause === 'refusal') return { section, name, cause, problem: reason };
-    const problem = `its ${field} needs a confirmation: ${reason}`;
+    const meanwhile =
+      field === 'lifecycle' ? '; until then, an earlier rule is off if it expires more than the file' : '';
+    const problem = `its ${field} needs a confirmation: ${reason}${meanwhile}`;
     return { section, name, cause: field === 'secretKey' ? 'secret' : cause, problem };
   });
   const pending = plan.changes.map(({ action, kind, name, fields }): Difference => {
