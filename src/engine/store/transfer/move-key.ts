@@ -118,6 +118,8 @@ class KeyMove {
   #staged: { readonly versions: readonly Version[]; readonly copy: StagedCopy | StorageError } | undefined;
   /** The most versions in the next batch. It halves when a batch fails, until the version at fault is alone. */
   #batchLimit = SEVERAL_MAX;
+  /** It shrinks for good when a client overtakes a copy without the lock, until batches are copied under the lock. */
+  #bytesLimit = BATCH_BYTES_MAX;
   #takesSeveral: Promise<boolean> | undefined;
 
   constructor(
@@ -212,7 +214,7 @@ class KeyMove {
       const itsCopies = others.filter((other) => typeof other !== 'string');
       if (others.includes('unclear') || itsCopies.some((copy) => isPreferred(copy, found))) break;
       bytes += storedBytes(found.version);
-      if (bytes > BATCH_BYTES_MAX) break;
+      if (bytes > this.#bytesLimit) break;
       batch.push(this.#held(found));
       elsewhere.copies.push(...itsCopies);
     }
@@ -239,9 +241,9 @@ class KeyMove {
     const isSame = (version: Version, index: number): boolean =>
       batch[index] !== undefined && isSameData(version, batch[index].version);
     if (versions.length === batch.length && versions.every(isSame)) return copy;
-    // The key changes faster than this batch is copied. The next attempt is smaller.
-    if (batch.length > 1) throw new StorageError('precondition-failed', `${this.ref.key} changed while it was copied`);
-    return undefined;
+    if (batch.length === 1) return undefined;
+    this.#bytesLimit = Math.max(bytesOf(batch) / 4, LOCKED_COPY_BYTES_MAX);
+    throw new StorageError('precondition-failed', `${this.ref.key} changed while it was copied`);
   }
 
   async #discard(): Promise<void> {

@@ -138,3 +138,20 @@ it('does not bring back a version that is deleted while its batch is copied with
   expect(filesOfKey(pools, 1)).toHaveLength(3);
   expect(leftovers({ paths: pools.paths(1) })).toEqual([]);
 });
+
+it('stops copying batches without the lock while a client keeps deleting their versions', async () => {
+  await using pools = await begin(Array<Kind>(40).fill(200_000));
+  const source = pools.faulty[0]![0]!;
+  const reads = vi.spyOn(source, 'readXlMeta');
+  let [lookups, wastedCopies] = [0, 0];
+  // A copy without the lock follows a new lookup. It loses its newest version.
+  const pace = async (): Promise<void> => {
+    if (reads.mock.calls.length === lookups) return;
+    const [newest] = await pools.only(0).keyVersions(BUCKET, 'key');
+    await pools.store.delete(BUCKET, 'key', { versionId: newest!.header.versionId });
+    [lookups, wastedCopies] = [reads.mock.calls.length, wastedCopies + 1];
+  };
+  expect(await move(pools, { pace })).toEqual([]);
+  expect(wastedCopies).toBe(2);
+  expect(await pools.only(1).keyVersions(BUCKET, 'key')).toHaveLength(40 - wastedCopies);
+});
