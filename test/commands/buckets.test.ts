@@ -69,6 +69,25 @@ it('tags only the named bucket or object', async () => {
   expect(await run('tag', 'list', '--versions', 'loc/site/absent')).toMatchObject({ code: 1 });
 });
 
+it('names an object whose tags are refused, and tags the others', async () => {
+  await root.createBucket('tagged');
+  for (const key of ['a', 'b', 'c']) await root.put('tagged', key, Buffer.from('x'));
+  const statement = (Effect: string, Resource: string[]) => ({ Effect, Principal: '*', Action: 's3:*', Resource });
+  const Statement = [
+    statement('Allow', ['arn:aws:s3:::tagged', 'arn:aws:s3:::tagged/*']),
+    statement('Deny', ['arn:aws:s3:::tagged/b']),
+  ];
+  const body = Buffer.from(JSON.stringify({ Version: '2012-10-17', Statement }));
+  (await root.request({ method: 'PUT', bucket: 'tagged', query: { policy: '' }, body })).body.resume();
+  const result = await runMts(['tag', 'set', '-r', 'anon/tagged', 'k=v'], { MC_HOST_anon: admin.server.url });
+  expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining('anon/tagged/b') as string });
+  expect(await Promise.all(['a', 'b', 'c'].map((key) => root.tagsOf('tagged', key)))).toEqual([
+    { k: 'v' },
+    {},
+    { k: 'v' },
+  ]);
+});
+
 it('undoes the latest changes of objects', async () => {
   await root.createBucket('kept');
   await root.setVersioning('kept', 'Enabled');

@@ -2,6 +2,7 @@
 import { Flags } from '@oclif/core';
 import type { Command } from '@oclif/core';
 import { UsageError } from '../../../shared/base/index.js';
+import { isS3Error } from '../../../shared/client/index.js';
 import { loadTags, parseRewind, type Taggable } from '../../operations/index.js';
 import { asBucket } from '../buckets/anonymous.js';
 import { argument } from '../command/positionals.js';
@@ -23,7 +24,7 @@ export const tagFlags = {
 };
 
 export abstract class TagCommand<T extends typeof Command> extends ObjectCommand<T> {
-  /** Runs the work for everything that `target` and the flags select. */
+  /** Runs the work for everything that `target` and the flags select. An object that the server refuses stops no other. */
   protected async each(
     target: string,
     { isChange, failure }: { readonly isChange: boolean; readonly failure: string },
@@ -66,7 +67,11 @@ export abstract class TagCommand<T extends typeof Command> extends ObjectCommand
     const request = async (item: Taggable): Promise<Report> => {
       // Reading the tags fails for a missing object, as changing them would.
       if (this.isDryRun && !isRecursive) await (item.key === '' ? item.s3.headBucket(item.bucket) : tagsOf(item));
-      return work(item, item.s3.plainUrl(item.bucket, item.key).replace(/\/$/, ''));
+      return work(item, item.s3.plainUrl(item.bucket, item.key).replace(/\/$/, '')).catch((error: unknown) => {
+        if (!(isRecursive || withVersions) || !isS3Error(error)) throw error;
+        const version = item.versionId === undefined ? '' : ` (${item.versionId})`;
+        return () => this.itemFailed(`${failure} ${item.alias}/${item.bucket}/${item.key}${version}.`, error);
+      });
     };
     await reportInOrder(taggables(location, choice), request, () => this.outputReady()).catch(
       failWith(`${failure} ${target}.`),
