@@ -3,10 +3,11 @@ import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
-import { silentLog } from '../../../../src/shared/base/index.js';
+import { silentLog, StorageError } from '../../../../src/shared/base/index.js';
 import { decodeHealingTracker, encodeHealingTracker, newHealingTracker } from '../../../../src/shared/format/index.js';
 import { createStore, type Store } from '../../../../src/engine/store/index.js';
 import { documentsOf } from '../../../../src/engine/store/documents.js';
+import { DEFAULT_SPEEDS } from '../../../../src/engine/store/speeds.js';
 import type { StoreOptions } from '../../../../src/engine/store/store.js';
 import { BUCKET, TestSet, body, content, finalizeWithMd5 } from '../../../support/drives/test-set.js';
 import { filesBelow } from '../../../support/drives/damage.js';
@@ -138,8 +139,9 @@ describe('an emptied drive', () => {
     await using testSet = await TestSet.begin(4);
     const before = await populated(testSet);
     await replaceDrive(testSet);
-    const first = storeOver(testSet);
-    testSet.faulty[SLOT]!.misbehave('commit', { delayMs: 20 });
+    // With many workers, all keys could be finished at the moment at which ten are.
+    const first = storeOver(testSet, { speeds: () => ({ ...DEFAULT_SPEEDS, healWorkers: 2 }) });
+    testSet.faulty[SLOT]!.misbehave('commit', { delayMs: 50 });
     first.healing.start();
     await until(() => (first.healing.driveHeals()[0]?.itemsHealed ?? 0) >= 10);
     await first.healing.close();
@@ -165,11 +167,12 @@ describe('an emptied drive', () => {
     const before = await populated(testSet);
     await replaceDrive(testSet);
     const store = storeOver(testSet);
-    testSet.faulty[SLOT]!.misbehave('commit', { fail: 'drive-faulty' }, 7).misbehave(
-      'commit',
-      { fail: 'drive-faulty' },
-      12,
-    );
+    const drive = testSet.faulty[SLOT]!;
+    const [stage, failOnce] = [drive.stage.bind(drive), new Set(['dir-0/key-6', 'dir-2/key-11'])];
+    drive.stage = (transaction, volume, path, ...rest) =>
+      failOnce.delete(path)
+        ? Promise.reject(new StorageError('drive-faulty', `drive-faulty at ${path}`))
+        : stage(transaction, volume, path, ...rest);
     store.healing.start();
     await until(() => store.healing.driveHeals()[0]?.isFinished === true);
     const [status] = store.healing.driveHeals();
