@@ -3,6 +3,7 @@
  * MTS_MINIO=/path/to/minio, MinIO runs the same jobs after mts. MTS_BENCH_SCALE multiplies the work, and MTS_BENCH_ONLY
  * selects among node and cluster.
  */
+import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -13,6 +14,7 @@ import { writeZip } from '../src/shared/encoding/index.js';
 import type { TestCluster, TestNode } from '../test/support/cluster/harness.js';
 import { Site } from '../test/support/servers/replication-site.js';
 import { ACCESS_KEY, SECRET_KEY } from '../test/support/servers/server-process.js';
+import { until } from '../test/support/wait.js';
 import { Delays } from './throughput/conditions.js';
 import { entryOf, startCluster } from './throughput/loads.js';
 import { selectRows } from './throughput/table.js';
@@ -76,14 +78,24 @@ async function ratesOf(
     using delays = new Delays(folder, syncUs);
     const layout = { nodes, drivesPerNode, network: 'namespaces', ...(minio !== undefined && { minio }) } as const;
     await using cluster = await startCluster(layout, (node) => delays.launch(node, launchOf(node, 1)));
-    await entryOf(cluster);
+    const site = new Site({ url: cluster.node(1).url, accessKey: ACCESS_KEY, secretKey: SECRET_KEY });
+    // After its start, a cluster of MinIO refuses changes until its nodes have reconnected to all drives.
+    const untilWritable = async (): Promise<void> => {
+      await entryOf(cluster);
+      await until(() =>
+        site.makeBucket(`probe-${randomUUID()}`).then(
+          () => true,
+          () => false,
+        ),
+      );
+    };
+    await untilWritable();
     const restart: Subject['restart'] = async ({ poolCount, env = {} }) => {
       await Promise.all(cluster.nodes.map((node) => node.stop()));
       for (const node of cluster.nodes) delays.relaunch(node, { ...launchOf(node, poolCount), env });
       await Promise.all(cluster.nodes.map((node) => node.ready()));
-      await entryOf(cluster);
+      await untilWritable();
     };
-    const site = new Site({ url: cluster.node(1).url, accessKey: ACCESS_KEY, secretKey: SECRET_KEY });
     const rates: number[] = [];
     try {
       for (const job of Object.values(JOBS)) rates.push(await job({ cluster, site, restart }));
@@ -133,14 +145,14 @@ function countKeys({ cluster }: Subject, pool: number, ...buckets: string[]): nu
 /** The rate of a background job from its first object to its last, without the wait for its start. */
 async function backgroundRate(total: number, countDone: () => number): Promise<number> {
   const limitMs = performance.now() + LIMIT_MS;
-  const until = async (count: number): Promise<void> => {
+  const reach = async (count: number): Promise<void> => {
     while (countDone() < count) {
       if (performance.now() > limitMs) throw new Error(`a job stopped at ${countDone()} of ${total} objects`);
       await sleep(POLL_MS);
     }
   };
-  await until(1);
-  return rateOf(total - countDone(), () => until(total));
+  await reach(1);
+  return rateOf(total - countDone(), () => reach(total));
 }
 
 async function deleteAll(site: Site, bucket: string, items: { key: string; versionId?: string }[]): Promise<number> {
