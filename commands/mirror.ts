@@ -17,6 +17,7 @@ import { loadUnlistedKeys } from '../src/cli/doctor/index.js';
 import {
   argument,
   bulkFlags,
+  commandText,
   EXIT_HELP,
   Failure,
   formatSize,
@@ -73,9 +74,11 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
       description: 'with --remove, fail and remove nothing if more files or objects than this would be removed',
     }),
     'ignore-errors': Flags.boolean({
-      description: 'with --remove, also remove after failures, except at or below a name that failed',
+      description: 'also remove after failures, except at or below a name that failed; implies --skip-errors',
     }),
-    dangerous: Flags.boolean({ description: 'with --remove, allow an entire server as the target' }),
+    dangerous: Flags.boolean({
+      description: 'with --remove, allow an empty source, or an entire server as the target',
+    }),
     watch: Flags.boolean({ char: 'w', description: 'keep mirroring changes until you press Ctrl-C' }),
     rewind: Flags.string({
       exclusive: ['watch'],
@@ -152,6 +155,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
         const watching = {
           ...listener,
           prepare: () => this.#makeBuckets(source, target, options, true),
+          onCompared: () => this.reportRepeats(),
           onInterrupted: (error: unknown) =>
             this.itemFailed(...withSide('Unable to compare source and target; retrying.', error)),
         };
@@ -183,6 +187,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     if ((rewindMs ?? 0) > Date.now() + CLOCK_SKEW_MS)
       throw new UsageError(`--rewind ${flags.rewind} is in the future.`, 'Check the time zone.');
     const isRollback = rewindMs !== undefined && (await addressOf(source)) === (await addressOf(target));
+    if (!isRollback) this.#refuseAges();
     // A rollback can be undone, so it is complete unless flags choose a part of it.
     const isComplete = isRollback && !flags.overwrite && !flags.remove && !flags['no-overwrite'] && !flags.update;
     if (isComplete) this.location(target.text, 'clear', flags.dangerous);
@@ -191,11 +196,6 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     this.filterUse = isRemoving ? 'sync' : 'copy';
     if (backupDir !== undefined && !isOverwriting && !isRemoving)
       throw new UsageError('--backup-dir has nothing to keep without --overwrite or --remove.');
-    if (flags['ignore-errors'] && !isRemoving)
-      throw new UsageError(
-        '--ignore-errors only lets --remove proceed after failures, and this command removes nothing.',
-        'Other entries are copied after a failure anyway; see also --skip-errors.',
-      );
     if (isRollback && flags.update)
       throw new UsageError(
         'A rollback replaces newer objects with older ones, so --update would keep the changes that it is to undo.',
@@ -213,18 +213,40 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
       isKeepingExisting: flags['no-overwrite'],
       isRemoving,
       isIgnoringErrors: flags['ignore-errors'],
+      allowsEmptySource: flags.dangerous,
       deleteMax: flags['max-delete'],
       ...(await this.namePatterns()),
       isOneFileSystem: flags['one-file-system'],
       followsLinks: flags['copy-links'],
       backupDir: backupDir === undefined ? undefined : asFolder(this.location(backupDir, 'target')),
-      isSkippingErrors: flags['skip-errors'] || flags.watch,
+      isSkippingErrors: flags['skip-errors'] || flags['ignore-errors'] || flags.watch,
       excludeBuckets: flags['exclude-bucket'] ?? [],
       excludeStorageClasses: flags['exclude-storageclass'] ?? [],
       ...this.ages(flags),
       memoryDir: this.session.aliases.dir,
       signal: this.signal,
     };
+  }
+
+  /** With --remove, mc applies an age only to the copies, and rclone also to the removals. Either can lose the only copy. */
+  #refuseAges(): void {
+    const [{ remove, watch }, line] = [this.flags, this.typedLine];
+    const ages = ['older-than', 'newer-than'];
+    const age = line.flags.find(({ name }) => (remove ? ages : watch ? ['older-than'] : []).includes(name))?.name;
+    if (age === undefined) return;
+    const without = (...names: string[]): string =>
+      commandText(this.words, { ...line, flags: line.flags.filter(({ name }) => !names.includes(name)) });
+    const watching = line.flags.some(({ name }) => name === 'older-than') ? ['watch'] : [];
+    throw remove
+      ? new UsageError(
+          `--${age} cannot be combined with --remove, because it is unclear whether the age also limits the removals.`,
+          `To copy only files of that age and remove nothing, run \`${without('remove', 'max-delete', ...watching)}\`. ` +
+            `To make the target equal whatever the age, run \`${without(...ages)}\`.`,
+        )
+      : new UsageError(
+          '--older-than cannot be combined with --watch, because no event reports that a file has become old enough.',
+          `Run \`${without('watch')}\` at intervals, or copy each change at once with \`${without(age)}\`.`,
+        );
   }
 
   /** MinIO does not list `a/b` while `a` has versions, so only a search of its drives shows that a restore lacks it. */
@@ -267,7 +289,10 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     try {
       const list = this.flags.versions || this.flags.rewind !== undefined ? 'listVersions' : 'listObjects';
       const page = await source.s3[list](source.bucket, { prefix: source.key, maxKeys: 1, signal: this.signal });
-      if (source.key !== '' && page.entries.length === 0) throw new UsageError('Object does not exist.');
+      const { remove, dangerous } = this.flags;
+      const hint = remove ? 'Check its name, or add --dangerous to empty the target.' : undefined;
+      if (source.key !== '' && page.entries.length === 0 && !(remove && dangerous))
+        throw new UsageError('Object does not exist.', hint);
     } catch (error) {
       throw missing(error as Error);
     }
@@ -358,10 +383,10 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
               `${this.flags.versions ? '' : ', or `--no-overwrite` to keep it'}.`,
           ),
         ),
-      onVanished: (location) =>
-        this.warnOnce(
-          `\`${printable(sourceName(location))}\` vanished before it was copied. Further cases are not reported.`,
-          'vanished',
+      onChanged: (location) =>
+        this.mention(
+          `\`${printable(sourceName(location))}\` is left to the next run.`,
+          new Error('It has changed during this one'),
         ),
       onObstacle: (location, reason) => this.notCopied(`Unable to mirror \`${sourceName(location)}\`.`, reason),
     };

@@ -27,13 +27,32 @@ it('--rewind names the keys that a deleted key hides, and keeps their copies', a
   for (const Key of ['a/b', 'a/deleted', 'other']) await s3.putObject({ Bucket, Key, Body: 'x' });
   await s3.deleteObject({ Bucket, Key: 'a/deleted' });
   await programs.shell('mkdir -p copy/a; echo x | tee copy/a/b copy/a/deleted copy/stale');
-  for (const words of [['m/hiding'], ['./copy', '--remove']])
+  for (const words of [['m/hiding'], ['./copy', '--remove', '--ignore-errors']])
     expect(await programs.run('mts', 'mirror', '--rewind', '0s', 'm/hiding', ...words)).toMatchObject({
       code: 1,
       stderr: expect.stringContaining('Unable to mirror `m/hiding/a/b`') as string,
     });
   expect(await programs.shell('find copy -type f | sort | xargs')).toBe('copy/a/b copy/a/deleted copy/other\n');
   expect((await programs.ok('mts mirror --rewind 0s --exclude a/* m/hiding m/hiding')).stderr).toBe('');
+});
+
+it.each([false, true])('refuses a name that a former file would hide (versioning: %s)', async (isVersioned) => {
+  using programs = new Programs({ m: address() });
+  const [s3, Bucket] = [sdkOf(address()), `former-${isVersioned}`];
+  await s3.createBucket({ Bucket, ObjectLockEnabledForBucket: isVersioned });
+  await programs.shell('mkdir docs; echo x | tee docs/a docs/z');
+  await programs.ok(`mts mirror docs m/${Bucket}/now`);
+  await programs.shell('rm docs/a; mkdir docs/a; echo y > docs/a/b');
+  const backup = (...flags: string[]) => programs.run('mts', 'mirror', ...flags, 'docs', `m/${Bucket}/now`);
+  const refused = await backup(...(isVersioned ? ['--remove'] : []));
+  expect(refused).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('MinIO would not list the copy') as string,
+  });
+  if (isVersioned) await programs.ok(/run: (mts rm .*)\.$/m.exec(refused.stderr)![1]!);
+  expect(await backup('--remove')).toMatchObject({ code: 0 });
+  await programs.ok(`mts mirror m/${Bucket}/now back`);
+  await programs.shell('diff -r docs back');
 });
 
 it('creates objects of every kind with a condition, also over a delete marker', async () => {
@@ -45,26 +64,7 @@ it('creates objects of every kind with a condition, also over a delete marker', 
   for (const prefix of ['a', 'b']) await programs.ok(`mts diff --exit-code data m/new/${prefix}`);
 });
 
-it('a rollback keeps a key whose version may have expired by a rule that has been removed since', async () => {
-  using programs = new Programs({ m: address() });
-  const [s3, Bucket] = [sdkOf(address()), 'expiring'];
-  await programs.ok('mts mb --with-versioning m/expiring');
-  await s3.putObject({ Bucket, Key: 'old', Body: 'x' });
-  const rollBackNewKey = async (change: () => Promise<unknown>): Promise<number | null> => {
-    await sleep(1100);
-    const time = new Date().toISOString();
-    for (const Body of ['1', '2']) await s3.putObject({ Bucket, Key: time, Body });
-    await change();
-    return (await programs.run('mts', 'mirror', '--rewind', time, 'm/expiring', 'm/expiring')).code;
-  };
-  expect(await rollBackNewKey(() => programs.ok('mts tag set m/expiring team=a'))).toBe(0);
-  await programs.ok('mts ilm rule add --noncurrent-expire-newer 5 m/expiring');
-  expect(await rollBackNewKey(() => s3.deleteBucketLifecycle({ Bucket }))).toBe(1);
-  expect((await s3.listObjectsV2({ Bucket })).KeyCount).toBe(2);
-  expect(await rollBackNewKey(() => Promise.resolve())).toBe(0);
-});
-
-it('a user who cannot see removed lifecycle rules keeps the copy of a key without old versions, but can roll back', async () => {
+it('a user with the policy readwrite can restore and roll back a bucket that never had a lifecycle rule', async () => {
   using programs = new Programs({ m: address(), u: { ...address(), accessKey: 'tenant', secretKey: 'tenant-secret' } });
   const [s3, Bucket] = [sdkOf(address()), 'tenant'];
   for (const line of [
@@ -80,11 +80,8 @@ it('a user who cannot see removed lifecycle rules keeps the copy of a key withou
   for (const Body of ['1', '2']) await s3.putObject({ Bucket, Key: 'new', Body });
   await programs.ok(`mts mirror --rewind ${time} --remove u/tenant ./copy`);
   await programs.shell('echo 0 > copy/new');
-  expect(await programs.run('mts', 'mirror', '--rewind', time, '--remove', 'u/tenant', './copy')).toMatchObject({
-    code: 1,
-    stderr: expect.stringContaining('removed lifecycle rules') as string,
-  });
-  expect(await programs.shell('ls copy | xargs')).toBe('new old\n');
+  await programs.ok(`mts mirror --rewind ${time} --remove u/tenant ./copy`);
+  expect(await programs.shell('ls copy | xargs')).toBe('old\n');
   await programs.ok(`mts mirror --rewind ${time} u/tenant u/tenant`);
   expect((await s3.listObjectsV2({ Bucket })).KeyCount).toBe(1);
 });

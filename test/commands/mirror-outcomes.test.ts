@@ -41,7 +41,6 @@ async function through(rule: Rule, line: string): Promise<Ended> {
 }
 
 it.each([
-  ['mirror --ignore-errors s t', 1, 'removes nothing'],
   ['mirror --update --rewind 0s loc/history loc/history', 1, '--update would keep'],
   ['mirror --backup-dir ./old s t', 1, 'nothing to keep'],
   ['mirror --rewind 1h s t', 1, 'local source'],

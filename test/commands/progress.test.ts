@@ -60,7 +60,7 @@ test.each([
   const screen = await terminal.shows(/ended 1/);
   expect(screen).toMatch(/^screen before\n.*<ERROR>.*Incomplete after .*retries:\n/s);
   expect(screen).toContain(
-    '3 files copied (2.00 MiB), 0 skipped, 0 removed, 1 failed\nTo retry the rest, run:\n  mts mirror /',
+    '3 files copied (2.00 MiB), 0 skipped, 0 removed, 1 failed\nAfter correcting the errors, run:\n  mts mirror /',
   );
   expect(screen).not.toMatch(/ETA|elapsed|░/);
 });

@@ -90,7 +90,7 @@ test('an excluded backup directory keeps files and directories that replace each
 });
 
 test.each([
-  ['unmounted', /nothing is removed.*broken symbolic link/],
+  ['unmounted', /broken symbolic link[^]*`disk` could not be listed/],
   ['dst', /leads into the destination/],
 ])('--copy-links removes nothing if a link leads to %s', async (to, reason) => {
   h.file('dst/disk/kept', 'kept');

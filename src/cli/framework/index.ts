@@ -33,6 +33,7 @@ export { SettingsCommand } from './admin/settings-command.js';
 export { linesOf, settingsFileFlags } from './admin/settings-lines.js';
 export { hasFailedBuckets, hasFailures, importedBucketsText, importText } from './identities/imported.js';
 export { ACCESS_RULES, asBucket, asWholeBucket, bucketArgument } from './buckets/anonymous.js';
+export { commandText } from './command/command-line.js';
 export { refuseEmptyFlags } from './command/empty-flags.js';
 export * from './buckets/event-flags.js';
 export { encryptionFlags, encryptionFrom, readKeyFlags } from './objects/encryption-flags.js';

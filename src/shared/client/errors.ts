@@ -31,7 +31,8 @@ export class S3Error extends Error {
     readonly retryAfterMs?: number,
     readonly headers: ErrorResponse['headers'] = {},
   ) {
-    super(fields.Message);
+    // Ceph sends most errors without a message.
+    super(fields.Message || `The server answered ${fields.Code || status}`);
   }
 
   /** The requested object or version is a delete marker. */

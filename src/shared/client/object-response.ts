@@ -117,6 +117,13 @@ const hasAlteredEtag = ({ etag = '' }: IncomingHttpHeaders): boolean => /^W\/|-(
 export const mayBeRecoded = (headers: IncomingHttpHeaders): boolean =>
   headers.etag !== undefined && (headers['content-length'] === undefined || hasAlteredEtag(headers));
 
+export const mayBeDecompressed = (headers: IncomingHttpHeaders): boolean =>
+  mayBeRecoded(headers) && codingOf(headers['content-encoding']) === '';
+
+/** False if a proxy has compressed the response itself. */
+export const isStoredGzip = (headers: IncomingHttpHeaders): boolean =>
+  !mayBeRecoded(headers) && codingOf(headers['content-encoding']) === 'gzip';
+
 /** Throws UsageError if a GET response differs in its content coding from the object, as a HEAD describes it. */
 export function refuseRecoded(name: string, sent: IncomingHttpHeaders, head: IncomingHttpHeaders): void {
   const coding = codingOf(sent['content-encoding']);

@@ -41,6 +41,7 @@ import {
   type SigningContext,
 } from './sign.js';
 import { presignQueryV2, signHeadersV2 } from './sign-v2.js';
+import { Support } from './support.js';
 import { Transport } from './transport.js';
 import { parseResponse, type XmlElement } from './xml.js';
 
@@ -88,6 +89,7 @@ export interface S3Options extends ConnectionOptions {
 export class S3Connection {
   readonly alias: Alias;
   readonly transport: Transport;
+  readonly support = new Support();
   /** The responses so far that asked for fewer requests, including those that were retried. */
   throttledCount = 0;
   readonly #endpoint: URL;
@@ -97,8 +99,6 @@ export class S3Connection {
   readonly #outage: OutageClock | undefined;
   #provider: Promise<() => Promise<Credentials>> | undefined;
   #credentials: Credentials;
-  /** The buckets that refused a request without a checksum. */
-  readonly #checksumBuckets = new Set<string>();
   /**
    * A server that refuses an upload may close the connection while the body is sent, which loses its response. After
    * that, large uploads ask first.
@@ -276,7 +276,8 @@ export class S3Connection {
     let sent = request;
     const attempt = async (isRepeated: boolean): Promise<T> => {
       for (;;) {
-        if (body !== undefined && this.#checksumBuckets.has(bucket) && sent.headers?.['content-md5'] === undefined)
+        const needsMd5 = body !== undefined && this.support.lacks(bucket, 'bodies without Content-MD5');
+        if (needsMd5 && sent.headers?.['content-md5'] === undefined)
           sent = { ...request, headers: { ...request.headers, 'content-md5': await contentMd5(body, request.signal) } };
         const route = this.#routes.of(bucket);
         try {
@@ -360,7 +361,8 @@ export class S3Connection {
       const answer = await this.transport.send({
         method: request.method,
         target,
-        headers,
+        // Google's front end changes this header, so it must not be signed.
+        headers: request.acceptsGzip === true ? { ...headers, 'accept-encoding': 'gzip' } : headers,
         signal: request.signal,
         isSlow: request.isSlow,
         isLargeDownload: request.isLargeDownload,
@@ -447,7 +449,7 @@ export class S3Connection {
   /** Learns what the server requires from its refusal. True if the next attempt will differ. */
   async #adapt({ method, bucket = '', body, headers }: S3Request, route: Route, error: S3Error): Promise<boolean> {
     if (body !== undefined && headers?.['content-md5'] === undefined && isChecksumRequired(error)) {
-      this.#checksumBuckets.add(bucket);
+      this.support.learn(bucket, 'bodies without Content-MD5');
       return true;
     }
     if (this.#routes.correct(bucket, route, error)) return true;

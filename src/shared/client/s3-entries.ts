@@ -91,7 +91,7 @@ export function uploadEntry(row: XmlElement, decode: Decoder): UploadEntry {
   return {
     key: decode(textOf(row, 'Key')),
     uploadId: textOf(row, 'UploadId'),
-    startedAt: new Date(textOf(row, 'Initiated')),
+    startedAt: parseTime(textOf(row, 'Initiated')),
   };
 }
 

@@ -2,9 +2,11 @@
  * Paginated S3 listings. Callers copy what is listed and remove what is not, so a response that is truncated,
  * unexpected or missing its marker must never be treated as complete.
  */
+import { unescape } from 'node:querystring';
 import { compareKeys, LIST_KEYS_MAX, UsageError } from '../base/index.js';
 import { IgnoredOperation, isS3Error } from './errors.js';
 import { knownSize, knownTime, objectHead } from './object-response.js';
+import { isStandard } from './product.js';
 import { S3Connection } from './s3-connection.js';
 import { inVersionOrder, keyDecoder, objectEntry, partEntry, uploadEntry, versionEntry } from './s3-entries.js';
 import type { S3Request } from './s3-request.js';
@@ -87,7 +89,7 @@ export class S3Listings extends S3Connection {
     const entries = await this.#complete<ObjectEntry>(bucket, rows, options.signal);
     const page = this.#page(root, options, entries);
     const token = textOf(root, 'NextContinuationToken');
-    const nextKey = decode(textOf(root, 'NextMarker'));
+    const nextKey = this.#markerKey(root, 'NextMarker', [rows.at(-1)?.key, page.prefixes.at(-1)]);
     const after = (key: string): Query => ({ 'start-after': key, marker: key });
     return {
       ...page,
@@ -127,7 +129,7 @@ export class S3Listings extends S3Connection {
       'key-marker': key,
       ...(versionId === '' ? {} : { 'version-id-marker': versionId }),
     });
-    const nextKey = decode(textOf(root, 'NextKeyMarker'));
+    const nextKey = this.#markerKey(root, 'NextKeyMarker', [entries.at(-1)?.key, page.prefixes.at(-1)]);
     return {
       ...page,
       next: this.#next(root, options.marker, {
@@ -154,7 +156,7 @@ export class S3Listings extends S3Connection {
       'key-marker': key,
       ...(uploadId === '' ? {} : { 'upload-id-marker': uploadId }),
     });
-    const nextKey = decode(textOf(root, 'NextKeyMarker'));
+    const nextKey = this.#markerKey(root, 'NextKeyMarker', [entries.at(-1)?.key, page.prefixes.at(-1)]);
     return {
       ...page,
       next: this.#next(root, options.marker, {
@@ -210,17 +212,38 @@ export class S3Listings extends S3Connection {
     return (await Promise.all(completed)).flat() as unknown as T[];
   }
 
-  #list(request: S3Request, options: ListOptions, ...names: string[]): Promise<XmlElement> {
+  /**
+   * Ceph encodes the keys of incomplete uploads without declaring it, and SeaweedFS writes `+` for a plus in one row and for
+   * a space in another. So if a key could mean two things, the page is requested again without encoding.
+   */
+  async #list(request: S3Request, options: ListOptions, ...names: string[]): Promise<XmlElement> {
     const { prefix = '', delimiter = '', maxKeys, marker, signal } = options;
-    const query = {
-      ...request.query,
-      prefix,
-      delimiter,
-      'encoding-type': 'url',
-      'max-keys': maxKeys?.toString(),
-      ...marker?.query,
+    const send = (encoding: 'url' | undefined): Promise<XmlElement> => {
+      const own = { prefix, delimiter, 'encoding-type': encoding, 'max-keys': maxKeys?.toString() };
+      return this.document({ ...request, query: { ...request.query, ...own, ...marker?.query }, signal }, ...names);
     };
-    return this.document({ ...request, query, signal }, ...names);
+    const root = await send('url');
+    const isDeclared = textOf(root, 'EncodingType') !== '';
+    if (isDeclared && isStandard(this)) return root;
+    const keys = root.children.map((row) => textOf(row, 'Key') + textOf(row, 'Prefix')).join();
+    // Without encoding, XML cannot carry a control character.
+    const isAmbiguous = isDeclared ? keys.includes('+') && !/%[01]/.test(keys) : /[%+]/.test(keys);
+    return isAmbiguous ? send(undefined) : root;
+  }
+
+  /**
+   * The key after which the next page starts. Ceph encodes the keys of a listing but not this one, and decoding `10%3A00`
+   * would then skip keys. Empty if it is unclear, in which case the listing continues after its last row.
+   */
+  #markerKey(root: XmlElement, name: string, lastRows: readonly (string | undefined)[]): string {
+    const text = textOf(root, name);
+    if (lastRows.includes(text) || !/[%+]/.test(text) || textOf(root, 'EncodingType') === '') return text;
+    if (isStandard(this)) return keyDecoder(root)(text);
+    return (
+      lastRows.find(
+        (key) => key !== undefined && [text, text.replaceAll('+', ' ')].map((each) => unescape(each)).includes(key),
+      ) ?? ''
+    );
   }
 
   /** Throws on keys outside the prefix: the response belongs to another request, or its keys were decoded wrongly. */

@@ -35,6 +35,8 @@ export interface S3Request {
   readonly attempts?: number | undefined;
   /** The server copies data before it responds, so a long silence is not a failure. */
   readonly isSlow?: boolean | undefined;
+  /** Keeps a service from decompressing an object that is stored with `Content-Encoding: gzip`. */
+  readonly acceptsGzip?: boolean | undefined;
   /** See `HttpRequest`. */
   readonly isLargeDownload?: boolean | undefined;
 }

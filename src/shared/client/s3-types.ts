@@ -26,7 +26,8 @@ export interface VersionEntry extends ObjectEntry {
 export interface UploadEntry {
   readonly key: string;
   readonly uploadId: string;
-  readonly startedAt: Date;
+  /** SeaweedFS does not state it. */
+  readonly startedAt: Date | undefined;
 }
 
 export interface PartEntry {

@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { isXmlText } from '../encoding/index.js';
 import { connectionError, isS3Error, isUnsupported, S3Error } from './errors.js';
 import { compositeEtag, isEtagMd5 } from './etag.js';
+import { isStoredGzip, mayBeDecompressed } from './object-response.js';
 import { extentOf, mayBeRecoded, objectHead, rangeHeader, refuseRecoded, single } from './object-response.js';
 import { regionOfLocation } from './s3-connection.js';
 import { keyDecoder, unquote } from './s3-entries.js';
@@ -35,8 +36,6 @@ const NAMESPACE = 'xmlns="http://s3.amazonaws.com/doc/2006-03-01/"';
 const CLEANUP_MS = 4000;
 
 export class S3 extends S3Listings {
-  #lacksBulkDelete = false;
-
   /** CreateBucket. */
   async createBucket(bucket: string, options: { region?: string; withLock?: boolean } = {}): Promise<void> {
     // A regional endpoint of Amazon refuses a request that does not name its region.
@@ -133,13 +132,16 @@ export class S3 extends S3Listings {
 
   /** HeadObject. */
   async head(bucket: string, key: string, options: GetOptions = {}): Promise<ObjectHead> {
-    return objectHead(key, await this.finish(objectRequest('HEAD', bucket, key, options)));
+    const request = objectRequest('HEAD', bucket, key, options);
+    const answer = await this.finish(request);
+    const stored = mayBeDecompressed(answer.headers) ? await this.finish({ ...request, acceptsGzip: true }) : undefined;
+    return objectHead(key, stored !== undefined && isStoredGzip(stored.headers) ? stored : answer);
   }
 
   /** GetObject. Throws UsageError if the response is not the requested bytes as they are stored. */
   async get(bucket: string, key: string, options: GetOptions = {}): Promise<ObjectBody> {
     const { isLargeDownload } = options;
-    const answer = await this.stream({ isLargeDownload, ...objectRequest('GET', bucket, key, options) });
+    const answer = await this.#streamStored({ isLargeDownload, ...objectRequest('GET', bucket, key, options) });
     const { headers, body } = answer;
     try {
       const name = `\`${bucket}/${key}\``;
@@ -152,6 +154,16 @@ export class S3 extends S3Listings {
       body.destroy();
       throw error;
     }
+  }
+
+  /** Google Cloud Storage and Cloudflare R2 decompress a gzip object unless the request accepts gzip. */
+  async #streamStored(request: S3Request): ReturnType<S3['stream']> {
+    const answer = await this.stream(request);
+    if (!mayBeDecompressed(answer.headers)) return answer;
+    const stored = await this.finish({ ...request, method: 'HEAD', acceptsGzip: true }).catch(() => undefined);
+    if (stored === undefined || !isStoredGzip(stored.headers)) return answer;
+    answer.body.destroy();
+    return this.stream({ ...request, acceptsGzip: true });
   }
 
   /** PutObject. */
@@ -181,7 +193,7 @@ export class S3 extends S3Listings {
   /** DeleteObjects: at most 1,000 items. Refused items come back with `error`. */
   async deleteMany(bucket: string, items: readonly DeleteItem[], options: WriteOptions = {}): Promise<DeleteOutcome[]> {
     // One key that XML cannot carry would make the server refuse the whole request.
-    const isBatched = ({ key }: DeleteItem): boolean => !this.#lacksBulkDelete && isXmlText(key);
+    const isBatched = ({ key }: DeleteItem): boolean => !this.support.lacks(bucket, 'DeleteObjects') && isXmlText(key);
     const batch = items.filter(isBatched);
     const others = items.filter((item) => !isBatched(item));
     const outcomes = batch.length === 0 ? [] : await this.#deleteBatch(bucket, batch, options);
@@ -207,7 +219,7 @@ export class S3 extends S3Listings {
     } catch (error) {
       const isUnknownCondition = isS3Error(error, 'MalformedXML') && items.some(({ etag }) => etag !== undefined);
       if (!isUnknownCondition && !isUnsupported(error)) throw error;
-      this.#lacksBulkDelete ||= !isUnknownCondition && items.every(({ etag }) => etag === undefined);
+      if (items.every(({ etag }) => etag === undefined)) this.support.learn(bucket, 'DeleteObjects');
       return this.#deleteEach(bucket, items, options);
     }
     const decode = keyDecoder(root);

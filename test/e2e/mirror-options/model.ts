@@ -35,8 +35,8 @@ export interface State {
   readonly target: Tree;
   /** The directories or folder objects of the target. */
   readonly folders: readonly string[];
-  /** The files of the backup directory. */
-  readonly backups: Tree;
+  /** The command has --dangerous, which allows an empty source. */
+  readonly isDangerous: boolean;
   /** The server denies every transfer of this name. */
   readonly denied?: string | undefined;
 }
@@ -55,7 +55,7 @@ export interface Rule {
 
 export interface Expectation {
   readonly rules: ReadonlyMap<string, Rule>;
-  /** Without one, the exit code must be 0. */
+  /** What is at risk, or cannot be done. Without any, the exit code must be 0. */
   readonly excuses: readonly string[];
 }
 
@@ -86,7 +86,7 @@ export function isNamed({ options }: Case, setting: Setting, name: string): bool
 }
 
 export function expectation(spec: Case, setting: Setting, state: State): Expectation {
-  const { source, target, folders, backups, denied } = state;
+  const { source, target, folders, denied } = state;
   const has = (option: string): boolean => spec.options.has(option);
   const [isRollback, isLocal] = [spec.route === 'rollback', ['download', 'local'].includes(spec.route)];
   const removes = has('remove') || isCompleteRollback(spec);
@@ -101,39 +101,29 @@ export function expectation(spec: Case, setting: Setting, state: State): Expecta
   const rule = (name: string, reason: string, other: string, wanted: string | undefined, isCertain = false): void =>
     void rules.set(name, { reason, allowed: new Set([idAt(name), other]), wanted, isCertain });
   const keep = (name: string, reason: string): void => rule(name, reason, idAt(name), idAt(name));
-  /** The content of the files that the run skips, and of those that it may skip. */
-  const [skipped, doubtful] = [new Set<string>(), new Set<string>()];
   const [copies, failing] = [[] as string[], new Set<string>()];
-  let activeCount = 0;
+  let [activeCount, hasConflict] = [0, false];
 
   for (const [name, from] of source) {
     const to = target.get(name);
-    const skip = (reason: string): void => {
-      keep(name, reason);
-      if (to?.id !== from.id) skipped.add(from.id);
-    };
     if (!isSelected(name, from)) keep(name, 'filtered');
-    else if (!hasAge(isRollback ? setting.changedMs(name) : from.timeMs)) skip('of another age');
-    else if (has('exclude-storageclass') && from.isReduced === true) skip('of an excluded storage class');
+    else if (!hasAge(isRollback ? setting.changedMs(name) : from.timeMs)) keep(name, 'of another age');
+    else if (has('exclude-storageclass') && from.isReduced === true) keep(name, 'of an excluded storage class');
     else {
       activeCount += 1;
       const order = to && has('update') ? compareTimes(from, to, setting.originMs(name, to.id)) : undefined;
-      // An object that another program uploaded does not show how old its content is.
-      if (to && has('update') && to.fileMs === undefined && from.fileMs !== undefined && order !== 'newer')
-        if (setting.originMs(name, to.id) === undefined) failing.add(name);
       if (to?.id === from.id) keep(name, 'equal');
       else if (to && !overwrites && !has('no-overwrite') && !has('update')) {
-        skip('different');
+        failing.add(name);
         rule(name, 'different, which is a failure without a flag', idAt(name), from.id);
-        excuses.push('a target differs');
-      } else if (order === 'older' || (to && order === undefined && !overwrites)) skip('not to be overwritten');
-      else if (order === 'close') {
-        rule(name, 'about as old', from.id, undefined);
-        doubtful.add(from.id);
-      } else copies.push(name);
+        hasConflict = true;
+      } else if (order === 'older' || (to && order === undefined && !overwrites)) keep(name, 'not to be overwritten');
+      else if (order === 'close') rule(name, 'about as old', from.id, undefined);
+      else copies.push(name);
     }
   }
-  if (activeCount === 0) excuses.push('nothing is selected');
+  const isUnmatched = LISTS.some(has) || has('rewind');
+  if (activeCount === 0 && isUnmatched) excuses.push('a list or a time selects nothing');
 
   const extras: string[] = [];
   for (const [name, to] of target) {
@@ -142,49 +132,48 @@ export function expectation(spec: Case, setting: Setting, state: State): Expecta
       keep(name, 'not to be removed');
     else extras.push(name);
   }
-  const isOnlyCopy = (name: string, among: Set<string>): boolean =>
-    !isRollback && target.get(name)!.size > 0 && among.has(idAt(name));
-  const free = extras.filter((name) => !isOnlyCopy(name, skipped) && !isOnlyCopy(name, doubtful));
-  if (free.length < extras.length) excuses.push('an extra may be the only copy of a skipped file');
 
   const isFiltered = [...Object.keys(FILTERS), ...LISTS].some(has);
-  const isOverLimit = has('max-delete') && free.length > setting.deleteMax && !has('watch');
+  const isOverLimit = has('max-delete') && extras.length > setting.deleteMax && !has('watch');
   const mayBeOverLimit = has('max-delete') && extras.length + (isLocal ? 0 : folders.length) > setting.deleteMax;
   if (mayBeOverLimit) excuses.push('--max-delete');
   // A list may name only files that were deleted, so it does not make the source empty.
   const unlisted = { ...spec, options: new Set([...spec.options].filter((option) => !LISTS.includes(option))) };
-  const isEmpty = ![...source].some(([name, from]) => isSelected(name, from, unlisted));
-  const mayStop = mayBeOverLimit || activeCount === 0;
+  const isEmpty = !state.isDangerous && ![...source].some(([name, from]) => isSelected(name, from, unlisted));
+  if (isEmpty && removes) excuses.push('the source is empty');
+  const mayStop =
+    mayBeOverLimit || isEmpty || (activeCount === 0 && isUnmatched) || (hasConflict && !has('ignore-errors'));
 
   /** In a directory, a file and a directory cannot have the same name. */
-  const blockers = (name: string, tree = target): string[] =>
-    isLocal ? [...tree.keys()].filter((other) => isBelow(other, name) || isBelow(name, other)) : [];
-  /** An entry stays if its backup fails. */
-  const isStuck = (name: string): boolean => target.has(name) && blockers(name, backups).length > 0;
-  if (extras.some(isStuck)) excuses.push('a backup fails');
+  const blockers = (name: string): string[] =>
+    isLocal ? [...target.keys()].filter((other) => isBelow(other, name) || isBelow(name, other)) : [];
   const inTheWay = new Set<string>();
   for (const name of copies) {
     const own = blockers(name);
     for (const each of own) inTheWay.add(each);
     const isBlocked = own.length > 0 || (isLocal && folders.includes(`${pathOf(name)}/`));
-    const isCleared = removes && !isFiltered && !mayStop && own.every((each) => free.includes(each) && !isStuck(each));
+    const isCleared = removes && !isFiltered && !mayStop && own.every((each) => extras.includes(each));
     if ((isBlocked && !isCleared) || name === denied) failing.add(name);
     const { id } = source.get(name)!;
-    // --no-overwrite may take a directory for an existing target.
-    rule(name, 'to be copied', id, isBlocked && has('no-overwrite') ? undefined : id, !isBlocked && name !== denied);
+    // `cp --no-overwrite` takes a directory for an existing target.
+    rule(
+      name,
+      'to be copied',
+      id,
+      isBlocked && has('no-overwrite') && spec.command === 'cp' ? undefined : id,
+      !isBlocked && name !== denied,
+    );
   }
   if (failing.size > 0 || denied !== undefined) excuses.push('a copy fails');
-  const hasFailure = denied !== undefined && copies.includes(denied);
+  const hasFailure = (hasConflict && !has('watch')) || (denied !== undefined && copies.includes(denied));
 
   for (const name of extras) {
-    if (isOnlyCopy(name, skipped) && !has('backup-dir')) keep(name, 'the only copy of a skipped file');
-    else if (!free.includes(name)) rule(name, 'perhaps the only copy of a skipped file', ABSENT, undefined);
-    else if (isOverLimit || (isEmpty && !has('watch')) || (hasFailure && !has('ignore-errors') && !inTheWay.has(name)))
+    if (isOverLimit || isEmpty || (hasFailure && !has('ignore-errors') && !inTheWay.has(name)))
       rule(name, 'extra, but the removal must stop', idAt(name), ABSENT);
     else {
       const isNearFailure = [...failing].some((each) => isBelow(name, each) || isBelow(each, name));
       const isUndisturbed = has('ignore-errors') ? !isNearFailure : failing.size === 0 && denied === undefined;
-      rule(name, 'extra', ABSENT, ABSENT, isUndisturbed && !mayStop && name !== denied && !isStuck(name));
+      rule(name, 'extra', ABSENT, ABSENT, isUndisturbed && !mayStop && name !== denied);
     }
   }
   return { rules, excuses };

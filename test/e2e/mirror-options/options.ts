@@ -68,7 +68,8 @@ const EXCLUSIVE: readonly (readonly [readonly string[], readonly string[]])[] = 
   [['watch'], ['rewind']],
   [['include'], RULES],
   [LISTS, ['include', 'exclude', ...RULES]],
-  [['versions'], ['rewind', 'watch', 'remove', 'backup-dir', 'update', 'no-overwrite', 'ignore-errors']],
+  [['versions'], ['rewind', 'watch', 'remove', 'backup-dir', 'update', 'no-overwrite']],
+  [['watch'], ['older-than']],
   [['versions'], ['older-than', 'newer-than', 'min-size', 'max-size', 'exclude-bucket', 'exclude-storageclass']],
 ];
 
@@ -85,7 +86,7 @@ export function refusedOptions(spec: Pick<Case, 'options' | 'route'>): string[] 
     ...EXCLUSIVE.flatMap(([left, right]) => (lacks(...left) || lacks(...right) ? [] : given([...left, ...right]))),
     ...given(['version-id']),
     ...(lacks('remove') ? given(['max-delete']) : []),
-    ...(lacks('remove') && !isComplete ? given(['ignore-errors']) : []),
+    ...(lacks('remove') || spec.route === 'rollback' ? [] : given(['older-than', 'newer-than'])),
     ...(lacks('remove', 'overwrite', 'update') && !isComplete ? given(['backup-dir']) : []),
     ...(spec.route === 'rollback' ? given(['update']) : []),
     ...(['upload', 'local'].includes(spec.route) ? given(['rewind']) : []),

@@ -158,10 +158,6 @@ class Run {
     const last = expectation(spec, scene, { ...state, source, target });
     const { rules, excuses } = eitherOf(expectation(spec, scene, state), last);
     const changed = [...state.source].filter(([each, { id }]) => idAt(source, each) !== id);
-    // The content of a file that has vanished is unknown, so any extra of its size may be its only copy.
-    const mayBeKept = (extra: string): boolean =>
-      !(source.has(extra) && state.source.has(extra)) &&
-      changed.some(([, { size }]) => state.target.get(extra)?.size === size);
     const own = new Map([...rules].map(([each, rule]) => [each, { ...rule, isCertain: false }]));
     const allow = (each: string, id: string): void => {
       const rule = own.get(each)!;
@@ -175,9 +171,10 @@ class Run {
         for (const [extra, entry] of target)
           if (!source.has(extra) && (extra === each || entry.id === id)) allow(extra, ABSENT);
     }
-    if (appears && change !== undefined) own.set(name, { ...last.rules.get(name)!, isCertain: false });
-    const isExcused =
-      spec.command === 'cp' ? changed.length > 0 : scene.has('remove') && [...target.keys()].some(mayBeKept);
+    // A name that has changed during the run is left to the next one.
+    if (appears && change !== undefined)
+      own.set(name, { ...last.rules.get(name)!, isCertain: false, wanted: undefined });
+    const isExcused = spec.command === 'cp' && changed.length > 0;
     this.#judge({ rules: own, excuses: isExcused ? ['a file has vanished'] : excuses }, before, after, code);
   }
 
@@ -196,7 +193,7 @@ class Run {
       require(code !== 0, 'exit code 0, but the target does not match', `${name} (${reason})`);
       require(!isCertain, 'a failure holds back other names', `${name} (${reason})`);
     }
-    require(code === 0 || (code === 1 && excuses.length > 0), 'a run fails without a cause');
+    require(code === 0 || (code === 1 && excuses.length > 0), 'a job fails although nothing is at risk');
   }
 
   #judgeLosses(rules: Expectation['rules'], before: World, after: World): void {
@@ -274,13 +271,13 @@ class Run {
     return { source, target, backup: scene.has('backup-dir') ? await scene.backup.snapshot() : none };
   }
 
-  async #state({ source, target, backup }: World): Promise<State> {
+  async #state({ source, target }: World): Promise<State> {
     this.scene.start = target;
     return {
       source: await this.scene.view(source),
       target: target.files,
       folders: target.folders,
-      backups: backup.files,
+      isDangerous: this.scene.words.includes('--dangerous'),
     };
   }
 
@@ -313,6 +310,9 @@ class Run {
     if (output === undefined) throw new Violation('a command does not end', '');
     const text = (output.stdout + output.stderr).replaceAll(this.scene.path(''), '.').replace(/,"size":.*/g, '');
     this.log.push(`${text.slice(-2500)}exit code ${output.code}`);
+    require(output.code !== 0 || !text.includes('<ERROR>'), 'a successful run prints an error');
+    const advised = [...text.matchAll(/\b(?:[Aa]dd|[Uu]se|or) `?(--[\w-]+)(?![\w-]| ')/g)].map(([, flag]) => flag!);
+    require(!advised.some((flag) => words.includes(flag)), 'the advice names a flag that is given');
     return output;
   }
 }

@@ -19,6 +19,7 @@ import {
   type WriteOptions,
   type Written,
 } from '../../../src/shared/client/index.js';
+import { Support } from '../../../src/shared/client/support.js';
 import type { RemoteLocation } from '../../../src/cli/operations/transfer/location.js';
 
 export const s3Error = (status: number, Code: string): S3Error => new S3Error(status, { Code, Message: Code } as never);
@@ -57,6 +58,7 @@ export class MemoryS3 {
   readonly uploads = new Map<string, { key: string; headers: Stored['headers']; parts: Map<number, Buffer> }>();
   /** Of all responses. Each holds a connection until it is destroyed. */
   readonly bodies = new Set<Readable>();
+  readonly support = new Support();
   hasVerifiedChunks = false;
   isVersioned = false;
   throttledCount = 0;

@@ -33,6 +33,9 @@ need openssl openssl
 need mergerfs mergerfs
 [ -x /usr/lib/rabbitmq/bin/rabbitmq-server ] || missing+=(rabbitmq-server)
 need nats-server nats-server
+need radosgw radosgw
+need ceph-mon ceph-mon
+need ceph-osd ceph-osd
 need promtool prometheus
 [ -x /usr/sbin/mosquitto ] || missing+=(mosquitto)
 if [ "${#missing[@]}" -gt 0 ]; then

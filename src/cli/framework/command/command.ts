@@ -314,6 +314,8 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
 
   #sessionOptions() {
     const { 'config-dir': configDir, insecure, resolve = [], 'custom-header': headers = [], debug } = this.flags;
+    const custom = headers.map((text) => pair(text, ':', '--custom-header', 'key:value'));
+    const isSigned = ([name]: [string, string]): boolean => /^x-amz-/i.test(name);
     return {
       configDir: configDir ?? defaultConfigDir(),
       insecure,
@@ -321,9 +323,11 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
       ...this.connectionOptions(),
       encryption: this.encryption(this.#arguments),
       resolve: new Map(resolve.map((text) => pair(text, '=', '--resolve', 'HOST:PORT=IP'))),
+      // A server refuses an `x-amz-` header that is not signed.
+      headers: Object.fromEntries(custom.filter(isSigned).map(([name, value]) => [name.toLowerCase(), value])),
       customHeaders: {
         ...(this.userAgent !== undefined && { 'user-agent': this.userAgent }),
-        ...Object.fromEntries(headers.map((text) => pair(text, ':', '--custom-header', 'key:value'))),
+        ...Object.fromEntries(custom.filter((header) => !isSigned(header))),
       },
       ...(debug
         ? {

@@ -125,6 +125,11 @@ export abstract class TransferCommand<T extends typeof Command> extends Progress
   /** The times that the flags meant when the command started. */
   readonly #times = new Map<string, Date>();
 
+  /** The command line with the durations as they were typed. */
+  protected get typedLine(): CommandLine {
+    return super.commandLine;
+  }
+
   /** A retry must select the same files later, so it gets absolute times. */
   protected override get commandLine(): CommandLine {
     const { flags, args } = super.commandLine;

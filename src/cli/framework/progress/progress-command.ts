@@ -1,7 +1,7 @@
 /** The base of the commands that show their progress and end with a summary. */
 import { Flags, type Command } from '@oclif/core';
 import { monotonicMs } from '../../../shared/base/index.js';
-import type { S3Options } from '../../../shared/client/index.js';
+import { isTransient, type S3Options } from '../../../shared/client/index.js';
 import { saveRetryFile, TransferTotals } from '../../operations/index.js';
 import { commandText, type CommandLine } from '../command/command-line.js';
 import { EXIT } from '../command/exit-codes.js';
@@ -10,6 +10,7 @@ import { parseIntervalMs } from '../command/interval.js';
 import { ObjectCommand } from '../objects/object-command.js';
 import { NO_COLOURS } from '../output/terminal.js';
 import type { ProgressDisplay } from './display.js';
+import { Repeats } from './repeats.js';
 import { StatusMeter, type Run } from './status.js';
 import { countsObject, statsLine, statsObject, summaryText, type Ending } from './text.js';
 
@@ -41,6 +42,10 @@ export abstract class ProgressCommand<T extends typeof Command> extends ObjectCo
   #statsTimer: NodeJS.Timeout | undefined;
   /** The first errors, and the number of result lines before them. */
   #errors: { readonly lineCount: number; readonly sentences: string[] } | undefined;
+
+  readonly #repeats = new Repeats();
+  /** At least one failure may pass by itself. */
+  #maySucceedLater = false;
 
   /** True if a person is watching standard output. */
   protected get isInteractive(): boolean {
@@ -76,7 +81,8 @@ export abstract class ProgressCommand<T extends typeof Command> extends ObjectCo
   }
 
   protected override itemFailed(what: string, cause?: unknown): void {
-    super.itemFailed(what, cause);
+    this.#maySucceedLater ||= isPassing(cause);
+    if (this.flags.json || this.#repeats.admits('ERROR', cause ?? new Error(what))) super.itemFailed(what, cause);
     this.rememberError(failureSentence(new Failure(what, cause)));
   }
 
@@ -88,12 +94,21 @@ export abstract class ProgressCommand<T extends typeof Command> extends ObjectCo
 
   /** Reports a problem without failing the command. */
   protected mention(what: string, cause?: unknown): void {
-    const { exitCode } = process;
-    super.itemFailed(what, cause);
-    process.exitCode = exitCode;
+    if (this.flags.json || this.#repeats.admits('WARN', cause)) this.warnOf(failureSentence(new Failure(what, cause)));
+  }
+
+  /** Prints how many equal errors and warnings were left out since the last call. */
+  protected reportRepeats(): void {
+    for (const line of this.#repeats.take()) this.note({}, line);
+  }
+
+  protected override catch(error: Error): Promise<void> {
+    this.#maySucceedLater ||= isPassing(error);
+    return super.catch(error);
   }
 
   protected override summarize(exitCode: number): void {
+    this.reportRepeats();
     if (this.#run === undefined) return super.summarize(exitCode);
     clearTimeout(this.#displayTimer);
     clearInterval(this.#statsTimer);
@@ -132,7 +147,9 @@ export abstract class ProgressCommand<T extends typeof Command> extends ObjectCo
     const isRetried = ending !== 'Done' && !run.isDryRun && kind !== 'log';
     const retry = isRetried ? remainder(this.commandLine) : undefined;
     const command = retry && this.#pastable(retry);
-    if (command !== undefined) lines.push(`To retry the rest, run:\n  ${command}`);
+    const isWorthRetrying = ending === 'Interrupted' || this.#maySucceedLater;
+    if (command !== undefined)
+      lines.push(`${isWorthRetrying ? 'To retry the rest' : 'After correcting the errors'}, run:\n  ${command}`);
     if (lines.length === 0) return;
     if (isOnScreen) return this.print(lines.join('\n'));
     const sizes = { total: totals.sizeBytes, transferred: totals.movedBytes };
@@ -157,3 +174,10 @@ export abstract class ProgressCommand<T extends typeof Command> extends ObjectCo
     return ['First errors:', ...errors.sentences.map((sentence) => `  ${this.paint.itemError(sentence)}`)];
   }
 }
+
+/** True for an outage or a changing source, also as the cause of another error. */
+const isPassing = (error: unknown): boolean =>
+  error instanceof Error &&
+  (isTransient(error) ||
+    ['Repeatable', 'SourceChanged', 'Mismatch', 'ServerUnreachable'].includes(error.name) ||
+    isPassing(error.cause));

@@ -19,8 +19,6 @@ const RESUBSCRIBE_MS = 300_000;
 export interface WatchedSource {
   /** True if changes may happen without an event. */
   readonly needsPolling: boolean;
-  /** True if events have shown removals. Only then is an empty source known to have been emptied. */
-  hasRemovals: boolean;
   /** Replaces the subscription, which may have failed unnoticed. */
   subscribe(): Promise<void>;
   /** Throws if the source is not the one that was first subscribed to. */
@@ -35,7 +33,6 @@ export class SourceReplaced extends Error {
 
 export class WatchedDirectory implements WatchedSource {
   needsPolling = false;
-  hasRemovals = false;
   #root: Stats | undefined;
   #watch: FolderWatch | undefined;
 
@@ -50,11 +47,7 @@ export class WatchedDirectory implements WatchedSource {
     await this.confirm();
     const earlier = this.#watch;
     this.#watch = await FolderWatch.open(resolve(this.source.text), this.filter, {
-      onChange: (name) => {
-        // File system events do not distinguish removals. `confirm` detects an unmounted source.
-        this.hasRemovals = true;
-        this.changes.add(name, monotonicMs());
-      },
+      onChange: (name) => this.changes.add(name, monotonicMs()),
       onShortage: () => {
         if (this.needsPolling) return;
         this.needsPolling = true;
@@ -86,7 +79,6 @@ const SHORTAGE =
 
 export class WatchedServer implements WatchedSource {
   needsPolling = false;
-  hasRemovals = false;
   #stream: EventStream | undefined;
   #nextAttemptMs = 0;
 
@@ -115,15 +107,12 @@ export class WatchedServer implements WatchedSource {
     void stream
       ?.run((event) => {
         if (!event.key.startsWith(prefix)) return;
-        this.hasRemovals ||= event.name.includes('ObjectRemoved');
         const name = bucket === '' ? `${event.bucket}/${event.key}` : event.key.slice(prefix.length);
         this.changes.add(name.replace(/\/$/, ''), monotonicMs());
       })
       .catch(() => undefined)
       .then(() => {
-        if (this.#stream !== stream) return;
-        this.hasRemovals = false;
-        this.changes.addGap();
+        if (this.#stream === stream) this.changes.addGap();
       });
   }
 

@@ -1,28 +1,23 @@
 /** Whether lifecycle rules can have removed the version that a key had at an earlier time. */
 import { getOrInsert } from '../../../shared/base/index.js';
 import type { LifecycleRule } from '../../../shared/bucket/index.js';
-import { isS3Error, type S3 } from '../../../shared/client/index.js';
-import { minioRulesChange } from './minio-change-time.js';
+import { isS3Error, isUnsupported, type S3 } from '../../../shared/client/index.js';
 import { getLifecycle, type BucketRules } from './stored.js';
 
 const DAY_MS = 86_400_000;
 
-type Rules = BucketRules & { readonly isTimeHidden?: true };
-
-const known = new WeakMap<S3, Map<string, Promise<Rules | 'denied'>>>();
+const known = new WeakMap<S3, Map<string, Promise<BucketRules | 'denied'>>>();
 
 /** Requests the rules of a bucket once for each client. A server without lifecycle support has none. */
-export function rulesOf(s3: S3, bucket: string): Promise<Rules | 'denied'> {
-  const ofServer = known.get(s3) ?? new Map<string, Promise<Rules | 'denied'>>();
+export function rulesOf(s3: S3, bucket: string): Promise<BucketRules | 'denied'> {
+  const ofServer = known.get(s3) ?? new Map<string, Promise<BucketRules | 'denied'>>();
   known.set(s3, ofServer);
   return getOrInsert(ofServer, bucket, () =>
-    getLifecycle(s3, bucket).then(
-      async (found) => ({ ...found, ...(found.updatedAt === undefined && (await minioRulesChange(s3, bucket))) }),
-      (error: unknown) => {
-        if (!isS3Error(error) || ![403, 405, 501].includes(error.status)) throw error;
-        return error.status === 403 ? 'denied' : { rules: [], updatedAt: undefined };
-      },
-    ),
+    getLifecycle(s3, bucket).catch((error: unknown) => {
+      if (isS3Error(error) && error.status === 403) return 'denied' as const;
+      if (!isUnsupported(error)) throw error;
+      return { rules: [], updatedAt: undefined };
+    }),
   );
 }
 
@@ -32,17 +27,6 @@ interface History {
   readonly count: number;
   /** One of them is from that time or before. */
   readonly hasOlder: boolean;
-}
-
-/** True if the rules may have changed since `atMs`, and an earlier one may have removed all versions up to then. */
-export function mayHaveHadRule(
-  { updatedAt, isTimeHidden }: Rules,
-  { count, hasOlder }: History,
-  atMs: number,
-  nowMs: number,
-): boolean {
-  // A rule takes at least a day, or keeps at least one noncurrent version.
-  return !hasOlder && (isTimeHidden ?? Date.parse(updatedAt ?? '') > atMs) && (nowMs - atMs >= DAY_MS || count > 1);
 }
 
 /** Returns a rule that may have removed the version that was current at `atMs`. */

@@ -4,26 +4,20 @@
  */
 import { hash } from 'node:crypto';
 import { lstat } from 'node:fs/promises';
-import { errorMessage, isErrno, UsageError } from '../../../shared/base/index.js';
-import { ConnectionError, isS3Error } from '../../../shared/client/index.js';
+import { errorMessage, getOrInsert, isErrno, UsageError } from '../../../shared/base/index.js';
+import { ConnectionError } from '../../../shared/client/index.js';
 import { join, rename } from '../../../shared/platform/index.js';
 import { recordBackup } from '../objects/backup-times.js';
 import type { TransferContext } from '../transfer/context.js';
 import { copyItem } from '../transfer/copy-item.js';
 import type { CopyItem } from '../transfer/copy-plan.js';
 import { requireBucket, type DryRun } from '../transfer/dry-run.js';
-import {
-  childLocation,
-  exists,
-  LINK_SUFFIX,
-  locationName,
-  pathOf,
-  withoutLinkSuffix,
-  type Location,
-} from '../transfer/location.js';
+import { childLocation, exists, hasPrefix, isAbsence, locationName, pathOf } from '../transfer/location.js';
+import { LINK_SUFFIX, withoutLinkSuffix, type Location } from '../transfer/location.js';
 import { readMetadataFile, setMetadataFile } from '../transfer/metadata-files.js';
 import { syncParentDirectory } from '../transfer/move.js';
 import { addressOf } from '../transfer/real-path.js';
+import { directoryOf } from '../transfer/sink/target-tree.js';
 import { stateOf } from '../transfer/source/file-source.js';
 import { currentState } from '../transfer/source/object-state.js';
 import { TreeCopy } from '../transfer/tree-copy.js';
@@ -75,6 +69,7 @@ const typedLike = (model: Location, location: Location): Location =>
 
 export class Backup {
   readonly tree: TreeCopy;
+  readonly #directories = new Map<string, Promise<string>>();
 
   constructor(
     private readonly target: Location,
@@ -102,8 +97,9 @@ export class Backup {
     try {
       const found = await this.#itemOf(source);
       if (found === undefined || (name.endsWith('/') && found.sizeBytes === 0)) return false;
-      const isFree = !(await this.#isTaken(target));
-      const place = { tree: this.tree, name: isFree ? name : datedName(name, found) };
+      const own = (await this.#directoryFor(directoryOf(name))) + name.slice(directoryOf(name).length);
+      const isFree = (await this.#kindAt(own)) === undefined;
+      const place = { tree: this.tree, name: isFree ? own : datedName(own, found) };
       target = childLocation(this.directory, place.name);
       const item = { ...found, target: typedLike(found.source, target), place };
       if (this.dryRun === undefined)
@@ -122,10 +118,25 @@ export class Backup {
     return true;
   }
 
-  /** A directory in the way is no backup, and makes this one fail. */
-  async #isTaken(location: Location): Promise<boolean> {
-    if (location.kind === 'remote') return exists(location, this.context.signal);
-    return (await lstat(pathOf(location)).catch(() => undefined))?.isDirectory() === false;
+  /** The directory for the backups of another. If an earlier backup is a file of the name `a`, those of `a/` go to `a.~dir~/`. */
+  #directoryFor(directory: string): Promise<string> {
+    if (directory === '') return Promise.resolve('');
+    return getOrInsert(this.#directories, directory, async () => {
+      const parent = directoryOf(directory.slice(0, -1));
+      let name = (await this.#directoryFor(parent)) + directory.slice(parent.length, -1);
+      while ((await this.#kindAt(name, false)) === 'file') name += '.~dir~';
+      return `${name}/`;
+    });
+  }
+
+  async #kindAt(name: string, seeksPrefix = true): Promise<'file' | 'directory' | undefined> {
+    const [location, { signal }] = [childLocation(this.directory, name), this.context];
+    if (location.kind === 'local') {
+      const stats = await lstat(pathOf(location)).catch(() => undefined);
+      return stats && (stats.isDirectory() ? 'directory' : 'file');
+    }
+    if (await exists(location, signal)) return 'file';
+    return seeksPrefix && (await hasPrefix(location, `${location.key}/`, signal)) ? 'directory' : undefined;
   }
 
   /** A symbolic link is kept as a link, because it is the link that is replaced or removed. */
@@ -147,8 +158,7 @@ export class Backup {
         state: stateOf(stats),
       };
     } catch (error) {
-      // HEAD returns 405 for a delete marker.
-      if (isS3Error(error) ? [404, 405].includes(error.status) : isErrno(error, 'ENOENT', 'ENOTDIR')) return undefined;
+      if (isAbsence(error)) return undefined;
       throw error;
     }
   }

@@ -4,7 +4,8 @@ import { errorCode, isErrno } from '../../../shared/base/index.js';
 import { ConnectionError, isS3Error } from '../../../shared/client/index.js';
 import type { TransferContext } from '../transfer/context.js';
 import { agesOf, type CopyItem } from '../transfer/copy-plan.js';
-import { childLocation, exists, type Location } from '../transfer/location.js';
+import { SourceChanged } from '../transfer/errors.js';
+import { childLocation, exists, pathOf, type Location } from '../transfer/location.js';
 import { runTransfers, type CopyResult, type RunOptions, type TransferListener } from '../transfer/run.js';
 import { BrokenLink, NoFile } from '../transfer/walk.js';
 import { copyItemFor, isFolder, type MirrorEntry } from './listing.js';
@@ -18,10 +19,10 @@ type Copy = CopyItem & { readonly step: Step };
 interface Copied {
   /** Undefined if the run has stopped. */
   readonly listing: CompleteListing | undefined;
-  /** The names whose copies found an entry in their way, which may be an extra. They have no outcome yet. */
-  readonly blocked: readonly string[];
-  /** Copies those again, and resolves to false if the run has stopped. */
-  readonly retry: () => Promise<boolean>;
+  /** The names whose copies wait until the extras in their way are removed. */
+  readonly displacing: readonly string[];
+  /** Makes those copies, and resolves to false if the run has stopped. */
+  readonly copyDisplacing: () => Promise<boolean>;
 }
 
 export async function copySteps(
@@ -32,49 +33,53 @@ export async function copySteps(
   listener: TransferListener,
 ): Promise<Copied> {
   const [{ source, target, options }, { totals }] = [mirror, outcomes];
-  const { isOverwriting, isRollback, signal, transfer } = options;
-  const brokenLinks = new Map<string, Error>();
-  const blocked: Copy[] = [];
+  const { isRollback, signal, transfer } = options;
+  const brokenLinks = new Set<string>();
+  const displacing: Copy[] = [];
   const state: { listing?: CompleteListing; isStopped?: boolean } = {};
 
-  /** Returns the copy that a step needs, or else records its outcome. An extra gets its outcome when it is removed. */
+  /** Returns the copy that a step needs now, or else records its outcome. An extra gets its outcome when it is removed. */
   function follow(step: Step): Copy | undefined {
     const { name, decision, facts, update, source: from, target: to } = step;
-    if (facts.excludedBy === 'nothing' && facts.isValidName && from && !from.obstacle && !to?.obstacle) tree.use(name);
+    const isPossible = facts.excludedBy === 'nothing' && decision !== 'refused' && facts.isValidName;
+    if (isPossible && from && !from.obstacle && !to?.obstacle) tree.use(name);
+    if (options.followsLinks && from?.obstacle instanceof BrokenLink) brokenLinks.add(name);
     // The tree stores the attributes of a local directory, unless its folder object has them.
     if (decision === 'ignored' || (decision === 'update' && isFolder(from) && source.kind === 'local')) {
       if (to?.etag && facts.hasSameProperties) tree.skip(name);
     } else if (decision === 'remove') {
       // With --copy-links, a broken link may stand for a directory that is not mounted.
-      for (const path of brokenLinks.size > 0 ? pathsTo(name) : [])
-        if (brokenLinks.has(path)) outcomes.recordGap(path, brokenLinks.get(path) as Error);
-    } else if (decision === 'equal') outcomes.record({ kind: decision });
-    else if (decision === 'postponed' || decision === 'kept') outcomes.record({ kind: decision, pair: step });
-    else if (decision === 'conflict')
-      outcomes.record({ kind: decision, location: childLocation(target, name), pair: step });
-    else if (decision === 'source-obstacle' || decision === 'target-obstacle') {
+      for (const path of brokenLinks.size > 0 ? pathsTo(name) : []) if (brokenLinks.has(path)) outcomes.holdBack(path);
+    } else if (decision === 'equal' || (decision === 'kept' && !(update instanceof Error)))
+      outcomes.record({ kind: decision });
+    else if (decision === 'conflict') {
+      const reason = to && to.sizeBytes !== from?.sizeBytes ? 'size' : 'content';
+      outcomes.record({ kind: decision, location: childLocation(target, name), reason, name });
+    } else if (decision === 'source-obstacle' || decision === 'target-obstacle') {
       const [location, reason] = [childLocation(from ? source : target, name), (from ?? to)?.obstacle as Error];
-      outcomes.record({ kind: reason instanceof NoFile ? 'special' : 'unreadable', location, reason, name });
-    } else
-      return {
-        ...copyItemFor(mirror, from as MirrorEntry),
-        ...(update instanceof Error && { refusal: update }),
-        // A rollback changes no version, so it adds one with the earlier properties.
-        ...(typeof update === 'function' && !isRollback && { update, sizeBytes: 0 }),
-        ages: isRollback ? undefined : agesOf(options),
-        place: { tree, name },
-        finding:
-          decision === 'create'
-            ? isOverwriting
-              ? undefined
-              : 'missing'
-            : facts.hasSameContent
-              ? 'equal'
-              : 'different',
-        step,
-      };
-    if (options.followsLinks && from?.obstacle instanceof BrokenLink) brokenLinks.set(name, from.obstacle);
+      outcomes.record(
+        reason instanceof NoFile
+          ? { kind: 'special', location, reason }
+          : { kind: 'unreadable', location, reason, name },
+      );
+    } else if (update instanceof Error) outcomes.record({ kind: 'refused', item: copyOf(step), reason: update, name });
+    else if (decision === 'displace') displacing.push(copyOf(step));
+    else return copyOf(step);
     return undefined;
+  }
+
+  function copyOf(step: Step): Copy {
+    const { name, facts, update } = step;
+    const isNew = step.decision === 'create' || step.decision === 'displace';
+    return {
+      ...copyItemFor(mirror, step.source as MirrorEntry),
+      // A rollback changes no version, so it adds one with the earlier properties.
+      ...(typeof update === 'function' && !isRollback && { update, sizeBytes: 0 }),
+      ages: isRollback ? undefined : agesOf(options),
+      place: { tree, name },
+      finding: isNew && facts.overwrite !== 'yes' ? 'missing' : facts.hasSameContent ? 'equal' : 'different',
+      step,
+    };
   }
 
   async function* copies(): AsyncGenerator<Copy> {
@@ -85,28 +90,21 @@ export async function copySteps(
     }
   }
 
-  async function settle(item: Copy, result: CopyResult, mayWait: boolean): Promise<void> {
-    const { step } = item;
+  async function settle(item: Copy, result: CopyResult): Promise<void> {
+    const { name } = item.step;
     if (result.kind === 'done') {
       const { evidence } = result;
       if (evidence !== undefined) {
-        content.remember(step.name, evidence.source.state, evidence.targetState);
+        content.remember(name, evidence.source.state, evidence.targetState);
         listener.onDone?.(item, evidence);
       }
       return outcomes.record({ kind: 'copied' });
     }
-    const isBlocked = result.kind === 'failed' && mayWait && IN_THE_WAY.has(errorCode(result.error));
-    const isGone = result.kind === 'failed' && (await hasVanished(item, source, result.error, signal));
-    if (result.kind === 'failed' && !isBlocked && !isGone) {
-      const lacksBucket = (target.kind === 'local' || target.bucket !== '') && isS3Error(result.error, 'NoSuchBucket');
-      state.isStopped ||= !options.isSkippingErrors && (isForAll(result.error) || lacksBucket);
-      return outcomes.record({ kind: 'not-copied', item, reason: result.error, name: step.name });
-    }
-    totals.unplan(item.sizeBytes);
-    if (isGone) outcomes.record({ kind: 'vanished', location: item.source, pair: step });
-    else if (isBlocked) blocked.push(item);
-    else
-      outcomes.record({ kind: step.facts.overwrite === 'no' ? 'conflict' : 'kept', location: item.target, pair: step });
+    if (result.kind === 'skipped' || (await hasChanged(item, source, result.error, signal)))
+      return outcomes.record({ kind: 'changed', location: item.source, item });
+    const lacksBucket = (target.kind === 'local' || target.bucket !== '') && isS3Error(result.error, 'NoSuchBucket');
+    state.isStopped ||= !options.isSkippingErrors && (isForAll(result.error) || lacksBucket);
+    outcomes.record({ kind: 'not-copied', item, reason: result.error, name });
   }
 
   async function prepare({ step, update }: Copy): Promise<void> {
@@ -117,34 +115,36 @@ export async function copySteps(
     await backup?.keep(step.name, 'copy');
   }
 
-  function copyAll(items: AsyncIterable<Copy>, mayWait: boolean): Promise<unknown> {
+  function copyAll(items: AsyncIterable<Copy>): Promise<unknown> {
     const all: RunOptions<Copy> = {
       ...transfer,
       prepare: backup && prepare,
-      settle: (item, result) => settle(item, result, mayWait),
+      settle,
       planAfter: ({ step }, own) => estimateCopies({ ...mirror, options: { ...options, signal: own } }, step.name),
     };
     return runTransfers(items, all, context, listener, totals);
   }
 
-  await copyAll(copies(), options.isRemoving);
+  await copyAll(copies());
   return {
     listing: state.isStopped ? undefined : state.listing,
-    blocked: blocked.map(({ step }) => step.name),
-    retry: () => copyAll(Readable.from(blocked), false).then(() => state.isStopped !== true),
+    displacing: displacing.map(({ step }) => step.name),
+    copyDisplacing: () => copyAll(Readable.from(displacing)).then(() => state.isStopped !== true),
   };
 }
 
-/** True if the source of a failed copy was deleted after it was listed. The loss of the whole source is a failure. */
-async function hasVanished(item: CopyItem, root: Location, error: unknown, signal: AbortSignal): Promise<boolean> {
-  if (item.versionId !== undefined || !(isErrno(error, 'ENOENT', 'ENOTDIR') || isS3Error(error, 'NoSuchKey')))
-    return false;
-  const isThere = await exists(item.source, signal).catch((cause: unknown) => !isErrno(cause, 'ENOTDIR'));
-  return !isThere && (root.kind === 'remote' || exists(root, signal).catch(() => false));
+/** True if a copy failed because its source was changed or deleted meanwhile. The loss of the whole source is a failure. */
+async function hasChanged(item: CopyItem, root: Location, error: unknown, signal: AbortSignal): Promise<boolean> {
+  if (item.versionId !== undefined) return false;
+  if (error instanceof SourceChanged || isS3Error(error, 'NoSuchKey')) return true;
+  if (root.kind === 'remote' || !isErrno(error, 'ENOENT', 'ENOTDIR', 'EISDIR')) return false;
+  // The name may exist again by now, as a lock file does, or as a directory.
+  const wasMissing =
+    (error as NodeJS.ErrnoException).path === pathOf(item.source) ||
+    !(await exists(item.source, signal).catch((cause: unknown) => !isErrno(cause, 'ENOTDIR')));
+  return wasMissing && exists(root, signal).catch(() => false);
 }
 
-/** A file exists where a directory is needed, or vice versa. The removals may resolve the conflict. */
-const IN_THE_WAY = new Set(['EISDIR', 'ENOTDIR', 'EEXIST']);
 const FOR_ALL = new Set([
   ...['ENOSPC', 'EDQUOT', 'EROFS'],
   ...['InvalidAccessKeyId', 'SignatureDoesNotMatch', 'RequestTimeTooSkewed', 'XMinioStorageFull'],

@@ -9,16 +9,16 @@ export type Kind = 'absent' | 'file' | 'folder' | 'special' | 'unreadable' | 'co
 export interface ListedFacts {
   readonly source: Kind;
   readonly target: Kind;
-  /** `state` stands for the age and the storage class, which do not exclude the same content under another name. */
-  readonly excludedBy: 'nothing' | 'name' | 'size' | 'state';
+  /** `filter` stands for the patterns, the age and the storage class. */
+  readonly excludedBy: 'nothing' | 'filter' | 'size';
   /** The folder is neither created nor removed by itself, as a bucket or a directory that its contents imply. */
   readonly isImplied: boolean;
   /** The target can have an entry of this name. */
   readonly isValidName: boolean;
   /** `initial` and `growing` are this watch's copies of the same file, from before and after the watch began. */
   readonly origin: 'other' | 'initial' | 'growing';
-  /** `never` is `--no-overwrite`. `--update` is `yes`, with a condition that is checked at the time of the copy. */
-  readonly overwrite: 'no' | 'never' | 'yes';
+  /** `never` is `--no-overwrite`, and `older` is `--update`. */
+  readonly overwrite: 'no' | 'never' | 'older' | 'yes';
   readonly remove: boolean;
   readonly keepsBackups: boolean;
   readonly watchesFiles: boolean;
@@ -28,7 +28,12 @@ export interface ListedFacts {
 export interface CostlyFacts {
   /** The path is taken by an entry with another name: with `--links`, a file and a link share one. */
   readonly isOccupied: boolean;
+  /** A file has the name of a directory that the new entry needs, or the reverse. */
+  readonly isObstructed: boolean;
+  /** The entry in the way is only in the target, and its removal frees the name. */
+  readonly isObstructedByExtra: boolean;
   readonly isWritable: boolean;
+  readonly isTargetNewer: boolean;
   readonly hasSameContent: boolean;
   readonly hasSameProperties: boolean;
   /** The target is the beginning of the source. */
@@ -38,14 +43,16 @@ export interface CostlyFacts {
 export type Facts = ListedFacts & CostlyFacts;
 
 export type Decision =
-  /** Nothing is done or counted. After `postponed`, the target may lack the content of the source. */
-  | ('ignored' | 'postponed')
+  /** Nothing is done or counted. */
+  | 'ignored'
   /** Nothing is done, because the target is equal, must be kept, or differs but may not be overwritten. */
   | ('equal' | 'kept' | 'conflict')
   /** The obstacle of that side is reported, or the reason why the name cannot be written. */
   | ('source-obstacle' | 'target-obstacle' | 'refused')
   /** `complete` replaces a fragment, which gets no backup. `update` changes only properties. */
-  | ('create' | 'replace' | 'complete' | 'update' | 'remove');
+  | ('create' | 'replace' | 'complete' | 'update' | 'remove')
+  /** The entry is created after the extras in its way have been removed. */
+  | 'displace';
 
 type Condition = { readonly [Name in keyof Facts]?: Facts[Name] | readonly Facts[Name][] };
 
@@ -53,8 +60,7 @@ const LISTED: readonly Kind[] = ['file', 'folder', 'special', 'unreadable'];
 
 /** The first row whose conditions all hold decides. */
 const TABLE: readonly (readonly [Condition, Decision])[] = [
-  [{ excludedBy: 'name' }, 'ignored'],
-  [{ excludedBy: 'state' }, 'postponed'],
+  [{ excludedBy: 'filter' }, 'ignored'],
   [{ excludedBy: 'size', origin: 'other' }, 'ignored'],
   // A file that outgrows --max-size during a watch must not leave its beginning behind.
   [{ excludedBy: 'size', isFragment: false }, 'ignored'],
@@ -67,22 +73,30 @@ const TABLE: readonly (readonly [Condition, Decision])[] = [
   [{ source: 'absent', remove: true, isImplied: false }, 'remove'],
   [{ source: 'absent' }, 'ignored'],
 
-  [{ source: 'folder', target: 'absent', isImplied: false }, 'create'],
   [{ source: 'folder', target: ['file', 'folder'], hasSameProperties: false }, 'update'],
-  [{ source: 'folder' }, 'ignored'],
+  [{ source: 'folder', target: [...LISTED, 'covered'] }, 'ignored'],
+  [{ source: 'folder', isImplied: true }, 'ignored'],
 
   [{ isValidName: false }, 'refused'],
+  [{ target: 'absent', remove: true, isObstructedByExtra: true }, 'displace'],
+  [{ target: 'absent', isObstructed: true }, 'refused'],
+  [{ source: 'folder' }, 'create'],
   [{ target: 'absent', overwrite: 'yes' }, 'create'],
   [{ target: 'absent', isOccupied: false }, 'create'],
   [{ target: 'absent', overwrite: 'never' }, 'kept'],
-  [{ target: 'absent' }, 'conflict'],
+  [{ target: 'absent', overwrite: 'no' }, 'conflict'],
+  [{ target: 'absent', isTargetNewer: true }, 'kept'],
+  [{ target: 'absent' }, 'replace'],
 
   [{ target: LISTED, overwrite: 'never', origin: 'other' }, 'kept'],
+  // A link that leads out of the target is no obstacle as long as nothing has to be written to it.
+  [{ target: 'file', isWritable: false, hasSameContent: true }, 'equal'],
   [{ isWritable: false }, 'refused'],
   [{ hasSameContent: true, hasSameProperties: true }, 'equal'],
+  [{ overwrite: 'older', isTargetNewer: true }, 'kept'],
   [{ hasSameContent: true }, 'update'],
   [{ origin: 'growing', keepsBackups: true, isFragment: true }, 'complete'],
-  [{ overwrite: 'yes' }, 'replace'],
+  [{ overwrite: ['yes', 'older'] }, 'replace'],
   // A pause of the writer looks like its end, so a watch replaces what may have been incomplete.
   [{ origin: 'growing' }, 'replace'],
   [{ watchesFiles: true, isFragment: true }, 'replace'],

@@ -33,7 +33,7 @@ const COMPARE_PARALLEL = 8;
 /** A difference is what `mirror --overwrite --remove` would change, if it could write everything and kept no properties. */
 const AS_MIRROR = {
   ...({ overwrite: 'yes', remove: true, origin: 'other', keepsBackups: false, watchesFiles: false } as const),
-  ...{ isValidName: true, isWritable: true, hasSameProperties: true },
+  ...{ isValidName: true, isObstructed: false, isObstructedByExtra: false, isWritable: true, hasSameProperties: true },
 };
 
 export const differenceOf = (first: MirrorEntry | undefined, second: MirrorEntry | undefined): Difference => ({
@@ -82,7 +82,7 @@ export async function* compareFolders(
     const facts = {
       ...AS_MIRROR,
       ...{ source: kindOf(from, name), target: kindOf(to, name) },
-      excludedBy: isExcluded ? ('name' as const) : ('nothing' as const),
+      excludedBy: isExcluded ? ('filter' as const) : ('nothing' as const),
       // Local directories and buckets are not objects, and have no counterpart.
       isImplied: [from, to].every((each) => each === undefined || (isFolder(each) && each.etag === '')),
     };

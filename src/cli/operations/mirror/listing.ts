@@ -5,9 +5,9 @@ import { compareKeys, mapInOrder } from '../../../shared/base/index.js';
 import { isS3Error, type ObjectEntry, type VersionEntry } from '../../../shared/client/index.js';
 import { historiesInOrder, objectsInOrder } from '../objects/key-order.js';
 import { refusalOf, type CopyItem } from '../transfer/copy-plan.js';
-import { childLocation, remoteAt, type Location, type RemoteLocation } from '../transfer/location.js';
-import { InvalidName, NoFile, walkPath, walkTree, type DirectoryFilter, type WalkEntry } from '../transfer/walk.js';
-import { MissingHistory, requireVersioning, versionAt } from '../objects/rewind.js';
+import { childLocation, isAbsence, remoteAt, type Location, type RemoteLocation } from '../transfer/location.js';
+import { walkPath, walkTree, type DirectoryFilter, type WalkEntry } from '../transfer/walk.js';
+import { requireVersioning, versionAt } from '../objects/rewind.js';
 
 const LOOKUP_PARALLEL = 8;
 
@@ -40,14 +40,9 @@ export interface MirrorEntry {
 export interface ListingFilter extends DirectoryFilter {
   /** List the objects as they were at this time. */
   readonly rewindMs?: number | undefined;
-  readonly isRollback?: boolean | undefined;
 }
 
 export const isFolder = (entry: MirrorEntry | undefined): boolean => entry?.sizeBytes === 0 && entry.name.endsWith('/');
-
-/** True if an obstacle may hide the new name of an entry that only the target has. */
-export const hidesEntries = (reason: Error): boolean =>
-  ![NoFile, InvalidName, MissingHistory].some((kind) => reason instanceof kind);
 
 /**
  * Everything under a folder, sorted by name. A folder or prefix that does not exist is empty; a missing bucket is not.
@@ -102,7 +97,7 @@ export async function* listNames(
 }
 
 /** One file or object, or, if `name` ends with a slash, one directory and its contents. */
-async function* listAt(
+export async function* listAt(
   folder: Location,
   name: string,
   signal: AbortSignal,
@@ -126,11 +121,9 @@ async function* listAt(
       return;
     }
   } catch (error) {
-    if (!isS3Error(error)) throw error;
-    // HEAD returns 405 for a delete marker.
-    if (error.status === 404 || error.status === 405) return;
+    if (isAbsence(error)) return;
     // A user who may only list and write cannot use HEAD.
-    if (error.status !== 403) throw error;
+    if (!isS3Error(error) || error.status !== 403) throw error;
   }
   const [entry] = (await s3.listObjects(bucket, { prefix: key, maxKeys: 1, signal })).entries;
   if (entry?.key === key) yield objectEntry(name, entry);
@@ -169,10 +162,7 @@ async function* listPrefix(
     await requireVersioning(folder, '--rewind');
     for await (const versions of historiesInOrder(listing)) {
       const [{ key, modifiedAt }] = versions;
-      const [name, found] = [
-        nameOf(key),
-        await versionAt({ ...folder, key }, versions, filter.rewindMs, filter.isRollback),
-      ];
+      const [name, found] = [nameOf(key), await versionAt({ ...folder, key }, versions, filter.rewindMs)];
       if (found === undefined || name === '') continue;
       const entry = found instanceof Error ? { ...BARE, name, obstacle: found } : versionEntry(name, found);
       yield { ...entry, changedMs: modifiedAt.getTime() };

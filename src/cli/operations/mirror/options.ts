@@ -18,6 +18,8 @@ export interface MirrorOptions extends NamePatterns, WalkOptions, AgeLimits {
   readonly isRemoving: boolean;
   /** Remove after failures too, except at or below the names that failed. */
   readonly isIgnoringErrors?: boolean | undefined;
+  /** Remove even if the source has no selected file. */
+  readonly allowsEmptySource?: boolean | undefined;
   /** Continue even after a failure that will affect the remaining objects. */
   readonly isSkippingErrors: boolean;
   /** Nothing is removed if more files or objects than this would be. */
@@ -56,18 +58,18 @@ export class MirrorFilter {
     const [entry, side] = from === undefined ? [to as MirrorEntry, 'target' as const] : [from, 'source' as const];
     const { name, obstacle } = entry;
     // Folder objects have no versions on MinIO and mts, so a rollback of one could not be undone.
-    if (obstacle instanceof OtherFileSystem || (options.isRollback === true && name.endsWith('/'))) return 'name';
+    if (obstacle instanceof OtherFileSystem || (options.isRollback === true && name.endsWith('/'))) return 'filter';
     // The contents of an unreadable directory are unknown, so it takes an exclude pattern to ignore it.
     if (obstacle !== undefined && name.endsWith('/'))
-      return this.#reaches(side, name) && !this.#names.excludes(name.slice(0, -1)) ? 'nothing' : 'name';
-    if (!this.#names.selects(name) || this.#excludesBucket(side, name)) return 'name';
+      return this.#reaches(side, name) && !this.#names.excludes(name.slice(0, -1)) ? 'nothing' : 'filter';
+    if (!this.#names.selects(name) || this.#excludesBucket(side, name)) return 'filter';
     // A directory that only the target has is removed once it is empty, whatever the size limits.
     const hasSize = obstacle === undefined && (from !== undefined || !isFolder(entry));
     if (hasSize && options.sizes !== undefined && !this.#names.selects(name, entry.sizeBytes)) return 'size';
-    if (from?.storageClass && options.excludeStorageClasses.includes(from.storageClass)) return 'state';
+    if (from?.storageClass && options.excludeStorageClasses.includes(from.storageClass)) return 'filter';
     // A rollback selects the changes that it undoes, not the versions that it restores.
     const timeMs = options.isRollback ? (entry.changedMs ?? entry.modifiedMs) : obstacle ? undefined : from?.modifiedMs;
-    return timeMs === undefined || passesAge(timeMs, options) ? 'nothing' : 'state';
+    return timeMs === undefined || passesAge(timeMs, options) ? 'nothing' : 'filter';
   }
 
   /** True for the directories, prefixes and buckets in which nothing takes part on either side. */
@@ -82,7 +84,6 @@ export class MirrorFilter {
       ...walk,
       skipsDirectory: this.skipsDirectory,
       rewindMs: options.rewindMs,
-      isRollback: options.isRollback,
       reportsVanished: options.isRemoving,
     };
   }

@@ -1,11 +1,9 @@
 /** Every name of a mirror ends in one outcome. The totals, the report and the permission to remove follow from them. */
-import { Spool } from '../../../shared/platform/index.js';
+import { UsageError } from '../../../shared/base/index.js';
 import type { CopyItem } from '../transfer/copy-plan.js';
 import { withoutLinkSuffix, type Location } from '../transfer/location.js';
 import type { Planned, TransferListener } from '../transfer/run.js';
 import type { TransferTotals } from '../transfer/totals.js';
-import { hidesEntries, type MirrorEntry } from './listing.js';
-import type { Pair } from './side-by-side.js';
 
 export interface MirrorListener extends TransferListener {
   onRemove(target: Location, planned: Planned): void;
@@ -14,111 +12,96 @@ export interface MirrorListener extends TransferListener {
   onConflict(target: Location, reason: 'size' | 'content'): void;
   /** The entry was skipped because it is unreadable or, if `reason` is a NoFile, not a regular file. */
   onObstacle(location: Location, reason: Error): void;
-  onVanished?(source: Location): void;
+  /** The source or the target of a copy has changed during the run, so the copy is left to the next run. */
+  onChanged?(source: Location): void;
 }
 
-/** An entry of the source whose content the target may lack. */
-export interface Uncopied extends Pair {
-  readonly source: MirrorEntry;
-  readonly hasVanished: boolean;
-}
+type Failure<Kind, Reason> = { readonly kind: Kind; readonly reason: Reason; readonly name: string };
 
 export type Outcome =
-  | { readonly kind: 'equal' }
-  // Made equal.
-  | { readonly kind: 'copied' }
+  | { readonly kind: 'equal' | 'kept' | 'copied' }
   | { readonly kind: 'removed'; readonly location: Location; readonly isCounted: boolean }
-  // Excluded on request, or without data. Names that a filter excludes have no effect, and are not recorded.
-  | { readonly kind: 'postponed' | 'kept'; readonly pair: Pair }
   | { readonly kind: 'special'; readonly location: Location; readonly reason: Error }
-  | { readonly kind: 'vanished'; readonly location: Location; readonly pair: Pair }
-  // Not made equal. A conflict is a target that differs, in a run that was told neither to overwrite nor to keep it.
-  | { readonly kind: 'conflict'; readonly location: Location; readonly pair?: Pair }
+  // A name whose copy was planned has an `item`. One without was to be removed, and is back in the source.
+  | { readonly kind: 'changed'; readonly location: Location; readonly item?: CopyItem }
+  // The rest are failures. A conflict is a target that differs, in a run that was told neither to overwrite nor to keep it.
+  | (Failure<'conflict', 'size' | 'content'> & { readonly location: Location })
   | { readonly kind: 'unreadable'; readonly location: Location; readonly reason: Error; readonly name?: string }
-  | { readonly kind: 'not-copied'; readonly item: CopyItem; readonly reason: unknown; readonly name: string }
+  | (Failure<'refused' | 'not-copied', unknown> & { readonly item: CopyItem })
   | { readonly kind: 'not-removed'; readonly location: Location; readonly reason: unknown };
 
+interface Settings {
+  readonly isIgnoringErrors?: boolean | undefined;
+  /** A watch meets a lasting state in every comparison. Only a new outcome is counted and reported. */
+  readonly isNew?: ((outcome: Outcome) => boolean) | undefined;
+}
+
 export class Outcomes {
-  /** Filled only for a run that removes. Its owner closes it. */
-  readonly uncopied = new Spool<Uncopied>();
-  /** Why nothing may be removed without `--ignore-errors`. */
-  #refusal: string | undefined;
+  /** The first name that could not be listed or made equal. */
+  firstFailure: string | undefined;
+  /** A download may have been interrupted, and the next run can resume it. */
+  hasFailedCopy = false;
   /** Filled only with `--ignore-errors`. */
   readonly #failed = new Set<string>();
 
   constructor(
     readonly totals: TransferTotals,
     private readonly listener: MirrorListener,
-    private readonly removal?: { readonly isIgnoringErrors?: boolean | undefined },
+    private readonly settings: Settings = {},
   ) {}
-
-  /** True if an entry that a later run finds only in the target may be the only copy of a name of this run. */
-  get hasLeftovers(): boolean {
-    return this.#refusal !== undefined || !this.uncopied.isEmpty;
-  }
 
   record(outcome: Outcome): void {
     const { totals, listener } = this;
-    const { source, target } = ('pair' in outcome && outcome.pair) || {};
-    if (this.removal !== undefined && source !== undefined && source.sizeBytes > 0)
-      this.uncopied.push({
-        source,
-        target: target?.obstacle === undefined ? target : undefined,
-        hasVanished: outcome.kind === 'vanished',
-      });
+    if ('name' in outcome) this.holdBack(outcome.name);
+    if (this.settings.isNew?.(outcome) === false) return;
     switch (outcome.kind) {
-      case 'postponed':
-        return;
       case 'copied':
         return totals.settle('done');
       case 'removed':
         if (outcome.isCounted) totals.removedCount += 1;
         return listener.onRemove(outcome.location, totals);
+      case 'changed':
+        if (outcome.item === undefined) totals.skippedCount += 1;
+        else totals.settle('skipped', outcome.item.sizeBytes);
+        return listener.onChanged?.(outcome.location);
       case 'unreadable':
         totals.settle('failed');
-        if (outcome.name !== undefined && hidesEntries(outcome.reason)) this.recordGap(outcome.name, outcome.reason);
         return listener.onObstacle(outcome.location, outcome.reason);
+      case 'refused':
       case 'not-copied':
-        totals.settle('failed', outcome.item.sizeBytes);
-        this.#withhold(outcome.name, COPY_FAILED);
+        this.hasFailedCopy ||= outcome.kind === 'not-copied';
+        totals.settle('failed', outcome.kind === 'refused' ? 0 : outcome.item.sizeBytes);
         return listener.onFailed(outcome.item, outcome.reason);
       case 'conflict':
         totals.settle('failed');
         totals.conflictCount += 1;
-        return listener.onConflict(
-          outcome.location,
-          target && target.sizeBytes !== source?.sizeBytes ? 'size' : 'content',
-        );
+        return listener.onConflict(outcome.location, outcome.reason);
       case 'not-removed':
         totals.settle('failed');
         return listener.onRemoveFailed(outcome.location, outcome.reason);
       default:
         totals.skippedCount += 1;
+        if (outcome.kind === 'special') listener.onObstacle(outcome.location, outcome.reason);
     }
-    if (outcome.kind === 'special') listener.onObstacle(outcome.location, outcome.reason);
-    else if (outcome.kind === 'vanished') listener.onVanished?.(outcome.location);
   }
 
-  /** Records that it is unknown what the source has at and below a name. */
-  recordGap(name: string, reason: Error): void {
-    this.#withhold(name, `The listing is incomplete, so nothing is removed: ${reason.message}`);
+  /** Records a name that could not be listed or made equal. An extra may be its only copy, as after a rename. */
+  holdBack(name: string): void {
+    this.firstFailure ??= name;
+    if (this.settings.isIgnoringErrors === true) this.#failed.add(pathsTo(name).at(-1) ?? '');
   }
 
-  /** Throws if a failure forbids all removals. Otherwise returns the test for the names that may be removed. */
+  /** Throws if a failure holds back all removals. Otherwise returns the test for the names that may be removed. */
   permitRemovals(): (name: string) => boolean {
-    if (this.#refusal !== undefined && this.removal?.isIgnoringErrors !== true) throw new Error(this.#refusal);
-    return (name) => !pathsTo(name).some((path) => this.#failed.has(path));
-  }
-
-  #withhold(name: string, refusal: string): void {
-    this.#refusal ??= refusal;
-    if (this.removal?.isIgnoringErrors === true) this.#failed.add(pathsTo(name).at(-1) ?? '');
+    if (this.firstFailure !== undefined && this.settings.isIgnoringErrors !== true)
+      throw new UsageError(
+        `The entries that the source lacks are kept, because \`${this.firstFailure}\` could not be listed or made ` +
+          'equal, and one of them may be its only copy.',
+        'Correct that, or add --ignore-errors to remove them anyway.',
+      );
+    return (name) => this.#failed.size === 0 || !pathsTo(name).some((path) => this.#failed.has(path));
   }
 }
-
-const COPY_FAILED =
-  'A copy has failed, so the entries that the source lacks are kept: they may be the only copies of renamed files. ' +
-  'Correct the failure, or add --ignore-errors to remove them anyway.';
 
 /** `a`, `a/b` and `a/b/c` for `a/b/c`, whether it names a file, a link or a directory. */
 export function pathsTo(name: string): string[] {

@@ -3,11 +3,12 @@ import { realpath } from 'node:fs/promises';
 import { join, resolve, Spool, withSlashes } from '../../../shared/platform/index.js';
 import { compareKeys, mapInOrder } from '../../../shared/base/index.js';
 import { refusalOf } from '../transfer/copy-plan.js';
-import { childLocation, LINK_SUFFIX, locationName, pathOf, type Location } from '../transfer/location.js';
-import { lstatOf } from '../transfer/quick-files.js';
+import { childLocation, isLink, LINK_SUFFIX, locationName, type Location } from '../transfer/location.js';
+import { ageOfTarget } from '../transfer/newer-target.js';
 import { LOST_AND_FOUND, NoFile, walkSettings } from '../transfer/walk.js';
 import { decideWith, type CostlyFacts, type Facts, type Decision } from './decide.js';
-import { hidesEntries, isFolder, listFolder, listNames, type ListingFilter, type MirrorEntry } from './listing.js';
+import { copyItemFor, isFolder, listFolder, listNames, type ListingFilter, type MirrorEntry } from './listing.js';
+import { Obstructions, type Obstruction } from './obstructions.js';
 import { MirrorFilter, type Mirror } from './options.js';
 import type { ContentComparison } from './same-content.js';
 import type { PropertyComparison, Update } from './same-properties.js';
@@ -83,9 +84,8 @@ export async function* planMirror(
   const leaveFolders = (next: string): void => {
     while (folders[0] !== undefined && !next.startsWith(folders[0].name)) extras.push(folders.shift() as MirrorEntry);
   };
-  for await (const step of mapInOrder(pairs, COMPARE_PARALLEL, (pair) =>
-    examine(pair, mirror, filter, comparison, scope),
-  )) {
+  const tools = { ...comparison, filter, obstructions: new Obstructions(target) };
+  for await (const step of mapInOrder(pairs, COMPARE_PARALLEL, (pair) => examine(pair, mirror, tools, scope))) {
     const { name, decision, target: to } = step;
     leaveFolders(name);
     if (to !== undefined && decision === 'remove') void (isFolder(to) ? folders.unshift(to) : extras.push(to));
@@ -99,18 +99,18 @@ export async function* planMirror(
 async function examine(
   listed: Pair,
   { source, target, options }: Mirror,
-  filter: MirrorFilter,
-  { content, properties }: Comparison,
+  { content, properties, filter, obstructions }: Comparison & { filter: MirrorFilter; obstructions: Obstructions },
   scope: PlanScope | undefined,
 ): Promise<Step> {
   const [name, obstacle] = [nameOf(listed), listed.target?.obstacle];
   // An unreadable directory of the target may hold extras, even if the source has nothing to copy into it.
-  const hidesExtras =
-    options.isRemoving && obstacle && hidesEntries(obstacle) && listed.target?.name === name && isFolder(listed.source);
+  const isUnreadable = obstacle !== undefined && !(obstacle instanceof NoFile) && listed.target?.name === name;
+  const hidesExtras = options.isRemoving && isUnreadable && isFolder(listed.source);
   const pair = hidesExtras ? { ...listed, source: undefined } : listed;
   const { source: from, target: to } = pair;
   let update: Update = from && nameError(source, target, from);
   const isReserved = from === undefined && target.kind === 'local' && name === LOST_AND_FOUND;
+  const overwrite = options.transfer.keepsNewer === true ? 'older' : options.isOverwriting ? 'yes' : 'no';
   const facts = {
     source: kindOf(from, name),
     target: kindOf(to, name),
@@ -118,13 +118,30 @@ async function examine(
     isImplied: from?.isImplied === true || isBucket(target, name) || isReserved,
     isValidName: update === undefined,
     origin: (from && to && scope?.originOf(from, to)) ?? 'other',
-    overwrite: options.isKeepingExisting === true ? 'never' : options.isOverwriting ? 'yes' : 'no',
+    overwrite: options.isKeepingExisting === true ? 'never' : overwrite,
     remove: options.isRemoving,
     keepsBackups: options.backupDir !== undefined,
     watchesFiles: scope !== undefined && source.kind === 'local',
   } as const;
+  const findObstruction = obstructions.next(pair, facts.excludedBy === 'nothing');
+  let obstruction: Promise<Obstruction | undefined> | undefined;
   const find = async (fact: keyof CostlyFacts): Promise<boolean> => {
-    if (from === undefined || to === undefined) return isOccupied(childLocation(target, name));
+    if (from === undefined) return false;
+    if (fact === 'isTargetNewer') {
+      const age = await ageOfTarget(copyItemFor({ source, target }, from), options.signal).catch((error: unknown) => {
+        update = error as Error;
+      });
+      return age === 'newer';
+    }
+    if (fact === 'isOccupied') {
+      const occupant = await obstructions.occupantOf(name);
+      return occupant !== undefined && (occupant.isSymbolicLink() || isLink(childLocation(target, name)));
+    }
+    if (to === undefined) {
+      const found = await (obstruction ??= findObstruction());
+      if (fact === 'isObstructed') update = found?.reason;
+      return fact === 'isObstructed' ? found !== undefined : found?.isExtra === true;
+    }
     if (fact === 'hasSameContent') return content.areEqual(from, to);
     if (fact === 'isFragment') return content.isPrefix(from, to);
     // Only a folder object has properties. A directory gets its attributes at the end of the run.
@@ -142,15 +159,10 @@ export async function* estimateCopies(mirror: Mirror, last: string): AsyncGenera
     areEqual: (from, to) => Promise.resolve(from.sizeBytes === to.sizeBytes),
     isPrefix: () => Promise.resolve(false),
   };
-  const options = { ...mirror.options, isRemoving: false };
+  const options = { ...mirror.options, isRemoving: false, transfer: { ...mirror.options.transfer, keepsNewer: false } };
   for await (const step of planMirror({ ...mirror, options }, { content }, new Spool()))
     if ('decision' in step && ['create', 'replace'].includes(step.decision) && compareKeys(step.name, last) > 0)
       yield step.source as MirrorEntry;
-}
-
-async function isOccupied(location: Location): Promise<boolean> {
-  if (location.kind !== 'local' || location.keepsLinks !== true) return false;
-  return (await lstatOf(pathOf(location)).catch(() => undefined))?.isDirectory() === false;
 }
 
 const isBucket = (folder: Location, name: string): boolean =>

@@ -1,42 +1,34 @@
 /**
- * Removes the entries that only the target has. That takes a complete listing, outcomes that permit it, and a lookup by
- * name which confirms that the source lacks the entry.
+ * Removes the entries that only the target has, which are called extras. Three things hold back a removal: a name that has
+ * failed, `--max-delete` and an empty source. Each extra is looked up in the source once more, because it may be back.
  */
 import type { Stats } from 'node:fs';
 import { lstat, stat, unlink } from 'node:fs/promises';
-import { ExactNames, join, resolve } from '../../../shared/platform/index.js';
-import { forEachParallel, getOrInsert, isErrno, LIST_KEYS_MAX } from '../../../shared/base/index.js';
+import { ExactNames, join } from '../../../shared/platform/index.js';
+import { forEachParallel, getOrInsert, isErrno, LIST_KEYS_MAX, UsageError } from '../../../shared/base/index.js';
 import { ConnectionError, isS3Error } from '../../../shared/client/index.js';
 import { NameFilter } from '../filter/name-filter.js';
 import { NameList } from '../filter/name-list.js';
 import { historyOf } from '../objects/key-order.js';
-import { refusalOf } from '../transfer/copy-plan.js';
-import { childLocation, hasLinkSuffix, LINK_SUFFIX, locationName, pathOf } from '../transfer/location.js';
-import { withoutLinkSuffix, type Location, type RemoteLocation } from '../transfer/location.js';
+import { childLocation, hasLinkSuffix, isObject, LINK_SUFFIX, locationName, pathOf } from '../transfer/location.js';
+import { isAbsence, withoutLinkSuffix, type Location, type RemoteLocation } from '../transfer/location.js';
 import { removeDirectory, setMetadataFile } from '../transfer/metadata-files.js';
 import type { TreeCopy } from '../transfer/tree-copy.js';
-import { walkPath } from '../transfer/walk.js';
+import { NoFile, walkSettings } from '../transfer/walk.js';
 import type { Backup } from './backup.js';
-import { isFolder, listFolder, type MirrorEntry } from './listing.js';
-import { OnlyCopies } from './only-copies.js';
+import { isFolder, listAt, listFolder } from './listing.js';
 import { MirrorFilter, type Mirror, type MirrorOptions } from './options.js';
-import { pathsTo, type Outcomes } from './outcomes.js';
-import { estimateCopies, type CompleteListing } from './plan.js';
-import { MissingHistory, versionAt } from '../objects/rewind.js';
+import type { Outcomes } from './outcomes.js';
+import type { CompleteListing } from './plan.js';
+import { versionAt } from '../objects/rewind.js';
 import type { ContentComparison } from './same-content.js';
 
 const ASK_PARALLEL = 16;
 
 /** What `--watch` knows about the source. */
 export interface RemovalScope {
-  /** Set if only changed names were listed. These may have been created again since. */
-  readonly names: readonly string[] | undefined;
   /** Earlier removals that count towards `deleteMax`. */
   readonly removedCount: number;
-  /** True if the source is known to have been emptied, as opposed to being unavailable. */
-  mayBeEmpty(): boolean;
-  /** Returns true if it leaves the removals to a complete comparison, which it then schedules. */
-  postpone(): boolean;
   /** Throws if the source has been replaced. */
   confirmSource(): Promise<void>;
 }
@@ -54,8 +46,6 @@ export class Removals {
   #listing: CompleteListing | undefined;
   /** The last entry that had to stay. The folder objects above it hold its permissions, so they stay too. */
   #keptName = '';
-  /** The run creates this object before it lists anything. */
-  readonly #startMs = Date.now() + 1;
   readonly #filter: NameFilter;
 
   constructor(
@@ -67,8 +57,8 @@ export class Removals {
   }
 
   /** Checks the extras as a whole. Without that, `remove` does nothing. */
-  async approve(listing: CompleteListing | undefined): Promise<void> {
-    if (listing === undefined || listing.extras.isEmpty || this.scope?.postpone() === true) return;
+  async approve(listing: CompleteListing): Promise<void> {
+    if (listing.extras.isEmpty) return;
     const { options } = this.mirror;
     const { outcomes } = this.parts;
     await this.#attempt(async () => {
@@ -84,8 +74,7 @@ export class Removals {
           `${count + earlierCount} removals exceed --max-delete ${options.deleteMax}, so ` +
             `${earlierCount === 0 ? 'nothing' : 'nothing more'} is removed. Check the source, or raise the limit.`,
         );
-      if (this.scope?.mayBeEmpty() !== true) await refuseEmpty(this.mirror);
-      await this.#findMoved(listing);
+      if (options.allowsEmptySource !== true) await refuseEmpty(this.mirror);
       outcomes.totals.extraCount = outcomes.totals.removedCount + count;
       this.#listing = listing;
     });
@@ -93,42 +82,18 @@ export class Removals {
 
   /** Removes the extras that `selects` chooses, or only reports them in a dry run. */
   async remove(selects: (name: string) => boolean): Promise<void> {
-    const { outcomes, content, tree } = this.parts;
-    // A rollback removes no version.
-    const finder = new OnlyCopies(this.mirror.options.isRollback ? [] : outcomes.uncopied, content);
+    const { outcomes, tree } = this.parts;
     await this.#attempt(async () => {
       for (const all of this.#listing?.extras.batches() ?? []) {
-        const selected = all.filter(({ name }) => selects(name));
-        if (selected.length === 0) continue;
-        const isPermitted = outcomes.permitRemovals();
-        const extras = selected.filter(({ name }) => isPermitted(name));
-        const onlyCopies = await finder.among(extras);
-        for (let at = 0; at < extras.length; at += LIST_KEYS_MAX) {
-          const names = await this.#confirmed(extras.slice(at, at + LIST_KEYS_MAX), onlyCopies);
+        const selected = all.map(({ name }) => name).filter(selects);
+        for (let at = 0; at < selected.length; at += LIST_KEYS_MAX) {
+          const permitted = selected.slice(at, at + LIST_KEYS_MAX).filter(outcomes.permitRemovals());
+          // The lookups may find a name that cannot be listed.
+          const names = (await this.#confirmed(permitted)).filter(outcomes.permitRemovals());
           await tree.removing(names, () => this.#removeBatch(names));
         }
       }
     });
-  }
-
-  /** An extra may have been moved, during the run, into a directory that the walk had left. A second walk finds it there. */
-  async #findMoved({ extras }: CompleteListing): Promise<void> {
-    const { source, options } = this.mirror;
-    // A watch gets an event for the new name.
-    if (source.kind !== 'local' || this.scope?.names !== undefined || options.transfer.dryRun !== undefined) return;
-    const parents = new Set<string>();
-    for (const { name } of extras) for (const parent of parentsOf(name)) parents.add(parent);
-    if (!(await this.#hasChanged(parents))) return;
-    for await (const entry of estimateCopies(this.mirror, ''))
-      this.parts.outcomes.uncopied.push({ source: entry, target: undefined, hasVanished: true });
-  }
-
-  /** True if one of these directories of a local source has gained or lost an entry during the run. */
-  async #hasChanged(directories: Iterable<string>): Promise<boolean> {
-    const { source } = this.mirror;
-    for (const name of source.kind === 'local' ? directories : [])
-      if (((await stat(join(source.text, name)).catch(() => undefined))?.ctimeMs ?? 0) > this.#startMs) return true;
-    return false;
   }
 
   async #attempt(step: () => Promise<void>): Promise<void> {
@@ -153,33 +118,34 @@ export class Removals {
     );
   }
 
-  /** The names that may be removed now. Throws if the source is unreachable, or has a name that it did not list. */
-  async #confirmed(extras: readonly MirrorEntry[], onlyCopies: ReadonlyMap<string, string>): Promise<string[]> {
-    const { source, target, options } = this.mirror;
-    const kept = new Map<string, Error | undefined>();
-    await forEachParallel(extras, ASK_PARALLEL, async ({ name }) => {
+  /** The names that the source still lacks. One that it has got since the listing is left to the next run. */
+  async #confirmed(names: readonly string[]): Promise<string[]> {
+    const [{ source, target, options }, { outcomes }] = [this.mirror, this.parts];
+    const kept = new Set<string>();
+    const isGone = async (name: string): Promise<boolean> => {
       options.signal.throwIfAborted();
-      if (await hasTwin(source, target, name, options)) return void kept.set(name, undefined);
-      const ambiguity = this.#filter.ambiguity(name);
-      if (ambiguity !== undefined) return void kept.set(name, ambiguity);
-      if (onlyCopies.has(name)) return void kept.set(name, onlyCopyError(onlyCopies.get(name)));
+      if (await hasTwin(source, target, name, options)) return false;
+      const [ambiguity, location] = [this.#filter.ambiguity(name), childLocation(source, name)];
+      if (ambiguity !== undefined) {
+        this.#record(name, ambiguity);
+        return false;
+      }
       const found = await isThere(source, name, options);
-      if (found instanceof Error) return void kept.set(name, found);
-      if (!found || (source.kind === 'local' && new ExactNames(source.text).conflictIn(name) !== undefined)) return;
-      // A name that has been created since it was listed is left to the next run.
-      if (this.scope?.names !== undefined || (await this.#hasChanged(parentsOf(name))))
-        return void kept.set(name, undefined);
-      throw new Error(
-        `\`${locationName(childLocation(source, name))}\` exists but was not listed, so the listing is incomplete. ` +
-          'No more entries are removed.',
+      // On a file system that ignores letter case, the lookup also finds the new name of a renamed file.
+      if (!found || (source.kind === 'local' && new ExactNames(source.text).conflictIn(name))) return true;
+      outcomes.record(
+        found === true ? { kind: 'changed', location } : { kind: 'unreadable', location, reason: found, name },
       );
+      return false;
+    };
+    await forEachParallel(names, ASK_PARALLEL, async (name) => {
+      if (!(await isGone(name))) kept.add(name);
     });
     await this.scope?.confirmSource();
-    return extras.flatMap(({ name }) => {
-      if (!kept.has(name)) return name.endsWith('/') && this.#keptName.startsWith(name) ? [] : name;
-      if (kept.get(name) !== undefined) this.#record(name, kept.get(name));
+    return names.filter((name) => {
+      if (!kept.has(name)) return !(name.endsWith('/') && this.#keptName.startsWith(name));
       this.#keptName = name;
-      return [];
+      return false;
     });
   }
 
@@ -241,14 +207,6 @@ export class Removals {
   }
 }
 
-const parentsOf = (name: string): string[] => ['', ...pathsTo(name).slice(0, -1)];
-
-const onlyCopyError = (skipped: string | undefined): Error =>
-  new Error(
-    `It is kept, because it may be the only copy of \`${skipped}\`, which this run has skipped. Copy that file, as with ` +
-      '--overwrite and without --older-than and --newer-than, or remove this one with `mts rm`.',
-  );
-
 /** Returns the test for the extras that have a path which one of these names needs, as another type or in another case. */
 export function blocking(names: readonly string[]): (extra: string) => boolean {
   const prefixesOf = (name: string): string[] =>
@@ -267,15 +225,14 @@ async function refuseEmpty({ source, target, options }: Mirror): Promise<void> {
   const settings = await new MirrorFilter({ source, target, options: counted }).sourceSettings();
   for await (const entry of listFolder(source, options.signal, settings))
     if (entry.obstacle === undefined && !isFolder(entry) && filter.selects(entry.name, entry.sizeBytes)) return;
-  if (options.rewindMs !== undefined)
-    throw new Error(
-      `\`${locationName(source)}\` had no matching objects at ${new Date(options.rewindMs).toISOString()}, or their ` +
-        'versions have expired, so nothing is removed. Choose another time for --rewind.',
-    );
-  throw new Error(
-    `\`${locationName(source)}\` is empty but the target is not, so nothing is removed. Directories and excluded files ` +
-      'do not count. Check that the source is ' +
-      `${source.kind === 'local' ? 'mounted' : 'the intended one'}. To empty the target, use \`mts rm\`.`,
+  const problem =
+    options.rewindMs === undefined
+      ? 'is empty, apart from directories and excluded files'
+      : `had no matching objects at ${new Date(options.rewindMs).toISOString()}, or they have expired`;
+  const check = source.kind === 'local' ? 'that it is mounted' : 'the source';
+  throw new UsageError(
+    `\`${locationName(source)}\` ${problem}, so nothing is removed.`,
+    `Check ${check}, or add --dangerous to empty the target.`,
   );
 }
 
@@ -299,44 +256,29 @@ async function hasTwin(source: Location, target: Location, name: string, options
 }
 
 /** Checks whether one name exists, or returns why that is unknown. A directory does not count for a file's name. */
-async function isThere(
-  folder: Location,
-  name: string,
-  { signal, rewindMs, isRollback }: MirrorOptions,
-): Promise<boolean | Error> {
+async function isThere(folder: Location, name: string, options: MirrorOptions): Promise<boolean | Error> {
+  const { signal, rewindMs, followsLinks } = options;
   if (folder.kind === 'local') {
-    if (refusalOf(name, 0) !== undefined) return false;
-    if (folder.keepsLinks === true)
-      return (
-        (await walkPath(resolve(folder.text), name, signal, { skipsDirectory: () => true, keepsLinks: true }).next())
-          .done !== true
-      );
-    const path = join(resolve(folder.text), name);
-    return lstat(path).then(
-      async () => name.endsWith('/') || (await stat(path).catch(() => undefined))?.isDirectory() !== true,
-      (error: NodeJS.ErrnoException) => {
-        if (['ENOENT', 'ENOTDIR', 'ENAMETOOLONG'].includes(error.code ?? '')) return false;
-        throw error;
-      },
-    );
+    const settings = { ...(await walkSettings(folder, { followsLinks })), skipsDirectory: () => true };
+    const { value: entry } = await listAt(folder, name, signal, settings).next();
+    return entry?.obstacle === undefined || entry.obstacle instanceof NoFile ? entry !== undefined : entry.obstacle;
   }
   const location = childLocation(folder, name) as RemoteLocation;
-  const { s3, bucket, key } = location;
-  if (key === '') return false;
-  const hasObject = (countsMarker: boolean): Promise<boolean> =>
-    s3.head(bucket, key, { signal }).then(
+  if (location.key === '') return false;
+  const hasObject = (): Promise<boolean> =>
+    location.s3.head(location.bucket, location.key, { signal }).then(
       () => true,
       (error: unknown) => {
-        // HEAD returns 405 for a delete marker.
-        if (isS3Error(error) && (error.status === 404 || error.status === 405))
-          return countsMarker && error.isDeleteMarker;
-        throw error;
+        if (!isS3Error(error) || !isAbsence(error)) throw error;
+        return rewindMs !== undefined && error.isDeleteMarker;
       },
     );
-  if (rewindMs === undefined) return hasObject(false);
-  const versions = await historyOf(location, signal);
-  if (versions.length === 0 && (await hasObject(true)))
-    return new MissingHistory('the server does not list its versions, as MinIO does below a key that has versions');
-  const found = await versionAt(location, versions, rewindMs, isRollback);
-  return found instanceof Error ? found : found !== undefined;
+  if (rewindMs !== undefined) {
+    const versions = await historyOf(location, signal);
+    const found = await versionAt(location, versions, rewindMs);
+    if (versions.length > 0 || !(await hasObject())) return found instanceof Error ? found : found !== undefined;
+  } else if (!(await hasObject())) return false;
+  // The last request rules out an object that was deleted again before this listing.
+  else if ((await isObject(location, signal)) || !(await hasObject())) return true;
+  return new Error('It exists, but the server does not list it, as MinIO does below a key that has versions.');
 }

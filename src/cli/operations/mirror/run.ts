@@ -11,11 +11,19 @@ import { copySteps } from './copies.js';
 import { KnownPairs } from './known-pairs.js';
 import type { MirrorEntry } from './listing.js';
 import type { Mirror, MirrorOptions } from './options.js';
-import { Outcomes, type MirrorListener } from './outcomes.js';
+import { Outcomes, type MirrorListener, type Outcome } from './outcomes.js';
 import { planMirror, type PlanScope } from './plan.js';
 import { blocking, Removals, type RemovalScope } from './removals.js';
 import { ContentComparison } from './same-content.js';
 import { PropertyComparison } from './same-properties.js';
+
+/** What `--watch` adds to one comparison. */
+interface WatchScope extends PlanScope, RemovalScope {
+  readonly known: KnownPairs;
+  readonly isNew: (outcome: Outcome) => boolean;
+  /** Returns true if it leaves the removals to a complete comparison, which it then schedules. */
+  postpones(): boolean;
+}
 
 /** Makes the target like the source once. Failures of items go to the listener; a listing that fails is thrown. */
 export async function runMirror(
@@ -25,7 +33,7 @@ export async function runMirror(
   context: TransferContext,
   listener: MirrorListener,
   totals = new TransferTotals(),
-  watch?: PlanScope & RemovalScope & { readonly known: KnownPairs },
+  watch?: WatchScope,
 ): Promise<Outcomes> {
   const mirror: Mirror = { source, target, options };
   const { backupDir, isOverwriting, isRemoving, isRollback } = options;
@@ -34,7 +42,7 @@ export async function runMirror(
   const content = new ContentComparison(source, target, known, context);
   const properties = new PropertyComparison(mirror, known, context);
   const reporter = options.isSkippingErrors ? listener : { ...listener, ...untilUnreachable(listener) };
-  const outcomes = new Outcomes(totals, reporter, isRemoving ? options : undefined);
+  const outcomes = new Outcomes(totals, reporter, { isIgnoringErrors: options.isIgnoringErrors, isNew: watch?.isNew });
   const overwrites = !isOverwriting || keepsNewer ? 'none' : isRemoving ? 'all' : 'below-root';
   const settings = { isPreserving: isPreserving && !isRollback, isDryRun: dryRun !== undefined, isExact: true };
   const isRewound = options.rewindMs !== undefined;
@@ -44,26 +52,23 @@ export async function runMirror(
   const extras = new Spool<MirrorEntry>();
   const parts = { outcomes, content, tree, backup };
   const removals = new Removals(mirror, parts, watch);
-  // A conflict leaves no partial download.
-  const failedCount = (): number => totals.failedCount - totals.conflictCount;
-  const failedBefore = failedCount();
   let isWhole = false;
   try {
     const steps = planMirror(mirror, { content, properties }, extras, watch);
-    const { listing, blocked, retry } = await copySteps(steps, mirror, parts, context, reporter);
+    const { listing, displacing, copyDisplacing } = await copySteps(steps, mirror, parts, context, reporter);
     isWhole = listing !== undefined;
-    // After a failure, the next run may resume them.
-    if (listing && dryRun === undefined && failedCount() === failedBefore) await removeTemporaries(listing.temporaries);
+    if (listing && dryRun === undefined && !outcomes.hasFailedCopy) await removeTemporaries(listing.temporaries);
+    if (listing === undefined || (!extras.isEmpty && watch?.postpones() === true)) return outcomes;
     await removals.approve(listing);
     // Only the extras that are in the way of a copy are removed before all copies have ended.
-    const isBlocking = blocking(blocked);
-    if (blocked.length > 0) await removals.remove(isBlocking);
-    if (blocked.length === 0 || (await retry())) await removals.remove((name) => !isBlocking(name));
+    const isBlocking = blocking(displacing);
+    if (displacing.length > 0) await removals.remove(isBlocking);
+    if (displacing.length === 0 || (await copyDisplacing())) await removals.remove((name) => !isBlocking(name));
   } catch (error) {
     if (!(error instanceof ServerUnreachable)) throw error;
     listener.onObstacle(source, error);
   } finally {
-    for (const spool of [extras, outcomes.uncopied]) spool.close();
+    extras.close();
     for (const each of [backup?.tree, tree])
       await each?.finish((location, reason) =>
         outcomes.record({ kind: 'unreadable', location, reason: reason as Error }),

@@ -3,26 +3,20 @@
  * Entries are equal if cached as equal, if their ETags match, or if the ETag computed from a file matches the object's.
  * If ETags cannot decide, as under SSE-KMS and SSE-C, both entries are read up to the first difference.
  */
-import { hash } from 'node:crypto';
 import { resolve } from '../../../shared/platform/index.js';
 import { UsageError } from '../../../shared/base/index.js';
-import { compositeEtag, isS3Error, isTransient } from '../../../shared/client/index.js';
-import type { Segment } from '../transfer/body-digest.js';
-import { digestOf } from '../transfer/digests.js';
+import { isS3Error, isTransient } from '../../../shared/client/index.js';
 import type { ReadContext } from '../transfer/context.js';
+import { haveSameContent, readBoth, type Opened } from '../transfer/equal-content.js';
 import { Repeatable } from '../transfer/errors.js';
 import { childLocation, isLink, pathOf, type Location, type RemoteLocation } from '../transfer/location.js';
-import { choosePartSize, PART_SIZE_DEFAULT, planParts, SMALL_BYTES_MAX, type ByteRange } from '../transfer/parts.js';
+import { PART_SIZE_DEFAULT, planParts } from '../transfer/parts.js';
 import { EntrySource } from '../transfer/source/entry-source.js';
 import { FileSource, isSettled } from '../transfer/source/file-source.js';
 import { ObjectSource } from '../transfer/source/object-source.js';
 import { commonSegments } from '../transfer/verification.js';
 import type { KnownPairs } from './known-pairs.js';
 import type { MirrorEntry } from './listing.js';
-
-const MD5_ETAG = /^[0-9a-f]{32}(?:-(\d+))?$/;
-
-type Opened = FileSource | EntrySource | ObjectSource;
 
 export class ContentComparison {
   constructor(
@@ -69,21 +63,6 @@ export class ContentComparison {
     return isPrefix === true;
   }
 
-  /** Resolves to undefined if the entry cannot be read. */
-  async md5Of(side: 'source' | 'target', entry: MirrorEntry): Promise<string | undefined> {
-    let opened: Opened | undefined;
-    try {
-      opened = await this.#open(this[side], entry);
-      const stored = opened instanceof ObjectSource && entry.sizeBytes > SMALL_BYTES_MAX && (await storedMd5(opened));
-      return stored || (await digestOf('md5', opened.open({ first: 0, last: entry.sizeBytes - 1 })));
-    } catch (error) {
-      if (this.context.signal.aborted || !isOfEntry(error)) throw error;
-      return undefined;
-    } finally {
-      await opened?.close();
-    }
-  }
-
   /** Records that the target in `targetState` has the same content as the source in `sourceState`. */
   remember(name: string, sourceState: string, targetState: string): void {
     if (isSettled(sourceState)) this.known.add(this.#cached(name), sourceState, targetState);
@@ -126,51 +105,6 @@ export class ContentComparison {
     if (isLink(location)) return EntrySource.ofLink(pathOf(location));
     return FileSource.open(resolve(location.text), entry.state === '');
   }
-}
-
-async function haveSameContent(a: Opened, b: Opened): Promise<boolean> {
-  const sizeBytes = a.sizeBytes ?? 0;
-  const [file, object] = a instanceof FileSource ? [a, b] : [b, a];
-  if (file instanceof FileSource && object instanceof ObjectSource && (await hasEtagOf(file, object))) return true;
-  const objects = [a, b].filter((each) => each instanceof ObjectSource);
-  // Reading a small object costs no more than asking whether its ETag is an MD5.
-  if (objects.length > 0 && sizeBytes > SMALL_BYTES_MAX && (await Promise.all(objects.map(storedMd5))).every(Boolean))
-    return false;
-  return readBoth(a, b);
-}
-
-/** The ETag, if it is the MD5 of the whole object. */
-async function storedMd5(object: ObjectSource): Promise<string | undefined> {
-  await object.head();
-  return object.digests.find(({ name, partCount }) => name === 'md5' && partCount === undefined)?.hex;
-}
-
-async function readBoth(a: Opened, b: Opened): Promise<boolean> {
-  const sizeBytes = a.sizeBytes ?? 0;
-  const hasRanges = a.hasRanges && b.hasRanges;
-  return (await commonSegments(a, b, planParts(sizeBytes, hasRanges ? PART_SIZE_DEFAULT : sizeBytes))) !== undefined;
-}
-
-/** True if uploading the file in the object's parts gives the object's ETag. */
-async function hasEtagOf(file: FileSource, object: ObjectSource): Promise<boolean> {
-  const [etag, count] = MD5_ETAG.exec(object.state) ?? [];
-  if (etag === undefined) return false;
-  const { sizeBytes } = file;
-  // If the server does not support `partNumber`, the parts may be those of a default upload.
-  const ranges: readonly ByteRange[] =
-    count === undefined
-      ? planParts(sizeBytes, sizeBytes)
-      : ((await object.parts()) ?? planParts(sizeBytes, choosePartSize(sizeBytes)));
-  if (ranges.length !== Number(count ?? 1)) return false;
-  const segments: Segment[] = [];
-  for (const { first, last } of ranges) {
-    const isSmall = sizeBytes <= SMALL_BYTES_MAX && ranges.length === 1;
-    const hex = isSmall ? hash('md5', await file.read()) : await digestOf('md5', file.open({ first, last }));
-    segments.push({ first, last, name: 'md5', hex });
-  }
-  await file.confirm(segments);
-  const md5s = segments.map(({ hex }) => hex);
-  return etag === (count === undefined ? md5s[0] : compositeEtag(md5s));
 }
 
 /** The target's state as it is cached for a pair that differs. */

@@ -7,10 +7,12 @@ import {
   differingFields,
   isDescriptive,
   isS3Error,
+  isStandard,
   loadVersionUpdate,
   missingLock,
   type VersionDescription,
 } from '../../../shared/client/index.js';
+import { LOCK_PROPERTY, locksOf, storeTags } from '../transfer/accepted-properties.js';
 import type { TransferContext } from '../transfer/context.js';
 import { copyItem } from '../transfer/copy-item.js';
 import { Repeatable, Unprotected } from '../transfer/errors.js';
@@ -23,24 +25,20 @@ import {
   storedAttributes,
   TIME_HEADER,
 } from '../transfer/file-attributes.js';
-import {
-  childLocation,
-  isLink,
-  locationName,
-  pathOf,
-  type Location,
-  type RemoteLocation,
-} from '../transfer/location.js';
+import { chosen } from '../transfer/kept-encryption.js';
+import { childLocation, isLink, locationName, pathOf } from '../transfer/location.js';
+import type { Location, RemoteLocation } from '../transfer/location.js';
 import { describeSource, type LocalEntry } from '../transfer/metadata.js';
 import { readMetadataFile, setMetadataFile } from '../transfer/metadata-files.js';
+import { ageOfTarget } from '../transfer/newer-target.js';
 import { lstatOf, stat } from '../transfer/quick-files.js';
 import { reportAttributes } from '../transfer/sink/local-file.js';
 import { isSettled } from '../transfer/source/file-source.js';
 import { ObjectSource } from '../transfer/source/object-source.js';
 import { metadataFileOf, sourceAttributes } from '../transfer/to-file.js';
-import { checkLockVisible, LOCK_PROPERTY, locksOf } from '../transfer/to-object.js';
+import { checkLockVisible } from '../transfer/to-object.js';
 import type { KnownPairs } from './known-pairs.js';
-import { isFolder, type MirrorEntry } from './listing.js';
+import { copyItemFor, isFolder, type MirrorEntry } from './listing.js';
 import type { Mirror } from './options.js';
 
 /** What makes the target equal: a function that changes it, or a new copy. An error if nothing does; undefined if it is. */
@@ -60,7 +58,9 @@ export async function missingProtection(
     const isEncrypted = Object.keys(head.headers).some((name) => name.startsWith('x-amz-server-side-encryption'));
     return [isEncrypted, activeLock(describeHead(head, '').lock)];
   };
-  const [isEncrypted, lock] = await protectionOf(original);
+  const [hasEncryption, lock] = await protectionOf(original);
+  const { encryption } = describeHead(await original.head(), '');
+  const isEncrypted = hasEncryption && chosen(original.location.s3, encryption) === encryption;
   if (!isEncrypted && lock === undefined) return undefined;
   const [staysEncrypted, kept] = await protectionOf(copy);
   return isEncrypted && !staysEncrypted ? 'encryption' : missingLock(lock, kept) && LOCK_PROPERTY;
@@ -128,8 +128,10 @@ export class PropertyComparison {
     // Only a new copy can be encrypted, and a version cannot be replaced.
     if (missing === 'encryption' && to.versionId !== undefined)
       return new Unprotected(name, missing, `version ${to.versionId} must be removed and copied again`);
-    if (options.transfer.keepsNewer) return new Unprotected(name, missing, 'adding it requires a run without --update');
-    if (!options.isOverwriting) return new Unprotected(name, missing, 'adding it requires --overwrite');
+    const reason = 'an earlier run has left it out';
+    if (!options.isOverwriting) return new Unprotected(name, missing, reason, 'Add --overwrite.');
+    if (options.transfer.keepsNewer && (await ageOfTarget(copyItemFor(this.mirror, from), options.signal)) === 'newer')
+      return new Unprotected(name, missing, reason, 'The copy is newer, so --update keeps it. Remove the copy.');
     return missing === 'encryption' ? 'copy' : undefined;
   }
 
@@ -203,8 +205,12 @@ export class PropertyComparison {
       const { updateVersion } = await loadVersionUpdate();
       const { etag, sizeBytes, modifiedMs } = to;
       const item = { source: target, target, etag, sizeBytes, modifiedMs };
-      if (isRewritten) await copyItem(item, { ...all, isMove: false, description: wanted }, context, () => {});
-      else if (fields.includes('tags')) await updateVersion(version, { tags: wanted.tags });
+      const description = { ...wanted, tags: current.tags };
+      if (isRewritten) await copyItem(item, { ...all, isMove: false, description }, context, () => {});
+      if (fields.includes('tags'))
+        await (isStandard(target.s3)
+          ? updateVersion(version, { tags: wanted.tags })
+          : storeTags(version, wanted.tags, context.signal));
       await updateVersion(version, { lock }).catch((error: unknown) => {
         if (!isS3Error(error) || ![400, 403, 501].includes(error.status)) throw error;
         throw new Unprotected(locationName(target), LOCK_PROPERTY, `the server refuses it (${error.message})`);
@@ -214,7 +220,11 @@ export class PropertyComparison {
       const result = await describeSource(await ObjectSource.current(version, 'HEAD', context), all);
       for (const name of differingMetadata(wanted, result)) {
         known.add(...attempt(result));
-        context.onLoss(`${name} header`, locationName(target), 'the server returns another value');
+        context.onLoss(
+          name === 'tags' ? name : `${name} header`,
+          locationName(target),
+          'the server returns another value',
+        );
       }
     };
   }

@@ -193,7 +193,7 @@ class HistoryCopier {
     // The target has a later version of its own, or one that the source has removed.
     if (history.copies.includes(current) && (await areAlike(name, latest, current, this.#content))) return;
     if (this.mirror.options.isOverwriting) return this.#write(name, latest);
-    this.mirror.outcomes.record({ kind: 'conflict', location: childLocation(this.mirror.target, name) });
+    this.#conflict(name);
   }
 
   /** Copies the only version of a key with its time. It replaces another only with --overwrite. */
@@ -207,7 +207,12 @@ class HistoryCopier {
       return this.#update(name, version, copy);
     if (copy === undefined || isOverwriting)
       return this.#write(name, version, { versionId: '', modTime: version.modifiedAt.toISOString() });
-    this.mirror.outcomes.record({ kind: 'conflict', location: childLocation(this.mirror.target, name) });
+    this.#conflict(name);
+  }
+
+  #conflict(name: string): void {
+    const { outcomes, target } = this.mirror;
+    outcomes.record({ kind: 'conflict', location: childLocation(target, name), reason: 'content', name });
   }
 
   #itemOf(name: string, version: VersionEntry): CopyItem {

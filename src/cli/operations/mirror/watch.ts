@@ -2,19 +2,17 @@
  * `mirror --watch`: compares source and target completely at the start, periodically, and after every failure or gap in
  * the events. An event only causes the same comparison to run sooner, for the names that it concerns.
  */
-import { backoffMs, isErrno, monotonicMs } from '../../../shared/base/index.js';
-import { isS3Error } from '../../../shared/client/index.js';
+import { backoffMs, monotonicMs } from '../../../shared/base/index.js';
 import type { TransferContext } from '../transfer/context.js';
-import { SourceChanged } from '../transfer/errors.js';
 import { locationName, type Location } from '../transfer/location.js';
 import type { Planned } from '../transfer/run.js';
 import { inodeOf } from '../transfer/source/file-source.js';
 import { TransferTotals } from '../transfer/totals.js';
+import { InvalidName } from '../transfer/walk.js';
 import { Changes } from '../events/changes.js';
 import { KnownPairs } from './known-pairs.js';
-import { hidesEntries } from './listing.js';
 import { MirrorFilter, type Mirror, type MirrorOptions } from './options.js';
-import type { MirrorListener } from './outcomes.js';
+import type { MirrorListener, Outcome } from './outcomes.js';
 import { runMirror } from './run.js';
 import { SourceReplaced, WatchedDirectory, WatchedServer, type WatchedSource } from '../events/watch-source.js';
 
@@ -29,6 +27,7 @@ interface WatchListener extends MirrorListener {
   prepare?(): Promise<void>;
   /** A comparison failed and will be retried. */
   onInterrupted(error: unknown): void;
+  onCompared?(): void;
 }
 
 /** Runs until the signal fires. Rejects if the first comparison does, or if the source directory is replaced. */
@@ -60,9 +59,8 @@ class Watch {
   /** Both count from the last complete comparison without a failure. */
   #failureCount = 0;
   #removedCount = 0;
-  /** A name was skipped or has failed since the last complete comparison began. */
-  #hasLeftovers = false;
-  #hasSucceeded = false;
+  /** A name has failed since the last complete comparison began. */
+  #hasFailedName = false;
   #isFirstComparison = true;
 
   constructor(
@@ -117,10 +115,7 @@ class Watch {
   async #step(): Promise<void> {
     this.mirror.options.signal.throwIfAborted();
     const changed = this.#changes.take(monotonicMs());
-    // Only a complete comparison knows whether an extra is the only copy of a file that is skipped under another name.
-    const { isRemoving, excludeStorageClasses: classes, beforeMs, afterMs } = this.mirror.options;
-    const needsAll = isRemoving && (this.#hasLeftovers || classes.length > 0 || (beforeMs ?? afterMs) !== undefined);
-    const names = changed.filter((name) => name !== '' && !needsAll && !this.#mayNeedBucket(name));
+    const names = changed.filter((name) => name !== '' && !this.#mayNeedBucket(name));
     if (this.#changes.takeGap() || names.length < changed.length) this.#dueMs = Math.min(this.#dueMs, this.#earliestMs);
     if (monotonicMs() >= this.#dueMs) {
       await this.listener.prepare?.();
@@ -145,7 +140,6 @@ class Watch {
     // Subscribe first, so that no change is missed.
     await this.#events.subscribe();
     const startMs = monotonicMs();
-    const hadRemovals = this.#events.hasRemovals;
     const { hasFailed, doneCount } = await this.#compare(undefined);
     await this.#reported.save(true);
     const endMs = monotonicMs();
@@ -159,10 +153,7 @@ class Watch {
     this.#failureCount = hasFailed ? this.#failureCount + 1 : 0;
     this.#dueMs = endMs + (hasFailed ? backoffMs(this.#failureCount, { firstMs, maxMs }) : maxMs);
     this.#earliestMs = endMs + Math.max(firstMs, this.#durationMs * POLLING_INTERVAL.factor);
-    if (hasFailed) return;
-    this.#hasSucceeded = true;
-    this.#removedCount = 0;
-    if (hadRemovals && this.#changes.waitMs === Infinity) this.#events.hasRemovals = false;
+    if (!hasFailed) this.#removedCount = 0;
   }
 
   /** Mirrors `names` and everything below them, or everything if undefined. */
@@ -176,11 +167,6 @@ class Watch {
       itemCount: totals.itemCount - itemCount,
       sizeBytes: totals.sizeBytes - sizeBytes,
     });
-    // A complete comparison counts these entries again.
-    if (names === undefined) {
-      totals.failedCount -= totals.conflictCount;
-      totals.skippedCount = totals.conflictCount = 0;
-    }
     const { removedCount } = totals;
     let hasFailed = false;
     const isNews = (location: Location, message: string): boolean => {
@@ -188,7 +174,19 @@ class Watch {
       this.#reported.add(locationName(location), 'reported', message);
       return !isKnown || names !== undefined;
     };
+    const isNew = (outcome: Outcome): boolean => {
+      const { kind } = outcome;
+      // These may pass, so the comparison is repeated soon.
+      hasFailed ||= kind === 'not-copied' || kind === 'not-removed';
+      hasFailed ||= kind === 'unreadable' && !(outcome.reason instanceof InvalidName);
+      if (kind === 'equal' || kind === 'kept') return this.#isFirstComparison;
+      if (kind === 'not-copied' || !('reason' in outcome)) return true;
+      return isNews('item' in outcome ? outcome.item.target : outcome.location, String(outcome.reason));
+    };
     const filtered: MirrorListener = {
+      ...listener,
+      // Another event follows such a change.
+      onChanged: () => {},
       onStart: (item) => {
         if (!isDryRun || isNews(item.target, `${item.sizeBytes} ${item.modifiedMs}`)) listener.onStart(item, planned());
       },
@@ -198,42 +196,22 @@ class Watch {
         const origin = this.#isFirstComparison && !this.#changes.isBusy(name) ? 'initial' : 'growing';
         if (source.kind === 'local') known.add(name, ownCopy(origin, state), targetState);
       },
-      onFailed: (item, error) => {
-        if (error === item.refusal) {
-          if (isNews(item.target, String(error))) listener.onFailed(item, error);
-          return;
-        }
-        hasFailed = true;
-        if (this.#failureCount > 0 || !isOutdated(error)) listener.onFailed(item, error);
-      },
       onRemove: (location) => {
         if (!isDryRun || isNews(location, 'removal')) listener.onRemove(location, planned());
       },
-      onRemoveFailed: (location, error) => {
-        hasFailed = true;
-        listener.onRemoveFailed(location, error);
-      },
-      onConflict: (location, reason) => {
-        if (isNews(location, reason)) listener.onConflict(location, reason);
-      },
-      onObstacle: (location, reason) => {
-        hasFailed ||= hidesEntries(reason);
-        if (isNews(location, String(reason))) listener.onObstacle(location, reason);
-      },
     };
-    this.#hasLeftovers = true;
-    const { hasLeftovers } = await runMirror(source, target, options, this.context, filtered, totals, {
+    const hadFailedName = names !== undefined && this.#hasFailedName;
+    this.#hasFailedName = true;
+    const { firstFailure } = await runMirror(source, target, options, this.context, filtered, totals, {
       names,
       known,
+      isNew,
       removedCount: this.#removedCount,
-      // A source that has been empty from the start may never have been mounted.
-      mayBeEmpty: () => this.#events.hasRemovals && (this.#hasSucceeded || names !== undefined),
-      postpone: () => {
-        // The new name of an extra may be among the pending changes, and be skipped there.
-        const maySkip = !options.isOverwriting || options.transfer.keepsNewer === true;
-        if (names === undefined || !maySkip || this.#changes.waitMs === Infinity) return false;
-        this.#changes.addGap();
-        return true;
+      postpones: () => {
+        // After a rename, the new name may be among the pending changes, or may have failed.
+        const isComplete = names === undefined || (!hadFailedName && this.#changes.waitMs === Infinity);
+        if (!isComplete) this.#changes.addGap();
+        return !isComplete;
       },
       confirmSource: () => this.#events.confirm(),
       originOf: (from, to) =>
@@ -241,7 +219,8 @@ class Watch {
           ORIGINS.find((origin) => known.has(from.name, ownCopy(origin, from.state), to.state))) ||
         'other',
     });
-    this.#hasLeftovers = hasLeftovers;
+    this.#hasFailedName = hadFailedName || firstFailure !== undefined;
+    listener.onCompared?.();
     if (!isDryRun) this.#removedCount += totals.removedCount - removedCount;
     return { hasFailed, doneCount: totals.doneCount - doneCount };
   }
@@ -252,7 +231,3 @@ const ORIGINS = ['growing', 'initial'] as const;
 /** Stands for every state of one file in the cache of pairs. */
 const ownCopy = (origin: (typeof ORIGINS)[number], state: string): string =>
   `${origin === 'growing' ? 'copy' : 'first copy'} of inode ${inodeOf(state)}`;
-
-/** The source entry was removed or replaced after it was listed, which is routine. */
-const isOutdated = (error: unknown): boolean =>
-  error instanceof SourceChanged || isS3Error(error, 'NoSuchKey') || isErrno(error, 'ENOENT');

@@ -1,6 +1,7 @@
 /** The state of a key at the time of `--rewind`. Missing history makes it unknown, not absent. */
 import { UsageError } from '../../../shared/base/index.js';
-import type { VersionEntry, VersioningState } from '../../../shared/client/index.js';
+import { isS3Error, isTransient, type VersionEntry, type VersioningState } from '../../../shared/client/index.js';
+import { FIRST_WRITE_HEADER } from '../transfer/file-attributes.js';
 import type { RemoteLocation } from '../transfer/location.js';
 import { historiesInOrder } from './key-order.js';
 
@@ -30,22 +31,20 @@ export async function requireVersioning({ s3, alias, bucket }: RemoteLocation, f
 /**
  * Returns the version that was current, undefined if the key did not exist, or the reason why that is unknown.
  * @param versions all versions of the key, newest first
- * @param isRollback a removal then only adds a delete marker, which can be undone
  */
 export async function versionAt(
   { s3, bucket, key }: RemoteLocation,
   versions: readonly VersionEntry[],
   atMs: number,
-  isRollback = false,
 ): Promise<VersionEntry | Error | undefined> {
   const version = versions.find(({ modifiedAt, versionId }) => modifiedAt.getTime() <= atMs || versionId === 'null');
   const isLater = version !== undefined && version.modifiedAt.getTime() > atMs;
   if (version !== undefined && !isLater && !version.isDeleteMarker) return version;
   // MinIO and mts write every folder object as the null version.
-  if (key.endsWith('/')) return undefined;
+  if (key.endsWith('/')) return isLater && (await firstWriteMs({ s3, bucket, key })) <= atMs ? version : undefined;
   if (isLater)
     return new Error('It was written later without versioning, so its state at that time is unknown. Exclude it.');
-  const { rulesOf, expiringRule, mayHaveHadRule } = await import('../lifecycle/expired-history.js');
+  const { rulesOf, expiringRule } = await import('../lifecycle/expired-history.js');
   const rules = await rulesOf(s3, bucket);
   if (rules === 'denied')
     return version
@@ -53,15 +52,15 @@ export async function versionAt(
       : new MissingHistory('reading the lifecycle rules requires s3:GetLifecycleConfiguration', true);
   const history = { key, count: versions.length, hasOlder: version !== undefined };
   const rule = expiringRule(rules, history, atMs, Date.now());
-  if (rule !== undefined) return new MissingHistory(`the lifecycle rule \`${rule.id}\` may have expired its version`);
-  if (!mayHaveHadRule(rules, history, atMs, Date.now())) return undefined;
-  if (rules.isTimeHidden !== true)
-    return new MissingHistory(
-      'the lifecycle rules have changed since, and an earlier one may have expired its version',
-    );
-  return isRollback
-    ? undefined
-    : new MissingHistory('MinIO shows removed lifecycle rules only with admin:InspectData', true);
+  return rule && new MissingHistory(`the lifecycle rule \`${rule.id}\` may have expired its version`);
+}
+
+/** Infinity unless the folder object has replaced an earlier one. */
+async function firstWriteMs({ s3, bucket, key }: Pick<RemoteLocation, 's3' | 'bucket' | 'key'>): Promise<number> {
+  const head = await s3.head(bucket, key).catch((error: unknown) => {
+    if (!isS3Error(error) || isTransient(error)) throw error;
+  });
+  return Date.parse(String(head?.headers[FIRST_WRITE_HEADER])) || Infinity;
 }
 
 /** The versions that were current at `atMs`. A key whose state is unknown has its latest version, and the reason. */

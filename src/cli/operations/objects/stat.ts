@@ -27,10 +27,8 @@ export async function statObject(
   name: string,
   choice: { versionId?: string | undefined; signal?: AbortSignal },
 ): Promise<ObjectStat> {
-  const head = await location.s3.head(location.bucket, location.key, {
-    ...choice,
-    headers: { 'x-amz-checksum-mode': 'ENABLED' },
-  });
+  const { s3, bucket, key } = location;
+  const head = await s3.support.withChecksums(bucket, (headers) => s3.head(bucket, key, { ...choice, headers }));
   return { ...fromHead(head), name };
 }
 

@@ -1,8 +1,8 @@
 /** Opens the source and the sink of one planned copy, and starts again if the source changes or arrives corrupted. */
 import { UsageError } from '../../../shared/base/index.js';
-import { isS3Error, type S3 } from '../../../shared/client/index.js';
 import type { TransferContext } from './context.js';
 import { passesAge, type CopyItem } from './copy-plan.js';
+import type { Opened } from './equal-content.js';
 import { Repeatable, TargetExists } from './errors.js';
 import {
   exists,
@@ -37,13 +37,8 @@ export interface CopyOptions extends PropertyOptions {
   readonly keepsNewer?: boolean | undefined;
 }
 
-type Opened = ObjectSource | FileSource | EntrySource;
-
 /** Snapshots of one source that are tried. */
 const ATTEMPTS_MAX = 3;
-
-/** The servers that reject a conditional write. */
-const UNCONDITIONAL = new WeakSet<S3>();
 
 /** Calls `attempt` again after a Repeatable failure, as long as `mayRepeat` allows it. */
 export async function repeating<T>(attempt: (isRepeated: boolean) => Promise<T>, mayRepeat = () => true): Promise<T> {
@@ -74,23 +69,18 @@ export async function copyItem(
       if (options.isMove) throw new UsageError(`A move would lose the tags, because ${reason}.`);
       context.onLoss('tags', locationName(target), reason);
     };
-    const isNew = item.finding === 'missing' && (target.kind === 'local' || !UNCONDITIONAL.has(target.s3));
     const own = {
       ...options,
       onBytes,
       onUnreadableTags,
       requiresDigest: options.isMove && isUnprotected(source),
-      keepsExisting: options.keepsExisting === true || isNew,
+      keepsExisting: options.keepsExisting === true || item.finding === 'missing',
       timeMs:
         options.keepsNewer === true && !isFolderName(target) ? (await sourceAttributes(source)).mtimeMs : undefined,
     };
     if (target.kind === 'remote') {
       const copy = { ...own, origin, isOnOneServer: isOnOneServer(item), hasContent: item.finding === 'equal' };
-      return copyToObject(source, objectAt(target), copy, context).catch((error: unknown) => {
-        if (!isNew || !isS3Error(error) || !(error.status === 501 || /if-none-match/i.test(error.message))) throw error;
-        UNCONDITIONAL.add(target.s3);
-        return write(source);
-      });
+      return copyToObject(source, objectAt(target), copy, context);
     }
     if (isFolderName(target)) return transfer(source, new DirectorySink(target.text), context, own);
     const path = pathOf(target);
@@ -187,12 +177,6 @@ export function objectAt(location: RemoteLocation): RemoteLocation {
     );
   }
   return location;
-}
-
-/** True if the target is an object with the content of the source. */
-export async function hasCopy(item: CopyItem, context: TransferContext): Promise<boolean> {
-  const source = await openSource(item, false, context);
-  return (await findCopy(source, item.target, context).finally(() => source.close())) !== undefined;
 }
 
 /** The evidence that an existing object equals the source, if it does. */

@@ -53,7 +53,7 @@ export interface CopyItem extends ObjectState {
   readonly place?: { readonly tree: TreeCopy; readonly name: string } | undefined;
   /** The ID and time that the copy keeps. */
   readonly origin?: VersionOrigin | undefined;
-  /** What a comparison has found in the target. One that was `missing` is kept if it has appeared since. */
+  /** Set by a mirror, which has compared the two sides. A target that was `missing` is kept if it has appeared since. */
   readonly finding?: 'missing' | 'equal' | 'different' | undefined;
   /** Set if the target has the content already. It runs instead of the copy. */
   readonly update?: (() => Promise<void>) | undefined;
@@ -286,7 +286,9 @@ async function* planPrefix(
   if (options.versionId !== undefined) {
     throw new UsageError(
       'A version ID applies to a single object and cannot be used with --recursive.',
-      'Use --rewind to copy a prefix as it was at a point in time.',
+      options.rewindMs === undefined
+        ? 'Use --rewind to copy a prefix as it was at a point in time.'
+        : 'Omit --version-id.',
     );
   }
   if (source.bucket === '') {

@@ -32,11 +32,16 @@ export class TargetExists extends Error {
   }
 }
 
-/** The copy is stored, but lacks a lock or the encryption that it was to keep. */
+/** The copy lacks a property that it must keep, such as its lock, its encryption, or the tags of a moved object. */
 export class Unprotected extends Error {
   override readonly name = 'Unprotected';
 
-  constructor(target: string, property: string, reason: string, remedy = 'Correct that, or copy without --preserve.') {
+  constructor(
+    target: string,
+    property: string,
+    reason: string,
+    remedy = 'A plain `mts cp` copies the object without it.',
+  ) {
     super(`The copy \`${target}\` does not keep the ${property}: ${reason}. ${remedy}`);
   }
 }

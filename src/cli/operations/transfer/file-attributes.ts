@@ -6,6 +6,8 @@ import { chmod, chown, utimes } from './quick-files.js';
 
 /** Where mc keeps file attributes. */
 export const ATTRIBUTES_HEADER = 'x-amz-meta-mc-attrs';
+/** MinIO and mts keep no versions of a folder object, so one that replaces another has the time of the first here. */
+export const FIRST_WRITE_HEADER = 'x-amz-meta-mts-first-write';
 /** Where rclone keeps the modification time, and `--update` does too. */
 export const TIME_HEADER = 'x-amz-meta-mtime';
 

@@ -24,7 +24,7 @@ export const isSameServer = ({ location }: ObjectSource, target: RemoteLocation)
   new URL(location.s3.alias.url).origin === new URL(target.s3.alias.url).origin;
 
 /** Amazon S3 reports SSE-S3 for every object and bucket for which nobody has chosen an encryption. */
-const chosen = (s3: S3, encryption: VersionEncryption | undefined): VersionEncryption | undefined =>
+export const chosen = (s3: S3, encryption: VersionEncryption | undefined): VersionEncryption | undefined =>
   s3.product === 'amazon' && encryption?.kind === 'SSE-S3' ? undefined : encryption;
 
 /** MinIO and mts encrypt only on request or by configuration, and use the same form of KMS key names. */

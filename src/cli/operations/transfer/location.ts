@@ -79,6 +79,10 @@ export function relativeName(argument: Pick<RemoteLocation, 'bucket' | 'key'>, b
   return key.slice(isInside ? argument.key.length + 1 : argument.key.lastIndexOf('/') + 1);
 }
 
+/** True for the error of a lookup that has found no file or object. HEAD returns 405 for a delete marker. */
+export const isAbsence = (error: unknown): boolean =>
+  isS3Error(error) ? error.status === 404 || error.status === 405 : isErrno(error, 'ENOENT', 'ENOTDIR');
+
 /** True if a file, link or object has this name. */
 export async function exists(location: Location, signal: AbortSignal): Promise<boolean> {
   try {

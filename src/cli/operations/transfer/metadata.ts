@@ -6,6 +6,7 @@ import {
   describeHead,
   descriptionHeaders,
   isS3Error,
+  isUnsupported,
   tagsOfHead,
   type VersionDescription,
   type VersionEncryption,
@@ -27,6 +28,8 @@ export interface CopyChanges {
 export interface PropertyOptions extends CopyChanges {
   /** Also keep the attributes of files, and the lock, storage class, encryption and checksum of objects. */
   readonly isPreserving?: boolean | undefined;
+  /** The source will be removed, so its tags are requested even if its headers do not count any. */
+  readonly isMove?: boolean | undefined;
   /** The locked version stays where it is, so its copy gets no lock. */
   readonly omitsLock?: boolean | undefined;
   /** Downloads keep their headers and tags in metadata files. */
@@ -78,11 +81,13 @@ async function tagsOf(source: ObjectSource, options: PropertyOptions): Promise<s
   const head = await source.head();
   const isCounted = Number(head.headers['x-amz-tagging-count'] ?? 0) > 0;
   // A service whose HEAD does not count tags would cost a request for every object.
-  if (!isCounted && options.isPreserving !== true && options.writesMetadataFiles !== true) return '';
+  const isAsked = options.isPreserving === true || options.writesMetadataFiles === true || options.isMove === true;
+  if (!isCounted && (!isAsked || s3.support.lacks(bucket, 'tags'))) return '';
   return tagsOfHead(s3, bucket, head, versionId).catch((error: unknown) => {
     // The service has no tags, or shows none to this user.
     if (!isS3Error(error) || ![400, 403, 405, 501].includes(error.status)) throw error;
     if (isCounted && (error.status !== 403 || options.onUnreadableTags === undefined)) throw error;
+    if (isUnsupported(error)) s3.support.learn(bucket, 'tags', `the server has none (${error.message})`);
     if (isCounted) options.onUnreadableTags?.();
     return '';
   });

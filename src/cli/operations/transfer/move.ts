@@ -88,12 +88,9 @@ async function removeObject(
       );
     // An equal ETag does not rule out new metadata. HEAD has whole seconds, which some services round up.
     if (!isSameEtag(now.etag, state) || (now.modifiedMs ?? 0) >= (modifiedMs ?? Infinity) + 1000) throw changed(name);
-    await s3
-      .delete(bucket, key, { versionId, headers: { 'if-match': `"${state}"` }, signal })
-      .catch((error: unknown) => {
-        if (!isS3Error(error) || error.status !== 501) throw error;
-        return s3.delete(bucket, key, { versionId, signal });
-      });
+    await s3.support.attempt(bucket, { 'conditional deletes': '' }, (omitted) =>
+      s3.delete(bucket, key, { versionId, headers: omitted.size > 0 ? {} : { 'if-match': `"${state}"` }, signal }),
+    );
   } catch (error) {
     if (isS3Error(error, 'NoSuchKey')) return;
     if (!isS3Error(error) || error.status !== 412) throw error;

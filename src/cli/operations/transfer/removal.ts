@@ -8,7 +8,7 @@ import { LIST_KEYS_MAX, UsageError } from '../../../shared/base/index.js';
 import { isS3Error, knownTime, pages, type VersionEntry } from '../../../shared/client/index.js';
 import { BackupTimes } from '../objects/backup-times.js';
 import { isFolderObject } from '../objects/list.js';
-import { passesAge } from './copy-plan.js';
+import { agesOf, passesAge } from './copy-plan.js';
 import type { Selection } from '../filter/name-filter.js';
 import {
   baseName,
@@ -277,7 +277,12 @@ async function* removeUploads(location: RemoteLocation, options: RemoteRemoval):
       isThere ||= isNamed(upload.key);
       other = upload.key;
       if (!isNamed(upload.key) || !options.selects(bucket, upload.key, NaN)) continue;
-      if (!passesAge(upload.startedAt.getTime(), options) || options.spares(bucket, upload.key)) continue;
+      if (upload.startedAt === undefined && agesOf(options) !== undefined)
+        throw new UsageError(
+          'The server does not state the age of incomplete uploads.',
+          'Omit --older-than and --newer-than.',
+        );
+      if (!passesAge(upload.startedAt?.getTime() ?? 0, options) || options.spares(bucket, upload.key)) continue;
       if (!options.isDryRun) await s3.abortUpload(bucket, upload.key, upload.uploadId, signal);
       yield {
         name: locationName(remoteAt(location, bucket, upload.key)),

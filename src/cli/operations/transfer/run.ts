@@ -9,7 +9,7 @@ import { copyItem, type CopyOptions } from './copy-item.js';
 import type { CopyItem } from './copy-plan.js';
 import type { DryRun } from './dry-run.js';
 import { exists } from './location.js';
-import { isTargetKept } from './newer-target.js';
+import { ageOfTarget } from './newer-target.js';
 import { SMALL_BYTES_MAX } from './parts.js';
 import { TransferTotals } from './totals.js';
 import type { Evidence } from './transfer.js';
@@ -80,7 +80,8 @@ export async function runTransfers<Item extends CopyItem>(
     const { sizeBytes = 0, update } = item;
     if (options.keepsExisting === true && (await exists(item.target, context.signal))) return { kind: 'skipped' };
     if (item.refusal !== undefined) throw item.refusal;
-    if (options.keepsNewer === true && (await isTargetKept(item, context))) return { kind: 'skipped' };
+    const needsAge = options.keepsNewer === true && item.finding === undefined;
+    if (needsAge && (await ageOfTarget(item, context.signal)) !== 'outdated') return { kind: 'skipped' };
     if (dryRun !== undefined && update === undefined) await dryRun.checkCopy(item, options.isMove);
     if (prepare !== undefined) await prepare(item);
     if (backups !== undefined) await backups.carry(item, options.isMove);

@@ -12,7 +12,7 @@ import { LinkSink } from './sink/link-sink.js';
 import type { FileTarget } from './sink/local-target.js';
 import { ObjectSource } from './source/object-source.js';
 import type { Source } from './source/source.js';
-import { LOCK_PROPERTY } from './to-object.js';
+import { LOCK_PROPERTY } from './accepted-properties.js';
 import { transfer, type Evidence, type TransferOptions } from './transfer.js';
 
 interface FileCopy extends PropertyOptions, TransferOptions {

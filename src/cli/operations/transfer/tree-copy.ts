@@ -13,6 +13,7 @@ import {
   ATTRIBUTES_HEADER,
   attributesOf,
   fileAttributes,
+  FIRST_WRITE_HEADER,
   hasAttributes,
   needsAttributes,
   storedAttributes,
@@ -166,16 +167,17 @@ export class TreeCopy {
     return headers;
   }
 
-  async #headersAt(location: Location): Promise<Headers | undefined> {
+  async #headersAt(location: Location, addsFirstWrite = false): Promise<Headers | undefined> {
     try {
       if (location.kind === 'local') {
         const stats = await stat(location.text);
         return stats.isDirectory() ? { [ATTRIBUTES_HEADER]: fileAttributes(stats) } : undefined;
       }
       const { s3, bucket, key } = location;
-      return key === ''
-        ? undefined
-        : describeHead(await s3.head(bucket, key, { signal: this.context.signal }), '').headers;
+      if (key === '') return undefined;
+      const head = await s3.head(bucket, key, { signal: this.context.signal });
+      const time = addsFirstWrite ? head.modifiedAt?.toISOString() : undefined;
+      return { ...(time && { [FIRST_WRITE_HEADER]: time }), ...describeHead(head, '').headers };
     } catch (error) {
       // HEAD returns 400 for another SSE-C key, 403 to a user who may only write, and 405 for a delete marker.
       if (isS3Error(error) ? [400, 403, 404, 405].includes(error.status) : isErrno(error, 'ENOENT', 'ENOTDIR'))
@@ -188,7 +190,7 @@ export class TreeCopy {
     const target = childLocation(this.target, name) as RemoteLocation;
     const headers = target.key === '' ? undefined : await this.#read(name);
     if (headers === undefined) return;
-    const present = await this.#headersAt(target);
+    const present = await this.#headersAt(target, this.source.kind === 'local');
     const isCurrent = hasAttributes(storedAttributes(present ?? {}) ?? {}, storedAttributes(headers) ?? {});
     if (present !== undefined && (isCurrent || this.options.overwrites === 'none')) return;
     await new ObjectSink(target, { headers: { ...present, ...headers } }, this.context)

@@ -28,7 +28,7 @@ export interface ListedRange {
 
 const CHANGED = { code: 'PreconditionFailed', message: 'It changed after it was selected, so it was not removed' };
 /** Some services reject the condition, and Amazon S3 also requires s3:GetObject for it. */
-const CONDITION_REFUSED = ['NotImplemented', 'AccessDenied'];
+const CONDITION_REFUSED = ['NotImplemented', 'InvalidArgument', 'InvalidRequest', 'AccessDenied'];
 
 /** Without `range`, the items were just read with HEAD. An item that has changed gets an outcome with an error. */
 export async function deleteVerified(

@@ -25,12 +25,9 @@ export const checksumAlgorithmOf = ({ headers }: ObjectHead): ChecksumAlgorithm 
 
 export function headWithChecksum(version: RemoteVersion, partNumber?: number): Promise<ObjectHead> {
   const { s3, bucket, key, versionId, signal, headers } = version;
-  return s3.head(bucket, key, {
-    versionId,
-    signal,
-    partNumber,
-    headers: { ...headers, 'x-amz-checksum-mode': 'ENABLED' },
-  });
+  return s3.support.withChecksums(bucket, (mode) =>
+    s3.head(bucket, key, { versionId, signal, partNumber, headers: { ...headers, ...mode } }),
+  );
 }
 
 /** The content with this ETag, without its layout. */

@@ -30,7 +30,7 @@ it.each([
   expect([source.needsPolling, changes.takeGap(), warn.mock.calls.length]).toEqual([isPolled, isPolled, +isPolled]);
 });
 
-it('expects removals only after an event, and closes the watches that it replaces', async () => {
+it('closes the watches that it replaces', async () => {
   const { scene, changes, source, watch } = watched('s/d/');
   await source.subscribe();
   const closes = (): { readonly mock: { readonly calls: unknown[] } }[] =>
@@ -39,11 +39,11 @@ it('expects removals only after an event, and closes the watches that it replace
   await source.subscribe();
   const later = closes();
   const counts = (): number[] => [...earlier, ...later].map(({ mock }) => mock.calls.length);
-  expect([source.hasRemovals, counts()]).toEqual([false, [1, 1, 0, 0]]);
+  expect(counts()).toEqual([1, 1, 0, 0]);
   scene.add('s/d/a');
   await expect.poll(() => changes.isBusy('d/a')).toBe(true);
   source.close();
-  expect([source.hasRemovals, counts()]).toEqual([true, [1, 1, 1, 1]]);
+  expect(counts()).toEqual([1, 1, 1, 1]);
 });
 
 it('closes a watch that fails, and reports a shortage once', async () => {
@@ -68,9 +68,5 @@ it.each([
   onTestFinished(() => open.mockRestore());
   const source = new WatchedServer(new Scene().x.at('b'), new Changes(() => {}), new AbortController().signal);
   const outcome = await source.subscribe().catch(String);
-  expect([outcome, source.needsPolling, source.hasRemovals]).toEqual([
-    isPolled ? undefined : 'Error: bug',
-    isPolled,
-    false,
-  ]);
+  expect([outcome, source.needsPolling]).toEqual([isPolled ? undefined : 'Error: bug', isPolled]);
 });

@@ -11,7 +11,7 @@ import { LinkTrail } from '../../../../src/cli/operations/transfer/walk.js';
 import { onBuiltin } from '../../../support/doubles/builtin-spy.js';
 import { s3Error } from '../../../support/doubles/memory-s3.js';
 import { matching, Scene } from '../transfer/scene.js';
-import { mirror, REFUSED, signal, type Options } from './scene-runs.js';
+import { mirror, OVERWRITE, REFUSED, signal, type Options } from './scene-runs.js';
 
 describe('a comparison', () => {
   const compare = (
@@ -235,4 +235,14 @@ it.each([
   const get = vi.spyOn(scene.x, 'get');
   expect([await comparison.isPrefix(from!, to!), await comparison.isPrefix(from!, to!)]).toEqual([isPrefix, isPrefix]);
   expect(get.mock.calls).toHaveLength(content === '123' ? 0 : 1 + +isPrefix);
+});
+
+it.each([
+  ['ab', ''],
+  ['cd', '+y/b/a'],
+])('compares the content %s with the ETag of an archived copy, which cannot be read', async (content, expected) => {
+  const scene = new Scene('y/b/a=ab');
+  scene.x.set('b/a', content, { etag: 'opaque' });
+  vi.spyOn(scene.y, 'get').mockRejectedValue(s3Error(403, 'InvalidObjectState'));
+  expect(await mirror(scene, 'x/b y/b', OVERWRITE)).toBe(expected);
 });

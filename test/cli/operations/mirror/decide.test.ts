@@ -10,6 +10,9 @@ const LISTED = {
 } as Facts;
 const COSTLY = {
   isOccupied: false,
+  isObstructed: false,
+  isObstructedByExtra: false,
+  isTargetNewer: false,
   isWritable: true,
   hasSameContent: false,
   hasSameProperties: true,
@@ -19,10 +22,9 @@ const ALL = { overwrite: 'yes', remove: true } as const;
 
 it.each<[Partial<Facts>, Decision]>([
   [{}, 'conflict'],
-  [{ ...ALL, excludedBy: 'name' }, 'ignored'],
-  [{ ...ALL, excludedBy: 'name', source: 'absent' }, 'ignored'],
-  [{ ...ALL, excludedBy: 'name', source: 'unreadable' }, 'ignored'],
-  [{ ...ALL, excludedBy: 'state' }, 'postponed'],
+  [{ ...ALL, excludedBy: 'filter' }, 'ignored'],
+  [{ ...ALL, excludedBy: 'filter', source: 'absent' }, 'ignored'],
+  [{ ...ALL, excludedBy: 'filter', source: 'unreadable' }, 'ignored'],
   [{ ...ALL, excludedBy: 'size', isFragment: true }, 'ignored'],
   [{ ...ALL, excludedBy: 'size', origin: 'growing' }, 'ignored'],
   [{ excludedBy: 'size', origin: 'growing', isFragment: true }, 'replace'],
@@ -56,6 +58,15 @@ it.each<[Partial<Facts>, Decision]>([
   [{ ...ALL, hasSameContent: true }, 'equal'],
   [{ ...ALL, hasSameContent: true, hasSameProperties: false }, 'update'],
   [{ ...ALL }, 'replace'],
+  [{ ...ALL, isWritable: false, hasSameContent: true }, 'equal'],
+  [{ ...ALL, target: 'absent', isObstructed: true, isObstructedByExtra: true }, 'displace'],
+  [{ ...ALL, target: 'absent', isObstructed: true }, 'refused'],
+  [{ overwrite: 'never', target: 'absent', isObstructed: true, isObstructedByExtra: true }, 'refused'],
+  [{ source: 'folder', target: 'absent', isObstructed: true }, 'refused'],
+  [{ overwrite: 'older' }, 'replace'],
+  [{ overwrite: 'older', isTargetNewer: true }, 'kept'],
+  [{ overwrite: 'older', hasSameContent: true, hasSameProperties: false }, 'update'],
+  [{ overwrite: 'older', target: 'absent', isOccupied: true, isTargetNewer: true }, 'kept'],
   [{ ...ALL, origin: 'growing', keepsBackups: true, isFragment: true }, 'complete'],
   [{ ...ALL, origin: 'growing', keepsBackups: true }, 'replace'],
   [{ ...ALL, origin: 'initial', keepsBackups: true, isFragment: true }, 'replace'],
@@ -70,11 +81,12 @@ it.each<[Partial<Facts>, Decision]>([
 });
 
 it.each<[Partial<Facts>, string]>([
-  [{ excludedBy: 'state' }, ''],
+  [{ excludedBy: 'filter' }, ''],
   [{ overwrite: 'never' }, ''],
-  [{ ...ALL, target: 'absent' }, ''],
+  [{ ...ALL, target: 'absent' }, 'isObstructedByExtra isObstructed'],
   [{ ...ALL, source: 'absent' }, ''],
-  [{ target: 'absent' }, 'isOccupied'],
+  [{ target: 'absent' }, 'isObstructed isOccupied'],
+  [{ overwrite: 'older' }, 'isWritable hasSameContent isTargetNewer'],
   [{ ...ALL, origin: 'growing' }, 'isWritable hasSameContent'],
   [{ watchesFiles: true }, 'isWritable hasSameContent isFragment'],
 ])('with %j, determines only the costly facts "%s"', async (facts, expected) => {

@@ -21,8 +21,9 @@ it.each<[string, string, Options, string | RegExp, string?]>([
   ['s/a t/e/f t/e/g t/lost+found/', 's t', { ...REMOVE, exclude: ['*g'] }, '+t/a -t/e/f'],
   ['s/a t/a t/d/e t/f', 's t', { ...REMOVE, deleteMax: 2 }, '-t/d/ -t/d/e -t/f'],
   ['s/a t/a t/e t/f', 's t', { ...REMOVE, deleteMax: 1 }, /^!t\(2 removals exceed --max-delete 1, so nothing is/],
-  ['s/ t/a', 's t', REMOVE, /^!t\(.*is empty.*mounted/],
-  ['t/a', 'x/b t', REMOVE, /^!t\(.*is empty.*intended/],
+  ['s/ t/a', 's t', REMOVE, /^!t\(.*is empty/],
+  ['s/ t/a', 's t', { ...REMOVE, allowsEmptySource: true }, '-t/a'],
+  ['t/a', 'x/b t', REMOVE, /^!t\(.*is empty/],
   ['s/d/ s/e/f', 's x/b/p', {}, '+x/b/p/d/ +x/b/p/e/f'],
   ['x/b/p/ x/b/p/d/ x/b/p/e/ x/b/pp t/e/', 'x/b/p t', {}, '+t/d/'],
   ['s/a s/broken>none s/to>../u u/c x/b/to/c', 's x/b', REMOVE, '+x/b/a ?s/broken ?s/to/'],
@@ -31,10 +32,24 @@ it.each<[string, string, Options, string | RegExp, string?]>([
     's/a s/m>none x/b/a x/b/m/c',
     's x/b',
     { ...REMOVE, followsLinks: true },
-    /^!x\/b\(The listing is incomplete.* \?s\/m$/,
+    /^!x\/b\(The entries that the source lacks are kept.* \?s\/m$/,
   ],
   ['s/a s/m>none x/b/a x/b/m/c', 's x/b', REMOVE, '-x/b/m/c ?s/m'],
   ['s/a=2 t/a>../out out', 's t', OVERWRITE, /^!t\/a\(.*outside the target/, 'out s/a=2'],
+  ['s/a t/a>../out t/z out', 's t', BOTH, '-t/z'],
+  ['s/a=2 t/a t/z', 's t', REMOVE, /^!t\(.*because `a` could not be listed or made equal.* ~t\/a:content$/],
+  ['s/a=2 t/a t/z', 's t', { ...REMOVE, isIgnoringErrors: true }, '-t/z ~t/a:content'],
+  ['s/a t/a/b', 's t', { isKeepingExisting: true }, /^!t\/a\(.*is a directory/],
+  ['s/a/b s/a.txt t/a', 's t', OVERWRITE, /^!t\/a\/b\(.*is not a directory.* \+t\/a.txt$/],
+  [
+    'x/b/a x/b/a.txt x/b/a/b',
+    'x/b t',
+    { isKeepingExisting: true },
+    /^!t\/a\/b\(.*both a file and a dir.* \+t\/a \+t\/a.txt$/,
+  ],
+  ['x/b/a x/b/a/b t/a/c', 'x/b t', {}, /^!t\/a\(.*is a directory.* \+t\/a\/b$/],
+  ['x/b/a x/b/a/b', 'x/b t', { exclude: ['a'] }, '+t/a/b'],
+  ['s/a/b=2 t/a/b k/a=old', 's t', { ...BOTH, backup: 'k' }, '+t/a/b', 'k/a.~dir~/b k/a=old s/a/b=2 t/a/b=2'],
   ['s/a=2 t/a>in t/in', 's t', OVERWRITE, '+t/a', 's/a=2 t/a=2 t/in'],
   ['s/a t/a>none t/b>none', 's t', BOTH, /^!t\/a\(.*Nothing is written.* \?t\/b$/],
   ['s/e= x/b/e/', 's x/b', REMOVE, '+x/b/e -x/b/e/'],
@@ -77,7 +92,7 @@ it.each<[string, string, Options, string | RegExp, string?]>([
     's/a=2 t/a t/e k',
     's t',
     { ...BOTH, backup: 'k' },
-    /^!t\(A copy has failed.* !t\/a\(.*is unchanged/,
+    /^!t\(The entries that the source lacks are kept.* !t\/a\(.*is unchanged/,
     'k s/a=2 t/a t/e',
   ],
 ])('with %s, mirrors %s with %j as its dry run says', async (entries, route, options, expected, after) => {
@@ -100,7 +115,7 @@ it.each<[string, string, Options, string | RegExp, string?]>([
     expect(scene.state.split(' ').includes(name!) || existsSync(scene.path(name!))).toBe(false);
 });
 
-it('counts skipped entries, backups and removals, and copies again after a removal has made way', async () => {
+it('counts skipped entries, backups and removals, and copies a file after the directory in its way is removed', async () => {
   const [scene, totals] = [new Scene('s/a s/b=22 s/broken>none s/c t/a t/b/d t/c=2'), new TransferTotals()];
   await mirror(scene, 's t', { ...BOTH, backup: '' }, totals);
   expect(totals).toMatchObject({
@@ -139,7 +154,7 @@ it('counts a conflict as failed, and removes more than one request takes', async
   const extras = Array.from({ length: 1001 }, (_, index) => `y/b/${index}=3`).join(' ');
   const [scene, totals] = [new Scene(`x/b/a y/b/a=22 ${extras}`), new TransferTotals()];
   const deleteMany = vi.spyOn(scene.y, 'deleteMany');
-  await mirror(scene, 'x/b y/b', REMOVE, totals);
+  await mirror(scene, 'x/b y/b', { ...REMOVE, isIgnoringErrors: true }, totals);
   expect([totals.failedCount, deleteMany.mock.calls.map(([, { length }]) => length), scene.y.contents]).toEqual([
     1,
     [1000, 1],
@@ -148,14 +163,11 @@ it('counts a conflict as failed, and removes more than one request takes', async
 });
 
 it.each([
-  ['z', /exists but was not listed/],
-  ['d/', /exists but was not listed/],
+  ['z', '-x/b/d/'],
+  ['d/', '-x/b/z'],
   ['z/', '-x/b/d/ -x/b/z'],
-])('looks for each name in a local source again, whose listing has omitted %s', async (name, expected) => {
+])('leaves %s to the next run if it appears in a local source after the listing', async (name, expected) => {
   const scene = new Scene('s/a x/b/d/ x/b/z');
-  // The entry appears to be older than the run.
-  const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 3_600_000);
-  onTestFinished(() => now.mockRestore());
   const { put } = scene.x;
   vi.spyOn(scene.x, 'put').mockImplementation((...call) => (scene.add(`s/${name}`), put(...call)));
   expect((await mirror(scene, 's x/b', REMOVE)).replace(/ ?\+x\/b\/a ?/, '')).toMatch(matching(expected));
@@ -177,7 +189,7 @@ it('removes nothing if a directory of the source cannot be read, and ends its ba
     .mockRejectedValue(Object.assign(new Error('EIO'), { code: 'EIO' }));
   onTestFinished(() => enter.mockRestore());
   expect(await mirror(scene, 's x/b', { ...REMOVE, followsLinks: true })).toMatch(
-    /^!x\/b\(The listing is incomplete.* \?s\/d\/$/,
+    /^!x\/b\(The entries that the source lacks are kept.* \?s\/d\/$/,
   );
   const excluded = { ...REMOVE, followsLinks: true, backup: 'x/k', exclude: ['d'] };
   vi.spyOn(scene.x, 'copy').mockRejectedValue(REFUSED);
@@ -196,7 +208,7 @@ it('goes on with other buckets if one is missing', async () => {
 });
 
 it.each([
-  ['darwin', 't', /^!t\/a\(.*another spelling.* \+t\/a \+t\/b$/],
+  ['darwin', 't', /^!t\/a\(.*another spelling.*\) \+t\/b$/],
   ['darwin', 'x/b', '+x/b/a +x/b/b'],
   ['linux', 't', '+t/a +t/b'],
 ])('on %s, copies to %s a name that exists in another case: %s', async (platform, target, expected) => {
@@ -210,9 +222,9 @@ it.each([
 
 it.each<[string, (scene: Scene) => unknown, string | RegExp]>([
   [
-    'the source has the name',
+    'the source has the name but does not list it',
     ({ x }) => vi.spyOn(x, 'head').mockResolvedValue({} as never),
-    /exists but was not listed/,
+    /^!y\/b\(.*`z` could not be listed.* \?x\/b\/z$/,
   ],
   ['the lookup fails', ({ x }) => vi.spyOn(x, 'head').mockRejectedValue(s3Error(403, 'Denied')), '!y/b(Denied)'],
   ['the source has a delete marker', ({ x }) => vi.spyOn(x, 'head').mockRejectedValue(s3Error(405, '')), '-y/b/z'],
@@ -351,12 +363,13 @@ it.each<[string, Error | object | undefined, string]>([
 });
 
 it('removes abandoned temporary files of the target, except in a dry run and after a failure', async () => {
-  const scene = new Scene('s/a t/a>none');
+  const scene = new Scene('x/b/a');
+  vi.spyOn(scene.x, 'get').mockRejectedValue(s3Error(403, 'Denied'));
   const path = scene.path('t/.0000000000000000.part.mts');
   scene.add('t/.0000000000000000.part.mts');
   utimesSync(path, 1, 1);
   const keptAfter = async (options: Options): Promise<boolean> => (
-    await mirror(scene, 's t', options),
+    await mirror(scene, 'x/b t', options),
     existsSync(path)
   );
   const skipping = { exclude: ['a'] };

@@ -384,12 +384,13 @@ describe('selection', () => {
     expect([report.passed, await text('f'), await text('g')]).toEqual([[], 'old', 'new']);
   });
 
-  it('continues after names that are not UTF-8', async () => {
+  it('continues after names that are not UTF-8, but removes nothing', async () => {
     file('src/f\uFFFD', '1');
     for (const byte of [0xfe, 0xff]) writeFileSync(Buffer.concat([Buffer.from(path('src/f')), Buffer.of(byte)]), '1');
     await s3.put(bucket, 'stale', Buffer.from('1'));
     const report = await mirror(folder('src'), remote(), { isRemoving: true });
-    expect([report.passed.length, await keys()]).toEqual([2, ['f\uFFFD']]);
+    expect([report.passed.length, await keys()]).toEqual([2, ['f\uFFFD', 'stale']]);
+    await s3.delete(bucket, 'stale');
     const codes: number[] = [];
     const { signal } = new AbortController();
     for await (const { code } of compareFolders(
@@ -420,11 +421,12 @@ describe('watching', () => {
     await watching.catch(() => undefined);
   });
 
-  it('does not follow a new link to a directory, and empties the target when the source is emptied', async () => {
+  it('does not follow a new link to a directory, and with --dangerous follows an emptied source', async () => {
     file('src/first', '1');
     file('private/key', '1');
     const [stop, report] = [new AbortController(), emptyReport()];
-    const watching = mirror(folder('src'), remote(), { isRemoving: true, signal: stop.signal }, report, watchMirror);
+    const options = { isRemoving: true, allowsEmptySource: true, signal: stop.signal };
+    const watching = mirror(folder('src'), remote(), options, report, watchMirror);
     await expect.poll(keys, WAIT).toEqual(['first']);
     symlinkSync(path('private'), path('src/link'));
     await expect.poll(() => report.passed.join(), WAIT).toContain('link to a directory');
@@ -508,10 +510,7 @@ describe('removal', () => {
       plainUrl: { value: s3.plainUrl.bind(s3) },
     }) as S3;
     const reported = await mirror({ ...remote(), s3: cut } as Location, folder('down'), { isRemoving: true });
-    expect(reported).toMatchObject({
-      removed: [],
-      failed: [expect.stringMatching(/not listed, so the listing is incomplete/)],
-    });
+    expect(reported).toMatchObject({ removed: [] });
     expect(existsSync(path('down/g'))).toBe(true);
   });
 

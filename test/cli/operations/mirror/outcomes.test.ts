@@ -1,5 +1,6 @@
 /** The names that a mirror does not make equal, and what that means for its removals and backups. */
 import {
+  chmodSync,
   readdirSync,
   readFileSync,
   readlinkSync,
@@ -9,7 +10,6 @@ import {
   symlinkSync,
   utimesSync,
 } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { NameList } from '../../../../src/cli/operations/filter/name-list.js';
@@ -19,13 +19,11 @@ import { CopyRun } from '../../../../src/cli/operations/transfer/index.js';
 import { TransferTotals } from '../../../../src/cli/operations/transfer/totals.js';
 import { LinkTrail } from '../../../../src/cli/operations/transfer/walk.js';
 import { responseBody, s3Error } from '../../../support/doubles/memory-s3.js';
-import { matching, Scene } from '../transfer/scene.js';
+import { Scene } from '../transfer/scene.js';
 import { BOTH, mirror, OVERWRITE, REMOVE, signal, type Options } from './scene-runs.js';
 
 const COPY = { metadata: {}, isPreserving: false, isMove: false, itemParallel: 1 };
 const UPDATE = { ...OVERWRITE, transfer: { ...COPY, keepsNewer: true } };
-const TOO_OLD = { ...BOTH, afterMs: Infinity };
-const LARGE = '7'.repeat(131_073);
 
 /** Runs `change` between the decisions and the first copy. */
 function beforeCopies(scene: Scene, change: () => unknown): void {
@@ -35,44 +33,9 @@ function beforeCopies(scene: Scene, change: () => unknown): void {
   vi.spyOn(scene.x, 'get').mockImplementation((...call) => (once(), get(...call)));
 }
 
-describe('an extra that may be the only copy of a skipped file', () => {
-  it.each<[string, string, Options, string | RegExp]>([
-    ['s/new=ab t/d/old=ab t/other=cd', 's t', TOO_OLD, /^!t\/d\/old\(.*only copy of `new`.*\) -t\/other$/],
-    ['s/new=ab x/b/d/ x/b/d/old=ab x/b/e/', 's x/b', TOO_OLD, /^!x\/b\/d\/old\([^!]*\) -x\/b\/e\/$/],
-    ['s/new=ab t/new=cd t/old=ab', 's t', TOO_OLD, /^!t\/old\(/],
-    ['s/new=ab t/new=ab t/old=ab', 's t', TOO_OLD, '-t/old'],
-    ['s/a s/new= t/old=', 's t', TOO_OLD, '-t/old'],
-    ['s/new=ab t/new=cd t/old=ab', 's t', REMOVE, /^!t\/old\(.* ~t\/new:content$/],
-    ['s/new=ab t/new t/old=ab', 's t', { ...REMOVE, isKeepingExisting: true }, /^!t\/old\(/],
-    ['s/new=ab t/old=ab', 's t', { ...TOO_OLD, isIgnoringErrors: true, backup: 'k' }, /^!t\/old\(/],
-    ['x/b/new=ab y/b/old=ab', 'x/b y/b', { ...BOTH, excludeStorageClasses: ['STANDARD'] }, /^!y\/b\/old\(/],
-    ['s/a s/new=ab t/a t/old=ab', 's t', { ...BOTH, exclude: ['new'] }, '-t/old'],
-  ])('with %s, mirroring %s with %j, is treated as the dry run says', async (entries, route, options, expected) => {
-    const scene = new Scene(entries);
-    for (const isDryRun of [true, false])
-      expect(await mirror(scene, route, { ...options, isDryRun })).toMatch(matching(expected));
-  });
-
-  it('is recognized by its ETag if it is large, and kept if it cannot be read', async () => {
-    const scene = new Scene(`s/new=${LARGE} x/b/old=${LARGE} x/b/other=${LARGE.replace('7', '8')} x/b/small=abc`);
-    const get = vi.spyOn(scene.x, 'get');
-    const head = vi.spyOn(scene.x, 'head');
-    const dry = { ...TOO_OLD, isDryRun: true };
-    expect([await mirror(scene, 's x/b', dry), get.mock.calls]).toEqual([
-      expect.stringMatching(/^!x\/b\/old\([^!]*\) -x\/b\/other -x\/b\/small$/),
-      [],
-    ]);
-    head.mockRejectedValue(s3Error(403, 'Denied'));
-    expect(await mirror(scene, 's x/b', dry)).toMatch(/^!x\/b\/old\(.* !x\/b\/other\(.* -x\/b\/small$/);
-  });
-
-  it('does not block the removal of many other files', async () => {
-    const many = (name: string, first: number): string =>
-      Array.from({ length: 1200 }, (_, index) => `${name}${index}=${first + index}`).join(' ');
-    const [scene, totals] = [new Scene(`${many('x/b/skipped', 1000)} ${many('y/b/gone', 3000)}`), new TransferTotals()];
-    await mirror(scene, 'x/b y/b', TOO_OLD, totals);
-    expect([totals.removedCount, totals.failedCount, scene.y.contents]).toEqual([1200, 0, []]);
-  });
+it('removes an extra although a skipped file has the same content', async () => {
+  const scene = new Scene('s/new=ab t/new t/old=ab');
+  expect(await mirror(scene, 's t', { ...REMOVE, isKeepingExisting: true })).toBe('-t/old');
 });
 
 describe('a file that vanishes before its copy', () => {
@@ -80,18 +43,11 @@ describe('a file that vanishes before its copy', () => {
     ['s/a s/tmp/b x/b/stale=22', 's x/b', (scene: Scene) => rmSync(scene.path('s/tmp'), { recursive: true })],
     ['s/a s/tmp/b x/b/stale', 's x/b', (scene: Scene) => rmSync(scene.path('s/tmp/b'))],
     ['x/b/a x/b/tmp y/b/stale=22', 'x/b y/b', (scene: Scene) => scene.x.objects.delete('b/tmp')],
-  ])('is no failure, and holds back no older extra (%s)', async (entries, route, vanish) => {
+  ])('is no failure, and holds back no extra (%s)', async (entries, route, vanish) => {
     const [scene, totals] = [new Scene(entries), new TransferTotals()];
     beforeCopies(scene, () => vanish(scene));
     expect(await mirror(scene, route, BOTH, totals)).toMatch(/^[^!]*-.\/b\/stale$/);
     expect(totals).toMatchObject({ itemCount: 1, doneCount: 1, skippedCount: 1, failedCount: 0, removedCount: 1 });
-  });
-
-  it('keeps an extra that may be its copy, because it may have been renamed again', async () => {
-    const scene = new Scene('s/a s/renamed=ab x/b/old=ab');
-    utimesSync(scene.path('s/renamed'), 1, 1);
-    beforeCopies(scene, () => rmSync(scene.path('s/renamed')));
-    expect(await mirror(scene, 's x/b', BOTH)).toMatch(/^!x\/b\/old\(.*only copy of `renamed`/);
   });
 
   it('is a failure if the whole source is gone', async () => {
@@ -107,7 +63,7 @@ describe('--ignore-errors', () => {
   it('removes after a failed copy, except below its name, and counts only those for --max-delete', async () => {
     const scene = new Scene('s/a s/b x/b/a/old x/b/a.rclonelink x/b/ab x/b/b');
     vi.spyOn(scene.x, 'put').mockRejectedValue(s3Error(403, 'Denied'));
-    expect(await mirror(scene, 's x/b', BOTH)).toMatch(/^!x\/b\(A copy has failed.*--ignore-errors[^-]*$/);
+    expect(await mirror(scene, 's x/b', BOTH)).toMatch(/^!x\/b\(The entries that the source lacks are kept[^-]*$/);
     expect(await mirror(scene, 's x/b', { ...IGNORING, deleteMax: 1 })).toBe('!x/b/a(Denied) +x/b/a -x/b/ab');
   });
 
@@ -118,10 +74,10 @@ describe('--ignore-errors', () => {
     expect(await mirror(scene, 's x/b', IGNORING)).toBe('-x/b/z ?s/d/ ?s/m');
   });
 
-  it('removes nothing after a failure that stops the run', async () => {
+  it('removes after a full target too', async () => {
     const scene = new Scene('s/a x/b/z');
     vi.spyOn(scene.x, 'put').mockRejectedValue(s3Error(507, 'XMinioStorageFull'));
-    expect(await mirror(scene, 's x/b', IGNORING)).not.toContain('-x/b/z');
+    expect(await mirror(scene, 's x/b', { ...IGNORING, isSkippingErrors: true })).toContain('-x/b/z');
   });
 });
 
@@ -129,7 +85,7 @@ describe('filters and removals', () => {
   const SMALL = { ...BOTH, sizes: { min: 0, max: 1 } };
 
   it.each<[string, string, Options, string]>([
-    ['s/d t/d/a t/e/f/g', 's t', SMALL, '+t/d +t/d -t/d/ -t/d/a -t/e/ -t/e/f/ -t/e/f/g'],
+    ['s/d t/d/a t/e/f/g', 's t', SMALL, '+t/d -t/d/ -t/d/a -t/e/ -t/e/f/ -t/e/f/g'],
     ['s/a x/b/a x/b/d/ x/b/d/e/ x/b/d/large=22 x/b/d/small', 's x/b', SMALL, '-x/b/d/e/ -x/b/d/small'],
   ])(
     'with %s, a size limit keeps only the directories of the files that it excludes',
@@ -140,9 +96,12 @@ describe('filters and removals', () => {
 
   it('removes the other extras only if the copy that had to wait for a removal succeeds', async () => {
     const cleared = new Scene('s/d t/d/a t/z');
-    expect(await mirror(cleared, 's t', BOTH)).toBe('+t/d +t/d -t/d/ -t/d/a -t/z');
+    expect(await mirror(cleared, 's t', BOTH)).toBe('+t/d -t/d/ -t/d/a -t/z');
+    expect(await mirror(new Scene('s/d/a t/d'), 's t', BOTH)).toBe('+t/d/a -t/d');
     const blocked = new Scene('s/d t/d/a.log t/z');
-    expect(await mirror(blocked, 's t', { ...BOTH, exclude: ['*.log'] })).toMatch(/^!t\(A copy has failed.* !t\/d\(/);
+    expect(await mirror(blocked, 's t', { ...BOTH, exclude: ['*.log'] })).toMatch(
+      /^!t\(The entries that the source lacks are kept.* !t\/d\(/,
+    );
   });
 
   it('keeps a deeper name that an exclusion at the top would protect in other tools, and does not count it', async () => {
@@ -166,11 +125,12 @@ describe('filters and removals', () => {
 
 describe('a target that appears after the listing', () => {
   it.each<[string, string, Options, RegExp, string]>([
-    ['s x/b', 'x/b/b=late', {}, /~x\/b\/b:content/, 'x/b/b=late'],
+    ['s x/b', 'x/b/b=late', {}, /^[^~!]*$/, 'x/b/b=late'],
     ['s x/b', 'x/b/b=late', { isKeepingExisting: true }, /^[^~!]*$/, 'x/b/b=late'],
+    ['s x/b', 'x/b/b=late', UPDATE, /^[^~!]*$/, 'x/b/b=late'],
     ['s x/b', 'x/b/b', {}, /^[^~!]*$/, 'x/b/a x/b/b'],
     ['s x/b', 'x/b/b=late', OVERWRITE, /^[^~!]*$/, 'x/b/a x/b/b x/c'],
-    ['x/c t', 't/b=late', {}, /~t\/b:content/, 't/b=late'],
+    ['x/c t', 't/b=late', {}, /^[^~!]*$/, 't/b=late'],
   ])('of %s, such as %s, is replaced only with --overwrite (%j)', async (route, late, options, events, state) => {
     const scene = new Scene('s/a s/b x/c/a x/c/b');
     beforeCopies(scene, () => scene.add(late));
@@ -250,71 +210,21 @@ describe('--update', () => {
     expect(await mirror(scene, 'x/b y/b', UPDATE)).toBe(expected);
   });
 
-  it('keeps a later upload, and fails only if the file was replaced after it', async () => {
-    const scene = new Scene('x/b/old=ab');
-    write(scene, 's/f', 'ab', 1);
-    scene.x.set('b/f', 'cd');
-    expect(await mirror(scene, 's x/b', UPDATE)).toMatch(/^!x\/b\/f\(It is unknown whether/);
-    scene.x.set('b/f', 'cd', { modifiedAt: new Date(statSync(scene.path('s/f')).ctimeMs + 5000) });
-    expect(await mirror(scene, 's x/b', { ...UPDATE, ...REMOVE })).toMatch(/^!x\/b\/old\(.*only copy of `f`[^!]*$/);
-  });
-
-  describe('with a file that was created between the stored time of the object and its upload', () => {
-    const HOUR_MS = 3_600_000;
-    /** The file looks like a plain download, and the object was uploaded `laterMs` after it. */
-    function downloaded(content: string, laterMs: number, serverAheadMs = 0): Scene {
-      const scene = new Scene('s/f=ab');
-      const { mtimeMs } = statSync(scene.path('s/f'));
-      scene.x.set('b/f', content, {
-        modifiedAt: new Date(mtimeMs + laterMs + serverAheadMs),
-        headers: {
-          'x-amz-meta-mtime': String(Math.floor((mtimeMs - HOUR_MS) / 1000)),
-          date: new Date(Date.now() + serverAheadMs).toUTCString(),
-        },
-      });
-      return scene;
-    }
-
-    it.each(['s x/b', 'x/b s'])('fails for %s, and keeps both', async (route) => {
-      const scene = downloaded('cd', HOUR_MS);
-      expect([await mirror(scene, route, UPDATE), scene.state]).toEqual([
-        expect.stringMatching(/^!\S+\(It is unknown whether/),
-        's/f=ab x/b/f=cd',
-      ]);
-    });
-
-    it.each([
-      ['s/f', 'x/b/f'],
-      ['x/b/f', 's/f'],
-    ])('skips the copy of %s to %s if their content is equal', async (from, to) => {
-      const [scene, totals] = [downloaded('ab', HOUR_MS), new TransferTotals()];
-      const run = new CopyRun([scene.at(from)], scene.at(to), { isRecursive: false, signal });
-      await run.run(UPDATE.transfer, scene.context(), { onStart: () => {}, onFailed: () => {} }, totals);
-      expect(totals).toMatchObject({ skippedCount: 1, failedCount: 0 });
-    });
-
-    it.each([0, 600_000])('uploads one that was saved during the upload (server %i ms ahead)', async (aheadMs) => {
-      expect(await mirror(downloaded('cd', 2000, aheadMs), 's x/b', UPDATE)).toBe('+x/b/f');
-    });
-
-    it('uploads one whose time was preserved', async () => {
-      const scene = downloaded('cd', HOUR_MS);
-      const timeS = statSync(scene.path('s/f')).mtimeMs / 1000 - 60;
-      utimesSync(scene.path('s/f'), timeS, timeS);
-      expect(await mirror(scene, 's x/b', UPDATE)).toBe('+x/b/f');
-    });
-  });
-
   it.each([
-    ['ab', 0],
-    ['cd', 1],
-  ])('makes cp compare the content %s of such an upload', async (content, failedCount) => {
-    const [scene, totals] = [new Scene(`x/b/f=${content}`), new TransferTotals()];
-    write(scene, 's/f', 'ab', 1);
-    const run = new CopyRun([scene.at('s/f')], scene.at('x/b/f'), { isRecursive: false, signal });
-    const options = { ...UPDATE.transfer, dryRun: new DryRun(signal) };
-    await run.run(options, scene.context(), { onStart: () => {}, onFailed: () => {} }, totals);
-    expect(totals).toMatchObject({ doneCount: 0, failedCount });
+    [1, ''],
+    [20, '+x/b/f'],
+  ])('compares a file of the time %i s with the upload time of an object that stores none', async (timeS, expected) => {
+    const scene = new Scene('x/b/f=cd');
+    write(scene, 's/f', 'ab', timeS);
+    expect(await mirror(scene, 's x/b', UPDATE)).toBe(expected);
+  });
+
+  it('stores a new mode with --preserve, although the time is unchanged', async () => {
+    const [scene, options] = [new Scene('s/f'), { ...UPDATE, transfer: { ...UPDATE.transfer, isPreserving: true } }];
+    await mirror(scene, 's t', options);
+    chmodSync(scene.path('s/f'), 0o600);
+    await mirror(scene, 's t', options);
+    expect(statSync(scene.path('t/f')).mode & 0o777).toBe(0o600);
   });
 });
 
@@ -372,7 +282,7 @@ describe('--rewind', () => {
   const noncurrent = (terms: string): string => `<NoncurrentVersionExpiration>${terms}</NoncurrentVersionExpiration>`;
   const ONE_DAY = noncurrent('<NoncurrentDays>1</NoncurrentDays>');
   const AT = { ...BOTH, rewindMs: 15_000 };
-  const ROLLBACK = { ...AT, isRollback: true };
+  const ROLLBACK = { ...AT, isRollback: true, isIgnoringErrors: true };
 
   /** The first entry is written before the time of the rewind. */
   function versioned(entries: string, lifecycle: string | Error = s3Error(404, 'NoSuchLifecycleConfiguration')): Scene {
@@ -411,19 +321,16 @@ describe('--rewind', () => {
   });
 
   it.each<[string | Error, string | RegExp]>([
-    [rule(ONE_DAY), /^!t\/gone\(.*lifecycle rule `r`.*\) \+t\/a \?x\/b\/new$/],
-    [s3Error(403, 'AccessDenied'), /^!t\/gone\(.*s3:GetLifecycleConfiguration.*\) \+t\/a$/],
+    [rule(ONE_DAY), /^!t\(The entries.* \+t\/a \?x\/b\/new$/],
+    [s3Error(403, 'AccessDenied'), /^!t\(The entries.* \+t\/a \?x\/b\/gone$/],
   ])('keeps a file whose whole history may have expired (%#)', async (lifecycle, expected) => {
     expect(await mirror(versioned('x/b/a x/b/new t/gone', lifecycle), 'x/b t', AT)).toMatch(expected);
   });
 
-  it.each([
-    ['19700101T000016Z', /^\?x\/b\/new$/],
-    ['19700101T000014Z', /^-x\/b\/new$/],
-  ])('removes a key only if the last rule was removed before that time (%s)', async (time, expected) => {
-    const headers = { 'x-minio-lifecycleconfig-updatedat': time };
+  it('has no doubt because the rules have changed since', async () => {
+    const headers = { 'x-minio-lifecycleconfig-updatedat': '19700101T000016Z' };
     const removed = Object.assign(s3Error(404, 'NoSuchLifecycleConfiguration'), { headers });
-    expect(await mirror(versioned('x/b/a x/b/new', removed), 'x/b x/b', ROLLBACK)).toMatch(expected);
+    expect(await mirror(versioned('x/b/a x/b/new', removed), 'x/b x/b', ROLLBACK)).toBe('-x/b/new');
   });
 
   it('restores the encryption of a version whose content is unchanged', async () => {
@@ -441,8 +348,8 @@ describe('--rewind', () => {
   it('keeps a key that was written later without versioning, and then removes nothing', async () => {
     const scene = versioned('x/b/a x/b/new');
     scene.x.set('b/unversioned', '1', { versionId: 'null' });
-    expect(await mirror(scene, 'x/b x/b', ROLLBACK)).toMatch(
-      /^!x\/b\(The listing is incomplete.* \?x\/b\/unversioned$/,
+    expect(await mirror(scene, 'x/b x/b', { ...ROLLBACK, isIgnoringErrors: false })).toMatch(
+      /^!x\/b\(The entries that the source lacks are kept.* \?x\/b\/unversioned$/,
     );
   });
 
@@ -458,7 +365,7 @@ describe('--rewind', () => {
           ? Promise.reject(head)
           : Promise.resolve(head as never),
     );
-    expect(await mirror(scene, 'x/b t', AT)).toMatch(/^!t\/d\/hidden\(.*does not list its versions[^!]*$/);
+    expect(await mirror(scene, 'x/b t', AT)).toMatch(/^!t\(.*`d\/hidden` could not be listed.* \?x\/b\/d\/hidden$/);
   });
 
   it('selects the changes that a rollback undoes by their own age', async () => {
@@ -532,8 +439,6 @@ function beforeEntering(directory: string, change: () => void): void {
   const spy = vi.spyOn(MirrorFilter.prototype, 'sourceSettings');
   onTestFinished(() => spy.mockRestore());
   spy.mockImplementationOnce(async function (this: MirrorFilter) {
-    // The clock of a file system is coarse, so the change must be clearly after the start of the run.
-    await sleep(30);
     return { ...(await this.sourceSettings()), skipsDirectory };
   });
 }
@@ -555,11 +460,11 @@ it('keeps each backup of names that have the greatest length and differ only at 
   expect(readdirSync(scene.path('k')).filter((name) => name.startsWith('ä'))).toHaveLength(4);
 });
 
-it('keeps the copy of a file that is moved into a directory which the walk has left', async () => {
+it('leaves a file that is moved into a directory which the walk has left to the next run', async () => {
   const scene = new Scene('s/a/k s/z/k s/z/f=moved t/a/k t/z/k t/z/f=moved t/z/gone=other');
   beforeEntering('z/', () => renameSync(scene.path('s/z/f'), scene.path('s/a/f')));
-  expect(await mirror(scene, 's t', BOTH)).toMatch(/^!t\/z\/f\(.*only copy of `a\/f`.*\) -t\/z\/gone$/);
-  expect(await mirror(scene, 's t', BOTH)).toBe('+t/a/f -t/z/f');
+  expect(await mirror(scene, 's t', BOTH)).toBe('-t/z/f -t/z/gone');
+  expect(await mirror(scene, 's t', BOTH)).toBe('+t/a/f');
 });
 
 it('keeps the copy of a file that returns after the walk has passed it, and removes the other extras', async () => {

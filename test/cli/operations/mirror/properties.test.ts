@@ -153,7 +153,7 @@ it('fails with --update for an equal and newer copy that lacks its encryption', 
   scene.x.set('b/a', '1', ENCRYPTED);
   scene.y.set('b/a', '1', { modifiedAt: new Date(99_000) });
   const options = { ...OVERWRITE, transfer: { ...PRESERVE.transfer, keepsNewer: true } };
-  expect(await mirror(scene, 'x/b y/b', options)).toMatch(/^!y\/b\/a\(.*encryption.*without --update/);
+  expect(await mirror(scene, 'x/b y/b', options)).toMatch(/^!y\/b\/a\(.*encryption.*--update keeps it/);
 });
 
 it.each([

@@ -12,7 +12,7 @@ import type { VersionEntry } from '../../../../src/shared/client/index.js';
 import { onBuiltin } from '../../../support/doubles/builtin-spy.js';
 import { s3Error } from '../../../support/doubles/memory-s3.js';
 import { matching, Scene } from '../transfer/scene.js';
-import { BOTH, listenerOf, mirror, optionsOf, OVERWRITE, REFUSED } from './scene-runs.js';
+import { BOTH, listenerOf, mirror, optionsOf, OVERWRITE } from './scene-runs.js';
 
 const COPY = { metadata: {}, isPreserving: false, isMove: false, itemParallel: 1 };
 const errno = (code: string): Error => Object.assign(new Error(code), { code });
@@ -64,19 +64,13 @@ describe('nothing is removed', () => {
   it('if the lookup of an extra in the source fails', async () => {
     const scene = new Scene('s/a x/b/a x/b/z');
     failing(scene, 'lstat', 's/z');
-    expect(await mirror(scene, 's x/b', BOTH)).toBe('!x/b(EIO)');
-  });
-
-  it('if the server goes away while an extra is compared with a skipped file', async () => {
-    const scene = new Scene('s/new=ab x/b/old=cd');
-    vi.spyOn(scene.x, 'get').mockRejectedValue(REFUSED);
-    expect(await mirror(scene, 's x/b', { ...BOTH, afterMs: Infinity })).toBe('!x/b(refused)');
+    expect(await mirror(scene, 's x/b', BOTH)).toMatch(/^!x\/b\(.*`z` could not be listed.* \?s\/z$/);
   });
 
   it('if the source had no objects at the time of --rewind', async () => {
     const scene = new Scene('t/a');
     Object.assign(scene.x, { versioningState: () => Promise.resolve({ status: 'Enabled' }) });
-    expect(await mirror(scene, 'x/b t', { ...BOTH, rewindMs: 1 })).toMatch(/^!t\(.*Choose another time for --rewind/);
+    expect(await mirror(scene, 'x/b t', { ...BOTH, rewindMs: 1 })).toMatch(/^!t\(.*had no matching objects at/);
   });
 });
 
@@ -139,8 +133,8 @@ it('excludes a mount point, and in a rollback a folder object', () => {
     }).excludedBy({ source: undefined, target: { ...BARE, name: 'd/', ...(obstacle && { obstacle }) } });
   expect([excludedBy(false), excludedBy(true), excludedBy(false, new OtherFileSystem('mounted'))]).toEqual([
     'nothing',
-    'name',
-    'name',
+    'filter',
+    'filter',
   ]);
 });
 

@@ -78,17 +78,13 @@ describe('a watch of a server', () => {
     expect([await change('b/c', '1'), await after(700), await change('b/d', '1')]).toEqual(['', '*+y/b/c', '+y/b/d']);
   });
 
-  it('empties the target only after events, and counts removals until the next complete comparison', async () => {
-    const scene = new Scene('x/b/a x/b/c');
+  it('counts removals until the next complete comparison', async () => {
+    const scene = new Scene('x/b/a x/b/c x/b/z');
     const { change, after } = await watch(scene, 'x/b y/b', { ...REMOVE, deleteMax: 1 });
     expect([await change('b/a'), await change('b/c')]).toEqual(['-y/b/a', expect.stringContaining('nothing more')]);
-    const other = new Scene('x/b/a x/b/c');
     scene.x.set('b/c', '1');
     await after(60_000);
     expect(await change('b/c')).toBe('-y/b/c');
-    await after(60_000);
-    scene.y.set('b/d', other.state);
-    expect(await after(30_000)).toContain('is empty');
   });
 
   it('reports a dry run and a refused name once', async () => {
@@ -108,12 +104,12 @@ describe('a watch of a server', () => {
     expect(events).toEqual(['*', '*', '*~y/b/a:content']);
   });
 
-  it('empties the target in a complete comparison after the event of a removal', async () => {
-    const scene = new Scene('x/b/a');
-    const { after, stream } = await watch(scene, 'x/b y/b', REMOVE);
-    scene.x.objects.clear();
-    stream.emit({ ...scene.x.at('b/'), name: 's3:ObjectRemoved:Delete' });
-    expect(await after(1000)).toBe('*-y/b/a');
+  it.each([
+    [false, /is empty/],
+    [true, /^-y\/b\/a$/],
+  ])('follows a source that is emptied only with --dangerous (%s)', async (allowsEmptySource, expected) => {
+    const { change } = await watch(new Scene('x/b/a'), 'x/b y/b', { ...REMOVE, allowsEmptySource });
+    expect(await change('b/a')).toMatch(expected);
   });
 
   it.each([
@@ -160,17 +156,14 @@ describe('a watch of a server', () => {
     ]);
   });
 
-  it('keeps the target of a source that is empty at first, or whose removals are not recent', async () => {
+  it('keeps the target of a source that is empty at first, and says so once', async () => {
     const scene = new Scene('y/b/a');
-    const { first, after, change, stream } = await watch(scene, 'x/b y/b', REMOVE);
-    const isRefused = expect.stringContaining('is empty') as string;
-    expect([first, await change('b/other'), await after(10_000)]).toEqual([isRefused, '', isRefused]);
-    scene.add('x/b/a');
-    await after(60_000);
-    scene.x.objects.clear();
-    stream.emit({ ...scene.x.at('b/other'), name: 's3:ObjectRemoved:Delete' });
-    stream.end();
-    expect([await after(60_000), scene.y.contents]).toEqual([isRefused, ['b/a=1']]);
+    const { first, after } = await watch(scene, 'x/b y/b', REMOVE);
+    expect([first, await after(10_000), scene.y.contents]).toEqual([
+      expect.stringContaining('is empty'),
+      expect.stringMatching(/^\*+$/),
+      ['b/a=1'],
+    ]);
   });
 
   it('does not remove a changed name that the source has again', async () => {
@@ -182,11 +175,14 @@ describe('a watch of a server', () => {
     expect([await change('b/c'), scene.y.contents]).toEqual(['', ['b/a=1', 'b/c=1']]);
   });
 
-  it('retries soon after failures, and reports a vanished source only the second time', async () => {
+  it('retries soon after failures', async () => {
     const scene = new Scene('x/b/a');
-    const get = vi.spyOn(scene.x, 'get').mockRejectedValue(s3Error(404, 'NoSuchKey'));
+    const get = vi.spyOn(scene.x, 'get').mockRejectedValue(s3Error(403, 'Denied'));
     const { first, after } = await watch(scene, 'x/b y/b');
-    expect([first, await after(1000)]).toEqual(['+y/b/a', expect.stringMatching(/^\*+!y\/b\/a\(NoSuchKey\)/)]);
+    expect([first, await after(1000)]).toEqual([
+      '!y/b/a(Denied) +y/b/a',
+      expect.stringMatching(/^\*+!y\/b\/a\(Denied\)/),
+    ]);
     get.mockRestore();
     vi.spyOn(scene.y, 'listObjects').mockRejectedValueOnce(s3Error(403, 'Denied'));
     expect(await after(10_000)).toMatch(/^\*\*\(.*Denied.*\) \+y\/b\/a$/);
@@ -261,11 +257,11 @@ describe('a watch of a directory', () => {
     ]);
   });
 
-  it('does not remove the only copy of a file that an earlier comparison has skipped', async () => {
+  it('removes nothing after a name has failed in an earlier comparison', async () => {
     const scene = new Scene('s/a=ab s/b=cd');
     const { change, after } = await watch(scene, REMOVE);
     await change('b', 'ab');
-    expect((await change('a')) + (await after(700))).toMatch(/^!x\/b\/a\(.*only copy of `b`/);
+    expect((await change('a')) + (await after(700))).toMatch(/`b` could not be listed or made equal/);
     expect(scene.x.contents).toEqual(['b/a=ab', 'b/b=cd']);
   });
 
@@ -276,8 +272,22 @@ describe('a watch of a directory', () => {
     report('a');
     await after(10);
     report('b');
-    expect((await after(290)) + (await after(300)) + (await after(700))).toMatch(/only copy of `b`/);
+    expect((await after(290)) + (await after(300)) + (await after(700))).toMatch(
+      /`b` could not be listed or made equal/,
+    );
     expect(scene.x.contents).toEqual(['b/a=ab', 'b/b=cd']);
+  });
+
+  it('stores the new name of a renamed directory before it removes the old one', async () => {
+    const scene = new Scene('s/old/f s/z');
+    const { report, after } = await watch(scene, { ...REMOVE, isOverwriting: true });
+    renameSync(scene.path('s/old'), scene.path('s/new'));
+    report('old');
+    await after(10);
+    report('new');
+    expect(await after(290)).toBe('');
+    for (const ms of [300, 700]) await after(ms);
+    expect(scene.x.contents).toEqual(['b/new/f=1', 'b/z=1']);
   });
 
   it.each([

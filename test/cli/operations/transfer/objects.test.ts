@@ -160,7 +160,7 @@ describe('metadata', () => {
     ['x/b/l', CHANGES, { ...changed, ...REPLACE, 'x-amz-tagging-directive': 'REPLACE' }],
   ])('reaches %s with the changes %j', async (target, changes, expected) => {
     const scene = new Scene();
-    scene.x.set('b/k', '1', { headers });
+    Object.assign(scene.x, { product: 'amazon' }).set('b/k', '1', { headers });
     await run(scene, 'x/b/k', target, changes);
     const [stored] = scene[target[0] as 'x' | 'y'].objects.get(target.slice(2))!;
     const others = Object.entries(stored!.headers).filter(([name]) => !/md5|if-match/.test(name));

@@ -24,7 +24,10 @@ function effectOf(
   const changed: string[] = [];
   const hasSource = (name: string): boolean => `data/${name}` in before;
   const isList = args.some((word) => word.startsWith('--files-from'));
-  const keepsExtras = blocked.some(hasSource) || !(isList || [...filter.selected].some(hasSource));
+  const differs = (name: string): boolean =>
+    hasSource(name) && (before[`copy/${name}`] ?? before[`data/${name}`]) !== before[`data/${name}`];
+  const hasConflict = !args.includes('--overwrite') && [...filter.selected].some(differs);
+  const keepsExtras = hasConflict || blocked.some(hasSource) || !(isList || [...filter.selected].some(hasSource));
   let isRefused = false;
   for (const name of filter.selected) {
     const [from, to] = [before[`data/${name}`], before[`copy/${name}`]];
@@ -91,7 +94,8 @@ export async function checkChanges(trees: Trees): Promise<void> {
   const written = isBackup ? 'old' : 'copy';
   const passesDirectories =
     target instanceof Directory && (args.includes('--no-overwrite') || args.includes('--remove'));
-  const mayBlock = isBackup || (spec.command !== 'rm' && !passesDirectories);
+  // A backup takes another name if a directory has its own.
+  const mayBlock = isBackup ? !(target instanceof Directory) : spec.command !== 'rm' && !passesDirectories;
   const blocked = effectOf(trees, args, before, [])
     .changed.filter((name) => !(`${written}/${name}` in before) && (!isBackup || `copy/${name}` in before))
     .slice(0, mayBlock && random.chance(0.5) ? 3 : 0);

@@ -1,6 +1,6 @@
 /** Every local file is written in these steps: private under a temporary name, synced, given its attributes, renamed. */
-import { constants, type BigIntStats } from 'node:fs';
-import { access, open as openHandle, rm, type FileHandle } from 'node:fs/promises';
+import type { BigIntStats } from 'node:fs';
+import { open as openHandle, rm, type FileHandle } from 'node:fs/promises';
 import { getOrInsert, isErrno } from '../../../../shared/base/index.js';
 import { dirname } from '../../../../shared/platform/index.js';
 import type { OnLoss } from '../context.js';
@@ -52,8 +52,6 @@ export async function finishFile(
   { path, present }: FileTarget,
   { attributes = {}, onLoss }: PublishOptions,
 ): Promise<void> {
-  // A rename needs no permission for the file that it replaces.
-  if (present !== undefined && present.uid !== Number(stats.uid)) await access(path, constants.W_OK);
   const { uid = present?.uid, gid = present?.gid } = attributes;
   const mode = attributes.mode ?? (present === undefined ? await defaultMode(path) : present.mode & 0o7777);
   reportAttributes(await applyAttributes(fd, stats, { ...attributes, uid, gid, mode }), path, onLoss);

@@ -130,10 +130,10 @@ export class ObjectSink implements Sink {
   async write({ number }: PartRange, reader: RangeReader): Promise<void> {
     const { target, context } = this;
     const upload = this.#upload;
-    if (upload === undefined) this.#etag = (await sendRange(target.s3, reader, this.#put, context)).etag;
+    if (upload === undefined) this.#etag = (await sendRange(target, reader, this.#put, context)).etag;
     else if (this.#isBuffered) await context.bufferedUploads.run(() => this.#sendBuffered(upload, reader));
     else {
-      const sent = await sendRange(target.s3, reader, upload.sender(number), context);
+      const sent = await sendRange(target, reader, upload.sender(number), context);
       const [segment] = await reader.segments();
       assert(segment, 'a range has a digest');
       upload.add(number, sent, segment);

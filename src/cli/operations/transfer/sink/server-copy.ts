@@ -61,14 +61,17 @@ export class ServerCopy implements CopyingSink {
     return (await context.slots.run(() => this.#copySnapshot(copy))).etag;
   }
 
-  /** S3 rejects a copy onto itself that changes nothing, so a self-copy always replaces all metadata. */
+  /**
+   * S3 rejects a copy onto itself that changes nothing, so a self-copy always replaces all metadata. The tags are sent only
+   * if they change, because services without tags refuse their directive.
+   */
   async #directives(): Promise<Headers> {
     const { source, options } = this;
-    const { metadata, description, tags = description?.tags, checksum } = options;
+    const { metadata, description, tags, checksum } = options;
     const replaces = this.#isSameKey || Object.keys(metadata).length > 0 || description !== undefined;
     return {
       ...(replaces && {
-        ...descriptionHeaders(await describeSource(source, { ...options, tags: '' })),
+        ...descriptionHeaders({ ...(await describeSource(source, { ...options, tags: '' })), tags: '' }),
         'x-amz-metadata-directive': 'REPLACE',
       }),
       ...changedHeaders(options),

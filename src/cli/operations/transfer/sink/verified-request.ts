@@ -1,18 +1,12 @@
 /** Sends an object or a part so that the server cannot store other bytes unnoticed. */
 import { hash } from 'node:crypto';
-import {
-  isS3Error,
-  md5OfEtag,
-  withRetry,
-  type S3,
-  type S3Body,
-  type Written,
-} from '../../../../shared/client/index.js';
+import { isS3Error, md5OfEtag, withRetry, type S3Body, type Written } from '../../../../shared/client/index.js';
 import { digestOf } from '../digests.js';
 import type { TransferContext } from '../context.js';
 import { Repeatable } from '../errors.js';
 import { partSize } from '../parts.js';
 import type { RangeReader } from '../range-reader.js';
+import type { ObjectLocation } from '../source/object-state.js';
 
 /** PutObject or UploadPart. `isRepair` says that the request replaces what the one before it stored. */
 export type Send = (body: S3Body, headers: Readonly<Record<string, string>>, isRepair: boolean) => Promise<Written>;
@@ -23,9 +17,6 @@ export interface Sent {
   /** The element that names the additional checksum when a multipart upload is completed. */
   readonly checksum: Readonly<Record<string, string>> | undefined;
 }
-
-/** Servers that accepted a Content-MD5 but returned another ETag, or none. Ranges are read twice for them. */
-const WITH_OTHER_ETAGS = new WeakSet<S3>();
 
 const contentMd5 = (hex: string): Record<string, string> => ({
   'content-md5': Buffer.from(hex, 'hex').toString('base64'),
@@ -43,10 +34,16 @@ export async function sendBytes(bytes: Uint8Array, send: Send, context: Transfer
  * The digest of a stream is known only afterwards, so it is compared with the ETag, unless the server checks the signature
  * of each chunk.
  */
-export function sendRange(s3: S3, reader: RangeReader, send: Send, context: TransferContext): Promise<Sent> {
+export function sendRange(
+  { s3, bucket }: ObjectLocation,
+  reader: RangeReader,
+  send: Send,
+  context: TransferContext,
+): Promise<Sent> {
   const attempt = async (): Promise<Sent> => {
     const checksum = await context.checksum?.compute(reader.preview());
-    const comparesEtag = !s3.hasVerifiedChunks && !WITH_OTHER_ETAGS.has(s3);
+    // For a server whose ETags are no MD5, the range is read twice.
+    const comparesEtag = !s3.hasVerifiedChunks && !s3.support.lacks(bucket, 'MD5 as ETag');
     const needsProof = !s3.hasVerifiedChunks && !comparesEtag;
     const body = {
       sizeBytes: partSize(reader.range),
@@ -61,7 +58,7 @@ export function sendRange(s3: S3, reader: RangeReader, send: Send, context: Tran
     if (md5 !== undefined && stored !== undefined && stored !== md5) {
       // Either the data was corrupted in transit or the ETag is not an MD5.
       written = await send(body, { ...checksum?.headers, ...contentMd5(md5) }, true);
-      if (written.etag !== md5) WITH_OTHER_ETAGS.add(s3);
+      if (written.etag !== md5) s3.support.learn(bucket, 'MD5 as ETag');
     }
     return { etag: written.etag, checksum: checksum?.element };
   };

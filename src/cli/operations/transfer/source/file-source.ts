@@ -61,7 +61,8 @@ export class FileSource implements Source {
     const fd = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
     try {
       const stats = await fstat(fd);
-      if (!stats.isFile()) throw new UsageError(`\`${path}\` is not a regular file.`);
+      if (!stats.isFile())
+        throw Object.assign(new UsageError(`\`${path}\` is not a regular file.`), { code: 'EISDIR', path });
       const source = new FileSource(path, fd, stats);
       if (mayGrow) source.#tail = await source.#readTail();
       return source;

@@ -12,7 +12,6 @@ import {
   type GetOptions,
   type ObjectBody,
   type ObjectHead,
-  type S3,
 } from '../../../../shared/client/index.js';
 import type { ReadContext } from '../context.js';
 import { Mismatch, Repeatable, SourceChanged } from '../errors.js';
@@ -28,11 +27,6 @@ const LARGE_BYTES_MIN = 8 * 1024 * 1024;
 
 /** The request that fetches the headers. The body of a GET is kept for the first read of the whole object. */
 export type FirstRequest = 'GET' | 'HEAD';
-
-/** Servers that reject requests for checksums. */
-const WITHOUT_CHECKSUM_MODE = new WeakSet<S3>();
-/** Servers that respond to a range request with the whole object. */
-const WITHOUT_RANGES = new WeakSet<S3>();
 
 export class ObjectSource implements Source {
   readonly name: string;
@@ -81,7 +75,7 @@ export class ObjectSource implements Source {
   }
 
   get hasRanges(): boolean {
-    return this.#isPinned && !WITHOUT_RANGES.has(this.location.s3);
+    return this.#isPinned && !this.location.s3.support.lacks(this.location.bucket, 'ranges');
   }
 
   /** The headers of the snapshot, fetched once. */
@@ -249,7 +243,7 @@ export class ObjectSource implements Source {
     held?.body.destroy();
     const range = isWhole ? undefined : { first, ...(last !== Infinity && { last }) };
     const answer = await this.#request((all) => s3.get(bucket, key, { ...all, range, acceptsWholeObject: true }));
-    if (!isWhole && isWholeObject(answer)) WITHOUT_RANGES.add(s3);
+    if (!isWhole && isWholeObject(answer)) s3.support.learn(bucket, 'ranges');
     return answer;
   }
 
@@ -292,18 +286,11 @@ function requestWhole(
   options: GetOptions,
   { signal, retry }: ReadContext,
 ): Promise<ObjectHead | ObjectBody> {
-  const send = (headers: GetOptions['headers']): Promise<ObjectHead | ObjectBody> =>
-    s3[method === 'GET' ? 'get' : 'head'](bucket, key, { ...options, headers, signal });
-  const attempt = async (): Promise<ObjectHead | ObjectBody> => {
-    if (WITHOUT_CHECKSUM_MODE.has(s3)) return send(options.headers);
-    try {
-      return await send({ ...options.headers, 'x-amz-checksum-mode': 'ENABLED' });
-    } catch (error) {
-      if (!isS3Error(error) || (error.status !== 400 && error.status !== 501)) throw error;
-      const plain = await send(options.headers);
-      WITHOUT_CHECKSUM_MODE.add(s3);
-      return plain;
-    }
-  };
-  return withRetry(attempt, signal, retry);
+  const send = (mode: GetOptions['headers']): Promise<ObjectHead | ObjectBody> =>
+    s3[method === 'GET' ? 'get' : 'head'](bucket, key, {
+      ...options,
+      headers: { ...options.headers, ...mode },
+      signal,
+    });
+  return withRetry(() => s3.support.withChecksums(bucket, send), signal, retry);
 }

@@ -1,0 +1,48 @@
+/** What the client learns from a server that refuses an optional feature. */
+import { expect, it } from 'vitest';
+import { S3Error } from '../../../src/shared/client/index.js';
+import { Support, type Feature } from '../../../src/shared/client/support.js';
+
+const WANTED = { 'conditional writes': '', tags: '', 'storage class': 'COLD' };
+
+it.each<[number, string, string, Feature, string, string]>([
+  [501, 'NotImplemented', "Header 'x-amz-tagging' not implemented", 'tags', 'tags', 'tags'],
+  [
+    400,
+    'InvalidArgument',
+    'Unsupported header if-none-match',
+    'conditional writes',
+    'conditional writes',
+    'conditional writes',
+  ],
+  [400, 'InvalidStorageClass', '', 'storage class', 'storage class', 'storage class'],
+  [400, 'InvalidRequest', '', 'conditional writes', 'conditional writes', 'conditional writes'],
+  [403, 'AccessDenied', 'Access Denied', 'storage class', 'storage class', ''],
+])(
+  'after %i %s "%s" for %s, leaves out "%s" and remembers "%s"',
+  async (status, Code, Message, refused, left, learned) => {
+    const support = new Support();
+    const { omitted } = await support.attempt('b', WANTED, (without) =>
+      without.has(refused) ? Promise.resolve() : Promise.reject(new S3Error(status, { Code, Message } as never)),
+    );
+    const known = async (bucket: string): Promise<string> =>
+      [...(await support.attempt(bucket, WANTED, () => Promise.resolve())).omitted.keys()].join();
+    expect([[...omitted.keys()].join(), await known('b'), await known('other')]).toEqual([left, learned, '']);
+  },
+);
+
+it.each([
+  [400, 'InvalidArgument', 4],
+  [400, 'KeyTooLongError', 1],
+  [404, 'NoSuchBucket', 1],
+  [503, 'SlowDown', 1],
+])('fails with %i %s after %i attempts if no feature is the cause, and learns nothing', async (status, Code, count) => {
+  const [support, error] = [new Support(), new S3Error(status, { Code, Message: '' } as never)];
+  let attempts = 0;
+  await expect(support.attempt('b', WANTED, () => (attempts++, Promise.reject(error)))).rejects.toBe(error);
+  expect([attempts, support.lacks('b', 'conditional writes'), error.message]).toEqual([
+    count,
+    false,
+    `The server answered ${Code}`,
+  ]);
+});
