@@ -15,7 +15,7 @@ const REFUSABLE = {
   'conditional writes': { naming: /if-none-match|conditional/i },
   'conditional deletes': { naming: /if-match|conditional/i },
   'server-side copies': { naming: /copy-source-if|directive|CopyObject|UploadPartCopy/i },
-  tags: { naming: /tagging/i },
+  tags: { naming: /^(?!InvalidTag).*tagging/i },
   'retention or legal hold': { naming: /object.?lock/i, needsPermission: true },
   'KMS key': { naming: /kms|encryption/i, needsPermission: true },
   'storage class': { naming: /storage.?class/i, needsPermission: true },
@@ -87,7 +87,8 @@ export class Support {
         const isVague = error.status === 501 || (error.status === 400 && VAGUE.test(error.code));
         const isDenied = error.code === 'AccessDenied';
         const candidates = sent.filter((feature) => isVague || rule(feature).needsPermission);
-        const byName = candidates.find((feature) => rule(feature).naming.test(`${error.code} ${error.message}`));
+        const isNamed = (feature: Feature): boolean => rule(feature).naming.test(`${error.code} ${error.message}`);
+        const byName = (error.status === 400 ? sent : candidates).find(isNamed);
         const feature = byName ?? (isVague || isDenied ? candidates[0] : undefined);
         if (feature === undefined) throw error;
         if (byName !== undefined) named.push(byName);

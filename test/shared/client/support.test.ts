@@ -15,6 +15,7 @@ it.each<[number, string, string, Feature, string, string]>([
     'conditional writes',
     'conditional writes',
   ],
+  [400, 'UnrecognizedHeader', 'x-amz-tagging', 'tags', 'tags', 'tags'],
   [400, 'InvalidStorageClass', '', 'storage class', 'storage class', 'storage class'],
   [400, 'InvalidRequest', '', 'conditional writes', 'conditional writes', 'conditional writes'],
   [403, 'AccessDenied', 'Access Denied', 'storage class', 'storage class', ''],
