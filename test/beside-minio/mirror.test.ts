@@ -55,6 +55,33 @@ it.each([false, true])('refuses a name that a former file would hide (versioning
   await programs.shell('diff -r docs back');
 });
 
+it('replaces a directory with a file only once its objects are removed, because the file would hide them', async () => {
+  using programs = new Programs({ m: address() });
+  await programs.shell('mkdir -p docs/a; echo x | tee docs/a/b docs/a.txt');
+  for (const line of ['mb m/reversed', 'mirror docs m/reversed']) await programs.ok(`mts ${line}`);
+  await programs.shell('rm -r docs/a; echo y > docs/a');
+  const listed = async (): Promise<string> => (await programs.ok('mts find m/reversed')).stdout;
+  for (const flags of ['--overwrite', '--remove --max-delete 0']) {
+    expect(await programs.run(...`mts mirror ${flags} docs m/reversed`.split(' '))).toMatchObject({ code: 1 });
+    expect(await listed()).toContain('reversed/a/b');
+  }
+  await programs.ok('mts mirror --remove docs m/reversed');
+  await programs.ok('mts rm m/reversed/a');
+  expect(await listed()).toBe('m/reversed/a.txt\n');
+});
+
+it.each([
+  ['a', 'a/b'],
+  ['c/d', 'c'],
+])('mv keeps its source if the key %s exists, and MinIO would not list it beside %s', async (present, key) => {
+  using programs = new Programs({ m: address() });
+  await programs.shell('echo x > file');
+  for (const line of ['mb --ignore-existing m/moved', `cp file m/moved/${present}`]) await programs.ok(`mts ${line}`);
+  await programs.shell(`mkdir -p "tree/$(dirname ${key})"; mv file tree/${key}`);
+  expect(await programs.run('mts', 'mv', '-r', 'tree/', 'm/moved/')).toMatchObject({ code: 1 });
+  expect(await programs.shell(`cat tree/${key}`)).toBe('x\n');
+});
+
 it('creates objects of every kind with a condition, also over a delete marker', async () => {
   using programs = new Programs({ m: address() });
   await programs.shell('mkdir -p data/empty; echo x > data/small; head -c 17M /dev/zero > data/large');

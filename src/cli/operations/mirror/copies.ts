@@ -5,6 +5,7 @@ import { ConnectionError, isS3Error } from '../../../shared/client/index.js';
 import type { TransferContext } from '../transfer/context.js';
 import { agesOf, type CopyItem } from '../transfer/copy-plan.js';
 import { SourceChanged } from '../transfer/errors.js';
+import { HiddenKeys } from '../transfer/hidden-keys.js';
 import { childLocation, exists, pathOf, type Location } from '../transfer/location.js';
 import { runTransfers, type CopyResult, type RunOptions, type TransferListener } from '../transfer/run.js';
 import { BrokenLink, NoFile } from '../transfer/walk.js';
@@ -35,13 +36,14 @@ export async function copySteps(
   const [{ source, target, options }, { totals }] = [mirror, outcomes];
   const { isRollback, signal, transfer } = options;
   const brokenLinks = new Set<string>();
-  const displacing: Copy[] = [];
+  const [displacing, hidden] = [[] as Copy[], new HiddenKeys(signal)];
   const state: { listing?: CompleteListing; isStopped?: boolean } = {};
 
   /** Returns the copy that a step needs now, or else records its outcome. An extra gets its outcome when it is removed. */
   function follow(step: Step): Copy | undefined {
     const { name, decision, facts, update, source: from, target: to } = step;
-    const isPossible = facts.excludedBy === 'nothing' && decision !== 'refused' && facts.isValidName;
+    const isPossible =
+      facts.excludedBy === 'nothing' && decision !== 'refused' && facts.isValidName && !facts.isObstructed;
     if (isPossible && from && !from.obstacle && !to?.obstacle) tree.use(name);
     if (options.followsLinks && from?.obstacle instanceof BrokenLink) brokenLinks.add(name);
     // The tree stores the attributes of a local directory, unless its folder object has them.
@@ -107,29 +109,32 @@ export async function copySteps(
     outcomes.record({ kind: 'not-copied', item, reason: result.error, name });
   }
 
-  async function prepare({ step, update }: Copy): Promise<void> {
+  async function prepare({ step, update, target: location }: Copy): Promise<void> {
+    // If the extras in its way have stayed, a directory refuses the copy, but MinIO would accept it.
+    if (step.decision === 'displace' && transfer.dryRun === undefined) await hidden.refuse(location);
+    if (backup === undefined) return;
     // A new mode or time of a file is no reason to keep its content twice.
     if (step.decision === 'complete' || (update !== undefined && source.kind === 'local')) return;
     // A link in the path must be found before the backup reads through it.
     if (transfer.dryRun === undefined) await tree.prepare(step.name);
-    await backup?.keep(step.name, 'copy');
+    await backup.keep(step.name, 'copy');
   }
 
-  function copyAll(items: AsyncIterable<Copy>): Promise<unknown> {
+  function copyAll(items: AsyncIterable<Copy>, isPrepared: boolean): Promise<unknown> {
     const all: RunOptions<Copy> = {
       ...transfer,
-      prepare: backup && prepare,
+      prepare: isPrepared ? prepare : undefined,
       settle,
       planAfter: ({ step }, own) => estimateCopies({ ...mirror, options: { ...options, signal: own } }, step.name),
     };
     return runTransfers(items, all, context, listener, totals);
   }
 
-  await copyAll(copies());
+  await copyAll(copies(), backup !== undefined);
   return {
     listing: state.isStopped ? undefined : state.listing,
     displacing: displacing.map(({ step }) => step.name),
-    copyDisplacing: () => copyAll(Readable.from(displacing)).then(() => state.isStopped !== true),
+    copyDisplacing: () => copyAll(Readable.from(displacing), true).then(() => state.isStopped !== true),
   };
 }
 

@@ -79,6 +79,8 @@ const TABLE: readonly (readonly [Condition, Decision])[] = [
 
   [{ isValidName: false }, 'refused'],
   [{ target: 'absent', remove: true, isObstructedByExtra: true }, 'displace'],
+  // A rollback can leave a folder object beside a file of its name. It holds no data, so it must not fail a restore.
+  [{ source: 'folder', isObstructedByExtra: false, isObstructed: true }, 'ignored'],
   [{ target: 'absent', isObstructed: true }, 'refused'],
   [{ source: 'folder' }, 'create'],
   [{ target: 'absent', overwrite: 'yes' }, 'create'],

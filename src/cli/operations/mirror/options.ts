@@ -8,7 +8,7 @@ import type { RunOptions } from '../transfer/run.js';
 import { OtherFileSystem, walkSettings, type WalkOptions } from '../transfer/walk.js';
 import type { Facts } from './decide.js';
 import { isFolder, type ListingFilter, type MirrorEntry } from './listing.js';
-import type { Pair } from './side-by-side.js';
+import type { Pair, SideName } from './side-by-side.js';
 
 export interface MirrorOptions extends NamePatterns, WalkOptions, AgeLimits {
   readonly transfer: RunOptions;
@@ -92,7 +92,7 @@ export class MirrorFilter {
   async refuseNesting(): Promise<void> {
     const { source, target, options } = this.mirror;
     const [from, to] = [await addressOf(source), await addressOf(target)];
-    const contains = (side: keyof Pair, outer: string, inner: string): boolean =>
+    const contains = (side: SideName, outer: string, inner: string): boolean =>
       inner !== outer && inner.startsWith(outer) && this.#reaches(side, inner.slice(outer.length));
     if (contains('source', from, to) || (options.isRemoving && contains('target', to, from)))
       throw new UsageError(
@@ -101,13 +101,13 @@ export class MirrorFilter {
       );
   }
 
-  #reaches(side: keyof Pair, directory: string): boolean {
+  #reaches(side: SideName, directory: string): boolean {
     const names = this.#names;
     return !names.excludes(directory) && !names.skipsDirectory(directory) && !this.#excludesBucket(side, directory);
   }
 
   /** The bucket is part of the name if a side is an entire alias. A local entry has the bucket of the other side. */
-  #excludesBucket(side: keyof Pair, name: string): boolean {
+  #excludesBucket(side: SideName, name: string): boolean {
     const { mirror } = this;
     const folder = mirror[side].kind === 'remote' ? mirror[side] : mirror[side === 'source' ? 'target' : 'source'];
     if (folder.kind === 'local' || this.#buckets.length === 0) return false;

@@ -84,7 +84,7 @@ export async function* planMirror(
   const leaveFolders = (next: string): void => {
     while (folders[0] !== undefined && !next.startsWith(folders[0].name)) extras.push(folders.shift() as MirrorEntry);
   };
-  const tools = { ...comparison, filter, obstructions: new Obstructions(target) };
+  const tools = { ...comparison, filter, obstructions: new Obstructions(target, options.signal) };
   for await (const step of mapInOrder(pairs, COMPARE_PARALLEL, (pair) => examine(pair, mirror, tools, scope))) {
     const { name, decision, target: to } = step;
     leaveFolders(name);

@@ -5,10 +5,14 @@ import type { Kind } from './decide.js';
 import { isFolder, type MirrorEntry } from './listing.js';
 import { MissingHistory } from '../objects/rewind.js';
 
+export type SideName = 'source' | 'target';
+
 /** The source and target entries for one name. */
 export interface Pair {
   readonly source: MirrorEntry | undefined;
   readonly target: MirrorEntry | undefined;
+  /** For a name that only the source has: the name that follows it in the target. */
+  readonly nextInTarget?: string | undefined;
 }
 
 /** The other entry may be an obstacle above that name. */
@@ -28,7 +32,7 @@ export class ListingError extends Error {
   override readonly name = 'ListingError';
 
   constructor(
-    readonly side: keyof Pair,
+    readonly side: SideName,
     cause: unknown,
   ) {
     super(`Unable to list the ${side}: ${errorMessage(cause)}`, { cause });
@@ -54,6 +58,7 @@ export async function* sideBySide(
         yield {
           source: order <= 0 ? a : left.obstacleAbove(b?.name),
           target: order >= 0 ? b : right.obstacleAbove(a?.name),
+          nextInTarget: order < 0 ? b?.name : undefined,
         };
       }
       if (order <= 0) await left.advance();
@@ -79,7 +84,7 @@ class Side {
 
   constructor(
     entries: AsyncIterable<MirrorEntry>,
-    private readonly name: keyof Pair,
+    private readonly name: SideName,
   ) {
     this.#entries = entries[Symbol.asyncIterator]();
   }

@@ -8,6 +8,7 @@ import { SLOT_COUNT, type TransferContext } from './context.js';
 import { copyItem, type CopyOptions } from './copy-item.js';
 import type { CopyItem } from './copy-plan.js';
 import type { DryRun } from './dry-run.js';
+import { HiddenKeys } from './hidden-keys.js';
 import { exists } from './location.js';
 import { ageOfTarget } from './newer-target.js';
 import { SMALL_BYTES_MAX } from './parts.js';
@@ -76,12 +77,15 @@ export async function runTransfers<Item extends CopyItem>(
     else if (result.evidence !== undefined) listener.onDone?.(item, result.evidence);
   };
   const backups = options.isPreserving && dryRun === undefined ? new BackupTimes() : undefined;
+  const hidden = new HiddenKeys(context.signal);
   const copy = async (item: Item, onBytes: (count: number) => void): Promise<CopyResult> => {
     const { sizeBytes = 0, update } = item;
     if (options.keepsExisting === true && (await exists(item.target, context.signal))) return { kind: 'skipped' };
     if (item.refusal !== undefined) throw item.refusal;
     const needsAge = options.keepsNewer === true && item.finding === undefined;
     if (needsAge && (await ageOfTarget(item, context.signal)) !== 'outdated') return { kind: 'skipped' };
+    // A copy that MinIO does not list must not become the only one.
+    if (options.isMove) await hidden.refuse(item.target);
     if (dryRun !== undefined && update === undefined) await dryRun.checkCopy(item, options.isMove);
     if (prepare !== undefined) await prepare(item);
     if (backups !== undefined) await backups.carry(item, options.isMove);

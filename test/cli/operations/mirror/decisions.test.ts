@@ -48,6 +48,7 @@ it.each<[string, string, Options, string | RegExp, string?]>([
     /^!t\/a\/b\(.*both a file and a dir.* \+t\/a \+t\/a.txt$/,
   ],
   ['x/b/a x/b/a/b t/a/c', 'x/b t', {}, /^!t\/a\(.*is a directory.* \+t\/a\/b$/],
+  ['x/b/a x/b/a/', 'x/b t', {}, '+t/a'],
   ['x/b/a x/b/a/b', 'x/b t', { exclude: ['a'] }, '+t/a/b'],
   ['s/a/b=2 t/a/b k/a=old', 's t', { ...BOTH, backup: 'k' }, '+t/a/b', 'k/a.~dir~/b k/a=old s/a/b=2 t/a/b=2'],
   ['s/a=2 t/a>in t/in', 's t', OVERWRITE, '+t/a', 's/a=2 t/a=2 t/in'],
