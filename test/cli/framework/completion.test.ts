@@ -17,8 +17,20 @@ describe('at TAB', () => {
     ['mts cp --recu', ['--recursive']],
     ['mts rm --ver', ['--version-id', '--versions']],
     ['mts nosuch ', []],
+    ['mts hea', ['head', 'heal']],
+    ['mts heal --sc', ['--scan']],
+    ['mts admin decom ', ['cancel', 'start', 'status']],
   ])('%s is one of %j', (line, words) => {
     expect(at(line)).toEqual({ kind: 'words', words });
+  });
+
+  it('completes every other name of a command as it does the command', () => {
+    for (const [id, { aliases = [], hiddenAliases = [] }] of Object.entries(table.commands))
+      for (const name of [...aliases, ...hiddenAliases])
+        for (const begun of ['--', 'lo'])
+          expect(expected(['mts', ...name.split(':'), begun], table), name).toEqual(
+            expected(['mts', ...id.split(':'), begun], table),
+          );
   });
 
   it.each([

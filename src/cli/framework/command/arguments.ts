@@ -45,15 +45,20 @@ export function normalizeArguments(argv: readonly string[], table: CommandTable)
   return [...words, ...given];
 }
 
+/** The ID of a command for each of its names: `heal` and `admin:heal` both give `admin:heal`. */
+export function commandIds({ commands }: CommandTable): ReadonlyMap<string, string> {
+  return new Map(
+    Object.entries(commands).flatMap(([id, { aliases = [], hiddenAliases = [] }]) =>
+      [id, ...aliases, ...hiddenAliases].map((name) => [name, id] as const),
+    ),
+  );
+}
+
 function splitCommand(
   argv: readonly string[],
   table: CommandTable,
 ): { id: string | undefined; words: string[]; rest: string[] } {
-  const ids = new Map(
-    Object.entries(table.commands).flatMap(([id, { aliases = [], hiddenAliases = [] }]) =>
-      [id, ...aliases, ...hiddenAliases].map((name) => [name, id] as const),
-    ),
-  );
+  const ids = commandIds(table);
   const isTopic = (words: readonly string[]): boolean =>
     [...ids.keys()].some((id) => id.startsWith(`${words.join(':')}:`));
   const valued = valuedFlags(table);

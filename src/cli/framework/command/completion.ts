@@ -2,7 +2,7 @@
  * Determines the completions at the cursor from the command table alone. The caller looks up locations (files, aliases,
  * buckets, keys).
  */
-import type { CommandTable } from './arguments.js';
+import { commandIds, type CommandTable } from './arguments.js';
 
 export type Expected =
   | { readonly kind: 'words'; readonly words: readonly string[] }
@@ -16,22 +16,27 @@ const LOCAL = /^(server|inspect|rescue:.*|format:rebuild)$/;
 const OF_ALIASES = /^(admin:(?!heal$).*|alias:.*|cluster:.*|idp:.*|ping|ready)$/;
 
 /** @param words all words up to the cursor, the program's name first; the last is the one that is being typed, maybe empty */
-export function expected(words: readonly string[], { commands }: CommandTable): Expected {
+export function expected(words: readonly string[], table: CommandTable): Expected {
+  const { commands } = table;
   const [begun = '', before = ''] = [words.at(-1), words.at(-2)];
   const typed = words.slice(1, -1).filter((word) => !word.startsWith('-'));
-  const shown = Object.entries(commands).filter(([, { hidden }]) => hidden !== true);
+  const entries = Object.entries(commands);
+  const shown = entries.flatMap(([id, { hidden, aliases = [] }]) => (hidden === true ? [] : [id, ...aliases]));
+  const ids = commandIds(table);
   const startingWith = (all: Iterable<string>): Expected => ({
     kind: 'words',
     words: [...new Set(all)].filter((word) => word.startsWith(begun)).sort(),
   });
-  const depth = [4, 3, 2, 1].find((count) => commands[typed.slice(0, count).join(':')] !== undefined) ?? 0;
-  const id = typed.slice(0, depth).join(':');
+  const depth = [4, 3, 2, 1].find((count) => ids.has(typed.slice(0, count).join(':'))) ?? 0;
+  const id = ids.get(typed.slice(0, depth).join(':')) ?? '';
   const command = commands[id];
   if (command === undefined || id === '') {
     const above = typed.map((word) => `${word}:`).join('');
-    return startingWith(
-      shown.flatMap(([name]) => (name.startsWith(above) ? [name.slice(above.length).split(':')[0] ?? ''] : [])),
-    );
+    const below = (names: readonly string[]): string[] =>
+      names.flatMap((name) => (name.startsWith(above) ? [name.slice(above.length).split(':')[0] ?? ''] : []));
+    // Hidden names are offered only below a topic that is itself a hidden name, such as `admin decom`.
+    const isShownTopic = shown.some((name) => name.startsWith(above));
+    return startingWith(below(isShownTopic ? shown : entries.flatMap(([, { hiddenAliases = [] }]) => hiddenAliases)));
   }
   const flags = Object.entries(command.flags ?? {});
   const valued = flags.find(
