@@ -8,6 +8,7 @@ import {
   EXIT,
   EXIT_HELP,
   Failure,
+  failWith,
   hasUnicode,
   loadHealStatusView,
   loadHealView,
@@ -28,7 +29,7 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
     'With only an alias, shows what is being healed, the time left, and what prevents healing. It fails if a drive is offline or ' +
     'cannot be healed, or if a version is lost. With a bucket, a prefix or -r, ' +
     'checks every object under that path and rebuilds missing or corrupted data. If a heal of the same path is ' +
-    'already running, the command attaches to it. Offline drives are skipped. Press Ctrl-C to stop the heal.\n' +
+    'already running, the command attaches to it. Offline drives are skipped. Press Ctrl-C to stop the heal. A heal that ends early fails.\n' +
     `${EXIT_HELP}`;
   static override args = { target: defaultAlias([], 'ALIAS[/BUCKET[/PREFIX]]') };
   static override flags = {
@@ -161,8 +162,9 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
       this.paint,
       startedMs,
     );
-    let step = await run.items.next();
-    for (; step.done !== true; step = await run.items.next()) {
+    const next = () => run.items.next().catch(failWith('Unable to follow the heal, so it may be incomplete.'));
+    let step = await next();
+    for (; step.done !== true; step = await next()) {
       for (const item of step.value) {
         live.tally.add(item);
         if (flags.json) this.say(view.healItemObject(item), undefined);

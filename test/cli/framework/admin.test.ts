@@ -318,3 +318,19 @@ it('durations are short', () => {
   expect([900, 61_000, 3_660_000, 400_000_000].map(formatRemaining)).toEqual(['1s', '1m 1s', '1h 1m', '4d 15h']);
   expect([0.191, 2, 35, 1250].map(formatCallTime)).toEqual(['191µs', '2.0ms', '35ms', '1.25s']);
 });
+
+it('does not count an object that MinIO no longer finds as a failure, but does count other errors', () => {
+  const item = {
+    resultId: 1,
+    type: 'object',
+    bucket: 'b',
+    object: 'o',
+    before: { drives: null },
+    after: { drives: null },
+  };
+  const tally = new HealTally();
+  for (const detail of ['Object not found: b/o', 'Version not found: b/o(null)']) tally.add({ ...item, detail });
+  expect([tally.isSuccess(false), tally.gone]).toEqual([true, 2]);
+  tally.add({ ...item, detail: 'drive not found' });
+  expect(tally.isSuccess(false)).toBe(false);
+});

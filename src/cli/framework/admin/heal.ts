@@ -27,8 +27,16 @@ export function healItemName({ bucket, object, versionId }: HealResultItem): str
 /** True for the remains of a deletion or a failed write, which need no healing. */
 const isRemains = ({ mts }: HealResultItem): boolean => mts?.isRemains === true;
 
+/**
+ * True if MinIO listed a version, but found it on no drive when its turn came. MinIO gives the same result for a version
+ * that it has just removed as unrecoverable.
+ */
+const isGone = (item: HealResultItem): boolean =>
+  item.mts === undefined && /^(Object|Version) not found: /.test(item.detail ?? '') && goodOf(before(item)) === 0;
+
 /** True if the item needed healing and was not healed. */
 export function hasFailed(item: HealResultItem): boolean {
+  if (isGone(item)) return false;
   const outcome = item.mts?.outcome;
   if (outcome !== undefined) return outcome === 'failed' || (outcome === 'dangling' && !isRemains(item));
   return (
@@ -110,6 +118,7 @@ export function healItemObject(item: HealResultItem): object {
     ...(item.mts?.outcome !== undefined && { outcome: item.mts.outcome }),
     ...(item.mts?.isLost === true && { lost: true }),
     ...(isRemains(item) && { remains: true }),
+    ...(isGone(item) && { gone: true }),
   };
 }
 
@@ -127,6 +136,7 @@ export class HealTally {
   failed = 0;
   lost = 0;
   remains = 0;
+  gone = 0;
   quarantined = 0;
   bytes = 0;
   bytesHealed = 0;
@@ -141,6 +151,7 @@ export class HealTally {
     const isHealed = wasHealed(item);
     this.items++;
     if (isRemains(item)) return void this.remains++;
+    if (isGone(item)) return void this.gone++;
     this.objects += Number(isObject);
     this.bytes += item.objectSize ?? 0;
     this.current = escapeControls(healItemName(item));
@@ -254,6 +265,11 @@ export function healSummary(tally: HealTally, options: SummaryOptions): string {
     ...(tally.failed > 0 ? [paint.bad(`Failed:\t${plural(tally.failed, 'item')}`)] : []),
     ...(tally.lost > 0 ? [paint.bad(`Lost:\t${plural(tally.lost, 'version')}; see \`mts cluster losses\``)] : []),
     ...(tally.remains > 0 ? [`Remains of deletions:\t${plural(tally.remains, 'version')}; no action is needed`] : []),
+    ...(tally.gone > 0
+      ? [
+          `Gone:\t${plural(tally.gone, 'version')}, deleted meanwhile or removed by MinIO as unrecoverable; --verbose lists them`,
+        ]
+      : []),
     ...(tally.quarantined > 0
       ? [`In quarantine:\t${plural(tally.quarantined, 'version')}; see \`mts admin quarantine list\``]
       : []),
@@ -290,6 +306,7 @@ export function healSummaryObject(tally: HealTally, durationMs: number, detail: 
     items_healed: tally.itemsHealed,
     items_failed: tally.failed,
     ...(tally.lost > 0 && { items_lost: tally.lost }),
+    ...(tally.gone > 0 && { items_gone: tally.gone }),
     items_incomplete: tally.incomplete,
     items_quarantined: tally.quarantined,
     size: tally.bytes,

@@ -1,11 +1,16 @@
 /** Follows a heal on a server: yields its items as they arrive and returns its final status. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../../../shared/base/index.js';
-import type { Admin, HealResultItem, HealSettings } from '../../../shared/client/index.js';
+import { isS3Error, type Admin, type HealResultItem, type HealSettings } from '../../../shared/client/index.js';
 
 const POLL_MS = 1000;
 /** Short, because a small heal has results almost immediately. */
 const POLL_FIRST_MS = 50;
+/** MinIO reports a stopped heal as finished for up to a second, and then forgets it. It keeps a finished one for minutes. */
+const MINIO_FORGETS_MS = 1500;
+
+const STOPPED = 'it was stopped on the server before it had checked everything; run it again';
+const FORGOTTEN = 'it was stopped or replaced, or the server restarted, so it may be incomplete; run it again';
 
 export interface HealRun {
   readonly path: string;
@@ -14,8 +19,7 @@ export interface HealRun {
 }
 
 export interface HealEnd {
-  readonly summary: string;
-  /** Why it stopped; empty where it finished. */
+  /** Why it stopped; empty only if it has finished. */
   readonly detail: string;
 }
 
@@ -26,21 +30,78 @@ export async function runHeal(
   settings: HealSettings,
   options: { readonly force: boolean; readonly signal?: AbortSignal },
 ): Promise<HealRun> {
+  await refuseUnknownSet(admin, settings, options.signal);
   const { clientToken: token } = await admin.startHeal(path, settings, options);
-  return { path, token, items: follow(admin, path, token, options.signal) };
+  return { path, token, items: follow(admin, { path, token, settings }, options.signal) };
+}
+
+/** A server would heal no set and report success. A user who may only heal cannot list the sets, and is not refused. */
+async function refuseUnknownSet(admin: Admin, { pool, set }: HealSettings, signal?: AbortSignal): Promise<void> {
+  if (pool === undefined) return;
+  const counts = (await admin.info(signal).catch(() => undefined))?.backend?.totalSets ?? [];
+  if (counts.length === 0) return;
+  const count = counts[pool];
+  if (count === undefined) throw new Error(`Pool ${pool + 1} does not exist; the last is ${counts.length}`);
+  if (set !== undefined && set >= count)
+    throw new Error(`Erasure set ${set + 1} does not exist in pool ${pool + 1}; the last is ${count}`);
 }
 
 async function* follow(
   admin: Admin,
-  path: string,
-  token: string,
+  { path, token, settings }: { readonly path: string; readonly token: string; readonly settings: HealSettings },
   signal: AbortSignal | undefined,
 ): AsyncGenerator<readonly HealResultItem[], HealEnd> {
+  const [bucket = ''] = path.split('/');
+  const noBucket = { detail: `the bucket \`${bucket}\` does not exist` };
+  /** Undefined if the server no longer knows this heal. */
+  const poll = async () => {
+    const status = await admin.pollHeal(path, token, signal).catch((error: unknown) => {
+      if (isS3Error(error, 'XMinioHealNoSuchProcess', 'XMinioHealInvalidClientToken')) return undefined;
+      throw error;
+    });
+    // MinIO reports an unknown heal as finished, with Go's zero time as its start.
+    return status?.Summary === 'finished' && status.StartTime.startsWith('0001-') ? undefined : status;
+  };
   for (let polls = 1; ; polls += 1) {
     await sleep(backoffMs(polls, { firstMs: POLL_FIRST_MS, maxMs: POLL_MS }), undefined, { signal });
-    const { Summary: summary, Items: items, Detail: detail = '' } = await admin.pollHeal(path, token, signal);
-    yield items ?? [];
+    const status = await poll();
+    if (status === undefined) return { detail: FORGOTTEN };
+    const { Summary: summary, Detail: detail = '' } = status;
+    if (!covers(status.Settings ?? {}, settings))
+      return {
+        detail:
+          'a heal of this path with other options was already running; wait for it, or replace it with `mts admin heal --force`',
+      };
     // The final response includes all items since the previous poll.
-    if (summary !== 'running') return { summary, detail };
+    const items = status.Items ?? [];
+    if (bucket !== '' && items.some(isAbsentBucket)) return noBucket;
+    yield items;
+    if (summary === 'running' || summary === 'not started') continue;
+    // In a dry run, this error is MinIO's only sign of a missing bucket.
+    if (bucket !== '' && detail.includes('returned volume not found')) return noBucket;
+    if (summary !== 'finished' || detail !== '') return { detail: detail || STOPPED };
+    if (admin.s3.product === 'mts') return { detail: '' };
+    await sleep(MINIO_FORGETS_MS, undefined, { signal });
+    return { detail: (await poll()) === undefined ? FORGOTTEN : '' };
   }
+}
+
+/** False if a heal that was joined does less than the requested one, as another operator's dry run does. */
+function covers(running: Partial<HealSettings>, wanted: HealSettings): boolean {
+  const isWithin = (key: 'pool' | 'set'): boolean => (running[key] ?? wanted[key]) === wanted[key];
+  return (
+    !(running.dryRun === true && !wanted.dryRun) &&
+    !(running.recursive === false && wanted.recursive) &&
+    !(running.remove === false && wanted.remove) &&
+    (running.scanMode ?? 2) >= (wanted.scanMode === 2 ? 2 : 0) &&
+    isWithin('pool') &&
+    isWithin('set')
+  );
+}
+
+/** mts has decided that with a quorum if it skips the bucket. MinIO gives only the states of the drives. */
+function isAbsentBucket({ type, before, mts }: HealResultItem): boolean {
+  const drives = before.drives ?? [];
+  const isOnNoDrive = drives.length > 0 && drives.every(({ state }) => state === 'missing');
+  return type === 'bucket' && (isOnNoDrive || mts?.outcome === 'skipped');
 }

@@ -113,10 +113,16 @@ interface ReclaimPreview {
 }
 
 export class Admin {
-  constructor(readonly s3: S3) {}
+  /** @param onInfo sees each result of `info` */
+  constructor(
+    readonly s3: S3,
+    private readonly onInfo?: (info: ServerInfo) => void,
+  ) {}
 
-  info(signal?: AbortSignal): Promise<ServerInfo> {
-    return this.#json('GET', 'info', { signal, query: { metrics: 'false' } });
+  async info(signal?: AbortSignal): Promise<ServerInfo> {
+    const info: ServerInfo = await this.#json('GET', 'info', { signal, query: { metrics: 'false' } });
+    this.onInfo?.(info);
+    return info;
   }
 
   storageInfo(signal?: AbortSignal): Promise<StorageInfo> {
@@ -190,8 +196,12 @@ export class Admin {
     return this.#json('POST', healPath(path), { signal, query: { clientToken } });
   }
 
-  stopHeal(path: string): Promise<HealStart> {
-    return this.#json('POST', healPath(path), { query: { forceStop: 'true' } });
+  /** Throws if the server knows no heal of this path. */
+  async stopHeal(path: string): Promise<void> {
+    // MinIO refuses the request without a JSON body.
+    const stopped: HealStart = await this.#json('POST', healPath(path), { body: {}, query: { forceStop: 'true' } });
+    if (stopped.clientToken === 'unknown')
+      throw new Error('This node runs no heal of that path. MinIO stops a heal only on the node that started it');
   }
 
   service(action: 'restart' | 'stop' | 'freeze' | 'unfreeze', isDryRun: boolean): Promise<ServiceResult> {

@@ -383,6 +383,7 @@ export interface HealResultItem {
 export interface HealStatus {
   readonly Summary: string;
   readonly StartTime: string;
+  readonly Settings?: Partial<HealSettings> | null;
   readonly Items: readonly HealResultItem[] | null;
   readonly Detail?: string;
 }

@@ -102,10 +102,10 @@ describe('a heal', () => {
         let step = await run.items.next();
         for (; step.done !== true; step = await run.items.next()) items.push(...step.value);
         expect(items).toEqual([item]);
-        expect(step.value).toEqual({ summary: 'finished', detail: '' });
+        expect(step.value).toEqual({ detail: '' });
         expect(asked.map(({ url }) => url)).toEqual([
           '/minio/admin/v3/heal/b/a%20%C3%BC/',
-          ...Array<string>(2).fill('/minio/admin/v3/heal/b/a%20%C3%BC/?clientToken=t1'),
+          ...Array<string>(3).fill('/minio/admin/v3/heal/b/a%20%C3%BC/?clientToken=t1'),
         ]);
         expect(JSON.parse(asked[0]?.body.toString() ?? '')).toEqual({
           recursive: true,
@@ -118,6 +118,31 @@ describe('a heal', () => {
         });
       },
     );
+  });
+
+  const started = json({ clientToken: 't1' });
+  const forgotten = json({ Summary: 'finished', StartTime: '0001-01-01T00:00:00Z' });
+  const refused = (Code: string): Reply =>
+    answer(400, JSON.stringify({ Code, Message: Code }), { 'content-type': 'application/json' });
+  const absent = { ...item, type: 'bucket', object: '' };
+
+  it.each([
+    ['mts has stopped it', [status('stopped', [item])], 'stopped on the server'],
+    ['mts has restarted', [refused('XMinioHealNoSuchProcess')], 'may be incomplete'],
+    ['another heal has replaced it', [refused('XMinioHealInvalidClientToken')], 'may be incomplete'],
+    ['MinIO has restarted', [status('not started', null), forgotten], 'may be incomplete'],
+    ['MinIO calls it finished while it stops it', [status('finished', null), forgotten], 'may be incomplete'],
+    ['it has joined a dry run', [json({ Summary: 'running', Settings: { dryRun: true } })], 'other options'],
+    ['it has joined the heal of one pool', [json({ Summary: 'running', Settings: { pool: 0 } })], 'other options'],
+    ['no drive has the bucket', [status('finished', [absent])], 'the bucket `b` does not exist'],
+  ])('is not reported as finished if %s', async (_, replies, reason) => {
+    await withServer([started, ...replies], async (s3) => {
+      const settings = { recursive: true, dryRun: false, remove: false, scanMode: 1 } as const;
+      const { items } = await runHeal(new Admin(s3), 'b', settings, { force: false });
+      let step = await items.next();
+      while (step.done !== true) step = await items.next();
+      expect(step.value.detail).toContain(reason);
+    });
   });
 });
 
