@@ -1,6 +1,11 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../src/shared/base/index.js';
 import { isS3Error, isUnsupported } from '../src/shared/client/index.js';
+import { loadFailover } from '../src/cli/operations/index.js';
 import { AdminCommand, defaultAlias, EXIT, EXIT_HELP, Failure, statusFailure } from '../src/cli/framework/index.js';
+
+/** Interval between checks that the node in use still answers. */
+const NODE_CHECK_MS = 3000;
 
 export default class Dashboard extends AdminCommand<typeof Dashboard> {
   static override summary = 'Monitor a cluster and browse its objects in a live terminal dashboard.';
@@ -24,7 +29,10 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
 
   async run(): Promise<void> {
     const [text = ''] = await this.given();
-    const { admin, alias } = await this.target(text);
+    const { alias, bucket, key } = this.server(text);
+    // `given` chooses the node only for an alias without a bucket.
+    if (bucket !== '') await this.chooseNode(alias);
+    const { admin } = await this.target(text);
     if (this.flags.json || !this.terminal.isTty || process.stdin.isTTY !== true || process.env['TERM'] === 'dumb') {
       throw new Failure(
         'The dashboard requires an interactive terminal.',
@@ -32,7 +40,6 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
       );
     }
     // Report an unreachable server before taking over the screen. Later outages are waited out.
-    const { bucket, key } = this.server(text);
     const prefix = key.replace(/[^/]$/, '$&/');
     const { signal } = this;
     const adminFailure = await admin.info(signal).then(
@@ -52,17 +59,45 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
       },
     );
     const { runDashboard } = await import('../src/cli/dashboard/index.js');
-    const end = await runDashboard({
-      admin,
-      alias,
-      path: bucket && `${bucket}/${prefix}`,
-      adminFailure,
-      hasColour: this.terminal.hasColour,
-      signal: this.signal,
-      onInterrupt: (cleanup) => this.onInterrupt(cleanup),
-    });
+    const show = async (): ReturnType<typeof runDashboard> => {
+      const { admin: current } = await this.target(text);
+      const { url } = current.s3.alias;
+      const closed = new AbortController();
+      const stop = AbortSignal.any([signal, closed.signal]);
+      let isNodeLost = false;
+      void this.#untilNodeIsReplaceable(alias, stop).then(
+        () => {
+          isNodeLost = true;
+          closed.abort();
+        },
+        // The dashboard itself shows why it has no data.
+        () => undefined,
+      );
+      const end = await runDashboard({
+        admin: current,
+        alias,
+        node: url === this.session.aliases.find(alias)?.url ? undefined : new URL(url).host,
+        path: bucket && `${bucket}/${prefix}`,
+        adminFailure,
+        hasColour: this.terminal.hasColour,
+        signal: stop,
+        onInterrupt: (cleanup) => this.onInterrupt(cleanup),
+      }).finally(() => closed.abort());
+      if (!isNodeLost || end !== 'interrupted' || signal.aborted) return end;
+      await this.chooseNode(alias);
+      return show();
+    };
+    const end = await show();
     if (end === 'interrupted') process.exitCode = EXIT.interrupted;
     // On a normal exit Node restores the terminal modes, and aborts if the terminal is gone.
     if (end === 'hung-up') process.kill(process.pid, 'SIGHUP');
+  }
+
+  /** Resolves once the node in use is down and another one can report. Rejects when `signal` aborts. */
+  async #untilNodeIsReplaceable(name: string, signal: AbortSignal): Promise<void> {
+    const { findOtherNode } = await loadFailover();
+    const alias = this.session.aliases.find(name);
+    do await sleep(NODE_CHECK_MS, undefined, { signal });
+    while (alias === undefined || (await findOtherNode(this.session, alias, signal))?.url === undefined);
   }
 }

@@ -53,13 +53,16 @@ export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
       process.exitCode = CLUSTER_EXIT[state.health];
       if (!this.flags.watch) return;
       await sleep(this.flags.interval * 1000, undefined, { signal: this.signal });
+      // A request to a frozen node would wait for minutes.
+      if (!this.flags.local) await this.chooseNode(alias);
     }
   }
 
   async #serverLook(target: string): Promise<() => Promise<ClusterState>> {
-    const { admin } = await this.target(target);
+    const { alias } = this.server(target);
     const { clusterState, detailSignal } = await loadCluster();
-    return async () => {
+    const look = async (): Promise<ClusterState> => {
+      const { admin } = await this.target(target);
       const requested = admin.info(this.signal);
       const details = detailSignal(requested, this.signal);
       const [info, storage, background] = await Promise.all([
@@ -72,6 +75,13 @@ export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
       ]);
       return clusterState({ info, storage, background, nowMs: Date.now() });
     };
+    if (!this.flags.watch) return look;
+    // A node can fail during a refresh.
+    return () =>
+      look().catch(async (error: unknown) => {
+        if (await this.chooseNode(alias)) return look();
+        throw error;
+      });
   }
 
   async #localLook(folders: readonly string[]): Promise<() => Promise<ClusterState>> {

@@ -1,6 +1,6 @@
-import { inspectFormats } from '../../src/cli/offline/index.js';
+import { inspectFormats, type FormatReport } from '../../src/cli/offline/index.js';
 import {
-  argument,
+  defaultAlias,
   EXIT,
   FormatCommand,
   formatFlags,
@@ -16,11 +16,16 @@ export default class FormatInspect extends FormatCommand<typeof FormatInspect> {
     'command is read-only and needs no server for directories.\n' +
     'Specify a local directory, a remote directory (user@host:/path or ssh://user@host:22/path), or a running ' +
     'server (ALIAS or http://host:9000), which reports all of its drives.\n' +
-    'For a server without an alias, credentials are read from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD. An SSH ' +
+    'For a server without an alias, credentials are read from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD, or else from ' +
+    "the environment file of this node's service. An SSH " +
     'password is read from MTS_SSH_PASSWORD.\n' +
     'Exit status: 0 all drives agree and none is missing, 1 otherwise.';
   static override args = {
-    drive: argument('directory, user@host:/path, ALIAS or URL; /data{1...4} expands to four drives', 'list'),
+    drive: defaultAlias(
+      ['timeout'],
+      'directory, user@host:/path, ALIAS or URL; /data{1...4} expands to four drives',
+      'optional list',
+    ),
   };
   static override flags = formatFlags;
   static override examples = [
@@ -43,11 +48,21 @@ export default class FormatInspect extends FormatCommand<typeof FormatInspect> {
   ];
 
   async run(): Promise<void> {
-    const report = await inspectFormats(await this.given(), this.access(this.flags));
+    const report = await this.#inspect(await this.given());
     this.say(
       formatReportObject(report),
       this.flags.json ? undefined : await formatReportText(report, this.paint, this.terminal.columns),
     );
     if (!report.isWhole) this.exit(EXIT.failed);
+  }
+
+  /** If no node of this machine's service can report, its own drives can still be read. */
+  async #inspect(locations: readonly string[]): Promise<FormatReport> {
+    const report = await inspectFormats(locations, this.access(this.flags));
+    const alias = locations.length === 1 ? this.session.aliases.find(locations[0] ?? '') : undefined;
+    const folders = (alias && this.session.serviceOf(alias)?.folders) ?? [];
+    if (folders.length === 0 || report.pools.length > 0) return report;
+    this.warnOf(`Only the drives of this machine are shown: ${report.drives[0]?.remark}.`);
+    return inspectFormats(folders);
   }
 }

@@ -26,10 +26,11 @@ export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
     'candidates and writes nothing.\n\n' +
     "Without DRIVE, the command finds this machine's empty drives in the layout of the peer. It creates no directory, " +
     'and asks for the drives if one is missing, has other contents or may not be mounted.\n\n' +
-    'A peer (--from) is a HOST (tried on port 9000, then over SSH), an ALIAS, http://host:9000, user@host[:port]:/path ' +
+    "A peer (--from) is a HOST (tried on the port of this machine's service or 9000, then over SSH), an ALIAS, http://host:9000, user@host[:port]:/path " +
     "or a local directory. Over SSH, a host's drives are taken from MINIO_VOLUMES in /etc/default/minio, from " +
     'its systemd unit file or from --layout.\n' +
-    'For a server without an alias, credentials are read from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD. An SSH ' +
+    'For a server without an alias, credentials are read from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD, or else from ' +
+    "this machine's /etc/default/minio or /etc/default/mts. An SSH " +
     'password is read from MTS_SSH_PASSWORD. The SSH host key must be in known_hosts.\n\n' +
     'Procedure:\n' +
     '  1. Stop the local server, and mount the new drives at their old paths.\n' +
@@ -91,7 +92,7 @@ export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
       drives,
       from,
       slots: slot,
-      layout: await layoutArguments(layout),
+      layout: layoutArguments(layout),
       host,
       access: this.access(this.flags),
       environment: process.env,
@@ -128,8 +129,7 @@ function nextSteps(
     backup === undefined ? [] : [`Backup of the replaced file: ${backup}`],
   );
   const healing = plan.drives.every(({ hasTracker, isDone }) => hasTracker || isDone)
-    ? 'Restart the server. The drive is marked for healing; monitor progress with `mts cluster status --watch ' +
-      'ALIAS`.'
+    ? 'Restart the server. The drive is marked for healing; monitor progress with `mts cluster status --watch`.'
     : 'Not every drive is marked for healing: the format is too old for that, or the set needs the data on these ' +
       'drives. Restart the server, then run `mts admin heal --recursive ALIAS` (or `mc admin heal -r`). Until ' +
       'then, such a drive is reported as healthy even if data is missing.';

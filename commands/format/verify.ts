@@ -44,7 +44,7 @@ export default class FormatVerify extends FormatCommand<typeof FormatVerify> {
 
   async run(): Promise<void> {
     const layout = this.flags.layout ?? [];
-    const given = layout.length > 0 ? await layoutArguments(layout) : await this.given();
+    const given = layout.length > 0 ? layoutArguments(layout) : await this.given();
     const args = await completeArguments(given, process.env);
     const seen = await inspectLocations(this.flags.from ?? [], this.access(this.flags, args));
     const report = await verifyLayout({

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { setupInFiles } from '../../src/cli/offline/format/server-setup.js';
+import { findServiceFile } from '../../src/shared/service/index.js';
 import { splitWords } from '../../src/server/main/settings/index.js';
 
 const root = join(import.meta.dirname, '../..');
@@ -52,7 +52,7 @@ describe('the systemd unit', () => {
   it('has settings that the server and format rebuild read', async () => {
     const settings = readFileSync(deploy('mts.default'), 'utf8');
     const volumes = ['http://node{1...3}:9000/mnt/drive{1...2}'];
-    expect((await setupInFiles(() => Promise.resolve(settings)))?.drives).toEqual(volumes);
+    expect((await findServiceFile(() => Promise.resolve(Buffer.from(settings))))?.drives).toEqual(volumes);
     const value = (name: string): string | undefined => new RegExp(`^${name}=["'](.*)["']$`, 'm').exec(settings)?.[1];
     expect(splitWords(value('MINIO_VOLUMES'))).toEqual(volumes);
     expect(splitWords(value('MINIO_OPTS'))).toEqual(['--address', ':9000']);

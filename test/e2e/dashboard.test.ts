@@ -106,18 +106,26 @@ describe('the dashboard', () => {
     },
   );
 
-  it('reports a lost connection, and resumes when the server returns', { tags: ['soak', 'long'] }, async () => {
-    using terminal = open(80, 24, { machine: 3 });
-    await terminal.shows(/6 drives online, 0 drives offline/);
-    await cluster.node(3).kill();
-    await terminal.shows([
-      /SERVER LOST/,
-      /http:\/\/[\d.:]+: connection refused\. Retrying; data is from/,
-      /Drives \(6\)/,
-    ]);
-    await cluster.node(3).start();
-    await terminal.shows(/^ mts prod +HEALTHY +6 drives online, 0 drives offline, EC:3 +\d\d:/m);
-  });
+  it(
+    'continues on another node, reports the loss of all nodes, and resumes when they return',
+    { tags: ['long'] },
+    async () => {
+      using terminal = open(80, 24, { machine: 3 });
+      await terminal.shows(/6 drives online, 0 drives offline/);
+      await cluster.node(3).kill();
+      await terminal.shows(/^ mts prod via 127\.0\.0\.1:\d+ +DEGRADED/m);
+      await Promise.all([cluster.node(1).kill(), cluster.node(2).kill()]);
+      await terminal.shows([
+        /SERVER LOST/,
+        /http:\/\/[\d.:]+: connection refused\. Retrying; data is from/,
+        /Drives \(6\)/,
+      ]);
+      await cluster.startAll();
+      await terminal.shows(/^ mts prod .*HEALTHY +6 drives online/m);
+      terminal.signal('SIGTERM');
+      expectRestored(terminal, await terminal.shows(/ended \d+[^]*echo/), 143);
+    },
+  );
 
   it.each([
     ['SIGTERM', 143],

@@ -31,6 +31,8 @@ export default class AdminPrometheusGenerate extends AdminCommand<typeof AdminPr
     },
   ];
 
+  protected override readonly failsOver = false;
+
   async run(): Promise<void> {
     const [text = '', type] = await this.given();
     const choice = chooseMetrics(type, this.flags);

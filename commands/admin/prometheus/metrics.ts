@@ -22,6 +22,8 @@ export default class AdminPrometheusMetrics extends AdminCommand<typeof AdminPro
     },
   ];
 
+  protected override readonly failsOver = false;
+
   async run(): Promise<void> {
     const [text = '', type] = await this.given();
     const { endpoint } = chooseMetrics(type, this.flags);

@@ -19,6 +19,8 @@ const STOP_HEALS_LIMIT_MS = 5000;
 export interface DashboardOptions {
   readonly admin: Admin;
   readonly alias: string;
+  /** The node that stands in for that of the alias, if any. */
+  readonly node: string | undefined;
   /** `BUCKET/PREFIX/` to open in the browser; empty for none. */
   readonly path: string;
   /** Why the admin API is unavailable; empty if it is available. */
@@ -98,7 +100,11 @@ class DashboardRun {
 
   constructor(options: DashboardOptions, value: State['value']) {
     this.#options = options;
-    this.#state = { ...initialState(options.alias, sizeOf(process.stdout), value), adminFailure: options.adminFailure };
+    this.#state = {
+      ...initialState(options.alias, sizeOf(process.stdout), value),
+      adminFailure: options.adminFailure,
+      node: options.node,
+    };
     this.#folders = new Folders(options.admin.s3, (folder) => this.dispatch({ kind: 'folder', folder }));
     this.heals = new Heals(options.admin, (job) => this.dispatch({ kind: 'heal', job }));
     this.ended = new Promise((resolve, reject) => {

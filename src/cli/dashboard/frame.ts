@@ -109,7 +109,7 @@ function titled(
 function headerLines(state: State): Line[] {
   const { alias, columns, value } = state;
   const { cluster, failure, atMs } = value;
-  const name = span(` mts ${alias} `, 'chosen');
+  const name = span(` mts ${alias} ${state.node === undefined ? '' : `via ${state.node} `}`, 'chosen');
   if (state.adminFailure !== '')
     return [
       [name, span(' Buckets and objects')],

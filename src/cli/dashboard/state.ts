@@ -56,6 +56,8 @@ export type Prompt = { readonly kind: 'heal'; readonly target: HealTarget } | { 
 
 export interface State {
   readonly alias: string;
+  /** The node that stands in for that of the alias, if any. */
+  readonly node?: string | undefined;
   readonly columns: number;
   readonly rows: number;
   readonly value: DashboardValue;

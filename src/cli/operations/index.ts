@@ -3,7 +3,10 @@
  * configuration and cluster status. It reaches servers only through `client` and prints nothing. Large parts are loaded
  * on demand, so that small commands start quickly.
  */
-export { defaultConfigDir } from './session/alias-config.js';
+export { defaultConfigDir, SERVICE_ALIAS } from './session/alias-config.js';
+export type { LocalService } from './session/local-service.js';
+export const loadFailover = () => import('./session/failover.js');
+export const loadKnownNodes = () => import('./session/known-nodes.js');
 export { contentsOf, emptyBucket, isBucketEmpty, removeEmptiedBucket } from './buckets/empty-bucket.js';
 export { FirstLines } from './objects/first-lines.js';
 export { isFolderObject, kindOf, list, type Listed, type ListingOptions } from './objects/list.js';

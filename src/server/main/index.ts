@@ -4,6 +4,6 @@
  */
 export { runServer } from './process/run-server.js';
 export { findServers, refuseRunningMinio } from './running/find-servers.js';
-export { serverSetup, variablesIn, type ServerSetup } from './running/server-setup.js';
+export { serverSetup, type ServerSetup } from './running/server-setup.js';
 export { givenVariables, withFiles, wordsOf } from './settings/index.js';
 export { startServer, type RunningServer, type StartServerOptions } from './start-server.js';

@@ -244,6 +244,20 @@ const NETWORK_WORDS: Readonly<Record<string, string>> = {
   ERR_TLS_CERT_ALTNAME_INVALID: 'the certificate does not match the host name',
 };
 
+const NODE_DOWN = new Set([
+  'ECONNREFUSED',
+  'ECONNRESET',
+  'EHOSTUNREACH',
+  'ENETUNREACH',
+  'ETIMEDOUT',
+  'ENOTFOUND',
+  'EAI_AGAIN',
+]);
+
+/** True if the server cannot be reached, as opposed to one that is reached but not trusted. */
+export const isNodeDown = (error: unknown): error is ConnectionError =>
+  error instanceof ConnectionError && NODE_DOWN.has(error.code);
+
 /** The error for an http:// URL of a server that requires TLS. */
 export const requiresTls = ({ host }: URL): ConnectionError =>
   new ConnectionError(

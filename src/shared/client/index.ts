@@ -9,7 +9,7 @@ export { silenceSdk } from './amazon.js';
 export { chunksOf, readBytes, readText } from './body.js';
 export { getBucketDocument, putBucketDocument } from './bucket-documents.js';
 export { Encryption, customerKeyHeaders, parseCustomerKey } from './encryption.js';
-export { ConnectionError, isS3Error, isUnknownAdminCall, isUnsupported, S3Error } from './errors.js';
+export { ConnectionError, isNodeDown, isS3Error, isUnknownAdminCall, isUnsupported, S3Error } from './errors.js';
 export { compositeEtag, isEtagMd5, md5OfEtag } from './etag.js';
 export { knownSize, knownTime } from './object-response.js';
 export { md5Header, S3 } from './s3.js';

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import Server from '../../../commands/server.js';
-import { setupInFiles } from '../../../src/cli/offline/format/server-setup.js';
 import { inspectFormats } from '../../../src/cli/offline/index.js';
 import { Session } from '../../../src/cli/operations/index.js';
 import { serverSetup } from '../../../src/server/main/index.js';
 import { openServer } from '../../../src/server/main/server.js';
 import { silentLog } from '../../../src/shared/base/index.js';
+import { findServiceFile } from '../../../src/shared/service/index.js';
 import { one } from '../../support/fixtures/test-certificates.js';
 import { temporaryFolder } from '../../support/folders.js';
 
@@ -25,7 +25,9 @@ it.each([
   '[Service]\nExecStart=/bin/minio server --certs-dir /certs \\\n  /a /b',
   'Environment="MINIO_VOLUMES=/a /b" OTHER=/c\nExecStart=/bin/minio server $MINIO_OPTS $MINIO_VOLUMES',
 ])('finds the drives in %j', async (text) => {
-  const setup = await setupInFiles((path) => Promise.resolve(path === '/more' ? 'MINIO_ENDPOINTS=/a /b' : text));
+  const setup = await findServiceFile((path) =>
+    Promise.resolve(Buffer.from(path === '/more' ? 'MINIO_ENDPOINTS=/a /b' : text)),
+  );
   expect(setup?.drives).toEqual(['/a', '/b']);
 });
 

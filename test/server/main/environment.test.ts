@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { driveArguments, rootKeys, withFiles } from '../../../src/server/main/settings/index.js';
-import { splitWords } from '../../../src/server/main/settings/words.js';
+import { splitWords } from '../../../src/shared/service/words.js';
 
 let folder: string;
 beforeAll(() => {

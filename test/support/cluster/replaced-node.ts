@@ -1,6 +1,6 @@
 /** The repair of a replaced node with three commands, on hosts that all have their drives at the same paths. Needs root. */
 import { execFile } from 'node:child_process';
-import { mkdirSync, readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
 
@@ -29,29 +29,40 @@ export async function repairReplacedNode(minio?: string): Promise<void> {
     mkdirSync(folder, { recursive: true });
   const args = cluster.nodes.flatMap(({ url }) => [`${url}${shared}/e1`, `${url}${shared}/e2`]);
   // `ip netns exec` gives each program a mount namespace of its own.
-  const mounting = (node: TestNode): string[] => [
+  const binding = (from: string, to: string): string[] => [
     'sh',
     '-c',
     'mount --bind "$0" "$1" && shift && exec "$@"',
-    dirname(node.drive(1)),
-    shared,
+    from,
+    to,
   ];
+  const mounting = (node: TestNode): string[] => binding(dirname(node.drive(1)), shared);
   const launch = (node: TestNode): void => node.launch({ args, before: mounting(node) });
   const waitFor = <T>(what: string, condition: () => Promise<T | false> | T | false): Promise<T> =>
     until(condition, what, { limitMs: LIMIT_MS, details: () => cluster.output });
-  const typed = (line: string): Promise<CommandOutput> => {
+  const defaults = join(cluster.root, 'default');
+  mkdirSync(defaults);
+  /** Runs a command on the replaced machine, which has no alias. With an answer, the command has a terminal. */
+  const typed = (line: string, answer?: string): Promise<CommandOutput> => {
+    const command = [process.execPath, MTS, ...line.split(' ')];
     const [program = '', ...words] = [
       ...cluster.hosts.on(replaced.machine),
+      ...binding(defaults, '/etc/default'),
       ...mounting(replaced),
-      process.execPath,
-      MTS,
-      ...line.split(' '),
+      ...(answer === undefined
+        ? command
+        : ['script', '-qefc', command.map((word) => `'${word}'`).join(' '), '/dev/null']),
     ];
-    const env = { PATH: process.env['PATH'], HOME: cluster.root };
+    const env = { PATH: process.env['PATH'], HOME: cluster.root, TERM: 'xterm', NO_COLOR: '1' };
     return new Promise((resolve) => {
-      execFile(program, words, { env }, (error, stdout, stderr) =>
+      const child = execFile(program, words, { env }, (error, stdout, stderr) =>
         resolve({ code: Number(error?.code ?? 0), stdout, stderr }),
       );
+      child.stdout?.on('data', function confirm(text: string) {
+        if (!text.includes('(y/N)')) return;
+        child.stdout?.off('data', confirm);
+        child.stdin?.write(`${answer}\r`);
+      });
     });
   };
   const statusIs = (code: number, phrase: string): Promise<boolean> =>
@@ -69,7 +80,6 @@ export async function repairReplacedNode(minio?: string): Promise<void> {
     ),
   );
   await put(peer, 'key', LARGE);
-  expect(await typed(`alias set prod ${peer.url} ${ACCESS_KEY} ${SECRET_KEY}`)).toMatchObject({ code: 0 });
   const identities = (): unknown[] =>
     replaced.drives.map((drive): unknown => JSON.parse(readFileSync(formatFile(drive), 'utf8')));
   const before = identities();
@@ -78,18 +88,51 @@ export async function repairReplacedNode(minio?: string): Promise<void> {
   await replaced.kill();
   for (const drive of [1, 2]) replaced.empty(drive);
 
+  // The restored file, as an editor on Windows saves it.
+  const settings = [
+    '\uFEFF# MinIO',
+    `MINIO_VOLUMES="${args.join(' ')}"`,
+    `export MINIO_ROOT_USER=${ACCESS_KEY}`,
+    `MINIO_ROOT_PASSWORD='${SECRET_KEY}'`,
+  ];
+  writeFileSync(join(defaults, 'minio'), `${settings.join('\r\n')}\r\n`);
+
   await statusIs(1, '4 drives online, 2 drives offline');
   expect(await typed('admin heal')).toMatchObject({
     stdout: expect.stringContaining(replaced.host) as string,
-    stderr: `mts: Using \`prod\` (${peer.url}), the only alias.\n`,
+    stderr:
+      `mts: Using \`@here\` (${replaced.url}) from /etc/default/minio.\n` +
+      `mts: ${replaced.url} did not answer (connection refused). This report is from ${peer.url}.\n`,
   });
-  expect(await typed(`format rebuild --from ${peer.host} --yes`)).toMatchObject({ code: 0, stderr: '' });
+  expect((await typed('format inspect')).stdout).toContain(other.host);
+  expect((await typed('doctor')).stdout).toContain(replaced.host);
+  expect((await typed('admin heal -r @here')).stderr).toMatch(/Unable to start healing.*connection refused/);
+  const rebuilt = await typed(`format rebuild --from ${peer.host}`, 'y');
+  expect(rebuilt.stdout).toMatch(/root credentials from \/etc\/default\/minio[^]*\/e2[^]*Write these 2 identities\?/);
+  expect(rebuilt.code).toBe(0);
   expect(identities()).toEqual(before);
 
   launch(replaced);
   await waitFor('the object is healed', () => [1, 2].every((drive) => replaced.has(drive, 'test1/key/xl.meta')));
   await statusIs(0, '6 drives online');
   expect(await typed('admin heal')).toMatchObject({ code: 0 });
+  expect(await typed('admin heal -r @here/test1')).toMatchObject({ code: 0 });
+  for (const mistake of ['@here/tset1', '--dry-run @here/tset1', '--pool 2 @here/test1']) {
+    const { code, stdout, stderr } = await typed(`admin heal -r ${mistake}`);
+    expect([code, stdout + stderr], mistake).toEqual([1, expect.stringContaining('does not exist')]);
+  }
+  expect(await typed('admin heal --force-stop @here/test1')).toMatchObject({ code: 0 });
+
+  expect(await typed(`alias set prod ${other.url} ${ACCESS_KEY} ${SECRET_KEY}`)).toMatchObject({ code: 0 });
+  expect((await typed('cluster status')).stderr).toBe(`mts: Using \`prod\` (${other.url}), the only alias.\n`);
   await other.kill();
   expect((await get(replaced, 'key')).equals(LARGE)).toBe(true);
+  await statusIs(1, '4 drives online, 2 drives offline');
+
+  await Promise.all([peer.kill(), replaced.kill()]);
+  const alone = await typed('format inspect @here');
+  expect([alone.stderr, alone.stdout]).toEqual([
+    expect.stringContaining('Only the drives of this machine'),
+    expect.stringContaining(`${shared}/e2`),
+  ]);
 }

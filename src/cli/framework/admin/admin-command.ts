@@ -10,8 +10,9 @@ import {
   type Identities,
   type PeerWait,
   type S3,
+  type ServerInfo,
 } from '../../../shared/client/index.js';
-import type { LocationUse, RemoteLocation } from '../../operations/index.js';
+import { loadFailover, loadKnownNodes, type LocationUse, type RemoteLocation } from '../../operations/index.js';
 import { MtsCommand } from '../command/command.js';
 import { Failure } from '../command/failure.js';
 import { unknownAlias } from '../command/unknown-alias.js';
@@ -33,6 +34,30 @@ export abstract class AdminCommand<T extends typeof Command> extends MtsCommand<
   protected readonly noteDisabled = (target: string): void =>
     this.note({ status: 'success', disabled: target }, `${target} stays disabled; add enable=on to enable it.`);
 
+  /** False for a report on the alias's own node, which no other node can give. */
+  protected readonly failsOver: boolean = true;
+
+  /** A report on a whole server also chooses its node. With a bucket after the alias, `admin heal` is no report. */
+  protected override async given(...limits: [least?: number, most?: number]): Promise<string[]> {
+    const given = await super.given(...limits);
+    const [first = '', ...more] = given;
+    if (this.isReport && this.failsOver && more.length === 0) await this.chooseNode(first.replace(/\/$/, ''));
+    return given;
+  }
+
+  /**
+   * Only for reports: sends the requests for an alias to another node if the current one is down, and says so. Returns true
+   * if the node has changed. Ignores any text that is not just an alias.
+   */
+  protected async chooseNode(name: string): Promise<boolean> {
+    const alias = this.session.aliases.find(name);
+    const chosen = alias && (await (await loadFailover()).findOtherNode(this.session, alias, this.signal));
+    if (alias === undefined || chosen === undefined) return false;
+    if (chosen.url !== undefined) this.session.useNode(alias, chosen.url);
+    this.sayChoice('node', { alias: name, node: chosen.url }, chosen.notice);
+    return chosen.url !== undefined;
+  }
+
   /** For calls that wait until the peers of a MinIO site have a user's policies. */
   protected get peerWait(): PeerWait {
     return { signal: this.signal, notify: (message) => this.note({ type: 'warning', message }, `mts: ${message}`) };
@@ -42,7 +67,13 @@ export abstract class AdminCommand<T extends typeof Command> extends MtsCommand<
   protected async target(text: string, use: LocationUse = 'look'): Promise<AdminTarget> {
     const { s3, alias, bucket, key } = this.server(text, use);
     const { Admin: AdminClient } = await loadAdmin();
-    return { admin: new AdminClient(s3), alias, path: key === '' ? bucket : `${bucket}/${key}` };
+    const { aliases } = this.session;
+    const configured = aliases.find(alias);
+    const { rememberNodes } = await loadKnownNodes();
+    const onInfo = (info: ServerInfo): void => {
+      if (configured !== undefined && configured !== aliases.service) rememberNodes(aliases.dir, configured, info);
+    };
+    return { admin: new AdminClient(s3, onInfo), alias, path: key === '' ? bucket : `${bucket}/${key}` };
   }
 
   /** The IAM client for that server. */

@@ -6,7 +6,7 @@ import { setMaxListeners } from 'node:events';
 import { Command, type Interfaces } from '@oclif/core';
 import { lastValues, lenient, spellValues, UsageError, withLimit, type Confirmed } from '../../../shared/base/index.js';
 import type { Encryption, S3Options } from '../../../shared/client/index.js';
-import { defaultConfigDir, Session, type Location, type LocationUse } from '../../operations/index.js';
+import { defaultConfigDir, SERVICE_ALIAS, Session, type Location, type LocationUse } from '../../operations/index.js';
 import { standardOutput } from '../../../shared/platform/index.js';
 import type { CommandLine } from './command-line.js';
 import { confirmShown, type Confirmation } from './confirmation.js';
@@ -44,8 +44,8 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   readonly #interrupt = new AbortController();
   readonly #cleanups = new Set<() => Promise<void>>();
   #arguments: string[] = [];
-  /** Names the alias if the user did not. */
-  #sayAlias: (() => void) | undefined;
+  /** What has been said about the alias and the node, if the user did not choose them. */
+  readonly #choices = new Map<'alias' | 'node', () => void>();
   #givenFlags: readonly { readonly flag: string; readonly input: string }[] = [];
 
   /** Aborted by Ctrl-C and SIGTERM. */
@@ -84,6 +84,10 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     this.#output.hasColors = this.terminal.hasColour && !this.flags.json;
     this.paint = await loadPalette(this.#output.hasColors);
     this.session = new Session(this.#sessionOptions());
+    if (this.#arguments.some((text) => text.split('/')[0] === SERVICE_ALIAS)) {
+      const { name, notice } = await (await import('./default-alias.js')).requireService(this.session);
+      this.sayChoice('alias', { alias: name }, notice);
+    }
   }
 
   protected get failureCode(): number {
@@ -104,14 +108,24 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     const count = this.#arguments.length;
     if (count >= least && count <= most) return this.#arguments;
     const { argumentError, usageLines } = await import('./usage.js');
-    const ownFlags = this.#givenFlags.map(({ flag }) => flag).filter((flag) => !(flag in globalFlags));
-    if (count > 0 || !takesDefaultAlias(this.ctor.args, ownFlags))
-      throw argumentError(this.words, this.ctor, { count, least, most });
+    if (count > 0 || !this.isReport) throw argumentError(this.words, this.ctor, { count, least, most });
     const { chooseAlias } = await import('./default-alias.js');
-    const { name, notice } = chooseAlias(this.words, this.session.aliases, usageLines(this.words, this.ctor));
-    this.#sayAlias = () => this.note({ type: 'info', alias: name, message: notice }, `mts: ${notice}`);
-    this.#sayAlias();
+    const { name, notice } = await chooseAlias(this.words, this.session, usageLines(this.words, this.ctor));
+    this.sayChoice('alias', { alias: name }, notice);
     return (this.#arguments = [name]);
+  }
+
+  /** True if the command declares a default alias, and none of the given flags changes anything. */
+  protected get isReport(): boolean {
+    const ownFlags = this.#givenFlags.map(({ flag }) => flag).filter((flag) => !(flag in globalFlags));
+    return takesDefaultAlias(this.ctor.args, ownFlags);
+  }
+
+  /** Names what the user did not choose, on standard error. `replaceScreen` repeats the latest message of each kind. */
+  protected sayChoice(kind: 'alias' | 'node', fields: object, message: string): void {
+    const say = (): void => this.note({ type: 'info', ...fields, message }, `mts: ${message}`);
+    this.#choices.set(kind, say);
+    say();
   }
 
   /** Like `given`, for commands that would treat an empty argument as an omitted one and apply to something else. */
@@ -181,7 +195,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   /** Clears the terminal and prints `text` at its top. */
   protected replaceScreen(text: string): void {
     process.stdout.write('\u001b[H\u001b[2J');
-    this.#sayAlias?.();
+    for (const say of this.#choices.values()) say();
     this.print(text);
   }
 

@@ -1,16 +1,22 @@
 /** The alias of a reporting command whose user named none. */
-import type { Session } from '../../operations/index.js';
+import { UsageError } from '../../../shared/base/index.js';
+import { SERVICE_ALIAS, type LocalService, type Session } from '../../operations/index.js';
 import { ArgumentError } from './positionals.js';
 
 const LISTED_MAX = 20;
 
-/** Throws an ArgumentError unless MTS_ALIAS names an alias, or the user has configured exactly one. */
-export function chooseAlias(
+/**
+ * The alias that MTS_ALIAS names, else the only configured one, else that of this machine's service. Throws an
+ * ArgumentError if there is none.
+ */
+export async function chooseAlias(
   words: string,
-  aliases: Session['aliases'],
+  session: Session,
   usage: readonly string[],
-): { readonly name: string; readonly notice: string } {
+): Promise<{ readonly name: string; readonly notice: string }> {
+  const { aliases } = session;
   const wanted = process.env['MTS_ALIAS'] ?? '';
+  if (wanted === SERVICE_ALIAS) return requireService(session);
   // A path is no alias. Passed on, it would select a local directory, or a bucket for `admin heal` to heal.
   const named = aliases.find(wanted);
   if (named !== undefined)
@@ -19,13 +25,30 @@ export function chooseAlias(
   const [first] = configured;
   if (wanted === '' && first !== undefined && configured.length === 1)
     return { name: first.name, notice: `Using \`${first.name}\` (${first.url}), the only alias.` };
+  const service = wanted === '' ? await session.loadService() : undefined;
+  if (service !== undefined) return chosen(service);
   const names = configured.slice(0, LISTED_MAX).map(({ name }) => name);
   const more = configured.length > names.length ? ` and ${configured.length - names.length} more` : '';
   const hint =
     first === undefined
-      ? 'No alias is configured: add one with `mts alias set NAME URL`.'
+      ? 'No alias is configured: add one with `mts alias set NAME URL`, or run the command as root on a node.'
       : `Specify one, or set MTS_ALIAS to one: ${names.join(', ')}${more}.`;
   // The value is not quoted if it may be a URL with credentials.
   const value = wanted.includes('@') ? 'The value of MTS_ALIAS' : `\`${wanted}\` in MTS_ALIAS`;
   throw new ArgumentError(wanted === '' ? `\`${words}\` needs an alias.` : `${value} is not an alias.`, hint, usage);
 }
+
+/** Defines the service's alias, which the user has named. Throws a UsageError if this machine has no readable service file. */
+export async function requireService(session: Session): Promise<ReturnType<typeof chosen>> {
+  const service = await session.loadService();
+  if (service !== undefined) return chosen(service);
+  throw new UsageError(
+    `\`${SERVICE_ALIAS}\` needs a readable /etc/default/mts or /etc/default/minio that sets MINIO_VOLUMES.`,
+    'Run the command as root on a node, or specify an alias.',
+  );
+}
+
+const chosen = ({ alias: { name, url, source } }: LocalService) => ({
+  name,
+  notice: `Using \`${name}\` (${url}) from ${source}.`,
+});

@@ -1,6 +1,6 @@
 /** Failure output: one sentence on stderr, or mc's error object on stdout. */
 import { UsageError } from '../../../shared/base/index.js';
-import { ConnectionError, S3Error } from '../../../shared/client/index.js';
+import { ConnectionError, isNodeDown, S3Error } from '../../../shared/client/index.js';
 
 /** What failed, as a sentence, and why. Commands throw it, or report it and continue with the next item. */
 export class Failure extends Error {
@@ -17,11 +17,9 @@ export const failWith =
     throw new Failure(what, error);
   };
 
-const NODE_DOWN = new Set(['ECONNREFUSED', 'ECONNRESET', 'EHOSTUNREACH', 'ENETUNREACH', 'ETIMEDOUT']);
-
 /** For a report that any node of a cluster can give: names the next step if the alias's own node is down. */
 export function statusFailure(what: string, error: unknown): Failure {
-  if (!(error instanceof ConnectionError) || !NODE_DOWN.has(error.code)) return new Failure(what, error);
+  if (!isNodeDown(error)) return new Failure(what, error);
   const step = 'Start that node, or point an alias at another node with `mts alias set`';
   return new Failure(what, new ConnectionError(`${error.message}. ${step}`, error.code, error.cause));
 }

@@ -28,7 +28,7 @@ export function defaultAlias(
   description = 'ALIAS',
   count: 'optional' | 'optional list' = 'optional',
 ): Interfaces.ArgInput[string] {
-  const declared = argument(`${description} [default: MTS_ALIAS, or the only alias]`, count);
+  const declared = argument(`${description} [default: MTS_ALIAS, the only alias, or this node's service]`, count);
   REPORTING_FLAGS.set(declared, reportingFlags);
   return declared;
 }

@@ -56,7 +56,10 @@ export function argumentError(
   const meanings = missing.map(
     ({ name, declared }) => `  ${name.padEnd(width)}  ${declared.description?.replace(/ \[default: .*/, '')}`,
   );
-  const hint = count === 0 && takesDefaultAlias(command.args, []) ? 'With these flags, it has no default.' : undefined;
+  const hint =
+    count === 0 && takesDefaultAlias(command.args, [])
+      ? 'With these flags, it has no default; on a node, you can specify `@here`.'
+      : undefined;
   return new ArgumentError(`\`${words}\` needs ${names}.`, hint, [...meanings, ...usage]);
 }
 

@@ -2,7 +2,10 @@
 import { Flags, type Command } from '@oclif/core';
 import { UsageError } from '../../../shared/base/index.js';
 import type { SourceAccess } from '../../offline/index.js';
-import { MtsCommand, type FlagValues } from '../command/command.js';
+import type { LocalService } from '../../operations/index.js';
+import { failureSentence } from '../command/failure.js';
+import { AdminCommand } from '../admin/admin-command.js';
+import type { FlagValues } from '../command/command.js';
 
 export const formatFlags = {
   'ssh-key': Flags.string({
@@ -19,7 +22,9 @@ export const formatFlags = {
   timeout: Flags.integer({ description: 'seconds to wait for a host to respond', default: 10, min: 1, max: 600 }),
 };
 
-export abstract class FormatCommand<T extends typeof Command> extends MtsCommand<T> {
+export abstract class FormatCommand<T extends typeof Command> extends AdminCommand<T> {
+  #service: Promise<LocalService | undefined> | undefined;
+
   /** Options for accessing remote drives. Throws a UsageError if only one of the root user and password is set. */
   protected access(flags: FlagValues<typeof formatFlags>, layout: readonly string[] = []): SourceAccess {
     const {
@@ -41,8 +46,20 @@ export abstract class FormatCommand<T extends typeof Command> extends MtsCommand
         timeoutMs: flags.timeout * 1000,
       },
       credentials: { accessKey: user ?? 'minioadmin', secretKey: secret ?? 'minioadmin' },
+      service: user === undefined ? () => (this.#service ??= this.#loadService()) : undefined,
       layout,
       signal: this.signal,
     };
+  }
+
+  /** An unusable file is only a warning, because the peer may still be read over SSH. */
+  async #loadService(): Promise<LocalService | undefined> {
+    const service = await this.session
+      .loadService()
+      .catch((error: unknown) => void this.warnOf(failureSentence(error)));
+    if (service === undefined) return undefined;
+    const message = `Using the root credentials from ${service.alias.source}.`;
+    this.note({ type: 'info', message }, `mts: ${message}`);
+    return service;
   }
 }

@@ -66,7 +66,7 @@ export async function seeServer(
     const reason = limit.aborted ? `no response within ${timeoutMs / 1000} s` : errorMessage(error);
     const hint = isS3Error(error, 'XMinioServerNotInitialized')
       ? 'it is still starting: use the credentials of its root user, or read its drives over SSH'
-      : 'credentials are read from the alias or from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD';
+      : "credentials are read from the alias or from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD, or else from the service's environment file";
     return { observations: [unseen(location, 'offline', `the server request failed: ${reason}; ${hint}`)] };
   }
 }

@@ -7,7 +7,8 @@ import { existsSync } from 'node:fs';
 import { connect } from 'node:tls';
 import { errorMessage, getOrInsert, UsageError } from '../../../shared/base/index.js';
 import type { Alias } from '../../../shared/client/index.js';
-import { loadSsh, type Session, type SshFiles, type SshOptions } from '../../operations/index.js';
+import { findServiceFile, SERVICE_FILE_BYTES_MAX } from '../../../shared/service/index.js';
+import { loadSsh, type LocalService, type Session, type SshFiles, type SshOptions } from '../../operations/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { systemHosts } from '../../../shared/net/index.js';
 import {
@@ -18,7 +19,6 @@ import {
   unseen,
   type FormatObservation,
 } from './observation.js';
-import { setupInFiles } from './server-setup.js';
 import { seeServer, type ReadCopies, type SeenByServer, type ServerAccess } from './server-source.js';
 
 export interface SourceAccess {
@@ -26,6 +26,8 @@ export interface SourceAccess {
   readonly ssh: SshOptions;
   /** Credentials for servers without an alias. */
   readonly credentials: { readonly accessKey: string; readonly secretKey: string };
+  /** This machine's service, whose credentials replace those. Called only if a server has no alias. */
+  readonly service?: (() => Promise<LocalService | undefined>) | undefined;
   /** The server's drive arguments, if known; they determine each host's drives. */
   readonly layout: readonly string[];
   readonly signal?: AbortSignal | undefined;
@@ -91,7 +93,7 @@ async function see(location: string, access: Access): Promise<InspectedLocation>
   if (location.startsWith('ssh://')) return seeSshUrl(location, access);
   if (/^[./~]/.test(location) || existsSync(location)) return { observations: [await lookAt(location)] };
   const alias = session.aliases.find(location);
-  if (alias !== undefined) return seeServer(alias, location, undefined, adminOf(access));
+  if (alias !== undefined) return seeServer(session.s3(alias).alias, location, undefined, adminOf(access));
   const remote = /^((?:[^@/]+@)?(?:\[[^\]]+\]|[^/:]+)(?::\d{1,5})?):(\/.*)$/.exec(location);
   if (remote !== null) return seeOverSsh(remote[1] ?? '', remote[2], location, access);
   if (location.includes('/')) return { observations: [await lookAt(location)] };
@@ -104,7 +106,7 @@ async function seeUrl(location: string, access: Access): Promise<InspectedLocati
   const url = new URL(location);
   const drive = url.pathname.replace(/\/+$/, '');
   return seeServer(
-    aliasOf(url.origin, access),
+    await aliasOf(url.origin, access),
     location,
     drive === '' ? undefined : decodeURIComponent(drive),
     adminOf(access),
@@ -129,7 +131,7 @@ async function seeHost(location: string, access: Access): Promise<InspectedLocat
   const [, host = '', port] = match;
   const origin = await originOf(host, port, access);
   if (origin !== undefined) {
-    const seen = await seeServer(aliasOf(origin, access), location, undefined, adminOf(access));
+    const seen = await seeServer(await aliasOf(origin, access), location, undefined, adminOf(access));
     if (match[2] !== undefined || seen.observations.some(({ format }) => format !== undefined)) return seen;
     const over = await seeOverSsh(host, undefined, location, access);
     return over.observations.some(({ format }) => format !== undefined)
@@ -139,15 +141,17 @@ async function seeHost(location: string, access: Access): Promise<InspectedLocat
   return seeOverSsh(host, undefined, location, access);
 }
 
-/** The alias for this origin, or a temporary one with the credentials from the environment. */
-function aliasOf(origin: string, { session, credentials }: SourceAccess): Alias {
+/** The alias for this origin, or a temporary one with the root credentials. */
+async function aliasOf(origin: string, { session, credentials, service }: SourceAccess): Promise<Alias> {
   const known = session.aliases
     .list()
     .find(
       (alias) =>
         hasCredentials(alias) && URL.canParse(alias.url) && new URL(alias.url).origin === new URL(origin).origin,
     );
-  return known ?? { name: origin, url: origin, ...credentials, api: 's3v4', path: 'on', source: 'env' };
+  if (known !== undefined) return known;
+  const root = (await service?.())?.alias ?? { name: origin, ...credentials, api: 's3v4', path: 'on', source: 'env' };
+  return { ...root, url: origin };
 }
 
 function adminOf({ session, ssh: { timeoutMs }, signal }: SourceAccess): ServerAccess {
@@ -213,9 +217,9 @@ async function lookOver(files: SshFiles, host: string, folder: string): Promise<
 }
 
 async function volumesOver(files: SshFiles): Promise<readonly string[] | undefined> {
-  const read = async (file: string): Promise<string> =>
-    Buffer.from((await files.read(file, 1024 * 1024).catch(() => undefined)) ?? []).toString();
-  return (await setupInFiles(read))?.drives;
+  const read = async (file: string): Promise<Uint8Array> =>
+    (await files.read(file, SERVICE_FILE_BYTES_MAX).catch(() => undefined)) ?? new Uint8Array();
+  return (await findServiceFile(read))?.drives;
 }
 
 /** Paths of a host's drives in a layout; all paths if the layout names no hosts. */
@@ -234,7 +238,7 @@ async function foldersOn(host: string, volumes: readonly string[]): Promise<stri
   return urls.filter((_, index) => same[index]).map(({ pathname }) => decodeURIComponent(pathname));
 }
 
-/** How to reach a host's server: as an alias does, or else as a probe shows. Undefined if none listens. */
+/** How to reach a host's server: as an alias or the service does, or else as a probe shows. Undefined if none listens. */
 async function originOf(host: string, port: string | undefined, access: SourceAccess): Promise<string | undefined> {
   const portOf = (url: URL): string => url.port || (url.protocol === 'https:' ? '443' : '80');
   const ofHost = access.session.aliases
@@ -244,8 +248,15 @@ async function originOf(host: string, port: string | undefined, access: SourceAc
   const wanted = port ?? SERVER_PORT;
   const known = ofHost.find((url) => portOf(url) === wanted);
   if (known !== undefined) return known.origin;
-  const scheme = await probe(host.replace(/^\[|\]$/g, ''), Number(wanted));
-  if (scheme !== undefined || port !== undefined) return `${scheme ?? 'http'}://${host}:${wanted}`;
+  const nodes = ((await access.service?.())?.nodes ?? []).map((node) => new URL(node));
+  const named = nodes.find((url) => url.hostname === host.toLowerCase() && (port ?? portOf(url)) === portOf(url));
+  if (named !== undefined) return named.origin;
+  // The user may have typed the address of a node that the service's file knows by name.
+  const [model] = nodes;
+  const tried = port ?? (model === undefined ? SERVER_PORT : portOf(model));
+  const scheme = await probe(host.replace(/^\[|\]$/g, ''), Number(tried));
+  if (scheme !== undefined || port !== undefined)
+    return `${model?.protocol === 'https:' ? 'https' : (scheme ?? 'http')}://${host}:${tried}`;
   // Several servers on one host can belong to different deployments.
   return new Set(ofHost.map(({ origin }) => origin)).size === 1 ? ofHost[0]?.origin : undefined;
 }

@@ -13,6 +13,9 @@ import { IS_WINDOWS, renameSync } from '../../../shared/platform/index.js';
 import { aliasesFromEnvironment, aliasFromEnvironment } from './alias-environment.js';
 import { readSettings } from '../input/settings-file.js';
 
+/** Stands for the deployment in this machine's service file. No configured alias can have this name. */
+export const SERVICE_ALIAS = '@here';
+
 /** The oldest version that stores credentials per named server. */
 const OLDEST_VERSION = 7;
 
@@ -61,6 +64,8 @@ export function isPreset({ name, url, accessKey, credentialProvider, source }: A
  */
 export class AliasConfig {
   readonly file: string;
+  /** Set once the service's file has been read. It is never listed or stored. */
+  service: Alias | undefined;
 
   constructor(readonly dir: string) {
     this.file = join(dir, 'config.json');
@@ -80,6 +85,7 @@ export class AliasConfig {
   }
 
   find(name: string): Alias | undefined {
+    if (name === SERVICE_ALIAS) return this.service;
     if (!ALIAS_NAME.test(name)) return undefined;
     const fromEnvironment = aliasFromEnvironment(name);
     if (fromEnvironment !== undefined) return fromEnvironment;

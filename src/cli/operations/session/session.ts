@@ -4,6 +4,7 @@ import { getOrInsert } from '../../../shared/base/index.js';
 import { S3, Transport, type Alias, type S3Options } from '../../../shared/client/index.js';
 import { IS_WINDOWS, resolve, typedPath, withSlashes } from '../../../shared/platform/index.js';
 import { AliasConfig, settingsFolders } from './alias-config.js';
+import type { LocalService } from './local-service.js';
 import { refuseForeignSyntax, refuseUnsafeTarget, type LocationUse } from './location-guard.js';
 import type { Location } from '../transfer/location.js';
 
@@ -16,6 +17,7 @@ export class Session {
   readonly #options: SessionOptions;
   readonly #transport: Transport;
   readonly #clients = new Map<string, S3>();
+  #service: { readonly found: LocalService; readonly transport: Transport } | undefined;
 
   constructor(options: SessionOptions) {
     this.#options = { ...options, settingsFolders: settingsFolders(options.configDir) };
@@ -25,12 +27,42 @@ export class Session {
 
   /** The client of an alias; the same one for the same alias. */
   s3(alias: Alias): S3 {
-    return getOrInsert(this.#clients, alias.name, () => new S3(alias, this.#options, this.#transport));
+    return getOrInsert(this.#clients, alias.name, () => this.s3Of(alias));
   }
 
   /** A client for credentials that are not stored as an alias. */
-  s3Of(alias: Alias): S3 {
-    return new S3(alias, this.#options, this.#transport);
+  s3Of(alias: Alias, transport?: Transport): S3 {
+    const shared = (this.serviceOf(alias) && this.#service?.transport) ?? this.#transport;
+    return new S3(alias, this.#options, transport ?? shared);
+  }
+
+  /** Separate connections with the settings for this alias. The caller closes them. */
+  newTransport(alias: Alias): Transport {
+    return this.#transportFor(this.serviceOf(alias));
+  }
+
+  /** The service's CAs are trusted only for the service's own alias. */
+  #transportFor(service: LocalService | undefined): Transport {
+    return new Transport({ ...this.#options, ...(service && { authorities: service.authorities }) });
+  }
+
+  /** Sends the later requests for an alias to another node. */
+  useNode(alias: Alias, url: string): void {
+    this.#clients.set(alias.name, this.s3Of({ ...alias, url }));
+  }
+
+  /** Reads this machine's service file and defines its alias. Undefined without one; throws a UsageError if it is invalid. */
+  async loadService(): Promise<LocalService | undefined> {
+    const found = this.#service?.found ?? (await (await import('./local-service.js')).findLocalService());
+    if (found === undefined) return undefined;
+    this.#service ??= { found, transport: this.#transportFor(found) };
+    this.aliases.service = this.#service.found.alias;
+    return this.#service.found;
+  }
+
+  /** The service that the alias stands for, if any. */
+  serviceOf({ name }: Alias): LocalService | undefined {
+    return name === this.aliases.service?.name ? this.#service?.found : undefined;
   }
 
   /**
@@ -58,6 +90,7 @@ export class Session {
 
   close(): void {
     this.#transport.close();
+    this.#service?.transport.close();
   }
 }
 

@@ -5,7 +5,7 @@ import { isAbsolute } from 'node:path';
 
 import { systemHosts } from '../../../shared/net/index.js';
 import type { Environment } from '../settings/index.js';
-import { variablesIn } from './server-setup.js';
+import { variablesIn } from '../../../shared/service/index.js';
 
 export interface ServerProcess {
   readonly pid: string;

@@ -1,7 +1,7 @@
 /** The public URLs of the console and the S3 API behind a reverse proxy. */
 import { UsageError } from '../../../shared/base/index.js';
 import type { PublicUrls } from '../../console/index.js';
-import type { Environment } from './environment.js';
+import type { Environment } from '../../../shared/service/index.js';
 
 /** Throws a UsageError. */
 export function publicUrls(environment: Environment): PublicUrls {

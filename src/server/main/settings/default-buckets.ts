@@ -1,7 +1,7 @@
 /** MINIO_DEFAULT_BUCKETS, as in Bitnami's MinIO image: `logs,assets:download`. */
 import { UsageError } from '../../../shared/base/index.js';
 import { isNewBucketName } from '../../../shared/bucket/index.js';
-import type { Environment } from './environment.js';
+import type { Environment } from '../../../shared/service/index.js';
 
 const ACCESS = ['none', 'private', 'download', 'upload', 'public'] as const;
 

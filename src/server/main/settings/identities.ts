@@ -1,5 +1,5 @@
 /** Environment variables for external identities. */
-import type { Environment } from './environment.js';
+import type { Environment } from '../../../shared/service/index.js';
 import { isSwitchedOn } from './validate.js';
 
 /**

@@ -3,24 +3,28 @@ import { EXAMPLE_CREDENTIALS, parseGoDurationMs, switchOf, UsageError, type Log 
 import type { RootUser } from '../../iam/index.js';
 import { TrustedProxies } from '../../../shared/net/index.js';
 import { IS_WINDOWS } from '../../../shared/platform/index.js';
-import { missingFile, withFiles, type Environment } from './environment.js';
+import {
+  DEFAULT_CREDENTIAL,
+  keyFrom,
+  missingFile,
+  ROOT_VARIABLES,
+  withFiles,
+  type Environment,
+} from '../../../shared/service/index.js';
 import { isSwitchedOn } from './validate.js';
-import { wordsOf } from './words.js';
 
 export { checkCompression, compressionIn } from './compression.js';
 export { publicUrls, sharesPublicOrigin } from './console.js';
 export { defaultBuckets, type DefaultBucket } from './default-buckets.js';
 export { policyRules } from './policy-rules.js';
-export { withFiles } from './environment.js';
 export { clientCaCertificates } from './identities.js';
 export * from './old-config.js';
 export * from './served.js';
 export { givenVariables, validateEnvironment, logEnvironmentReport } from './validate.js';
-export { splitWords, wordsOf } from './words.js';
-export type { Environment } from './environment.js';
+export { driveArguments, splitWords, withFiles, wordsOf, type Environment } from '../../../shared/service/index.js';
 
-export const DEFAULT_ACCESS_KEY = 'minioadmin';
-export const DEFAULT_SECRET_KEY = 'minioadmin';
+export const DEFAULT_ACCESS_KEY = DEFAULT_CREDENTIAL;
+export const DEFAULT_SECRET_KEY = DEFAULT_CREDENTIAL;
 
 export interface RootKeys {
   readonly accessKey: string;
@@ -40,8 +44,8 @@ export const SET_ROOT_CREDENTIALS = 'set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD
  */
 export async function rootKeys(given: Environment): Promise<RootKeys> {
   const environment = await withFiles(given);
-  const accessKey = keyFrom(environment, ['MINIO_ROOT_USER', 'MINIO_ACCESS_KEY']);
-  const secretKey = keyFrom(environment, ['MINIO_ROOT_PASSWORD', 'MINIO_SECRET_KEY']);
+  const accessKey = keyFrom(environment, ROOT_VARIABLES.accessKey);
+  const secretKey = keyFrom(environment, ROOT_VARIABLES.secretKey);
   if (accessKey === undefined && secretKey === undefined) {
     const missing = missingFile(environment);
     if (missing !== undefined)
@@ -121,17 +125,6 @@ export function checkKeys(
 }
 
 /** Trims whitespace, as MinIO does. */
-function keyFrom(
-  environment: Environment,
-  names: readonly string[],
-): { readonly value: string; readonly from: string } | undefined {
-  for (const name of names) {
-    const value = (environment[name] ?? '').trim();
-    if (value !== '') return { value, from: name };
-  }
-  return undefined;
-}
-
 /** The domains for virtual-hosted-style requests, from MINIO_DOMAIN. */
 export const domains = ({ MINIO_DOMAIN: text }: Environment): string[] => listed(text);
 
@@ -161,16 +154,6 @@ const listed = (text = ''): string[] =>
     .split(',')
     .map((name) => name.trim())
     .filter((name) => name !== '');
-
-/** The drives from the command line, or else from the first of MinIO's variables that is set. Throws a UsageError. */
-export function driveArguments(typed: readonly string[], environment: Environment): readonly string[] {
-  if (typed.length > 0) return typed;
-  for (const name of ['MINIO_ARGS', 'MINIO_VOLUMES', 'MINIO_ENDPOINTS']) {
-    const words = wordsOf(environment, name);
-    if (words.length > 0) return words;
-  }
-  return [];
-}
 
 /**
  * Whether all new objects are encrypted, from MINIO_KMS_AUTO_ENCRYPTION or its older name. Throws a UsageError if no

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 
 import { decodeText, errorMessage, isErrno, UsageError, type Log } from '../../../shared/base/index.js';
 import { readConfigJson, type ConfigJson } from '../../../shared/config/index.js';
-import type { Environment } from './environment.js';
+import type { Environment } from '../../../shared/service/index.js';
 
 export interface OldConfig extends ConfigJson {
   readonly file: string;

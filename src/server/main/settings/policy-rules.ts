@@ -1,7 +1,7 @@
 /** The setting that restores MinIO's policy evaluation for a transition. */
 import { UsageError } from '../../../shared/base/index.js';
 import type { Rules } from '../../../shared/policy/index.js';
-import type { Environment } from './environment.js';
+import type { Environment } from '../../../shared/service/index.js';
 
 /** Throws a UsageError. */
 export function policyRules({ MTS_POLICY_EVALUATION: text }: Environment): Rules {

@@ -1,7 +1,7 @@
 /** The variables that decide how drives are grouped and which may be formatted. */
 import { parseSize } from '../../../shared/base/index.js';
 import type { PlanOptions } from '../../../engine/cluster/index.js';
-import type { Environment } from './environment.js';
+import type { Environment } from '../../../shared/service/index.js';
 import { isSwitchedOn } from './validate.js';
 
 /** Throws a UsageError. */

@@ -2,7 +2,7 @@
 import { UsageError } from '../../../shared/base/index.js';
 import type { Settings } from '../../../shared/config/index.js';
 import { DEFAULT_SPEEDS, type Speeds } from '../../../engine/store/index.js';
-import type { Environment } from './environment.js';
+import type { Environment } from '../../../shared/service/index.js';
 
 const SCANNER_SPEEDS: Readonly<Record<string, Partial<Speeds>>> = {
   fastest: { scanner: { pauseFactor: 0, pauseMaxMs: 0 }, scanPollMs: 1000, scanRestFactor: 0 },

@@ -1,6 +1,6 @@
 /** Checks the MinIO variables that are set: rejects or reports unsupported ones, and reports mistyped ones. */
 import { closest, switchOf, UsageError, type Log } from '../../../shared/base/index.js';
-import type { Environment } from './environment.js';
+import type { Environment } from '../../../shared/service/index.js';
 import { KNOWN_SETTINGS, type KnownSetting } from './known.js';
 
 /** Variables that Kubernetes and Docker set in every container if a service is named minio. */

@@ -3,7 +3,7 @@ import { UsageError } from '../../../shared/base/index.js';
 import { parseListenAddress, type ListenAddress } from '../../../shared/net/index.js';
 import { websiteBucket } from '../../s3/index.js';
 import { publicUrls } from './console.js';
-import type { Environment } from './environment.js';
+import type { Environment } from '../../../shared/service/index.js';
 
 export interface WebsiteSettings {
   readonly address: ListenAddress;

@@ -1,5 +1,5 @@
 /** Splits a variable that holds a list of drives or flags. */
-import { UsageError } from '../../../shared/base/index.js';
+import { UsageError } from '../base/index.js';
 
 /** A word: quotes preserve whitespace, a backslash escapes whitespace or a quote, and an unmatched quote is literal. */
 const WORD = /(?:\\[\s"'\\]|"(?:\\["\\]|[^"])*"|'[^']*'|\S)+/g;

@@ -5,9 +5,18 @@
 import { readFile } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
 
-import { decodeText, errorMessage, isErrno, UsageError } from '../../../shared/base/index.js';
+import { decodeText, errorMessage, isErrno, UsageError } from '../base/index.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
+
+/** The variables for the root credentials; the second of each is the name from 2017. */
+export const ROOT_VARIABLES = {
+  accessKey: ['MINIO_ROOT_USER', 'MINIO_ACCESS_KEY'],
+  secretKey: ['MINIO_ROOT_PASSWORD', 'MINIO_SECRET_KEY'],
+} as const;
+
+/** The root user and password of a server that sets neither. */
+export const DEFAULT_CREDENTIAL = 'minioadmin';
 
 /** Variables that name a secret file, each with the variable that it sets. The last existing file wins. */
 const SECRET_FILES = [
@@ -105,6 +114,18 @@ export function parseConfigFile(text: string, path: string): Environment {
     values[name] = quoted?.[2] ?? value.replace(/\s#.*/, '').trimEnd();
   }
   return values;
+}
+
+/** The first of the variables that has a value. */
+export function keyFrom(
+  environment: Environment,
+  names: readonly string[],
+): { readonly value: string; readonly from: string } | undefined {
+  for (const name of names) {
+    const value = (environment[name] ?? '').trim();
+    if (value !== '') return { value, from: name };
+  }
+  return undefined;
 }
 
 function isEmpty(value: string | undefined): value is '' | undefined {

@@ -1,0 +1,106 @@
+/** Chooses the node that a report asks: that of the alias, or another one of its deployment if that is down. */
+import { errorMessage } from '../../../shared/base/index.js';
+import { ConnectionError, isNodeDown, loadAdmin, type Alias } from '../../../shared/client/index.js';
+import { knownNodes, NODES_MAX } from './known-nodes.js';
+import type { Session } from './session.js';
+
+/** A frozen node accepts connections, so only a time limit shows that it is down. */
+const PROBE_MS = 3000;
+/** Without a quorum, MinIO takes 10 s to report. */
+const INFO_MS = 15_000;
+const FAILURES_SHOWN = 3;
+
+export interface OtherNode {
+  /** Undefined if no other node can report either. */
+  readonly url?: string;
+  readonly notice: string;
+}
+
+interface Probed {
+  readonly url: string;
+  /** Undefined if the node answered. */
+  readonly failure?: Error;
+  readonly isStarting?: boolean;
+}
+
+/** Undefined if the node in use answers. Also undefined, without a request, if no other node is known. */
+export async function findOtherNode(
+  session: Session,
+  alias: Alias,
+  signal: AbortSignal,
+): Promise<OtherNode | undefined> {
+  const own = new URL(session.s3(alias).alias.url).origin;
+  // The service's credentials go only to the hosts in its file, which need no other proof of membership.
+  const service = session.serviceOf(alias);
+  const known = service === undefined ? knownNodes(session.aliases.dir, alias) : undefined;
+  const others = ((service ?? known)?.nodes ?? [])
+    .filter((url) => new URL(url).origin !== own && (url.startsWith('https:') || own.startsWith('http:')))
+    .slice(0, NODES_MAX);
+  if (others.length === 0) return undefined;
+  // `doctor` reads the certificate from its first connection, so the probes do not share its transport.
+  const transport = session.newTransport(alias);
+  const probe = async (url: string): Promise<Probed> => {
+    const origin = new URL(url);
+    const target = { origin, path: '/minio/health/live' };
+    try {
+      const { status, headers, body } = await within(PROBE_MS, signal, (stop) =>
+        transport.send({ method: 'GET', target, headers: { host: origin.host }, signal: stop }),
+      );
+      body.destroy();
+      // A proxy in front of the node reports its loss in this way.
+      if (status >= 502) return { url, failure: new ConnectionError(`HTTP ${status}`, 'EHOSTUNREACH', undefined) };
+      return { url, isStarting: headers['x-minio-server-status'] !== undefined };
+    } catch (error) {
+      signal.throwIfAborted();
+      return { url, failure: error as Error };
+    }
+  };
+  try {
+    const { failure } = await probe(own);
+    // Another node must not hide a fault such as an expired certificate.
+    if (!isNodeDown(failure)) return undefined;
+    const down = `${own} did not answer (${reasonOf(failure)}).`;
+    const probed = await Promise.all(others.map(probe));
+    const failures: string[] = [];
+    for (const node of probed.sort((a, b) => Number(a.isStarting ?? true) - Number(b.isStarting ?? true))) {
+      const { url } = node;
+      const refusal = node.failure ?? (known && (await verify(session, { ...alias, url }, known.deploymentId, signal)));
+      if (refusal === undefined) return { url, notice: `${down} This report is from ${url}.` };
+      failures.push(`${url} (${reasonOf(refusal)})`);
+    }
+    const more = failures.length > FAILURES_SHOWN ? ` and ${failures.length - FAILURES_SHOWN} more` : '';
+    return {
+      notice: `${down} No other node can report: ${failures.slice(0, FAILURES_SHOWN).join(', ')}${more}.`,
+    };
+  } finally {
+    transport.close();
+  }
+}
+
+/** Returns the reason why the node cannot stand in. Its address may have been given to another cluster since. */
+async function verify(session: Session, node: Alias, deploymentId: string, signal: AbortSignal): Promise<unknown> {
+  const { Admin } = await loadAdmin();
+  const transport = session.newTransport(node);
+  try {
+    const { deploymentID } = await within(INFO_MS, signal, (stop) =>
+      new Admin(session.s3Of(node, transport)).info(stop),
+    );
+    if (deploymentID === deploymentId) return undefined;
+    return new Error(deploymentID ? 'it belongs to another deployment' : 'it reports no deployment ID');
+  } catch (error) {
+    signal.throwIfAborted();
+    return error;
+  } finally {
+    transport.close();
+  }
+}
+
+async function within<T>(limitMs: number, signal: AbortSignal, work: (stop: AbortSignal) => Promise<T>): Promise<T> {
+  const limit = AbortSignal.timeout(limitMs);
+  return work(AbortSignal.any([signal, limit])).catch((error: unknown) => {
+    throw limit.aborted ? new ConnectionError(`no response within ${limitMs / 1000} s`, 'ETIMEDOUT', error) : error;
+  });
+}
+
+/** Without the request that a ConnectionError starts with. */
+const reasonOf = (error: unknown): string => errorMessage(error).replace(/^Get "[^"]*": /, '');

@@ -1,0 +1,67 @@
+/** The nodes that each alias last reported, in the directory `nodes` beside config.json. It holds no credentials. */
+import { createHash } from 'node:crypto';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { Alias, ServerInfo } from '../../../shared/client/index.js';
+import { renameSync } from '../../../shared/platform/index.js';
+import { readSettings } from '../input/settings-file.js';
+
+export interface KnownNodes {
+  readonly deploymentId: string;
+  /** Origins. */
+  readonly nodes: readonly string[];
+}
+
+/** All of them are probed at once. */
+export const NODES_MAX = 64;
+const ORIGIN = /^https?:\/\/(?:[\w.-]+|\[[\da-f:.]+\])(?::\d{1,5})?$/i;
+
+/** An alias that is pointed at another URL starts without nodes, because that may be another deployment. */
+function fileOf(configDir: string, { name, url }: Alias): string {
+  return join(configDir, 'nodes', `${name}-${createHash('sha256').update(url).digest('hex').slice(0, 16)}.json`);
+}
+
+/** Undefined also if the file is damaged; the next report replaces it. */
+export function knownNodes(configDir: string, alias: Alias): KnownNodes | undefined {
+  try {
+    const { deploymentId, nodes } = JSON.parse(readSettings(fileOf(configDir, alias)) ?? '{}') as Record<
+      string,
+      unknown
+    >;
+    if (typeof deploymentId !== 'string' || deploymentId === '' || !Array.isArray(nodes)) return undefined;
+    return { deploymentId, nodes: usable(nodes, alias) };
+  } catch {
+    return undefined;
+  }
+}
+
+export function rememberNodes(configDir: string, alias: Alias, info: ServerInfo): void {
+  const { deploymentID: deploymentId, mode } = info;
+  // A node that is starting may not know the others yet.
+  if (!deploymentId || mode === 'initializing') return;
+  const servers = info.servers ?? [];
+  // Behind a load balancer, the nodes may use TLS although the alias does not.
+  const hasTls = servers.some(({ drives }) => drives?.some(({ endpoint }) => endpoint.startsWith('https://')));
+  const origins = servers.map(({ endpoint }) => `${hasTls ? 'https' : 'http'}://${endpoint}`).sort();
+  const current = servers.length > 1 ? { deploymentId, nodes: usable(origins, alias) } : undefined;
+  if (JSON.stringify(current) === JSON.stringify(knownNodes(configDir, alias))) return;
+  const file = fileOf(configDir, alias);
+  try {
+    if (current === undefined) return rmSync(file, { force: true });
+    mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+    const fresh = `${file}.${process.pid}.new`;
+    writeFileSync(fresh, JSON.stringify(current), { mode: 0o600 });
+    renameSync(fresh, file);
+  } catch {
+    // A report must also work with a read-only home directory.
+  }
+}
+
+/** An alias with TLS never leads to plain HTTP, even if its nodes are behind a proxy that ends TLS. */
+function usable(nodes: readonly unknown[], { url }: Alias): string[] {
+  const hasTls = new URL(url).protocol === 'https:';
+  return nodes
+    .filter((node): node is string => typeof node === 'string' && ORIGIN.test(node) && URL.canParse(node))
+    .filter((node) => !hasTls || node.startsWith('https:'))
+    .slice(0, NODES_MAX);
+}
