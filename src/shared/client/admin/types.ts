@@ -29,6 +29,28 @@ export interface WireHealInfo {
   readonly mts?: { readonly percent?: number; readonly remaining?: number };
 }
 
+/** The faults of one drive. The counts survive a restart, and start again when the drive is replaced. */
+export interface WireDriveRecord {
+  /** When counting began. */
+  readonly since: string;
+  /** A shard counts once, however often it is read before its repair. */
+  readonly corruptShards: number;
+  readonly ioErrors: number;
+  readonly timeouts: number;
+  /** When one of the three counts last rose. */
+  readonly lastError?: string;
+  /** When a scan that verified every shard on the drive last finished. */
+  readonly lastDeepScan?: string;
+}
+
+/** The disk that holds a drive, as far as the operating system shows it. */
+export interface WireDriveHardware {
+  /** For example `/dev/sdb1`. */
+  readonly device?: string;
+  readonly model?: string;
+  readonly serial?: string;
+}
+
 export interface WireDrive {
   readonly endpoint: string;
   readonly path?: string;
@@ -64,6 +86,8 @@ export interface WireDrive {
     /** Why healing cannot finish: `denied`, `full`, `small` or `failing`. `remark` describes the fix. */
     readonly trouble?: string;
     readonly latency?: number;
+    readonly record?: WireDriveRecord;
+    readonly hardware?: WireDriveHardware;
   };
 }
 
@@ -96,6 +120,7 @@ export interface UnreadableObject {
 }
 
 export interface WireServer {
+  /** `online`, `offline`, or `initializing` while the node is starting. */
   readonly state: string;
   readonly endpoint: string;
   /** Seconds. */
@@ -118,7 +143,10 @@ export interface WireServer {
     readonly skippedDrives?: readonly string[];
     /** A request worker did not report its uploads. */
     readonly unknownUploads?: boolean;
+    /** How far its clock is ahead of the queried node's. Also reported for a node that is refused for its clock. */
     readonly clockOffset?: number;
+    /** The earliest expiry of the TLS certificates that it serves. */
+    readonly certificateExpires?: string;
     readonly roundTrip?: number;
     /** The time since the queried node lost its connection to this one. */
     readonly offlineFor?: number;
