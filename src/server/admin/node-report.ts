@@ -149,6 +149,8 @@ export interface NodeReport extends HealthReport {
   readonly roundTripMs: number | undefined;
   /** The time since the connection to it was lost; absent if there never was one. */
   readonly offlineMs?: number;
+  /** The earliest expiry of the TLS certificates that it serves. Nodes of release 0.6 do not report it. */
+  readonly certificateExpiresMs?: number | undefined;
   /** MINIO_* variables, secrets hidden. */
   readonly environment: Readonly<Record<string, string>>;
   /** Absent without a KMS. */

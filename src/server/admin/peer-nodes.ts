@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage, StorageError, type Tracer } from '../../shared/base/index.js';
 import type { DriveStatus } from '../../engine/cluster/index.js';
-import type { Peer, PeerService } from '../../shared/net/index.js';
+import { PeerError, type Peer, type PeerService } from '../../shared/net/index.js';
 import { listenLog, listenTrace, type LogOptions, type TraceOptions } from './calls/streams.js';
 import type { ServiceControl } from './context.js';
 import type { HealSequences } from './heal-sequences.js';
@@ -22,6 +22,7 @@ import {
   type ServiceAction,
 } from './node-report.js';
 
+const STARTING_REASON = 'it has not finished starting';
 const ANNOUNCE_MS = 3000;
 /** Delays a service action until the response is sent, because a stopping node disconnects at once. */
 export const ANSWERED_MS = 100;
@@ -126,7 +127,10 @@ export function peerNodes({ self, report, peers, statuses, now }: PeerNodesFacts
       );
       // Querying the drives of a node that hangs would only add to the wait.
       const drives = own.map((status) => describeDrive(status));
-      const why = peer.state.reason === '' ? errorMessage(error) : peer.state.reason;
+      // Every release has this operation, and registers it at the end of its start.
+      const isStarting = error instanceof PeerError && error.fault === 'unsupported';
+      const why = isStarting ? STARTING_REASON : peer.state.reason || errorMessage(error);
+      const remark = isStarting ? 'its node is starting' : `its node is not responding: ${why}`;
       const offlineMs = outages.get(peer)?.();
       const offline = offlineNode(
         peer.node,
@@ -134,11 +138,16 @@ export function peerNodes({ self, report, peers, statuses, now }: PeerNodesFacts
         drives.map((drive) => ({
           ...drive,
           state: 'offline' as const,
-          remark: drive.remark === '' ? `its node is not responding: ${why}` : drive.remark,
+          remark: drive.remark === '' ? remark : drive.remark,
         })),
         now(),
       );
-      return { ...offline, ...(offlineMs !== undefined && { offlineMs }) };
+      return {
+        ...offline,
+        ...(isStarting && { state: 'initializing' }),
+        clockOffsetMs: peer.state.clockOffsetMs,
+        ...(offlineMs !== undefined && { offlineMs }),
+      };
     }
   };
   return {

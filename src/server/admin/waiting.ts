@@ -12,13 +12,14 @@ import { createAuthenticator } from '../s3/index.js';
 import { inspectDrives } from './calls/inspect.js';
 import { describeError } from './errors.js';
 import { DRIVE_STATES } from './node-report.js';
-import { wireDrive } from './drive-json.js';
+import { nanoseconds, wireDrive, wireTime } from './drive-json.js';
 
 export interface WaitingApiOptions {
   readonly root: RootSettings;
   readonly layout: ClusterLayout;
   readonly peers: readonly Pick<Peer, 'node' | 'state'>[];
   readonly version: string;
+  readonly certificateExpiresMs?: number | undefined;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -63,9 +64,9 @@ export class WaitingApi {
   }
 
   #info({ drives, parity, obstacles, waitedMs }: WaitingState): object {
-    const { layout, peers, version } = this.options;
-    const reasons = new Map(
-      peers.flatMap(({ node, state }) => (state.kind === 'connected' ? [] : [[node, state.reason] as const])),
+    const { layout, peers, version, certificateExpiresMs } = this.options;
+    const missing = new Map(
+      peers.flatMap(({ node, state }) => (state.kind === 'connected' ? [] : [[node, state] as const])),
     );
     const usable = drives.filter(({ condition }) => condition === 'ok');
     const uncounted = { count: 0, error: 'the server has not started yet' };
@@ -83,16 +84,22 @@ export class WaitingApi {
       },
       servers: layout.nodes.map(({ name, isThisNode }) => {
         const own = drives.filter(({ endpoint }) => endpoint.node?.name === name);
+        const { reason, clockOffsetMs } = missing.get(name) ?? {};
         return {
           endpoint: name,
-          state: isThisNode ? 'initializing' : reasons.has(name) ? 'offline' : 'online',
+          state: isThisNode ? 'initializing' : missing.has(name) ? 'offline' : 'online',
           ...(isThisNode && { version, uptime: Math.floor(waitedMs / 1000) }),
           drives: own.map(wireWaitingDrive),
           poolNumbers: [...new Set(own.map(({ poolIndex }) => poolIndex + 1))],
-          mts: { reason: reasons.get(name) },
+          mts: {
+            reason,
+            ...(clockOffsetMs !== undefined && { clockOffset: nanoseconds(clockOffsetMs) }),
+            ...(isThisNode &&
+              certificateExpiresMs !== undefined && { certificateExpires: wireTime(certificateExpiresMs) }),
+          },
         };
       }),
-      mts: { warnings: obstacles, waitingFor: [...reasons.keys()] },
+      mts: { warnings: obstacles, waitingFor: [...missing.keys()] },
     };
   }
 }

@@ -11,6 +11,7 @@ import {
 import { kmsSettings, type Kms } from '../../engine/content/index.js';
 import { DiskThreads, LocalDrive } from '../../engine/drive/index.js';
 import {
+  earliestExpiryMs,
   parseListenAddress,
   reachableHosts,
   type Certificate,
@@ -98,6 +99,8 @@ export interface OpenNode {
   readonly peers: Peers | undefined;
   readonly workers: RequestWorkers | undefined;
   readonly listener: Listener;
+  /** Of the certificates that are served now; undefined without TLS. */
+  readonly certificates: { expiresMs: number | undefined };
   readonly kms: Kms | undefined;
   readonly clock: Clock;
   readonly random: Random;
@@ -184,7 +187,18 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
   const served = new ServedSettings(s3.environment, log);
   // The root user can query a node that waits for others.
   const root = { accessKey, secretKey, isRootLocalOnly, isDisabled: () => isRootDisabled(served.latest) };
-  const waitingApi = peers && new WaitingApi({ root, layout, peers: peers.all, version: VERSION, clock, random });
+  const certificates = { expiresMs: certificate && earliestExpiryMs(certificate) };
+  const waitingApi =
+    peers &&
+    new WaitingApi({
+      root,
+      layout,
+      peers: peers.all,
+      version: VERSION,
+      certificateExpiresMs: certificates.expiresMs,
+      clock,
+      random,
+    });
   const onWaiting = waitingApi && ((state: WaitingState | undefined) => front.showWaiting(waitingApi, state));
   const opened = fs ?? (await openNodeDeployment(config, { layout, drives, peers, onWaiting, clock, random, log }));
   services.defer(opened.close);
@@ -211,6 +225,7 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
     peers,
     workers,
     listener,
+    certificates,
     kms,
     clock,
     random,

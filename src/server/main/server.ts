@@ -5,7 +5,7 @@
 import { ISOLATED_NOTICE, withLimit } from '../../shared/base/index.js';
 import type { DriveStatus } from '../../engine/cluster/index.js';
 import { EventTargets, type EventDispatcher } from '../events/index.js';
-import type { Certificate, ListenAddress } from '../../shared/net/index.js';
+import { earliestExpiryMs, type Certificate, type ListenAddress } from '../../shared/net/index.js';
 import type { Replication } from '../replication/index.js';
 import { Documents, type Expired, type RecordedChange, type Store, type TierEvent } from '../../engine/store/index.js';
 import { Closing } from './closing.js';
@@ -302,6 +302,7 @@ function openAdminApi(
   const admin = openAdmin({
     endpoint: self,
     version: VERSION,
+    certificateExpiresMs: () => node.certificates.expiresMs,
     region: regionIn(served.atStart),
     environment,
     isReadOnly,
@@ -416,6 +417,7 @@ async function openEndpoints(
       listener.setCertificate(renewed);
       web?.setCertificate(renewed);
       frontEnds.setCertificate(renewed);
+      node.certificates.expiresMs = earliestExpiryMs(renewed);
     },
   };
 }

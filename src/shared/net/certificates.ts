@@ -126,6 +126,15 @@ export function certificateFault({ cert }: Certificate, nowMs: number): string |
   return Date.parse(validFrom) > nowMs ? `is not valid before ${new Date(validFrom).toISOString()}` : undefined;
 }
 
+/** When the first of the served certificates expires, including those for other host names and intermediate CAs. */
+export function earliestExpiryMs({ cert, others = [] }: Certificate): number {
+  const pems = [cert, ...others.map((pair) => pair.cert)].flatMap(
+    (file) =>
+      file.toString().match(/-----BEGIN [A-Z0-9 ]*CERTIFICATE-----[^-]+-----END [A-Z0-9 ]*CERTIFICATE-----/g) ?? [],
+  );
+  return Math.min(...pems.map((pem) => Date.parse(new X509Certificate(pem).validTo)));
+}
+
 async function readIfExists(path: string): Promise<Buffer | undefined> {
   try {
     return await readFile(path);

@@ -15,6 +15,7 @@ export {
 export { certificatesAt, loadCaCertificates } from './authorities.js';
 export {
   certificateFault,
+  earliestExpiryMs,
   isSameCertificate,
   loadCertificate,
   requireCertificate,

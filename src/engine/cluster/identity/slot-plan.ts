@@ -186,8 +186,7 @@ function planDrive(
         );
       }
       const mount = vanishedMount(path, answer, mates, options);
-      if (mount !== undefined)
-        return out('unformatted', `${mount.problem}; nothing is written to it: mount the drive, or ${mount.override}`);
+      if (mount !== undefined) return out('unformatted', `${mount.problem}; nothing is written to it: mount the drive`);
       return {
         condition: 'unformatted',
         isToFormat: true,

@@ -188,6 +188,7 @@ function server(
       ...((report.skippedDrives ?? []).length > 0 && { skippedDrives: report.skippedDrives }),
       ...(report.hasUnknownUploads === true && { unknownUploads: true }),
       ...(report.clockOffsetMs !== undefined && { clockOffset: Math.round(report.clockOffsetMs * 1e6) }),
+      ...(report.certificateExpiresMs !== undefined && { certificateExpires: wireTime(report.certificateExpiresMs) }),
       ...(report.roundTripMs !== undefined && { roundTrip: Math.round(report.roundTripMs * 1e6) }),
       ...(report.offlineMs !== undefined && { offlineFor: Math.round(report.offlineMs * 1e6) }),
       ...(report.reason !== '' && { reason: report.reason }),

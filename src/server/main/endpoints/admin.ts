@@ -57,6 +57,7 @@ interface AdminOptions extends Pick<
   readonly locker: ListedLocker;
   readonly isReadOnly: boolean;
   readonly replication: AdminContext['replication'];
+  readonly certificateExpiresMs: () => number | undefined;
   readonly identitySync: () => IdentitySync;
   readonly adoptRoot: AdminContext['adoptRoot'];
   readonly sites: AdminContext['sites'];
@@ -109,6 +110,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
     resources: new ResourceMeter(),
     waiting: () => gate.waiting,
     more: () => ({
+      certificateExpiresMs: options.certificateExpiresMs(),
       identitySync: options.identitySync(),
       tiering: store.tiering.activity(),
       tierReads: options.tiers.reads.counts,

@@ -46,6 +46,13 @@ export class RefusedError extends Error {
   override readonly name = 'RefusedError';
 }
 
+/** The clocks of the two nodes are too far apart. */
+export class ClockRefusedError extends RefusedError {
+  constructor(readonly aheadMs: number) {
+    super(`the peer's clock is ${describeSkew(aheadMs)} this node's; synchronize both clocks with NTP`);
+  }
+}
+
 export interface Dialed {
   readonly socket: Socket;
   readonly hello: Hello;
@@ -97,9 +104,7 @@ export async function dial(
     }
     const aheadMs = hello.timeMs - midpointMs;
     if (handshakeStatus === HANDSHAKE_STATUS.clock || Math.abs(aheadMs) > timeouts.clockRefuseMs)
-      throw new RefusedError(
-        `the peer's clock is ${describeSkew(aheadMs)} this node's; synchronize both clocks with NTP`,
-      );
+      throw new ClockRefusedError(aheadMs);
     if (handshakeStatus !== HANDSHAKE_STATUS.welcome)
       throw new RefusedError('the peer rejected this node for a reason that this release does not recognize');
     return { socket, hello, keys: handshake.sealKeys() };

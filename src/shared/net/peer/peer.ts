@@ -22,6 +22,8 @@ export interface PeerState {
   readonly kind: 'connected' | 'connecting' | 'unreachable' | 'refused' | 'closed';
   /** A human-readable reason; empty while connected. */
   readonly reason: string;
+  /** Set if the peer is refused for its clock: how far that is ahead of ours. */
+  readonly clockOffsetMs?: number;
 }
 
 export interface CallOptions {

@@ -1,6 +1,6 @@
 /** Another node, over two connections that reconnect whenever they break. */
 import { backoffMs, errorMessage, pause, withJitter, type Random } from '../../base/index.js';
-import { dial, RefusedError, type PeerAddress } from './dial.js';
+import { ClockRefusedError, dial, RefusedError, type PeerAddress } from './dial.js';
 import { DialedConnection } from './dialed.js';
 import { PeerError } from './errors.js';
 import { countDial } from './internode-traffic.js';
@@ -255,7 +255,11 @@ class Link {
       const reason = errorMessage(error);
       const { key, formerKey = key } = this.options;
       if (error instanceof RefusedError) this.#key = this.#key === key ? formerKey : key;
-      this.#set({ kind: error instanceof RefusedError ? 'refused' : 'unreachable', reason });
+      this.#set({
+        kind: error instanceof RefusedError ? 'refused' : 'unreachable',
+        reason,
+        ...(error instanceof ClockRefusedError && { clockOffsetMs: error.aheadMs }),
+      });
     }
     return isServed;
   }

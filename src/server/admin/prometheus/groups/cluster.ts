@@ -9,7 +9,11 @@ const nodes = metricGroup(async (scrape) => [await scrape.cluster()])({
   v3: { path: '/cluster/health', labels: {} },
   metrics: [
     gauge({ v2: 'nodes_online_total', v3: 'nodes_online_count' }, 'Nodes online', (all) => inState(all, 'online')),
-    gauge({ v2: 'nodes_offline_total', v3: 'nodes_offline_count' }, 'Nodes offline', (all) => inState(all, 'offline')),
+    gauge(
+      { v2: 'nodes_offline_total', v3: 'nodes_offline_count' },
+      'Nodes offline or starting',
+      (all) => all.length - inState(all, 'online'),
+    ),
   ],
 });
 
