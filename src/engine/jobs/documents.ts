@@ -88,6 +88,7 @@ export function checkpointDocument<State>(state?: StoredSchema<State>): StoredDo
         attempt: wholeNumber(v),
         phase: v.oneOf(['running', 'interrupted', 'ended']),
         node: v.string(),
+        total: v.optional(amount(v)),
         position: v.optional(
           v.openFields({ pass: wholeNumber(v), bucket: v.string(), prefix: v.string(), key: v.string() }),
         ),

@@ -1,4 +1,5 @@
 /** Sums the records of a job's tasks into its status. */
+import { estimatedTimeLeftMs } from '../../shared/base/index.js';
 import { FAILURES_MAX, NOTHING, plus, type TaskRecord } from './task.js';
 import type { Amount, JobHeader, JobStatus, TaskStatus } from './types.js';
 
@@ -19,7 +20,7 @@ export function jobStatus(
   sets: readonly SetRecord[],
   nowMs: number,
 ): JobStatus {
-  const { id, kind, description, startedBy = '', startedMs, endedMs, total, error = '' } = header;
+  const { id, kind, description, startedBy = '', startedMs, endedMs, error = '' } = header;
   const records = sets.map(({ record }) => record);
   const outcome = records.some(hasFailed) ? 'failed' : 'completed';
   const state = header.state ?? (endedMs === undefined ? 'running' : outcome);
@@ -28,6 +29,8 @@ export function jobStatus(
   const sum = (amounts: readonly Amount[]): Amount => amounts.reduce(plus, NOTHING);
   const done = sum(records.map((record) => record.done));
   const failed = sum(records.map((record) => record.failed));
+  const totals = records.flatMap((record) => record.total ?? []);
+  const total = totals.length > 0 && totals.length === records.length ? sum(totals) : header.total;
   const rate = sum(records.filter(isLive).map((record) => record.rate));
   const counters = new Map<string, number>();
   for (const [name, value] of records.flatMap((record) => Object.entries(record.counters)))
@@ -46,7 +49,7 @@ export function jobStatus(
     failed,
     total,
     rate,
-    etaMs: etaMs(total, plus(done, failed), rate),
+    etaMs: etaMs(total, plus(done, failed), rate, nowMs - startedMs),
     counters: Object.fromEntries(counters),
     failures: records.flatMap((record) => record.failures).slice(0, FAILURES_MAX),
     error: error || (records.find((record) => record.error !== '')?.error ?? ''),
@@ -72,12 +75,21 @@ export function hasFailed({ failed, error }: TaskRecord): boolean {
   return failed.objects > 0 || error !== '';
 }
 
-/** The longer of the estimates by objects and by bytes. Undefined once the work has exceeded the estimated total. */
-function etaMs(total: Amount, processed: Amount, rate: Amount): number | undefined {
-  const estimates = (['objects', 'bytes'] as const)
-    .filter((unit) => rate[unit] > 0 && total[unit] > processed[unit])
-    .map((unit) => ((total[unit] - processed[unit]) / rate[unit]) * 1000);
-  return estimates.length === 0 ? undefined : Math.round(Math.max(...estimates));
+/**
+ * The longer of the estimates by objects and by bytes. Undefined while the job stands still, until both have a basis,
+ * and once the work has exceeded the estimated total.
+ */
+function etaMs(total: Amount, processed: Amount, rate: Amount, elapsedMs: number): number | undefined {
+  const units = (['objects', 'bytes'] as const).filter((unit) => total[unit] > processed[unit]);
+  if (!units.some((unit) => rate[unit] > 0)) return undefined;
+  let longestMs = 0;
+  for (const unit of units) {
+    const byAverageMs = estimatedTimeLeftMs(processed[unit] / total[unit], elapsedMs);
+    if (byAverageMs === undefined) return undefined;
+    // An interruption lowers the average, and a run of tiny objects lowers the recent rate of bytes.
+    longestMs = Math.max(longestMs, Math.min(byAverageMs, ((total[unit] - processed[unit]) / rate[unit]) * 1000));
+  }
+  return Math.round(longestMs);
 }
 
 /** The smaller of the shares by objects and by bytes. Totals are estimates, so only a completed job reaches 100. */

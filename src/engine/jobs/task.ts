@@ -24,6 +24,8 @@ export interface TaskRecord<State = unknown> {
   readonly done: Amount;
   readonly failed: Amount;
   readonly rate: Amount;
+  /** Set once the task has counted its work; see `Task.expect`. */
+  readonly total?: Amount | undefined;
   readonly counters: Readonly<Record<string, number>>;
   readonly failures: readonly FailedItem[];
   readonly error: string;
@@ -70,6 +72,7 @@ export class TaskRun<State = unknown> implements Task<State> {
   state: State | undefined;
   #done: Amount;
   #failed: Amount;
+  #total: Amount | undefined;
   readonly #counters: Map<string, number>;
   readonly #failures: FailedItem[];
   #samples: readonly [Sample, Sample];
@@ -93,6 +96,7 @@ export class TaskRun<State = unknown> implements Task<State> {
     this.state = from.state;
     this.#done = from.done;
     this.#failed = from.failed;
+    this.#total = from.total;
     this.#counters = new Map(Object.entries(from.counters));
     this.#failures = [...from.failures];
     const sample = { atMs: clock.monotonicMs(), done: from.done };
@@ -105,6 +109,14 @@ export class TaskRun<State = unknown> implements Task<State> {
 
   count(name: string, by = 1): void {
     this.#counters.set(name, (this.#counters.get(name) ?? 0) + by);
+  }
+
+  counted(name: string): number {
+    return this.#counters.get(name) ?? 0;
+  }
+
+  expect(remaining: Amount): void {
+    this.#total = plus(this.options.from.done, remaining);
   }
 
   fail({ bucket, key, versionId, reason }: FailedItem, bytes = 0): void {
@@ -167,6 +179,7 @@ export class TaskRun<State = unknown> implements Task<State> {
       state: this.state,
       done: this.#done,
       failed: this.#failed,
+      ...(this.#total !== undefined && { total: this.#total }),
       rate: this.#phase === 'running' ? this.#rate() : NOTHING,
       counters: Object.fromEntries(this.#counters),
       failures: [...this.#failures],

@@ -36,6 +36,10 @@ export interface Task<State = unknown> {
   done(amount: Partial<Amount>): void;
   /** Raises a counter of the job's own, such as `deleteMarkers`. */
   count(name: string, by?: number): void;
+  /** The value of such a counter, including what the task counted before an interruption. */
+  counted(name: string): number;
+  /** The work that was left when this run began. Once every task has given it, the sum replaces `JobRequest.total`. */
+  expect(remaining: Amount): void;
   /** Records an item that was not processed. The job continues, and ends as `failed`. */
   fail(item: FailedItem, bytes?: number): void;
   /** Pauses while foreground requests need the drives. Call it between items, holding no lock. Throws aborted. */

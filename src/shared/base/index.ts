@@ -40,6 +40,7 @@ export * from './sizes.js';
 export * from './slots.js';
 export * from './thread.js';
 export * from './thread-pool.js';
+export * from './time-left.js';
 export * from './trace.js';
 export * from './typed-flags.js';
 export * from './shell.js';

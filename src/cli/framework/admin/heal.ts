@@ -1,5 +1,5 @@
 /** Heal output: mc's colours for an item's state before and after, the progress lines, and the summary. */
-import { escapeControls, plural } from '../../../shared/base/index.js';
+import { escapeControls, estimatedTimeLeftMs, plural } from '../../../shared/base/index.js';
 import type { HealResultDrive, HealResultItem } from '../../../shared/client/index.js';
 import { formatRemaining } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
@@ -197,10 +197,8 @@ export function healProgressLine(tally: HealTally, info: ProgressFacts): string 
   const { objectsTotal, elapsedMs } = info;
   const fraction =
     objectsTotal === undefined || objectsTotal === 0 ? undefined : Math.min(1, tally.objects / objectsTotal);
-  const left =
-    fraction === undefined || fraction === 0 || fraction === 1
-      ? ''
-      : `, ${formatRemaining((elapsedMs * (1 - fraction)) / fraction)} left`;
+  const leftMs = estimatedTimeLeftMs(fraction ?? 0, elapsedMs);
+  const left = leftMs === undefined ? '' : `, ${formatRemaining(leftMs)} left`;
   const share = fraction === undefined ? '' : ` (${Math.floor(fraction * 100)}%)`;
   const failed = tally.failed === 0 ? '' : `, ${tally.failed} failed`;
   const line =

@@ -18,7 +18,8 @@ export interface Capacity extends CapacitySample {
 }
 
 const HISTORY_MS = 3_600_000;
-const GROWTH_FROM_MS = 10_000;
+/** Over a shorter time, one large upload would predict that the drives are full within hours. */
+const GROWTH_FROM_MS = 900_000;
 
 export class CapacityMeter {
   #history: readonly CapacitySample[] = [];

@@ -3,7 +3,14 @@
  * that took the change (transaction.ts). When the drive is back, each listed object or bucket is healed, and its entry
  * is removed once the drive is up to date. Each server does this for its own drives.
  */
-import { getOrInsert, isStorageError, mapInOrder, StorageError, type Log } from '../../../shared/base/index.js';
+import {
+  estimatedTimeLeftMs,
+  getOrInsert,
+  isStorageError,
+  mapInOrder,
+  StorageError,
+  type Log,
+} from '../../../shared/base/index.js';
 import {
   allSets,
   halfOf,
@@ -86,8 +93,7 @@ export class Journal {
 
   #remainingMs(set: ErasureSet): number | undefined {
     const { startedMs = 0, total = 0, healed = 0 } = this.#progress.get(set) ?? {};
-    if (healed === 0 || healed >= total) return undefined;
-    return Math.round(((performance.now() - startedMs) * (total - healed)) / healed);
+    return total === 0 ? undefined : estimatedTimeLeftMs(healed / total, performance.now() - startedMs);
   }
 
   /** The pause before the next round. Drives that go or return, and missed writes, are signs of more missed writes. */

@@ -31,7 +31,7 @@ import { movableDirectory } from '../multipart/old-upload.js';
 import { recentDriveInfo } from '../transfer/recent-drive-info.js';
 import { alignBuckets } from './align-buckets.js';
 import { Headroom } from './headroom.js';
-import { capacityOf, usable } from './move-plan.js';
+import { capacityOf, countSet, noContents, usable } from './move-plan.js';
 import { isToBeMoved, keysToMove, rangesToMove } from './pool-contents.js';
 import { readNewestPoolList, readRebalance, updatePoolList } from './pool-list.js';
 import { copyQueueFiles, onlineDrives } from './queue-files.js';
@@ -53,6 +53,8 @@ import { PoolError } from './types.js';
 export interface DecommissionParams {
   /** The drive arguments of the pools. */
   readonly pools: readonly string[];
+  /** The plan ran out of time, so each task counts its set while it moves it. */
+  readonly needsCount?: boolean | undefined;
 }
 
 /** The start time of the decommission that a task's checkpoint belongs to. */
@@ -72,11 +74,18 @@ export function isRunning({ decommission }: PoolState): boolean {
 
 export function decommissionJob(context: MoveContext): JobKind<DecommissionParams, TaskState> {
   return {
-    paramsSchema: (v) => v.openFields({ pools: v.array(v.string()) }),
+    paramsSchema: (v) => v.openFields({ pools: v.array(v.string()), needsCount: v.optional(v.boolean()) }),
     stateSchema: (v) => v.string(),
     waitsFor: SET_WALKERS,
     begin: ({ id, params }) => closePools(context, params.pools, context.adopting.has(id)),
-    run: (task) => drainSet(context, task),
+    async run(task, { params }) {
+      let isOver = false;
+      const counting = params.needsCount === true ? outcomeOf(countWork(context, task, () => isOver)) : undefined;
+      await drainSet(context, task).finally(() => {
+        isOver = true;
+        return counting;
+      });
+    },
     async finish({ params }, status) {
       const checked = await outcomeOf(status.state === 'completed' ? verifyEmpty(context, params) : Promise.resolve());
       if (!checked.ok && isTransient(checked.error)) throw checked.error;
@@ -137,6 +146,14 @@ async function closePools(context: MoveContext, names: readonly string[], isAdop
   } finally {
     await context.announce();
   }
+}
+
+/** A listing is much faster than a move, so few keys leave the set before they are counted. */
+async function countWork(context: MoveContext, task: Task<TaskState>, isOver: () => boolean): Promise<void> {
+  const buckets = (await context.listBuckets()).map(({ name }) => name);
+  const counts = noContents();
+  if (await countSet(context, task.set, { buckets, counts, isOver }))
+    task.expect({ objects: counts.versions, bytes: counts.bytes });
 }
 
 async function drainSet(context: MoveContext, task: Task<TaskState>): Promise<void> {

@@ -115,11 +115,12 @@ function decommissionRequest(
   const names = pools.map(({ commandLine }) => commandLine);
   return {
     kind: 'decommission',
-    params: { pools: names },
+    params: { pools: names, ...(plan.counted === undefined && { needsCount: true }) },
     description: names.join(', '),
     sets: pools.flatMap(({ sets }) => sets),
     exclusive: 'pools',
-    total: { objects: plan.counted?.versions ?? 0, bytes: plan.bytes },
+    // Without a count, the plan has the drives' usage, which includes other data on their file systems.
+    total: plan.counted && { objects: plan.counted.versions, bytes: plan.bytes },
   };
 }
 

@@ -1,4 +1,5 @@
 /** Pool decommission, rebalance, resize and parity upgrade. `jobId` and the `mts/` calls are additions to MinIO's. */
+import { estimatedTimeLeftMs } from '../../../shared/base/index.js';
 import { ZERO_TIME_NS, msToNs, nsToRfc3339, type PoolRebalance } from '../../../shared/format/index.js';
 import type { PoolStatus } from '../../../engine/store/index.js';
 import type { AdminCall, AdminContext, AdminRequest, AdminResponse } from '../context.js';
@@ -96,7 +97,8 @@ async function rebalanceStatus(context: AdminContext): Promise<AdminResponse> {
     const endNs = [endedNs, stoppedNs].find((ns) => ns !== ZERO_TIME_NS);
     const elapsed = Math.max(0, Number((endNs ?? msToNs(context.clock.now())) - startedNs));
     const leftBytes = Math.max(0, pool.initialTotalBytes * freeGoal - pool.initialFreeBytes - bytes);
-    const eta = endNs !== undefined || bytes === 0 ? 0 : Math.round((elapsed * leftBytes) / bytes);
+    const leftMs = endNs === undefined ? estimatedTimeLeftMs(bytes / (bytes + leftBytes), elapsed / 1e6) : undefined;
+    const eta = (leftMs ?? 0) * 1e6;
     return { objects, versions, bytes, bucket, object: key, elapsed: durationNs(elapsed), eta: durationNs(eta) };
   };
   const pools = capacities.map(({ totalBytes, freeBytes }, index) => {

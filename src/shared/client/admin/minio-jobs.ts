@@ -1,4 +1,5 @@
 /** What MinIO reports of drive healing, decommission, rebalance and batch jobs, in the form of mts's jobs. */
+import { estimatedTimeLeftMs } from '../../base/index.js';
 import { isS3Error } from '../errors.js';
 import type { JobAmount, JobDetails } from './job-types.js';
 import type { ServerInfo } from './types.js';
@@ -185,7 +186,7 @@ function job(
   const hasRate = isRunning && seconds > 0;
   const estimate = given.percent ?? (total.bytes > 0 ? (done.bytes * 100) / total.bytes : undefined);
   const percent = estimate === undefined ? undefined : Math.min(99, Math.max(0, Math.floor(estimate)));
-  const remaining = hasRate && percent !== undefined && percent > 0 ? (seconds * (100 - percent)) / percent : undefined;
+  const leftMs = hasRate && percent !== undefined ? estimatedTimeLeftMs(percent / 100, seconds * 1000) : undefined;
   return {
     canCancel: isRunning,
     canResume: false,
@@ -199,7 +200,7 @@ function job(
     total,
     rate: hasRate ? { objects: done.objects / seconds, bytes: done.bytes / seconds } : NOTHING,
     percent: state === 'completed' ? 100 : percent,
-    etaSeconds: given.etaSeconds ?? (remaining === undefined ? undefined : Math.round(remaining)),
+    etaSeconds: given.etaSeconds ?? (leftMs === undefined ? undefined : Math.round(leftMs / 1000)),
   };
 }
 

@@ -26,12 +26,13 @@ it('measures growth without parity, and takes neither a rebuild nor an outage fo
     freeBytes: 2700,
     bytesPerSecond: undefined,
   });
-  expect(measure(meter, 20, [100, 100, 100, 100, 100, 90])?.bytesPerSecond).toBe(0);
+  expect(measure(meter, 899, [100, 100, 100, 100, 100, 0])?.bytesPerSecond).toBeUndefined();
+  expect(measure(meter, 900, [100, 100, 100, 100, 100, 90])?.bytesPerSecond).toBe(0);
   const full = Array<number>(6).fill(200);
-  expect(measure(meter, 30, full)?.bytesPerSecond).toBe(10);
-  expect(measure(meter, 3625, full)?.bytesPerSecond).toBe(0);
-  expect(measure(meter, 3640, full, [3])).toMatchObject({ usedBytes: 600, bytesPerSecond: undefined });
-  expect(measure(meter, 3650, [], [1, 2, 3])).toBeUndefined();
+  expect(measure(meter, 1000, full)?.bytesPerSecond).toBe(0.3);
+  expect(measure(meter, 4525, full)?.bytesPerSecond).toBe(0);
+  expect(measure(meter, 4540, full, [3])).toMatchObject({ usedBytes: 600, bytesPerSecond: undefined });
+  expect(measure(meter, 4550, [], [1, 2, 3])).toBeUndefined();
 });
 
 it('counts a file system that two drives share once', () => {
