@@ -10,7 +10,9 @@
  * Every call ends within the drive's deadline, even when a system call hangs.
  */
 import type { VersionSelection, XlVersionEntry } from '../../shared/format/index.js';
+import type { DiskHardware } from '../../shared/platform/index.js';
 import type { DriveCalls } from './call-meter.js';
+import type { DriveEvent, DriveRecord } from './record.js';
 import type { Measured, Orphan, OrphanAction, OrphanState, SweepOptions, SweepStep } from './space.js';
 
 export interface DriveInfo {
@@ -29,6 +31,8 @@ export interface DriveInfo {
   readonly isRootDevice: boolean;
   /** The type of its file system, as `mount` prints it. Older nodes do not report it. */
   readonly fileSystem?: string | undefined;
+  /** The modification time of its format.json, once it has an ID. A node of release 0.6 does not report it. */
+  readonly formattedMs?: number | undefined;
   /** Why the drive takes no writes at present. Never set by a drive that was opened read-only, or by an older node. */
   readonly refusesWrites?: 'read-only' | 'denied' | 'full';
   /** Set while the drive has the file at `LIVENESS_PROBE_PATH`. */
@@ -72,7 +76,12 @@ export type OneChange = (
       /** A client's write, which is refused with `metadata-full` if it would lengthen a history that is at its limit. */
       readonly isLimited?: true;
     }
-  | { readonly kind: 'remove'; readonly versionId: string }
+  | {
+      readonly kind: 'remove';
+      readonly versionId: string;
+      /** A client or a lifecycle rule deletes the version, as opposed to a heal or a move; see lost-mark.ts. */
+      readonly isDeletion?: true;
+    }
 ) & {
   /** ID of the free version that replaces a version with tiered data; undefined if that data must not be deleted. */
   readonly freeVersionId?: string;
@@ -264,6 +273,12 @@ export interface Drive {
   readonly state: DriveState;
   /** Call statistics; undefined if they are not collected. */
   readonly calls?: DriveCalls | undefined;
+  /** Only the instance that serves a local drive has these two. They stay available while the drive fails. */
+  readonly record?: DriveRecord | undefined;
+  readonly hardware?: DiskHardware | undefined;
+
+  /** Adds an event to the drive's record. Returns at once and never fails: the event is lost if the owner is unreachable. */
+  note?(event: DriveEvent): void;
 
   /**
    * Sets the ID that every later call checks against format.json. The ID is permanent: another disk in the same place

@@ -26,6 +26,8 @@ const CODES: Readonly<Record<string, DriveErrorCode>> = {
   ENOMEM: 'out-of-memory',
 };
 
+const IO_ERROR_HINT = 'look for I/O errors in the kernel log and check the drive';
+
 const HINTS: Partial<Record<DriveErrorCode, string>> = {
   'drive-full': 'free some space or inodes',
   'drive-read-only': 'remount the drive read-write; a file system often becomes read-only after an I/O error',
@@ -35,7 +37,7 @@ const HINTS: Partial<Record<DriveErrorCode, string>> = {
     'ignorepponrename=true',
   'out-of-files': 'the server has too many open files: raise the open file limit (ulimit -n, LimitNOFILE, fs.file-max)',
   'out-of-memory': 'the server is out of memory: add memory, or lower `api requests_max`',
-  'drive-faulty': 'look for I/O errors in the kernel log and check the drive',
+  'drive-faulty': IO_ERROR_HINT,
 };
 
 /** The errno name (`ENOENT`) of a failed file call, or undefined for any other error. */
@@ -83,6 +85,9 @@ export function driveFailure(error: unknown, action: string, drive: string): Err
   const message = `cannot ${action} on drive ${drive}: ${name}${advice === undefined ? '' : `; ${advice}`}`;
   return new StorageError(code, message, { drive });
 }
+
+/** True for the message of a system call that failed with an I/O error, which not every `drive-faulty` is. */
+export const isIoErrorMessage = (message: string): boolean => message.endsWith(IO_ERROR_HINT);
 
 /** Runs file calls and turns their failures into StorageErrors. */
 export function guarded<T>(action: string, drive: string, calls: () => T): T {

@@ -5,6 +5,8 @@
  */
 export * from './drive.js';
 export type { Measured, Orphan } from './space.js';
+export type { DriveRecord } from './record.js';
+export { LOST_MARKS, lostMarkOf } from './lost-mark.js';
 export { HungCallError } from './hung-call.js';
 export { DriveClaims } from './local/claims.js';
 export { DiskThreads } from './local/disk-threads.js';

@@ -39,7 +39,7 @@ export class SharedDrive extends RemoteDrive {
 
   override attach(id: string): void {
     super.attach(id);
-    this.#files ??= new WorkerFiles(this.#options);
+    this.#files ??= new WorkerFiles(this.#options, (event) => this.note(event));
     this.#files.attach(id);
   }
 

@@ -1,9 +1,9 @@
 /** Drives and heals as admin clients read them. Durations are nanoseconds, times RFC 3339, sizes bytes. */
-import type { DriveCalls } from '../../engine/drive/index.js';
+import type { DriveCalls, DriveRecord } from '../../engine/drive/index.js';
 import { percentOf } from '../../engine/jobs/index.js';
 import type { DriveHealStatus } from '../../engine/store/index.js';
+import { deviceNumbers } from '../../shared/platform/index.js';
 import { refusalOf, type DriveReport } from './node-report.js';
-import { deviceNumbers } from './resource-meter.js';
 
 /** Go's zero time; clients subtract it from now without harm. */
 export const ZERO_TIME = '0001-01-01T00:00:00Z';
@@ -57,7 +57,20 @@ export function wireDrive(drive: DriveReport, { withMetrics, heal }: DriveOption
       ...(drive.trouble !== undefined && { trouble: drive.trouble }),
       ...(drive.catchUpMs !== undefined && { catchUp: nanoseconds(drive.catchUpMs) }),
       ...latencyOf(drive),
+      ...(drive.record !== undefined && { record: wireRecord(drive.record) }),
+      ...(drive.hardware?.device !== undefined && { hardware: drive.hardware }),
     },
+  };
+}
+
+function wireRecord({ sinceMs, corruptShards, ioErrors, timeouts, lastErrorMs, lastDeepScanMs }: DriveRecord): object {
+  return {
+    since: wireTime(sinceMs),
+    corruptShards,
+    ioErrors,
+    timeouts,
+    ...(lastErrorMs !== undefined && { lastError: wireTime(lastErrorMs) }),
+    ...(lastDeepScanMs !== undefined && { lastDeepScan: wireTime(lastDeepScanMs) }),
   };
 }
 

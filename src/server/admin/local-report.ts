@@ -118,6 +118,9 @@ export function describeDrive(status: DriveStatus, answer?: DriveInfo | 'late'):
     ...(answer === 'late' && { unansweredMs: DRIVE_ANSWER_MS }),
     space: info === undefined ? undefined : spaceOf(info),
     calls: drive?.calls,
+    // Otherwise another disk, or none, is in the place of the one that they describe.
+    ...(drive?.state !== 'unformatted' &&
+      drive?.state !== 'foreign' && { record: drive?.record, hardware: drive?.hardware }),
   };
 }
 

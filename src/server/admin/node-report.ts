@@ -3,10 +3,11 @@
  */
 import type { DriveCondition } from '../../engine/cluster/index.js';
 import type { KmsCounts } from '../../engine/content/index.js';
-import type { DriveCalls, DriveInfo } from '../../engine/drive/index.js';
+import type { DriveCalls, DriveInfo, DriveRecord } from '../../engine/drive/index.js';
 import type { LostVersion } from '../../shared/health/index.js';
 import type { DeliveryState } from '../events/index.js';
 import { NO_INTERNODE_TRAFFIC, type InternodeTraffic } from '../../shared/net/index.js';
+import type { DiskHardware } from '../../shared/platform/index.js';
 import type { TrafficReport } from '../s3/index.js';
 import type {
   BackgroundHealStatus,
@@ -73,6 +74,9 @@ export interface DriveReport {
   /** undefined if the drive did not respond. */
   readonly space: DriveSpace | undefined;
   readonly calls: DriveCalls | undefined;
+  /** Only the drive's own node knows these two. Nodes of release 0.6 report neither. */
+  readonly record?: DriveRecord | undefined;
+  readonly hardware?: DiskHardware | undefined;
 }
 
 export function refusalOf({ refusesWrites, calls }: DriveReport): DriveInfo['refusesWrites'] {

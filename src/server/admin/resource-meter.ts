@@ -3,6 +3,7 @@
  * unmonitored server does no work for it. Rates cover the time since the previous sample, or since boot for the first.
  */
 import { uptime } from 'node:os';
+import { deviceNumbers } from '../../shared/platform/index.js';
 import { procField, readProc, type MachineInfo } from './proc.js';
 
 /** Rates over shorter intervals are mostly noise. */
@@ -152,12 +153,6 @@ function memoryUsage({ meminfo, process }: MachineSample): Record<MemoryQuantity
     shared: procField(meminfo, 'Shmem'),
   };
 }
-
-/** Unpacks a Linux device number. */
-export const deviceNumbers = (deviceId: number): { readonly major: number; readonly minor: number } => ({
-  major: Math.floor(deviceId / 256) % 4096,
-  minor: (deviceId % 256) + Math.floor(deviceId / 2 ** 20) * 256,
-});
 
 /** Empty for a file system without a block device, such as tmpfs or NFS. */
 function deviceUsage(

@@ -168,7 +168,7 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
       : new Peers({ layout, accessKey, secretKey, isRootLocalOnly, former, isIsolated, clock, random, log });
   const leave = async (): Promise<void> => peers?.close();
   services.defer(leave);
-  const drives = new NodeDrives({ layout, threads, peers, tracer, isReadOnly });
+  const drives = new NodeDrives({ layout, threads, peers, tracer, isReadOnly, clock, log });
 
   // A read-only server runs as one process, so it needs no coordination of changes between processes.
   const count = isReadOnly ? 1 : (config.requestWorkers ?? 1);

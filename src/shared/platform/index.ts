@@ -1,6 +1,7 @@
 /** platform: the differences between file systems and between Linux, macOS and Windows, and workarounds for Node.js. */
 export * from './directory-identity.js';
 export * from './directory-modes.js';
+export * from './disk-hardware.js';
 export * from './file-names.js';
 export * from './file-systems.js';
 export * from './heap-limits.js';

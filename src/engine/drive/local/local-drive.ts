@@ -5,6 +5,7 @@
 import { shortageOf, Slots, type Tracer } from '../../../shared/base/index.js';
 import { arenaMemory } from '../../../shared/erasure/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import type { DiskHardware } from '../../../shared/platform/index.js';
 import type { DriveCalls } from '../call-meter.js';
 import { partsOf } from '../drive.js';
 import type {
@@ -30,9 +31,11 @@ import type {
   ReadMetaOptions,
 } from '../drive.js';
 import type { PackedChange, ThreadData } from '../messages.js';
+import type { DriveEvent, DriveRecord } from '../record.js';
 import { DriveThreads } from './drive-threads.js';
 import { LocalDataReader, LocalShardWriter } from './local-data.js';
 import { walkBatches } from './local-walk.js';
+import { RecordKeeper, type RecordOptions } from './record-keeper.js';
 import { StagedOrder } from './staged-order.js';
 import { ThreadLink, type DriveThread } from './thread-link.js';
 import type { Orphan, OrphanAction, OrphanState, SweepOptions, SweepStep } from '../space.js';
@@ -48,9 +51,13 @@ interface LocalDriveOptions {
   readonly isReadOnly?: boolean;
   /** Starts the thread that handles the drive's calls. Default: a dedicated thread. */
   readonly startThread?: (data: ThreadData) => DriveThread;
+  /** Set for the one instance that keeps the drive's record. */
+  readonly record?: RecordOptions | undefined;
 }
 
 export const DEADLINE_MS = 30_000;
+/** A server that stops waits this long for a frozen drive to save its record. */
+const RECORD_DEADLINE_MS = 5000;
 /** Bounds `#settled`, where transactions that are never settled stay in memory. */
 const SETTLED_MAX = 10_000;
 /**
@@ -69,6 +76,7 @@ export class LocalDrive implements Drive {
   #id: string | undefined;
   readonly #link: ThreadLink;
   readonly #order: StagedOrder;
+  readonly #keeper: RecordKeeper | undefined;
   /** Committed transactions that left nothing in the thread: settling them needs no message. */
   readonly #settled = new Set<string>();
   readonly #stagingDeletes = new Slots(STAGING_DELETES_MAX);
@@ -87,7 +95,15 @@ export class LocalDrive implements Drive {
     this.#isReadOnly = options.isReadOnly === true;
     this.endpoint = options.name ?? directory;
     this.#order = new StagedOrder(this.endpoint);
-    this.#link = new ThreadLink(thread, this.endpoint, options.deadlineMs ?? DEADLINE_MS, options.tracer);
+    this.#link = new ThreadLink(thread, this.endpoint, options.deadlineMs ?? DEADLINE_MS, options.tracer, (event) =>
+      this.note(event),
+    );
+    const openWriter = (): Drive => {
+      const writer = new LocalDrive(directory, { deadlineMs: RECORD_DEADLINE_MS, startThread: startWithoutPool });
+      if (this.#id !== undefined) writer.attach(this.#id);
+      return writer;
+    };
+    this.#keeper = options.record && new RecordKeeper(this, this.#isReadOnly ? undefined : openWriter, options.record);
   }
 
   get id(): string | undefined {
@@ -102,6 +118,18 @@ export class LocalDrive implements Drive {
     return this.#link.calls;
   }
 
+  get record(): DriveRecord | undefined {
+    return this.#keeper?.record;
+  }
+
+  get hardware(): DiskHardware | undefined {
+    return this.#keeper?.hardware;
+  }
+
+  note(event: DriveEvent): void {
+    this.#keeper?.note(event);
+  }
+
   attach(id: string): void {
     this.#id = id;
     this.#link.notify('attach', [id]);
@@ -109,6 +137,7 @@ export class LocalDrive implements Drive {
 
   async info(): Promise<DriveInfo> {
     const { refusesWrites: found, ...info } = await this.#readInfo();
+    this.#keeper?.observe(info);
     if (this.#isReadOnly) return info;
     if (found === undefined && this.#link.writeRejection !== undefined && info.freeBytes >= RETRY_FREE_BYTES)
       await (this.#retrying ??= this.#retryWrite().finally(() => (this.#retrying = undefined)));
@@ -135,7 +164,8 @@ export class LocalDrive implements Drive {
   }
 
   close(): Promise<void> {
-    return this.#link.close();
+    const keeper = this.#keeper;
+    return keeper === undefined ? this.#link.close() : keeper.close().then(() => this.#link.close());
   }
 
   makeVolume(volume: string): Promise<void> {
@@ -357,3 +387,6 @@ export class LocalDrive implements Drive {
 function startOwnThread(data: ThreadData): DriveThread {
   return new DriveThreads(1).start(data);
 }
+
+/** A sync that hangs in libuv's pool would take a thread from the other drives. */
+const startWithoutPool = (data: ThreadData): DriveThread => startOwnThread({ ...data, poolShare: 0 });

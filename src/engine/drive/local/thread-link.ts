@@ -10,6 +10,7 @@ import {
 import { CallMeter, type DriveCalls } from '../call-meter.js';
 import { MINIO_CALLS, pathOf } from '../call-names.js';
 import type { DriveState } from '../drive.js';
+import { isIoErrorMessage } from '../failures.js';
 import { HungCallError } from '../hung-call.js';
 import type { OutgoingBatch } from '../mailbox.js';
 import {
@@ -24,6 +25,7 @@ import {
   type Request,
   type RequestBatch,
 } from '../messages.js';
+import type { DriveEvent } from '../record.js';
 import { abandonThread } from './hung-threads.js';
 
 /** Limit on calls queued in the drive's thread: far more than a server's requests need, and a bound on memory. */
@@ -85,6 +87,7 @@ export class ThreadLink {
     private readonly drive: string,
     private readonly deadlineMs: number,
     private readonly tracer?: Tracer,
+    private readonly onFault?: (event: DriveEvent) => void,
   ) {
     worker.on('message', (batch: ResponseBatch) => this.#receive(batch));
     worker.on('error', (error) => {
@@ -228,6 +231,8 @@ export class ThreadLink {
     const elapsedMs = nowMs - (deadlineAtMs - this.deadlineMs);
     if (failure === undefined) this.#meter.recordCall(MINIO_CALLS[name], elapsedMs, nowMs);
     else this.#meter.recordFailure(failure.code);
+    if (failure?.code === 'drive-faulty' && isIoErrorMessage(failure.message))
+      this.onFault?.({ kind: 'io-error', message: failure.message });
     if (path === undefined) return;
     this.tracer?.publish({
       kind: 'storage',
@@ -274,6 +279,7 @@ export class ThreadLink {
     for (const [id, pending] of this.#pending) {
       if (pending.deadlineAtMs > now) break;
       this.#pending.delete(id);
+      if (!this.#isHung) this.onFault?.({ kind: 'timeout' });
       this.#isHung = true;
       this.#probeUntilOnline();
       this.#meter.recordFailure('drive-timeout');

@@ -6,6 +6,7 @@ import type { Tracer } from '../../../shared/base/index.js';
 import { arenaMemory } from '../../../shared/erasure/index.js';
 import type { DataReader, DriveState, ShardWriter, WalkEntry, WalkOptions, ReadMetaOptions } from '../drive.js';
 import type { ThreadData } from '../messages.js';
+import type { DriveEvent } from '../record.js';
 import { LocalDataReader, LocalShardWriter } from './local-data.js';
 import { DEADLINE_MS } from './local-drive.js';
 import { walkBatches } from './local-walk.js';
@@ -26,10 +27,13 @@ export class WorkerFiles {
   /** How many more readers may hold their part file open. A worker stages nothing, so they get that share. */
   #holdableCount: number;
 
-  constructor({ directory, endpoint, tracer, startThread, filesMax = Infinity }: WorkerFilesOptions) {
+  constructor(
+    { directory, endpoint, tracer, startThread, filesMax = Infinity }: WorkerFilesOptions,
+    onFault: (event: DriveEvent) => void,
+  ) {
     this.#holdableCount = Math.floor(filesMax / 3);
     const thread = startThread({ root: directory, arena: arenaMemory(), isReadOnly: true, writesParts: true });
-    this.#link = new ThreadLink(thread, endpoint, DEADLINE_MS, tracer);
+    this.#link = new ThreadLink(thread, endpoint, DEADLINE_MS, tracer, onFault);
   }
 
   get state(): DriveState {

@@ -28,6 +28,7 @@ import type {
   ReadMetaOptions,
 } from '../drive.js';
 import type { CallName } from '../messages.js';
+import type { DriveEvent } from '../record.js';
 import { findUploadsByListing, readFilesOneByOne, removeFilesOneByOne } from './previous-release.js';
 import type { PlainCall, StatefulResponse, WalkItem } from './remote-calls.js';
 import { RemoteDataReader, RemoteShardWriter, type RemoteCalls } from './remote-data.js';
@@ -196,6 +197,12 @@ export class RemoteDrive implements Drive {
     this.#writtenOn.delete(transaction);
     // If this fails, the owner finds the transaction by its age.
     peer.call('drive.abandon', [path, this.#id ?? null, transaction]).catch(() => undefined);
+  }
+
+  note(event: DriveEvent): void {
+    const { peer, path } = this.#options;
+    // The owner may be unreachable, or a node of release 0.6, which keeps no record.
+    peer.call('drive.note', [path, this.#id ?? null, event]).catch(() => undefined);
   }
 
   listStaged(options: ListStagedOptions = {}): Promise<StagedTransaction[]> {

@@ -23,6 +23,7 @@ import {
   type WalkItem,
   type WalkPayload,
 } from './remote-calls.js';
+import type { DriveEvent } from '../record.js';
 import type { Measured, SweepOptions } from '../space.js';
 
 export interface ServedDrives {
@@ -47,6 +48,10 @@ export function serveDrives(service: PeerService, drives: ServedDrives): void {
   service.handle('drive.attach', ({ payload }) => host.attach(payload as DriveAddress));
   service.handle('drive.reserveData', (call) => host.reserveData(call));
   service.handle('drive.abandon', (call) => host.abandon(call));
+  service.handle('drive.note', ({ payload }) => {
+    const [path, id, event] = payload as readonly [...DriveAddress, DriveEvent];
+    host.owned([path, id]).note?.(event);
+  });
   service.handle('drive.writePart', (call) => host.part(call, (file, { data }) => file.write(data)));
   service.handle('drive.closePart', (call) => host.part(call, (file) => file.close()));
   service.handle('drive.abortPart', (call) => host.part(call, (file) => file.abort()));

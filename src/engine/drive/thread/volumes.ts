@@ -69,6 +69,7 @@ export class Volumes {
         isRootDevice: deviceId === statSync('/').dev,
         fileSystem: root.fileSystem.name,
         takesSeveral: true,
+        ...(root.formattedMs !== undefined && { formattedMs: root.formattedMs }),
         ...(admitsOthers(mode) && { admitsOthers: true }),
         ...(root.fileSystem.diskId !== undefined && { diskId: root.fileSystem.diskId }),
         ...writeAccess(root.tmp),

@@ -18,9 +18,11 @@ export async function removeFrom(
   set: ErasureSet,
   versionIds: string | readonly string[],
   lock: Held,
-  options: Pick<TransactionRequest, 'keepsTierData'> = {},
+  { isDeletion, ...options }: Pick<TransactionRequest, 'keepsTierData'> & { readonly isDeletion?: true } = {},
 ): Promise<Pick<TransactionResult, 'changed'>> {
-  const removals = [versionIds].flat().map((versionId): OneChange => ({ kind: 'remove', versionId }));
+  const removals = [versionIds]
+    .flat()
+    .map((versionId): OneChange => ({ kind: 'remove', versionId, ...(isDeletion && { isDeletion }) }));
   try {
     return await changeEach(context, ref, set, lock, removals, options);
   } catch (error) {

@@ -4,6 +4,8 @@ import { allSets, setFor, type Deployment, type ErasureSet } from '../../cluster
 import { SYSTEM_VOLUME, encodeObjectPath } from '../../../shared/format/index.js';
 import { keysOfSet } from '../list/set-keys.js';
 import type { Healer } from './healer.js';
+import { isUnchecked } from '../repair/heal-items.js';
+import { DEEP_STEPS } from '../scan/drive-check.js';
 import { isListingCache, systemPrefixes } from '../repair/system-prefixes.js';
 import type { HealItem, HealOptions } from '../repair/types.js';
 import type { HealTarget } from './types.js';
@@ -21,6 +23,20 @@ export class RequestedHeals {
 
   async *heal(target: HealTarget, options: HealOptions): AsyncGenerator<HealItem, void> {
     const sets = allSets(this.deployment).filter((set) => isOf(target, set));
+    const isDeepScan =
+      target.bucket === undefined && (target.prefix ?? '') === '' && options.recursive && options.scan !== 'normal';
+    const unchecked = new Set<string>();
+    for await (const item of this.#items(sets, target, options)) {
+      for (const { endpoint } of item.drives.filter(isUnchecked)) unchecked.add(endpoint);
+      yield item;
+    }
+    if (!isDeepScan || options.isDryRun) return;
+    for (const drive of sets.flatMap(({ drives }) => drives))
+      if (drive?.state === 'online' && !unchecked.has(drive.endpoint))
+        drive.note?.({ kind: 'verified', first: 0, count: DEEP_STEPS, stepCount: DEEP_STEPS });
+  }
+
+  async *#items(sets: readonly ErasureSet[], target: HealTarget, options: HealOptions): AsyncGenerator<HealItem, void> {
     const { bucket, prefix = '' } = target;
     if (bucket === undefined) for (const set of sets) yield* this.#system(set, options);
     const buckets = bucket === undefined ? await this.listBuckets() : [bucket];

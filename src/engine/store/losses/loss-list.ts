@@ -16,6 +16,7 @@ import { onEachDrive, outcomeOf } from '../outcomes.js';
 import type { Outcome } from '../quorum.js';
 import { lossMarkOf } from '../read/missed-by.js';
 import { lossId, LossRecords, type LossRecord } from './records.js';
+import { markLost, removeMarks } from './deletion-marks.js';
 import { LostDocuments } from './lost-documents.js';
 import { contentOf, isMisfiledDeletion, standingOf } from './standing.js';
 import { checkTiers, type TierCheckOptions, type TierExtent } from './tier-check.js';
@@ -101,6 +102,7 @@ export class LossList implements Losses {
           state: await this.#add(record, isDryRun),
           isProbablyDeleted: isProbablyDeleted === true,
         });
+      if (lost.get(versionId)?.state === 'open' && !isDryRun) await markLost(this.context, record);
       const [mark, loss] = [entry && lossMarkOf(subject, modTimeNs), lost.get(versionId)];
       const state = loss?.isProbablyDeleted === true ? undefined : loss?.state;
       if (mark === undefined || state === undefined || isDryRun) continue;
@@ -164,7 +166,7 @@ export class LossList implements Losses {
         for await (const id of this.#records.ids(state)) {
           if (this.#closing.signal.aborted) return;
           const record = await this.#records.read(state, id);
-          if (record !== undefined && isMeant(record)) await this.#records.remove(state, id);
+          if (record !== undefined && isMeant(record)) await this.#remove(state, record);
         }
     };
     await withLimit(outcomeOf(forget()), SUMMARY_WAIT_MS);
@@ -237,6 +239,7 @@ export class LossList implements Losses {
     for (const record of this.#unsaved.values()) {
       const isKnown = (await this.#records.stateOf(record.id)) !== undefined;
       if (!isKnown && !(await outcomeOf(this.#records.write('open', record))).ok) return;
+      if (!isKnown) await markLost(this.context, record);
       this.#unsaved.delete(record.id);
     }
   }
@@ -286,16 +289,21 @@ export class LossList implements Losses {
     if (standing !== 'repaired' && standing !== 'replaced')
       return shown(record, standing === 'unknown' ? undefined : standing === 'current');
     if (standing === 'repaired') await this.#heal(record);
-    await outcomeOf(standing === 'replaced' && hasRemains ? this.#close(record) : this.#records.remove(state, id));
+    await outcomeOf(standing === 'replaced' && hasRemains ? this.#close(record) : this.#remove(state, record));
     return undefined;
   }
 
   async #close(record: LossRecord): Promise<void> {
     await this.#records.write('closed', record);
-    await this.#records.remove(listOf(record), record.id);
+    await this.#remove(listOf(record), record);
     this.#unsaved.delete(record.id);
     await this.#heal(record);
     await this.#pruneOne(record);
+  }
+
+  async #remove(state: ListedState, record: LossRecord): Promise<void> {
+    await this.#records.remove(state, record.id);
+    await removeMarks(this.context, record);
   }
 
   async #heal({ bucket, key }: LossRecord): Promise<void> {

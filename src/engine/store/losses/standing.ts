@@ -13,6 +13,7 @@ import {
 import { halfOf, majorityOf } from '../../cluster/index.js';
 import { setsOf, type StoreContext } from '../context.js';
 import { survey, type HealSubject, type SurveyedVersion } from '../repair/survey.js';
+import { isMarkedDeleted } from './deletion-marks.js';
 import type { LossRecord } from './records.js';
 import { DOUBT, isDeletableByMinio, isSilent, lacksBucket, mayHaveSettings } from '../repair/diagnosis.js';
 import { onEachDrive } from '../outcomes.js';
@@ -20,9 +21,9 @@ import { DIRECTORY } from '../repair/quarantine-entry.js';
 import { tierLocationOf } from './tier-check.js';
 
 /**
- * `repaired`: the version is readable again. `replaced`: it was overwritten, or its content was written again, or
- * its bucket was deleted. Otherwise it is still lost, and is the `current` version of its key, a `noncurrent` one, or `unknown` while drives
- * are offline.
+ * `repaired`: the version is readable again. `replaced`: it was overwritten or deleted, or its content was written
+ * again, or its bucket was deleted. Otherwise it is still lost, and is the `current` version of its key, a `noncurrent`
+ * one, or `unknown` while drives are offline.
  */
 export type Standing = 'repaired' | 'replaced' | 'current' | 'noncurrent' | 'unknown';
 
@@ -60,6 +61,9 @@ export async function standingOf(
       responses.filter(lacksBucket).length >= majorityOf(responses.length),
   );
   if (isBucketGone && !(await mayHaveSettings({ context, volume }))) return { standing: 'replaced', hasRemains };
+  // A deletion that failed has set the mark too, but has left the version on a quorum of drives.
+  if (!same.some(({ state }) => state.kind === 'agreed') && (await isMarkedDeleted(context, record)))
+    return { standing: 'replaced', hasRemains };
   // The drives hold the whole record of a tiered version, so its absence is a deletion.
   if (record.isOnTier === true && !hasRemains) return { standing: 'replaced', hasRemains };
   if (later.some((one) => isIntact(one) && replaces(entryIn(one), record))) return { standing: 'replaced', hasRemains };

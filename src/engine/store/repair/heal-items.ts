@@ -153,3 +153,6 @@ function locationOf(
 function stateOn({ state, data }: SurveyedVersion, slot: number): HealDrive['before'] {
   return driveState(state.metas[slot] ?? 'unknown', data[slot]);
 }
+
+/** True if the heal could not check this drive's copy. */
+export const isUnchecked = ({ before }: HealDrive): boolean => before === 'offline' || before === 'unknown';

@@ -11,6 +11,7 @@ import { removeVersions, type StaleVersion } from './drive-changes.js';
 import { healVersionsOnDrives } from './heal-version.js';
 import { REMNANT, healRemnants, remnantsOf, rewriteDamaged } from './damaged-metadata.js';
 import { healItems, type VersionResult } from './heal-items.js';
+import { noteCorruption } from './note-corruption.js';
 import { entryOf } from './object-state.js';
 import { survey, type HealSubject, type Survey, type SurveyedVersion } from './survey.js';
 import type { HealItem } from './types.js';
@@ -95,6 +96,7 @@ async function healLocked(subject: HealSubject, options: LockedHealOptions): Pro
   const results = remnant === undefined ? ofVersions : [remnant, ...ofVersions];
   const isDamaged = ofVersions.some((result) => result.isDamaged === true);
   const items = withLosses(healItems(subject, before, results, now), assessment);
+  noteCorruption(subject, before, items);
   await assessment?.keep(new Set(items.flatMap(({ outcome, versionId }) => (outcome === 'healed' ? [] : versionId))));
   const isBare =
     remnant === undefined && results.length > 0 && results.every(({ outcome }) => outcome === 'quarantined');

@@ -13,15 +13,18 @@ export interface CheckedShard extends DriveShard {
   readonly state: DataState;
   /** Numbers of its intact parts. Drives can lack different parts. */
   readonly goodParts: ReadonlySet<number>;
+  /** Its bytes have changed on the drive. The state `corrupt` also covers denied access and parts of another write. */
+  readonly hasBitrot?: boolean;
 }
 
 type ObjectDirectory = Pick<StoredVersion, 'volume' | 'path'>;
-type Check = Pick<CheckedShard, 'state' | 'goodParts'>;
+type Check = Pick<CheckedShard, 'state' | 'goodParts' | 'hasBitrot'>;
 
 /** Bytes that one call verifies. */
 const VERIFY_BYTES = 16 * 1024 * 1024;
 
 const NO_PARTS: ReadonlySet<number> = new Set();
+const CORRUPT: Check = { state: 'corrupt', goodParts: NO_PARTS, hasBitrot: true };
 
 /** A `normal` scan checks the hashes of inline data and the sizes of part files; the others check every hash. */
 export async function checkShard(location: ObjectDirectory, shard: DriveShard, scan: HealScan): Promise<CheckedShard> {
@@ -43,12 +46,12 @@ export function hasData({ state, goodParts, outdatedParts, own }: CheckedShard):
 }
 
 function checkInline(stream: Uint8Array = new Uint8Array(), { size, erasure, parts }: ObjectVersion): Check {
-  if (stream.length !== framedFileSize(size, erasure)) return { state: 'corrupt', goodParts: NO_PARTS };
+  if (stream.length !== framedFileSize(size, erasure)) return CORRUPT;
   try {
     unframeShard(stream, shardSize(erasure.blockSizeBytes, erasure.dataShards));
     return { state: 'ok', goodParts: new Set(parts.map(({ number }) => number)) };
   } catch {
-    return { state: 'corrupt', goodParts: NO_PARTS };
+    return CORRUPT;
   }
 }
 
@@ -69,15 +72,17 @@ async function checkParts(
     let state = stateOfSizes(sizes, shapes);
     const right = shapes.filter(({ fileSizeBytes }, i) => sizes[i] === fileSizeBytes);
     const goodParts = new Set(right.map(({ number }) => number));
-    if (scan === 'normal') return { state, goodParts };
+    let hasBitrot = sizes.filter((size) => size >= 0).length > right.length;
+    if (scan === 'normal') return { state, goodParts, hasBitrot };
     for (const shape of right) {
       const verified = await outcomeOf(verifyAll(drive, volume, path, own.dataDir, shape));
       if (verified.ok) continue;
       if (!isStorageError(verified.error, 'frame-corrupt', 'file-access-denied')) throw verified.error;
       goodParts.delete(shape.number);
+      hasBitrot ||= verified.error.code === 'frame-corrupt';
       if (state === 'ok') state = 'corrupt';
     }
-    return { state, goodParts };
+    return { state, goodParts, hasBitrot };
   } catch (error) {
     if (isStorageError(error, 'file-not-found', 'volume-not-found')) return { state: 'missing', goodParts: NO_PARTS };
     if (isStorageError(error, 'drive-not-found', 'drive-unformatted', 'drive-foreign'))

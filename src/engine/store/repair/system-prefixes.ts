@@ -3,7 +3,7 @@ import { isStorageError, StorageError } from '../../../shared/base/index.js';
 import { halfOf, type ErasureSet } from '../../cluster/index.js';
 import { MULTIPART_FOLDER, SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { SHORT_GRACE, decideInTime, offlineError, outcomeOf } from '../outcomes.js';
-import type { Drive } from '../../drive/index.js';
+import { LOST_MARKS, type Drive } from '../../drive/index.js';
 import { LOSS_MARKS } from '../read/missed-by.js';
 
 export const TIER_JOURNAL_PREFIX = 'mts/tier-journal/';
@@ -17,6 +17,7 @@ export const WITHOUT_OBJECTS = [
   MULTIPART_FOLDER,
   QUEUES_DIRECTORY,
   LOSS_MARKS,
+  LOST_MARKS,
   'mts/generation',
   'mts/missed',
   'mts/quarantine',

@@ -51,10 +51,22 @@ export class DriveCheck {
   scanModeOf({ key, isSame, versions }: SetKey): HealScan | undefined {
     // A drive that is being healed gets what it lacks from its own heal.
     if (this.set.drives.some((drive) => drive !== undefined && this.set.isHealing(drive))) return undefined;
-    const { cycle, firstDeep, deepCount } = this.plan;
-    const hash = crc32(key);
-    if (((hash % DEEP_STEPS) - firstDeep + DEEP_STEPS) % DEEP_STEPS < deepCount) return 'deep';
-    return !isSame || versions.length === 0 || hash % CHECK_CYCLES === cycle % CHECK_CYCLES ? 'normal' : undefined;
+    if (this.isDeepDue(key)) return 'deep';
+    const isDue = crc32(key) % CHECK_CYCLES === this.plan.cycle % CHECK_CYCLES;
+    return !isSame || versions.length === 0 || isDue ? 'normal' : undefined;
+  }
+
+  /** True if the key's bitrot hashes are to be checked in this cycle. */
+  isDeepDue(key: string): boolean {
+    const { firstDeep, deepCount } = this.plan;
+    return ((crc32(key) % DEEP_STEPS) - firstDeep + DEEP_STEPS) % DEEP_STEPS < deepCount;
+  }
+
+  /** Tells the drives' records that every key that was due has been verified. */
+  noteVerified(): void {
+    const { firstDeep: first, deepCount: count } = this.plan;
+    for (const drive of count === 0 ? [] : this.set.drives)
+      if (drive?.state === 'online') drive.note?.({ kind: 'verified', first, count, stepCount: DEEP_STEPS });
   }
 
   check(volume: string, { key }: SetKey, scan: HealScan, signal: AbortSignal): Promise<HealItem[]> {

@@ -2,6 +2,7 @@
 import { errorMessage, isStorageError, type Clock } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { Task } from '../../jobs/index.js';
+import { isUnchecked } from '../repair/heal-items.js';
 import { systemPrefixes } from '../repair/system-prefixes.js';
 import type { HealItem } from '../repair/types.js';
 import type { SetKey } from '../list/set-keys.js';
@@ -33,6 +34,8 @@ export interface ScanActivity {
 
 /** The counter of items that a hook could not process. */
 export const RETRY_COUNTER = 'retries';
+/** The counter of keys whose bitrot check was due, but did not cover every drive. */
+const UNVERIFIED_COUNTER = 'unverified';
 const KEY_CONCURRENCY = 4;
 
 export class SetScan {
@@ -63,6 +66,7 @@ export class SetScan {
     }
     const space = await countSpace(task, await this.options.listBuckets(), this.options.deployment);
     (task.state ??= []).push({ ...emptyCount(SYSTEM_VOLUME), space });
+    if (task.counted(UNVERIFIED_COUNTER) === 0) this.#check.noteVerified();
   }
 
   async #scanBucket(range: RemainingRange): Promise<void> {
@@ -103,6 +107,8 @@ export class SetScan {
         const beganMs = clock.monotonicMs();
         const items = await this.#checkKey(range.bucket, key);
         if (items !== undefined) this.statistics.add('checks', items.length, beganMs);
+        if (this.#check.isDeepDue(key.key) && items?.some(({ drives }) => drives.some(isUnchecked)) !== false)
+          task.count(UNVERIFIED_COUNTER);
         const checkedMs = clock.monotonicMs();
         for (const visitor of visitors) {
           try {

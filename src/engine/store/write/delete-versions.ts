@@ -86,7 +86,7 @@ async function commit(
   const removed = decided.flatMap(({ versionId, steps }) => (steps === 'remove' ? versionId : []));
   for (const set of sets) {
     // From every pool: recovery could complete an interrupted move of a version that too few drives have there.
-    await removeFrom(context, ref, set, removed, lock);
+    await removeFrom(context, ref, set, removed, lock, { isDeletion: true });
     const marked = decided.flatMap(({ found, steps }) =>
       steps !== 'remove' && found?.set === set ? { found, steps } : [],
     );

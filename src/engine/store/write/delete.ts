@@ -108,7 +108,7 @@ async function removeUnversioned(context: StoreContext, ref: ObjectRef, lock: He
   sets.sort((a, b) => Number(a.poolIndex === newestIndex) - Number(b.poolIndex === newestIndex));
   let existed = false;
   for (const set of sets) {
-    const { changed } = await removeFrom(context, ref, set, NULL_VERSION_ID, lock);
+    const { changed } = await removeFrom(context, ref, set, NULL_VERSION_ID, lock, { isDeletion: true });
     existed ||= changed;
   }
   return { isDeleteMarker: false, ...(!existed && WAS_MISSING) };
@@ -148,7 +148,7 @@ async function removeVersion(
     const sets =
       next === undefined ? setsOf(context, ref).filter((set) => !cleared.has(set.poolIndex)) : [next.queried];
     for (const { poolIndex } of sets) cleared.add(poolIndex);
-    for (const set of sets) await removeFrom(context, ref, set, versionId, lock, kept);
+    for (const set of sets) await removeFrom(context, ref, set, versionId, lock, { ...kept, isDeletion: true });
     if (next === undefined || context.deployment.pools.length === 1) break;
   }
   if (found === undefined) {

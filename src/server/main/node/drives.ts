@@ -1,5 +1,5 @@
 /** Opens the drives of a layout: local ones in threads, remote ones over the internode connections. */
-import { assert, StorageError, type Tracer } from '../../../shared/base/index.js';
+import { assert, Slots, StorageError, type Clock, type Log, type Tracer } from '../../../shared/base/index.js';
 import type { ClusterLayout, DriveEndpoint } from '../../../engine/cluster/index.js';
 import {
   LocalDrive,
@@ -20,13 +20,19 @@ interface NodeDrivesOptions {
   readonly peers: Peers | undefined;
   readonly tracer: Tracer;
   readonly isReadOnly: boolean;
+  readonly clock: Clock;
+  readonly log: Log;
 }
+
+/** Each save of a drive's record starts a thread. */
+const RECORD_SAVES_MAX = 4;
 
 type WireNested = readonly [path: string, deploymentId: string | null];
 
 export class NodeDrives {
   /** The drives that are served to other nodes, by directory. */
   readonly #own = new Map<string, LocalDrive>();
+  readonly #saves = new Slots(RECORD_SAVES_MAX);
 
   constructor(private readonly options: NodeDrivesOptions) {
     if (options.peers === undefined) return;
@@ -69,13 +75,14 @@ export class NodeDrives {
   }
 
   #openLocal(path: string, name: string, isGuest: boolean): LocalDrive {
-    const { threads, tracer, isReadOnly } = this.options;
+    const { threads, tracer, isReadOnly, clock, log } = this.options;
     // Each guest of a hung disk would otherwise leave more threads of libuv's pool occupied.
     const share = isGuest && { poolShare: 0 };
     return new LocalDrive(path, {
       tracer,
       name,
       isReadOnly,
+      record: isGuest ? undefined : { clock, log, saves: this.#saves },
       startThread: (data) => threads.start({ ...data, ...share }),
     });
   }

@@ -1,5 +1,5 @@
 /** Which later writes and repairs take a lost version off the list. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
@@ -45,6 +45,41 @@ it('a version with the same content does not count as a restore if it predates t
   scene.destroy(first);
   await scene.heal();
   expect(await scene.listed()).toMatchObject([{ isCurrent: false }]);
+});
+
+const dataOf = (scene: LossScene, dataDir: string): void => scene.destroy(dataDir);
+const allOf = (scene: LossScene): void => scene.destroy('key');
+
+it.each([
+  { versioning: 'unversioned', what: 'data', destroy: dataOf, remove: false },
+  { versioning: 'unversioned', what: 'data', destroy: dataOf, remove: true },
+  { versioning: 'unversioned', what: 'directory', destroy: allOf, remove: false },
+  { versioning: 'enabled', what: 'data', destroy: dataOf, remove: false },
+  { versioning: 'enabled', what: 'directory', destroy: allOf, remove: true },
+] as const)(
+  'a version that lost its $what leaves the list when it is deleted (versioning: $versioning, quarantined: $remove)',
+  async ({ versioning, destroy, remove }) => {
+    await using scene = await lossScene(versioning);
+    destroy(scene, await scene.put('key', LOST));
+    await scene.heal({ remove });
+    const [lost] = await scene.listed();
+    expect(lost).toMatchObject({ key: 'key', isCurrent: true });
+    await scene.store.delete('data', 'key', versioning === 'enabled' ? { versionId: lost!.versionId } : {});
+    await scene.store.idle();
+    expect(await scene.listed()).toEqual([]);
+    expect(scene.testSet.paths.filter((drive) => existsSync(join(drive, '.minio.sys/mts/lost')))).toEqual([]);
+  },
+);
+
+it('the deletion of a lost key does not hide a later loss of the same key', async () => {
+  await using scene = await lossScene('unversioned');
+  scene.destroy(await scene.put('key', LOST));
+  await scene.heal();
+  await scene.store.delete('data', 'key', {});
+  scene.clock.pass(1);
+  scene.destroy(await scene.put('key', content(SIZE + 1)));
+  await scene.heal({ remove: true });
+  expect(await scene.listed()).toMatchObject([{ size: SIZE + 1, isCurrent: true }]);
 });
 
 it('an intact earlier version neither repairs nor follows the lost one', async () => {

@@ -228,6 +228,11 @@ export class DriveRoot {
     return this.#scratch.subarray(0, size);
   }
 
+  /** When format.json was written, as of the last `check`; undefined before the drive has an ID. */
+  get formattedMs(): number | undefined {
+    return this.#formatStats?.mtimeMs;
+  }
+
   get #formatFile(): string {
     return `${this.path}/${SYSTEM_VOLUME}/format.json`;
   }

@@ -36,6 +36,7 @@ import type { DataReaders } from '../parts/data-readers.js';
 import type { PartWriters } from '../parts/part-writers.js';
 import { digestOfVersions, readCurrent, usedDataDirs } from './current-meta.js';
 import { checkHistoryLimit } from './history-limit.js';
+import { markDeleted } from './lost-marks.js';
 import { ObjectMoves, type MoveTools } from './object-moves.js';
 import { dataDirOf, notesOf, STAGED, StagedFiles } from './staged-files.js';
 import { linkedDataDirs, membersOf, readStagedState, stagedBefore, type StagedState } from './staged-state.js';
@@ -99,6 +100,7 @@ export class Transactions {
       ...(newest && { newestModTimeNs: newest.modTimeNs }),
       ...(newest?.type === 'delete-marker' && !newest.isFreeVersion && { newestMarker: newest.versionId }),
     };
+    markDeleted(root, { volume, path }, change);
     await this.#guarded(SYSTEM_VOLUME, action, async () => {
       this.#unstage(transaction);
       await this.#dropEarlier(transaction, objectDirectory);

@@ -64,6 +64,23 @@ const drives = metricGroup(eachDrive)({
   ],
 });
 
+const records = metricGroup(eachDrive)({
+  v2: { endpoints: ['cluster', 'node'], prefix: 'mts_drive_', labels: V2_LABELS },
+  metrics: [
+    counter(
+      'corrupt_shards_total',
+      'Corrupt shards found on the drive, until it is replaced',
+      ({ drive }) => drive.record?.corruptShards,
+    ),
+    gauge(
+      'last_deep_scan_timestamp_seconds',
+      'When all shards of the drive were last verified',
+      ({ drive: { record } }) =>
+        record?.lastDeepScanMs === undefined ? undefined : Math.floor(record.lastDeepScanMs / 1000),
+    ),
+  ],
+});
+
 const latencies = metricGroup(
   perNode((node) =>
     node.drives.flatMap((drive) =>
@@ -82,4 +99,4 @@ const latencies = metricGroup(
   ],
 });
 
-export const DRIVE_METRICS = [counts, drives, latencies];
+export const DRIVE_METRICS = [counts, drives, records, latencies];

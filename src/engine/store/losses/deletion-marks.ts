@@ -1,0 +1,49 @@
+/** Finds out whether a lost version was deleted, by the marks that drive/lost-mark.ts describes. */
+import { encodeObjectPath, NULL_VERSION_ID, SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import { lostMarkOf, type Drive } from '../../drive/index.js';
+import { setsOf, type StoreContext } from '../context.js';
+import { onEachDrive } from '../outcomes.js';
+import type { LossRecord } from './records.js';
+
+type Mark = ReturnType<typeof lostMarkOf>;
+
+/** Never rejects. */
+export async function markLost(context: StoreContext, record: LossRecord): Promise<void> {
+  await onMarks(context, record, (drive, { lost }) =>
+    drive.writeFile(SYSTEM_VOLUME, lost, Buffer.from(record.modTimeNs)),
+  );
+}
+
+/** Never rejects. */
+export async function isMarkedDeleted(context: StoreContext, record: LossRecord): Promise<boolean> {
+  const times = await onMarks(context, record, (drive, { deleted }) => timeIn(drive, deleted));
+  return times.some((modTimeNs) => modTimeNs !== undefined && modTimeNs >= BigInt(record.modTimeNs));
+}
+
+/** Leaves the marks of a later loss of the same key. Never rejects. */
+export async function removeMarks(context: StoreContext, record: LossRecord): Promise<void> {
+  for (const kind of ['lost', 'deleted'] as const)
+    await onMarks(context, record, async (drive, mark) => {
+      if (((await timeIn(drive, mark[kind])) ?? 0n) <= BigInt(record.modTimeNs))
+        await drive.remove(SYSTEM_VOLUME, mark[kind]);
+    });
+}
+
+/** A mark holds the version's time, because all versions of an unversioned key have the same ID. */
+async function timeIn(drive: Drive, path: string): Promise<bigint | undefined> {
+  const text = Buffer.from(await drive.readFile(SYSTEM_VOLUME, path)).toString();
+  return /^-?\d+$/.test(text) ? BigInt(text) : undefined;
+}
+
+/** A lost document of the server has no marks: it stays listed until it is rewritten or acknowledged. */
+async function onMarks<T>(
+  context: StoreContext,
+  { bucket, key, versionId }: LossRecord,
+  work: (drive: Drive, mark: Mark) => Promise<T>,
+): Promise<(T | undefined)[]> {
+  if (bucket === SYSTEM_VOLUME) return [];
+  const path = encodeObjectPath(key);
+  const mark = lostMarkOf({ volume: bucket, path }, versionId || NULL_VERSION_ID);
+  const sets = setsOf(context, { bucket, key, path }).map((set) => onEachDrive(set, (drive) => work(drive, mark)));
+  return (await Promise.all(sets)).flat().map(({ value }) => value);
+}

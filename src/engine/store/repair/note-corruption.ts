@@ -1,0 +1,28 @@
+/**
+ * Reports corrupt shards to the records of their drives. Reads, scans and rebuilds all hand a damaged object to a heal.
+ * Only that heal reports it, because it holds the object's lock: a read can find a shard that has just been repaired.
+ */
+import { decodeObjectPath } from '../../../shared/format/index.js';
+import type { HealSubject, Survey } from './survey.js';
+import type { HealItem } from './types.js';
+
+/** `before` is what the heal found, and `items` is its result. A damaged xl.meta counts as one shard. */
+export function noteCorruption({ set, volume, path }: HealSubject, before: Survey, items: readonly HealItem[]): void {
+  const note = (slot: number, shard: string, results: readonly HealItem[]): void =>
+    set.drives[slot]?.note?.({
+      kind: 'corrupt',
+      object: `${volume}/${decodeObjectPath(path)}`,
+      shard,
+      isRepaired: results.length > 0 && results.every(({ drives }) => drives[slot]?.after === 'ok'),
+    });
+  for (const [slot, response] of before.responses.entries())
+    if (response.kind === 'corrupt' && response.isDenied !== true) note(slot, 'xl.meta', items);
+  let byVersion: ReadonlyMap<string, HealItem> | undefined;
+  for (const { state, shards } of before.versions)
+    for (const { source, own, hasBitrot } of shards) {
+      // Without the current record, the files can be those of a write that the drive missed in part.
+      if (hasBitrot !== true || state.kind !== 'agreed' || state.metas[source] !== 'ok') continue;
+      const item = (byVersion ??= new Map(items.map((one) => [one.versionId, one]))).get(state.versionId);
+      note(source, `${own.versionId} ${own.modTimeNs}`, item === undefined ? [] : [item]);
+    }
+}

@@ -1,0 +1,62 @@
+/** The device, model and serial number of the disk that holds a file system, as far as Linux shows them. */
+import { readdir, readFile, realpath } from 'node:fs/promises';
+import { basename, dirname } from 'node:path';
+
+export interface DiskHardware {
+  /** For example `/dev/sdb1`. */
+  readonly device?: string;
+  readonly model?: string;
+  readonly serial?: string;
+}
+
+const TEXT_LENGTH_MAX = 100;
+/** A SCSI page has a header of this size before its content. */
+const VPD_HEADER_BYTES = 4;
+
+/** Unpacks a Linux device number. */
+export const deviceNumbers = (deviceId: number): { readonly major: number; readonly minor: number } => ({
+  major: Math.floor(deviceId / 256) % 4096,
+  minor: (deviceId % 256) + Math.floor(deviceId / 2 ** 20) * 256,
+});
+
+/**
+ * Empty for a file system without a block device of its own, such as NFS, Btrfs or ZFS. A volume on several disks has
+ * only a device. Never rejects.
+ * @param deviceId `st_dev`
+ */
+export async function hardwareOf(deviceId: number, sysfs = '/sys'): Promise<DiskHardware> {
+  const { major, minor } = deviceNumbers(deviceId);
+  const directory = await realpath(`${sysfs}/dev/block/${major}:${minor}`).catch(() => undefined);
+  if (directory === undefined) return {};
+  const mapped = await textOf(`${directory}/dm/name`);
+  const device = mapped === undefined ? `/dev/${basename(directory)}` : `/dev/mapper/${mapped}`;
+  const disk = await diskBelow(directory).catch(() => undefined);
+  if (disk === undefined) return { device };
+  const model = await textOf(`${disk}/device/model`);
+  // NVMe, then virtio, then SATA and SAS.
+  const serial =
+    (await textOf(`${disk}/device/serial`)) ??
+    (await textOf(`${disk}/serial`)) ??
+    (await textOf(`${disk}/device/vpd_pg80`, VPD_HEADER_BYTES));
+  return { device, ...(model !== undefined && { model }), ...(serial !== undefined && { serial }) };
+}
+
+/** Follows partitions, LVM and dm-crypt down to the disk; undefined if there are several. */
+async function diskBelow(directory: string): Promise<string | undefined> {
+  if ((await textOf(`${directory}/partition`)) !== undefined) return diskBelow(dirname(directory));
+  const [lower, ...others] = await readdir(`${directory}/slaves`).catch(() => []);
+  if (lower === undefined) return directory;
+  return others.length > 0 ? undefined : diskBelow(await realpath(`${directory}/slaves/${lower}`));
+}
+
+/** The printable characters of a file, which a disk's firmware supplies; undefined if it has none. */
+async function textOf(path: string, start = 0): Promise<string | undefined> {
+  const text = await readFile(path, 'latin1').catch(() => '');
+  return (
+    text
+      .slice(start)
+      .replace(/[^ -~]/g, '')
+      .trim()
+      .slice(0, TEXT_LENGTH_MAX) || undefined
+  );
+}
