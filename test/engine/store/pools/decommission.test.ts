@@ -1,7 +1,8 @@
 // @module-tag long
 import { cpSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { SystemClock } from '../../../../src/shared/base/index.js';
 import { setFor } from '../../../../src/engine/cluster/index.js';
 import { documentsOf } from '../../../../src/engine/store/documents.js';
 import { NO_DECOMMISSION, encodeDecommission, parseXlMeta, tieredObject } from '../../../../src/shared/format/index.js';
@@ -306,3 +307,21 @@ it.each([
     expect((await complete(holder, 'open', uploadId)).equals(content(100))).toBe(true);
   },
 );
+
+it('counts its work while it moves, if the plan had no time to', async () => {
+  await using pools = new TwoPools([1, 1]);
+  const old = pools.only(0);
+  await old.makeBucket(BUCKET, {});
+  for (let i = 0; i < 20; i++) await put(old, `key${i}`, content(1000, i));
+  const moves = await pools.moves();
+  // Each look at the clock finds 400 ms gone, so the plan stops counting at its first key.
+  let lateMs = 0;
+  const clock = vi.spyOn(SystemClock.prototype, 'monotonicMs').mockImplementation(() => {
+    return performance.now() + (lateMs += 400);
+  });
+  await moves.startDecommission([0], '').finally(() => clock.mockRestore());
+  const { state, total, done } = await pools.ended();
+  expect(state).toBe('completed');
+  expect(total.objects).toBeGreaterThan(0);
+  expect(total.bytes).toBeLessThanOrEqual(done.bytes);
+});
