@@ -36,7 +36,7 @@ export interface LocalNodeInfo {
   /** Requests that wait in this process while the service is frozen. */
   readonly waiting: () => number;
   /** The rest of the report. */
-  readonly more: () => Pick<NodeReport, 'identitySync' | 'locks' | 'tiering' | 'tierReads'>;
+  readonly more: () => Pick<NodeReport, 'certificateExpiresMs' | 'identitySync' | 'locks' | 'tiering' | 'tierReads'>;
 }
 
 /** A drive that does not respond within this time is reported without its capacity. */
@@ -118,6 +118,9 @@ export function describeDrive(status: DriveStatus, answer?: DriveInfo | 'late'):
     ...(answer === 'late' && { unansweredMs: DRIVE_ANSWER_MS }),
     space: info === undefined ? undefined : spaceOf(info),
     calls: drive?.calls,
+    // Otherwise another disk, or none, is in the place of the one that they describe.
+    ...(drive?.state !== 'unformatted' &&
+      drive?.state !== 'foreign' && { record: drive?.record, hardware: drive?.hardware }),
   };
 }
 
