@@ -11,6 +11,27 @@ groups:
           summary: Prometheus cannot scrape {{ $labels.instance }}.
           action: Check that the server runs, and that the bearer token of job {{ $labels.job }} is valid.
 
+      # The next two rules cover every check of docs/reference/checks.md that the server evaluates: nodes, drives, quorum,
+      # space, lost versions, clocks, certificates, replication and more. Route or silence them by the label `check`.
+      - alert: MtsCheckCritical
+        expr: max by (job, check) (mts_health_check{severity="critical"}) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: The health check {{ $labels.check }} has found a critical problem.
+          action: Run `mts cluster status ALIAS` for the cause and the next step.
+
+      - alert: MtsCheckWarning
+        expr: max by (job, check) (mts_health_check{severity!="critical"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The health check {{ $labels.check }} has found a problem, or could not run.
+          action: Run `mts cluster status ALIAS` for the cause and the next step.
+
+      # These two cannot wait for five minutes.
       - alert: MtsWriteQuorumLost
         expr: min by (job, pool, set) (minio_cluster_health_erasure_set_status) == 0
         for: 1m
@@ -19,6 +40,14 @@ groups:
         annotations:
           summary: Erasure set {{ $labels.set }} of pool {{ $labels.pool }} rejects writes.
           action: Run `mts cluster status ALIAS` to see which drives are offline, read-only or full.
+
+      - alert: MtsVersionsLost
+        expr: max by (job) (mts_cluster_lost_versions) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $value }} object versions are lost.'
+          action: Run `mts cluster losses ALIAS`, and restore them before your backups expire.
 
       - alert: MtsNoDriveTolerance
         # Sets of one or two drives have no tolerance even when they are healthy.
@@ -31,42 +60,6 @@ groups:
         annotations:
           summary: Erasure set {{ $labels.set }} of pool {{ $labels.pool }} will reject writes if one more drive fails.
           action: Run `mts cluster status ALIAS` and repair the drives or links that it names.
-
-      - alert: MtsNodeOffline
-        expr: max by (job) (minio_cluster_nodes_offline_total) > 0
-        for: 5m
-        labels:
-          severity: critical
-        annotations:
-          summary: '{{ $value }} nodes are offline.'
-          action: Run `mts cluster status ALIAS` to see which, and why.
-
-      - alert: MtsDriveOffline
-        expr: max by (job) (minio_cluster_drive_offline_total) > 0
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: '{{ $value }} drives are offline.'
-          action: Run `mts cluster status ALIAS` to see which, and how to fix them.
-
-      - alert: MtsDriveNotWritable
-        expr: min by (job, server, drive) (mts_drive_writable) == 0
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: Drive {{ $labels.drive }} of {{ $labels.server }} is read-only or full, or denies write access.
-          action: Run `mts doctor ALIAS` for the cause and the fix.
-
-      - alert: MtsLinkBroken
-        expr: max by (job, server) (mts_node_broken_links) > 0
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: '{{ $labels.server }} cannot reach {{ $value }} nodes that are online.'
-          action: Run `mts cluster status ALIAS` to see which, and check the network between them.
 
       - alert: MtsMissedWritesNotHealed
         expr: max by (job, server, drive) (mts_drive_missed_writes) > 0
@@ -97,24 +90,6 @@ groups:
           summary: Drive {{ $labels.drive }} of {{ $labels.server }} has been rebuilding for more than a day.
           action: Run `mts heal ALIAS` for the time left and for failed objects.
 
-      - alert: MtsDriveSpaceLow
-        expr: min by (job, server, drive) (minio_node_drive_free_bytes / minio_node_drive_total_bytes) < 0.1
-        for: 15m
-        labels:
-          severity: warning
-        annotations:
-          summary: Drive {{ $labels.drive }} of {{ $labels.server }} has {{ $value | humanizePercentage }} free space.
-          action: Delete data, add lifecycle rules, or add a pool.
-
-      - alert: MtsDriveInodesLow
-        expr: min by (job, server, drive) (minio_node_drive_free_inodes / minio_node_drive_total_inodes) < 0.1
-        for: 15m
-        labels:
-          severity: warning
-        annotations:
-          summary: Drive {{ $labels.drive }} of {{ $labels.server }} has {{ $value | humanizePercentage }} free inodes.
-          action: Delete objects or old versions, or add a pool.
-
       - alert: MtsBucketQuotaNearlyReached
         expr: max by (job, bucket) (minio_bucket_usage_total_bytes / minio_bucket_quota_total_bytes) > 0.9
         for: 15m
@@ -143,25 +118,6 @@ groups:
           summary: '{{ $labels.server }} could not heal some objects in the last hour.'
           action: Run `mts heal ALIAS` to list them.
 
-      - alert: MtsKmsOffline
-        expr: min by (job) (minio_cluster_kms_online) == 0
-        for: 2m
-        labels:
-          severity: critical
-        annotations:
-          summary: The KMS is offline, so encrypted objects cannot be read or written.
-          action: Run `mts admin kms key status ALIAS`, and check the KES servers.
-
-      - alert: MtsTargetOffline
-        expr: >-
-          max by (job, server, target_name, target_id) (mts_target_queue_length and mts_target_online == 0) > 0
-        for: 10m
-        labels:
-          severity: warning
-        annotations:
-          summary: '{{ $value }} events wait for the offline target {{ $labels.target_name }}:{{ $labels.target_id }}.'
-          action: Run `mts admin info ALIAS` for the reason. Events are dropped once the queue is full.
-
       - alert: MtsEventsDropped
         expr: sum by (job, server, target_name, target_id) (increase(mts_target_dropped_events_total[1h])) > 0
         labels:
@@ -169,11 +125,3 @@ groups:
         annotations:
           summary: Events for the target {{ $labels.target_name }}:{{ $labels.target_id }} were lost in the last hour.
           action: Bring the target back, or raise its queue limit.
-
-      - alert: MtsDeadLetters
-        expr: max by (job, server, target_name, target_id) (mts_target_dead_letters) > 0
-        labels:
-          severity: warning
-        annotations:
-          summary: The target {{ $labels.target_name }}:{{ $labels.target_id }} has rejected {{ $value }} events.
-          action: Inspect and replay them with `mts event dead-letter`.

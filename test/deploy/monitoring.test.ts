@@ -12,6 +12,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 
 import { Admin } from '../../src/shared/client/admin/admin.js';
 import { S3 } from '../../src/shared/client/s3.js';
+import { HEALTH_CHECKS } from '../../src/shared/health/status/checks/list.js';
 import { API_KEY, KesServer } from '../support/doubles/kes-server.js';
 import { temporaryFolder } from '../support/folders.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
@@ -119,13 +120,15 @@ afterAll(async () => {
 });
 
 const firing = async (): Promise<string[]> =>
-  (await prometheus.query('ALERTS{alertstate="firing"}')).map(({ metric }) => metric['alertname'] ?? '');
+  (await prometheus.query('ALERTS{alertstate="firing"}')).map(({ metric }) =>
+    [metric['alertname'], metric['check']].filter(Boolean).join(' '),
+  );
 
 const tested: string[] = [];
 
 /** @param repeated runs until the alerts fire */
 function fires(alerts: readonly string[], when: string, cause: () => unknown, repeated?: () => unknown): void {
-  tested.push(...alerts);
+  tested.push(...alerts.map((alert) => alert.split(' ')[0]!));
   it(`${alerts.join(', ')}: ${when}`, async () => {
     const active = async (): Promise<string[]> => {
       const all = await firing();
@@ -173,17 +176,17 @@ fires(['MtsBucketQuotaNearlyReached'], 'a bucket is 95% full', () => put('small/
 let eventCount = 0;
 const causeEvent = (): Promise<number> => put(`data/events/${eventCount++}`, 1);
 
-fires(['MtsDeadLetters'], 'the webhook rejects an event', () => ((webhookStatus = 400), causeEvent()));
+fires(['MtsCheckWarning queues'], 'the webhook rejects an event', () => ((webhookStatus = 400), causeEvent()));
 
 fires(
-  ['MtsTargetOffline', 'MtsEventsDropped'],
+  ['MtsEventsDropped'],
   'the webhook is down until its queue overflows',
   () => webhook.close().closeAllConnections(),
   causeEvent,
 );
 
 fires(
-  ['MtsHealingFailed'],
+  ['MtsHealingFailed', 'MtsVersionsLost', 'MtsCheckCritical unreadable-objects'],
   'more shards are corrupted than parity can repair',
   async () => {
     await put('data/corrupted', 1024 * 1024);
@@ -206,14 +209,14 @@ fires(
 );
 
 fires(
-  ['MtsKmsOffline', 'MtsServerErrors'],
+  ['MtsCheckCritical kms', 'MtsServerErrors'],
   'encrypted uploads fail without the KMS',
   () => kes.stop(),
   () =>
     Promise.all(Array.from({ length: 20 }, () => put('data/secret', 1, { 'x-amz-server-side-encryption': 'AES256' }))),
 );
 
-fires(['MtsDriveSpaceLow', 'MtsDriveInodesLow'], 'the file system is 95% full', () => {
+fires(['MtsCheckWarning space', 'MtsCheckWarning inodes'], 'the file system is 95% full', () => {
   execFileSync('fallocate', ['-l', '64m', join(drives, 'filler')]);
   for (let index = 0; index < 4000; index++) writeFileSync(join(drives, `filler-${index}`), '');
   const { blocks, bfree, bsize, files, ffree } = statfsSync(drives);
@@ -221,14 +224,12 @@ fires(['MtsDriveSpaceLow', 'MtsDriveInodesLow'], 'the file system is 95% full', 
   execFileSync('mount', ['-o', `remount,size=${size},nr_inodes=${inodes}`, drives]);
 });
 
-fires(['MtsNodeOffline', 'MtsDriveOffline', 'MtsNoDriveTolerance'], 'a node dies', () => nodes[2]?.end('SIGKILL'));
-fires(['MtsWriteQuorumLost'], 'a second node dies', () => nodes[1]?.end('SIGKILL'));
+fires(['MtsCheckCritical nodes', 'MtsNoDriveTolerance'], 'a node dies', () => nodes[2]?.end('SIGKILL'));
+fires(['MtsWriteQuorumLost', 'MtsCheckCritical quorum'], 'a second node dies', () => nodes[1]?.end('SIGKILL'));
 fires(['MtsScrapeFailing'], 'the last node dies', () => nodes[0]?.end('SIGKILL'));
 
 /** These need hours, or faults that would disturb the other tests, so promtool evaluates them on recorded series. */
 const RECORDED = [
-  ['MtsDriveNotWritable', 'mts_drive_writable', '0x1500', '1x1500'],
-  ['MtsLinkBroken', 'mts_node_broken_links', '1x1500', '0x1500'],
   ['MtsMissedWritesNotHealed', 'mts_drive_missed_writes', '7x1500', '0x1440 7x60'],
   ['MtsRebuildNotFinished', 'mts_drive_rebuilding', '1x1500', '0x100 1x1400'],
   ['MtsRebuildStalled', 'mts_drive_rebuild_versions_done', '0+9x1400 12600x100', '0+9x1500'],
@@ -252,13 +253,44 @@ it('the alerts about lasting faults fire for those only', { tags: ['soak'] }, ()
       ],
     })),
   );
-  const file = join(prometheus.folder, 'recorded.yml');
-  writeFileSync(file, JSON.stringify({ rule_files: ['alerts.yml'], evaluation_interval: '5m', tests }));
-  const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
-  expect(status, stdout + stderr).toBe(0);
+  expect(ruleFailures(tests, '5m')).toBe('');
 });
+
+it('every check that the server evaluates raises an alert if it keeps failing, and a lost version at once', () => {
+  const checks = HEALTH_CHECKS.filter(({ evaluate }) => evaluate !== undefined).flatMap((row) =>
+    (['warning', 'critical'] as const).flatMap((severity) =>
+      row[severity] === undefined ? [] : `check="${row.code}",severity="${severity}"`,
+    ),
+  );
+  const alertsAt = (time: string, labels: readonly string[]): object => ({
+    expr: 'count by (check, severity) (ALERTS{alertstate="firing"})',
+    eval_time: time,
+    exp_samples: labels.map((one) => ({ labels: `{${one}}`, value: 1 })),
+  });
+  const tests = [
+    {
+      interval: '1m',
+      input_series: checks.map((labels) => ({ series: `mts_health_check{job="j",${labels}}`, values: '1x20 0x5' })),
+      promql_expr_test: [alertsAt('1m', []), alertsAt('20m', checks), alertsAt('25m', [])],
+    },
+    {
+      interval: '1m',
+      input_series: [{ series: 'mts_cluster_lost_versions{job="j"}', values: '0 1' }],
+      promql_expr_test: [alertsAt('0m', []), alertsAt('1m', ['severity="critical"'])],
+    },
+  ];
+  expect(ruleFailures(tests, '1m')).toBe('');
+});
+
+/** Runs `promtool test rules` on the shipped alerts. */
+function ruleFailures(tests: readonly object[], interval: string): string {
+  const file = join(prometheus.folder, 'recorded.yml');
+  writeFileSync(file, JSON.stringify({ rule_files: ['alerts.yml'], evaluation_interval: interval, tests }));
+  const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
+  return status === 0 ? '' : `exit code ${status}: ${stdout}${stderr}`;
+}
 
 it('every alert has a test', () => {
   const alerts = [...shipped('alerts.yml').matchAll(/- alert: (\w+)/g)].map(([, name]) => name);
-  expect(tested.toSorted()).toEqual(alerts.toSorted());
+  expect([...new Set(tested)].toSorted()).toEqual(alerts.toSorted());
 });

@@ -1,5 +1,6 @@
 /** Renders the state as the lines that the components display. */
 import { phraseText } from '../../shared/health/status/phrases.js';
+import { problemsOf } from '../../shared/health/status/problems.js';
 import { summaryOf } from '../../shared/health/status/summary.js';
 import {
   drivesSentence,
@@ -127,7 +128,7 @@ function headerLines(state: State): Line[] {
       spread([name, span(' UNKNOWN', 'bad'), lost], time, columns),
       line(`${shortFailure(failure)}. Retrying; data is from ${clock(atMs)}.`, 'bad'),
     ];
-  const { level, service, tolerance } = summaryOf(cluster);
+  const { level, service, tolerance } = summaryOf(cluster, problemsOf(cluster, '').length > 0);
   const isScanned = value.buckets.every(({ bytes }) => bytes !== undefined);
   const usage = usageSentence(isScanned || cluster.objects ? cluster : { ...cluster, objects: undefined });
   const status = span(` ${level.toUpperCase()} `, HEALTH_TONES[level]);

@@ -8,25 +8,17 @@ import {
   type Admin,
   type ServerInfo,
 } from '../../shared/client/index.js';
+import { fromMedian, type ClockOffset } from '../../shared/health/status/checks/clocks.js';
 import { loadCluster } from '../operations/index.js';
-import { certificateFinding, checkCertificate, checkCredentials, checkPublicBuckets } from './checks/access.js';
-import { checkDrives } from './checks/drives.js';
+import { checkCredentials, checkPublicBuckets } from './checks/access.js';
 import { checkFileSystems } from './checks/file-systems.js';
 import { checkJobs } from './checks/jobs.js';
-import { checkNodeLoss, checkQuorum, checkSharedDisks } from './checks/layout.js';
-import { checkClocks, checkNodes, checkVersions, startingFinding, type ClockOffset } from './checks/nodes.js';
+import { checkNodeLoss, checkSharedDisks } from './checks/layout.js';
 import { checkPermissions } from './checks/permissions.js';
 import { checkPolicies, checkPolicyEvaluation } from './checks/policies.js';
 import { checkProvisioning } from './checks/provisioning.js';
-import {
-  checkDecryption,
-  checkKms,
-  checkQueues,
-  checkReplication,
-  checkSites,
-  checkTiers,
-  checkUnreadable,
-} from './checks/services.js';
+import { checkDecryption, checkTiers } from './checks/services.js';
+import { checkCertificate, checkClocks, checkState, startingFinding } from './checks/state.js';
 import { CHECKS, shell, type Check, type Finding, type Severity } from './finding.js';
 import { IncompleteCheck, orNone, probe } from './requests.js';
 
@@ -75,7 +67,7 @@ class Examination {
     } catch (error) {
       if (!(error instanceof ConnectionError && error.code === 'CERT_HAS_EXPIRED')) throw error;
       if (this.options.ignored.includes('certificate')) throw error;
-      return [certificateFinding(s3.alias.url, this.#alias)];
+      return checkCertificate(s3.alias.url, undefined);
     }
     if (connection.isStarting && !this.options.ignored.includes('nodes'))
       return [...connection.findings, ...(await this.#starting())];
@@ -90,7 +82,11 @@ class Examination {
       this.#attempt('provisioning', () => checkProvisioning(s3, this.#signal)),
       this.#attempt('jobs', async () => checkJobs(new (await loadAdmin()).JobsClient(s3), this.#alias, this.#signal)),
     ]);
-    return [...connection.findings, ...rest.flat()];
+    const findings = rest.flat();
+    // The alias's endpoint may be a node, which reports its own certificate.
+    const isRepeated = ({ check, subject }: Finding): boolean =>
+      check === 'certificate' && findings.some((other) => other.check === check && other.subject === subject);
+    return [...connection.findings.filter((finding) => !isRepeated(finding)), ...findings];
   }
 
   async #connection(): Promise<{ findings: Finding[]; isStarting: boolean }> {
@@ -105,7 +101,7 @@ class Examination {
     });
     const subject = new URL(s3.alias.url).host;
     const findings = [
-      ...checkCertificate(certificateExpiresMs, Date.now(), s3),
+      ...(certificateExpiresMs === undefined ? [] : checkCertificate(s3.alias.url, certificateExpiresMs)),
       ...checkClocks([{ subject, reference: 'this machine', offsetMs, errorMs: durationMs + DATE_RESOLUTION_MS }]),
     ];
     return { findings, isStarting };
@@ -119,8 +115,9 @@ class Examination {
       loadCluster(),
       this.admin.info(AbortSignal.any([this.#signal, soon.signal])).catch(() => undefined),
     ]).finally(() => clearTimeout(timer));
-    const nodes = info === undefined ? [] : clusterState({ info, nowMs: Date.now() }).nodes;
-    return [startingFinding(this.#alias), ...checkNodes(nodes, this.#alias)];
+    const findings = info === undefined ? [] : checkState(clusterState({ info, nowMs: Date.now() }), this.#alias);
+    const ofNodes = findings.filter(({ check, subject }) => check === 'nodes' && subject !== this.#alias);
+    return [startingFinding(this.#alias), ...ofNodes];
   }
 
   async #cluster(): Promise<Finding[]> {
@@ -139,24 +136,14 @@ class Examination {
     if ('check' in info) return [this.options.ignored.includes('nodes') ? { ...info, severity: 'unknown' } : info];
     const state = clusterState({ info, storage, background, nowMs: Date.now() });
     const drives = [...(info.servers ?? []).flatMap((server) => server.drives ?? []), ...(storage?.Disks ?? [])];
-    const measured = state.nodes.flatMap(({ endpoint, clockOffsetMs }) =>
-      clockOffsetMs === undefined ? [] : [[endpoint, clockOffsetMs] as const],
-    );
+    const hasOffsets = state.nodes.some(({ clockOffsetMs }) => clockOffsetMs !== undefined);
     return [
-      ...checkNodes(state.nodes, alias),
-      ...checkVersions(state.nodes, alias),
-      ...checkClocks(measured.length > 0 ? fromMedian(measured, 0) : clocks),
+      ...checkState(state, alias),
+      ...(hasOffsets ? [] : checkClocks(clocks)),
       ...checkPolicyEvaluation(info),
-      ...checkQuorum(state, alias),
-      ...checkDrives(state, drives, alias),
       ...checkFileSystems(drives),
       ...checkSharedDisks(state, drives),
       ...checkNodeLoss(state, alias),
-      ...checkUnreadable(state),
-      ...checkQueues(info, alias),
-      ...checkKms(info, alias),
-      ...checkReplication(state, alias),
-      ...checkSites(state, alias),
     ];
   }
 
@@ -220,11 +207,4 @@ class Examination {
   get #lateness(): string {
     return `gave no result within ${this.options.timeoutMs / 1000} s`;
   }
-}
-
-/** Relative to the median, so that the finding names the node with the wrong clock even if that node was queried. */
-function fromMedian(clocks: (readonly [node: string, timeMs: number])[], errorMs: number): ClockOffset[] {
-  clocks.sort(([, a], [, b]) => a - b);
-  const [reference, referenceMs] = clocks[Math.floor((clocks.length - 1) / 2)] ?? ['', 0];
-  return clocks.map(([subject, timeMs]) => ({ subject, reference, offsetMs: timeMs - referenceMs, errorMs }));
 }

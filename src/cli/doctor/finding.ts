@@ -1,33 +1,8 @@
 /** What the checks report. */
+import { HEALTH_CHECKS, type Check } from '../../shared/health/status/checks/list.js';
 
-/** The names are stable: scripts match them and `--ignore` takes them. */
-export const CHECKS = [
-  'nodes',
-  'versions',
-  'clock',
-  'certificate',
-  'credentials',
-  'public-buckets',
-  'policies',
-  'policy-evaluation',
-  'provisioning',
-  'quorum',
-  'drives',
-  'space',
-  'inodes',
-  'file-system',
-  'permissions',
-  'shared-disk',
-  'node-loss',
-  'unreadable-objects',
-  'jobs',
-  'queues',
-  'kms',
-  'tiers',
-  'site-replication',
-] as const;
-
-export type Check = (typeof CHECKS)[number];
+export type { Check };
+export const CHECKS = HEALTH_CHECKS.map(({ code }) => code);
 
 /** `critical`: data is unavailable, exposed or about to be. `unknown`: the check could not run. */
 export type Severity = 'critical' | 'warning' | 'unknown';

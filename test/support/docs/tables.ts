@@ -10,6 +10,7 @@ import { ADMIN_CALLS, KMS_CALLS } from '../../../src/server/admin/routes.js';
 import { STORAGE_ERROR_CODES, StorageError } from '../../../src/shared/base/index.js';
 import { CLIENT_DIFFERENCES } from '../../../src/cli/doctor/migration/client-differences.js';
 import { DIFFERENCES } from '../../../src/cli/doctor/migration/differences.js';
+import { HEALTH_CHECKS } from '../../../src/shared/health/status/checks/list.js';
 import { KEYS_OF_ACTION } from '../../../src/shared/policy/action-keys.js';
 import { S3_ERRORS } from '../../../src/server/s3/error-table.js';
 import { toS3Error } from '../../../src/server/s3/errors.js';
@@ -43,6 +44,13 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   'metrics v3': () => metricRows('v3'),
   'exit codes of all': () => Object.values(EXIT).map((status) => [String(status)]),
   'exit codes': exitRows,
+  checks: () =>
+    HEALTH_CHECKS.map(({ code: name, evaluate, warning = '-', critical = '-' }) => [
+      code(name),
+      evaluate === undefined ? 'Only `doctor`' : 'Everywhere',
+      warning,
+      critical,
+    ]),
   'drive states': () => Object.entries(DRIVE_MARKS).map(([state, { symbol }]) => [code(state), symbol]),
   honoured: () => settingRows('honoured'),
   refused: () => settingRows('refused'),

@@ -161,6 +161,7 @@ function healedText({ healing }: DriveView): string {
 }
 
 function stateText(drive: DriveView): string {
+  if (drive.isUnmounted === true) return 'not mounted';
   return drive.state === 'healing' ? `healing ${healedText(drive)}`.trimEnd() : drive.state;
 }
 

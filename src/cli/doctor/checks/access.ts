@@ -1,4 +1,4 @@
-/** Checks of who can get in: the certificate, default credentials and public buckets. */
+/** Checks of who can get in: default credentials and public buckets. */
 import { matchesWildcard, EXAMPLE_CREDENTIALS } from '../../../shared/base/index.js';
 import { isS3Error, S3 } from '../../../shared/client/index.js';
 import {
@@ -11,11 +11,6 @@ import {
 import { shell, type Finding } from '../finding.js';
 import { checkEach } from '../requests.js';
 
-const DAY_MS = 86_400_000;
-/** ACME clients renew 30 days ahead, so this much less means that renewal has failed. */
-const CERTIFICATE_WARNING_DAYS = 21;
-const CERTIFICATE_CRITICAL_DAYS = 7;
-
 const PUBLISHED_CREDENTIALS = [{ accessKey: 'minioadmin', secretKey: 'minioadmin' }, EXAMPLE_CREDENTIALS];
 const WRITE_ACTIONS = [
   's3:PutObject',
@@ -24,32 +19,6 @@ const WRITE_ACTIONS = [
   's3:PutBucketPolicy',
   's3:DeleteBucket',
 ];
-
-export function checkCertificate(expiresMs: number | undefined, nowMs: number, { alias }: S3): Finding[] {
-  if (expiresMs === undefined) return [];
-  const days = Math.floor((expiresMs - nowMs) / DAY_MS);
-  if (days >= CERTIFICATE_WARNING_DAYS) return [];
-  const date = new Date(expiresMs).toISOString().slice(0, 10);
-  return [
-    {
-      ...certificateFinding(alias.url, alias.name),
-      severity: days < CERTIFICATE_CRITICAL_DAYS ? 'critical' : 'warning',
-      problem: `the TLS certificate ${expiresMs < nowMs ? 'expired' : 'expires'} on ${date}`,
-    },
-  ];
-}
-
-export function certificateFinding(url: string, alias: string): Finding {
-  return {
-    check: 'certificate',
-    severity: 'critical',
-    subject: new URL(url).host,
-    problem: 'the TLS certificate has expired',
-    advice:
-      'Renew public.crt and private.key in the certificates directory of every node, or on the proxy, and restart.',
-    command: shell`mts admin service restart --insecure ${alias}`,
-  };
-}
 
 /** The root credentials are hidden from every admin call, so this tries the default ones once. */
 export async function checkCredentials(s3: S3, signal: AbortSignal): Promise<Finding[]> {

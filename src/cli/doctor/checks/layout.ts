@@ -1,30 +1,10 @@
-/** Checks of redundancy: quorum now, and what one disk or node would take with it. */
+/** Checks of redundancy: what one disk or node would take with it. */
 import { groupBy } from '../../../shared/base/index.js';
 import type { WireDrive } from '../../../shared/client/index.js';
 import type { ClusterState, SetView } from '../../operations/index.js';
 import { shell, type Finding } from '../finding.js';
 
 const nameOf = ({ pool, set }: SetView): string => `pool ${pool + 1}, set ${set + 1}`;
-
-function unusable({ health, healing, drives }: SetView): string {
-  const count = health === 'no-reads' ? healing : drives.filter((drive) => drive.refusesWrites !== undefined).length;
-  return count === 0 ? '' : `, ${count} of them ${health === 'no-reads' ? 'being rebuilt' : 'not writable'}`;
-}
-
-export function checkQuorum(state: ClusterState, alias: string): Finding[] {
-  // A full or decommissioned pool can be below quorum while the cluster serves every request.
-  if (state.health === 'healthy' || state.health === 'degraded') return [];
-  return state.sets
-    .filter(({ health, isRetired }) => isRetired !== true && (health === 'no-reads' || health === 'no-writes'))
-    .map((set) => ({
-      check: 'quorum',
-      severity: 'critical',
-      subject: nameOf(set),
-      problem: `the set is below ${set.health === 'no-reads' ? 'read' : 'write'} quorum: ${set.online} of ${set.size} drives are online${unusable(set)}`,
-      advice: 'Bring its drives back. Do not erase or format any of them.',
-      command: shell`mts cluster status ${alias}`,
-    }));
-}
 
 /** Compares device numbers, so partitions and logical volumes of one disk count as different disks. */
 export function checkSharedDisks({ sets }: ClusterState, reported: readonly WireDrive[]): Finding[] {

@@ -1,5 +1,6 @@
 /** What `cluster status --all` adds: every node, set and drive, with whole names. */
 import { plural, sanitize } from '../../../shared/base/index.js';
+import { diskName } from '../../../shared/health/status/checks/subjects.js';
 import { storedData } from '../../../shared/health/status/stored-data.js';
 import type { ClusterState, DriveView, NodeView, SetView } from '../../operations/index.js';
 import { formatCallTime, formatRoughDuration } from '../output/short-time.js';
@@ -86,7 +87,7 @@ function setLines(set: SetView, style: StatusStyle): string[] {
 }
 
 function driveLines(drives: readonly DriveView[], style: StatusStyle): string[] {
-  return alignedRows(
+  const rows = alignedRows(
     drives.map((drive) => {
       const { slot, endpoint, state, healing, usedBytes = 0, totalBytes, latencyMs } = drive;
       const latency = latencyMs === undefined ? '' : formatCallTime(latencyMs);
@@ -94,10 +95,31 @@ function driveLines(drives: readonly DriveView[], style: StatusStyle): string[] 
         markText(driveMark(drive), style),
         slot < 0 ? '-' : String(slot + 1),
         endpoint === '' ? '(none)' : sanitize(endpoint),
-        healing?.percent === undefined ? state : `healing ${Math.floor(healing.percent)}%`,
+        healing?.percent === undefined
+          ? drive.isUnmounted === true
+            ? 'not mounted'
+            : state
+          : `healing ${Math.floor(healing.percent)}%`,
         totalBytes === undefined ? '' : `${formatPercent(usedBytes, totalBytes)} of ${formatSize(totalBytes)}`,
         style.hasUnicode ? latency : toAscii(latency),
       ];
     }),
   );
+  return drives.flatMap((drive, index) => [rows[index] ?? '', ...recordLines(drive, style)]);
+}
+
+/** The disk, its errors and its last deep scan, as far as there are any. */
+function recordLines(drive: DriveView, { width }: StatusStyle): string[] {
+  const { since = '', corruptShards = 0, ioErrors = 0, timeouts = 0, lastDeepScan } = drive.record ?? {};
+  const dateOf = (time: string): string => time.slice(0, 'YYYY-MM-DD'.length);
+  const errors = Object.entries({ 'corrupt shard': corruptShards, 'I/O error': ioErrors, timeout: timeouts })
+    .flatMap(([noun, count]) => (count === 0 ? [] : plural(count, noun)))
+    .join(', ');
+  const parts = [
+    diskName(drive),
+    errors && `${errors} since ${dateOf(since)}`,
+    lastDeepScan && `deep scan on ${dateOf(lastDeepScan)}`,
+  ];
+  const indent = ' '.repeat(8);
+  return paragraph(parts.filter(Boolean).join('; '), width - indent.length).map((line) => indent + line);
 }

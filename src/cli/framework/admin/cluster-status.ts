@@ -30,7 +30,7 @@ interface StatusOptions extends StatusStyle {
 export function clusterText(state: ClusterState, options: StatusOptions): string {
   const { alias, isComplete, width, nowMs } = options;
   const problems = problemsOf(state, alias, isComplete);
-  const head = headLines(state, options);
+  const head = headLines(state, problems.length > 0, options);
   const listed = (isCompact: boolean): string[] => problems.flatMap((one) => problemLines(one, options, isCompact));
   const notes = noteSentences(state, nowMs).flatMap((sentences) => sentenceLines(sentences, width));
   if (isComplete) return joined([head, listed(false), notes, ...detailSections(state, options, nowMs)]).join('\n');
@@ -56,8 +56,8 @@ function sentenceLines(sentences: readonly string[], width: number): string[] {
 }
 
 /** Scripts search for the count of the drives, so it is never wrapped. */
-function headLines(state: ClusterState, style: StatusStyle): string[] {
-  const { level, service, tolerance } = summaryOf(state);
+function headLines(state: ClusterState, hasProblems: boolean, style: StatusStyle): string[] {
+  const { level, service, tolerance } = summaryOf(state, hasProblems);
   const words = `  ${phraseText(service)}`;
   const first = style.paint.strong(paintOf(HEALTH_TONES[level], style)(level.toUpperCase())) + words;
   const drives = drivesSentence(state);

@@ -1,7 +1,7 @@
 /** `admin heal ALIAS`: what is being healed and until when, what prevents healing, and how to start a heal. */
 import { plural } from '../../../shared/base/index.js';
 import type { Problem } from '../../../shared/health/status/problem.js';
-import { problemsOf } from '../../../shared/health/status/problems.js';
+import { problemsOf, type CheckedProblem } from '../../../shared/health/status/problems.js';
 import { isMinio } from '../../../shared/health/status/summary.js';
 import type { ClusterState, DriveView } from '../../operations/index.js';
 import { printable } from '../output/printable.js';
@@ -19,9 +19,9 @@ export function backgroundHealText(state: ClusterState, healed: HealedSoFar, sty
   const problems = problemsOf(state, alias);
   const drives = new Map(state.sets.flatMap((set) => set.drives.map((drive) => [drive.endpoint, drive] as const)));
   const unhealable = new Set(unhealableDrives(state).map(({ endpoint }) => endpoint));
-  const isRunning = ({ kind }: Problem): boolean => kind === 'rebuild' || kind === 'missed-writes';
-  const isObstacle = ({ kind, severity, subjects }: Problem): boolean =>
-    (kind === 'node' && severity === 'critical') || subjects.some((endpoint) => unhealable.has(endpoint));
+  const isRunning = ({ isHealing }: Problem): boolean => isHealing === true;
+  const isObstacle = ({ check, severity, subjects }: CheckedProblem): boolean =>
+    check === 'nodes' ? severity === 'critical' : subjects.some((endpoint) => unhealable.has(endpoint));
   // This command is the one that the problems name to follow the healing.
   const lines = (problem: Problem): string[] =>
     problemLines(isMinio(state) && !isRunning(problem) ? problem : { ...problem, followUp: undefined }, style);
@@ -33,7 +33,7 @@ export function backgroundHealText(state: ClusterState, healed: HealedSoFar, sty
       ...problem.subjects.flatMap((endpoint) => rebuildLines(drives.get(endpoint), problem.subjects.length > 1)),
     ]);
   const obstacles = problems.filter((problem) => !isRunning(problem) && isObstacle(problem)).flatMap(lines);
-  const manual = problems.filter(({ kind }) => kind === 'loss' || kind === 'parity').flatMap(lines);
+  const manual = problems.filter(({ check }) => check === 'unreadable-objects' || check === 'parity').flatMap(lines);
   const pending = [
     ...section('Healing now:', running),
     ...section('Healing waits until this is fixed:', obstacles),

@@ -39,11 +39,12 @@ export function driveMark({ state, isHindered, missedChanges, isReadable, isWrit
 export const nodeMark = ({ state, reason }: Pick<NodeView, 'state' | 'reason'>): Mark =>
   state === 'offline' ? FAILED : state === 'online' && reason === '' ? WORKING : IMPAIRED;
 
-export const problemMark = ({ kind, severity }: Problem): Mark =>
-  severity === 'critical' ? FAILED : kind === 'rebuild' || kind === 'missed-writes' ? HEALING : IMPAIRED;
+export const problemMark = ({ isHealing, severity }: Problem): Mark =>
+  severity === 'critical' ? FAILED : isHealing === true ? HEALING : IMPAIRED;
 
 export const HEALTH_TONES: Readonly<Record<SetHealth | Summary['level'], Mark['tone']>> = {
   healthy: 'good',
+  warning: 'warn',
   degraded: 'warn',
   unknown: 'warn',
   critical: 'bad',

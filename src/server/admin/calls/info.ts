@@ -13,10 +13,26 @@ import { replicationLags } from '../replication-lag.js';
 import { wireDrive, wireTime } from '../drive-json.js';
 import { kmsServers } from './kms.js';
 
-export async function serverInfo(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+interface InfoView {
+  readonly withMetrics: boolean;
+  /** The host name that the client used. */
+  readonly host: string | undefined;
+}
+
+export async function serverInfo(context: AdminContext, { query, message }: AdminRequest): Promise<AdminResponse> {
+  const view = { withMetrics: query.get('metrics') === 'true', host: message.headers.host };
+  return { json: await describeCluster(context, context.nodes.reports(), view) };
+}
+
+/** The admin info, which is also the input of the health checks. */
+export async function describeCluster(
+  context: AdminContext,
+  nodes: Promise<readonly NodeReport[]>,
+  view: InfoView,
+): Promise<object> {
   const [reports, buckets, kmsStatus, warnings, replication, { first, ...losses }, moves, primarySite] =
     await Promise.all([
-      context.nodes.reports(),
+      nodes,
       context.store.listBuckets({ skipsSettings: true }).catch(() => undefined),
       kmsServers(context),
       // Without a quorum the state of the drives must still be reported.
@@ -51,39 +67,36 @@ export async function serverInfo(context: AdminContext, request: AdminRequest): 
     ...(context.isIsolated && { isolated: true }),
   };
   return {
-    json: {
-      mode: 'online',
-      ...(context.events.targets.length > 0 && {
-        sqsARN: context.events.targets.map((name) => arnOf(name, context.region)),
-      }),
-      deploymentID: context.deployment.id,
-      ...(context.region !== '' && { region: context.region }),
-      // A bucket count that could not be read is left out, as MinIO leaves it out with an error in its place.
-      buckets:
-        buckets === undefined ? { count: 0, error: 'the buckets could not be listed' } : { count: buckets.length },
-      objects: { count: usage.objects, ...uncounted },
-      versions: { count: usage.versions, ...uncounted },
-      deletemarkers: { count: usage.deleteMarkers, ...uncounted },
-      usage: { size: usage.size, ...uncounted },
-      services: {
-        kms: {},
-        ...(kmsStatus !== undefined && { kmsStatus }),
-        ldap: {},
-        ...records(reports),
-        ...notifications(reports),
-      },
-      backend: {
-        backendType: 'Erasure',
-        onlineDisks: drives.filter(({ state }) => state === 'ok').length,
-        offlineDisks: drives.filter(({ state }) => state !== 'ok').length,
-        ...parities(context),
-        totalSets: context.deployment.pools.map((pool) => pool.sets.length),
-        totalDrivesPerSet: context.deployment.pools.map((pool) => pool.sets[0]?.size ?? 0),
-      },
-      servers: reports.map((report, index) => server(context, request, report, index === 0 ? first : [])),
-      pools: pools(context, drives, usage),
-      mts: extensions,
+    mode: 'online',
+    ...(context.events.targets.length > 0 && {
+      sqsARN: context.events.targets.map((name) => arnOf(name, context.region)),
+    }),
+    deploymentID: context.deployment.id,
+    ...(context.region !== '' && { region: context.region }),
+    // A bucket count that could not be read is left out, as MinIO leaves it out with an error in its place.
+    buckets: buckets === undefined ? { count: 0, error: 'the buckets could not be listed' } : { count: buckets.length },
+    objects: { count: usage.objects, ...uncounted },
+    versions: { count: usage.versions, ...uncounted },
+    deletemarkers: { count: usage.deleteMarkers, ...uncounted },
+    usage: { size: usage.size, ...uncounted },
+    services: {
+      kms: {},
+      ...(kmsStatus !== undefined && { kmsStatus }),
+      ldap: {},
+      ...records(reports),
+      ...notifications(reports),
     },
+    backend: {
+      backendType: 'Erasure',
+      onlineDisks: drives.filter(({ state }) => state === 'ok').length,
+      offlineDisks: drives.filter(({ state }) => state !== 'ok').length,
+      ...parities(context),
+      totalSets: context.deployment.pools.map((pool) => pool.sets.length),
+      totalDrivesPerSet: context.deployment.pools.map((pool) => pool.sets[0]?.size ?? 0),
+    },
+    servers: reports.map((report, index) => server(context, view, report, index === 0 ? first : [])),
+    pools: pools(context, drives, usage),
+    mts: extensions,
   };
 }
 
@@ -145,25 +158,20 @@ function records(reports: readonly NodeReport[]): object {
   return { ...(logger.length > 0 && { logger }), ...(audit.length > 0 && { audit }) };
 }
 
-function server(
-  context: AdminContext,
-  request: AdminRequest,
-  report: NodeReport,
-  listed: readonly LostVersion[],
-): object {
+function server(context: AdminContext, view: InfoView, report: NodeReport, listed: readonly LostVersion[]): object {
   const unreadable = [...listed, ...(report.unreadable ?? [])]
     .slice(0, LOSS_PAGE_SIZE)
     .map(({ bucket, key, reason }) => ({ bucket, key, reason }));
-  const withMetrics = request.query.get('metrics') === 'true';
+  const { withMetrics } = view;
   const poolNumbers = [...new Set(report.drives.map(({ poolIndex }) => poolIndex + 1))].sort((a, b) => a - b);
   const { process, drives, heals } = report;
   return {
     state: report.state,
-    endpoint: nameOf(context, request, report.endpoint),
+    endpoint: nameOf(context, view, report.endpoint),
     uptime: report.state === 'online' ? Math.floor((report.nowMs - report.startedMs) / 1000) : 0,
     version: report.version,
     commitID: report.version && `mts-${report.version}`,
-    network: networkOf(context, request, report),
+    network: networkOf(context, view, report),
     drives: drives.map((drive) =>
       wireDrive(drive, { withMetrics, heal: heals.find(({ driveId }) => driveId === drive.id) }),
     ),
@@ -200,14 +208,14 @@ function server(
 }
 
 /** The nodes as this node sees them. A node that is offline or runs an older release reports only itself. */
-function networkOf(context: AdminContext, request: AdminRequest, report: NodeReport): object {
+function networkOf(context: AdminContext, view: InfoView, report: NodeReport): object {
   const others = Object.entries(report.connections ?? {}).map(([node, isUp]) => [node, isUp ? 'online' : 'offline']);
-  return Object.fromEntries([[nameOf(context, request, report.endpoint), report.state], ...others]) as object;
+  return Object.fromEntries([[nameOf(context, view, report.endpoint), report.state], ...others]) as object;
 }
 
 /** A single-node server uses the host name that the client used, because clients build URLs from it. */
-function nameOf(context: AdminContext, request: AdminRequest, endpoint: string): string {
-  return context.nodes.isDistributed ? endpoint : (request.message.headers.host ?? endpoint);
+function nameOf(context: AdminContext, view: InfoView, endpoint: string): string {
+  return context.nodes.isDistributed ? endpoint : (view.host ?? endpoint);
 }
 
 export function parities(context: AdminContext): { standardSCParity: number; rrSCParity: number } {

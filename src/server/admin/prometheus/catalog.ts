@@ -1,6 +1,7 @@
 /** Every metric that the server exports. `npm run docs` lists them in docs/reference/metrics.md. */
 import type { MetricGroup } from './group.js';
 import { BATCH_METRICS } from './groups/batch.js';
+import { CHECK_METRICS } from './groups/checks.js';
 import { CLUSTER_METRICS } from './groups/cluster.js';
 import { DRIVE_METRICS } from './groups/drives.js';
 import { PROCESS_METRICS } from './groups/process.js';
@@ -15,6 +16,7 @@ import { USAGE_METRICS } from './groups/usage.js';
 
 export const METRIC_GROUPS: readonly MetricGroup[] = [
   ...BATCH_METRICS,
+  ...CHECK_METRICS,
   ...CLUSTER_METRICS,
   ...DRIVE_METRICS,
   ...PROCESS_METRICS,

@@ -2,9 +2,10 @@
 import type { BackgroundHeal, ServerInfo, StorageInfo, WireDrive, WireServer } from '../../client/admin/types.js';
 import { clusterHealth, setTolerance, decideStop, type ClusterHealth, type NodeFacts } from '../../health/index.js';
 import type { ClusterState, DriveView, NodeView, SetView } from './cluster-views.js';
-import { driveView, slowThresholds } from './drive-view.js';
+import { driveView, slowThresholds, unmountedTest } from './drive-view.js';
 import { isOnline, setFacts, setsWithoutLocks } from './health-facts.js';
 import { withSafeRemarks } from './replacement.js';
+import { serviceViews } from './services.js';
 import { withoutSharedDisks } from '../disks.js';
 
 export interface ClusterInfo {
@@ -24,11 +25,13 @@ export function clusterState({ info, storage, background, nowMs }: ClusterInfo):
   const missed = missedChanges(servers);
   const totals = info.backend?.totalSets ?? storage?.Backend?.TotalSets ?? [];
   const slowAt = slowThresholds(wired.map(({ drive }) => drive));
+  const isUnmounted = unmountedTest(wired);
   const drives = wired.map(({ drive, node }) =>
     driveView(drive, {
       node,
       slowAtMs: slowAt(drive),
       missedChanges: missed.get(drive.endpoint) ?? 0,
+      isUnmounted: isUnmounted(drive, node),
       hasPools: totals.length > 1,
       nowMs,
     }),
@@ -58,7 +61,7 @@ export function clusterState({ info, storage, background, nowMs }: ClusterInfo):
   return summarize(
     {
       deploymentId: info.deploymentID ?? '',
-      nodes: servers.map((server) => nodeView(server, drives, nodes)),
+      nodes: servers.map((server) => nodeView(server, drives, nodes, nowMs)),
       sets,
       strays: drives.filter((drive) => !sets.some(({ pool, set }) => pool === drive.pool && set === drive.set)),
       parity,
@@ -72,6 +75,7 @@ export function clusterState({ info, storage, background, nowMs }: ClusterInfo):
       ...(info.mts?.replication !== undefined && { replication: info.mts.replication }),
       ...(info.mts?.losses !== undefined && { losses: info.mts.losses }),
       ...(info.mts?.moves !== undefined && { moves: info.mts.moves }),
+      ...serviceViews(info),
       ...(unreadable.size > 0 && { unreadable: [...unreadable.values()] }),
     },
     nodes,
@@ -102,7 +106,8 @@ export function summarize(
     : ofDrives;
   // These need attention, but do not change what the sets tolerate.
   const hasWarning =
-    parts.nodes.some(({ reason }) => reason !== '') ||
+    parts.nodes.some(({ reason, certificate }) => reason !== '' || (certificate?.leftMs ?? 1) <= 0) ||
+    parts.kms?.every(({ isOffline }) => isOffline) === true ||
     parts.sets.some((set) => set.health !== 'healthy') ||
     parts.sets.length === 0 ||
     parts.strays.length > 0 ||
@@ -235,7 +240,12 @@ function brokenLinks(endpoint: string, nodes: readonly NodeFacts[]): string | un
     : `cannot reach ${lost.join(', ')}: check the network and firewalls between them`;
 }
 
-function nodeView(server: WireServer, drives: readonly DriveView[], nodes: readonly NodeFacts[]): NodeView {
+function nodeView(
+  server: WireServer,
+  drives: readonly DriveView[],
+  nodes: readonly NodeFacts[],
+  nowMs: number,
+): NodeView {
   const fault =
     server.mts?.reason ?? (server.mts?.stopping === true ? 'it is stopping' : brokenLinks(server.endpoint, nodes));
   const roundTripMs = (server.mts?.roundTrip ?? 0) / 1e6;
@@ -250,6 +260,7 @@ function nodeView(server: WireServer, drives: readonly DriveView[], nodes: reado
     skewMs < SKEWED_CLOCK_MS
       ? undefined
       : `its clock differs from the queried node's by ${Math.round(skewMs / 1000)} s: enable NTP on both`;
+  const expires = server.mts?.certificateExpires;
   const own = drives.filter(({ node }) => node === server.endpoint);
   return {
     endpoint: server.endpoint,
@@ -260,6 +271,7 @@ function nodeView(server: WireServer, drives: readonly DriveView[], nodes: reado
     ...(server.mts?.offlineFor !== undefined && { offlineMs: server.mts.offlineFor / 1e6 }),
     clockOffsetMs,
     ...(skew !== undefined && fault === undefined && { isClockSkewed: true }),
+    ...(expires !== undefined && { certificate: { expires, leftMs: Date.parse(expires) - nowMs } }),
     drivesOnline: own.filter(isOnline).length,
     drivesTotal: own.length,
     pools: server.poolNumbers ?? (server.poolNumber === undefined ? [] : [server.poolNumber]),

@@ -1,6 +1,6 @@
 /** The state of a cluster, and of its nodes, erasure sets and drives, as the commands and the console show it. */
 import type { LossSummary, StoredParity } from '../../client/admin/data-types.js';
-import type { ServerInfo, UnreadableObject } from '../../client/admin/types.js';
+import type { ServerInfo, UnreadableObject, WireDriveHardware, WireDriveRecord } from '../../client/admin/types.js';
 import type { Health, SetTolerance, StopDecision, WriteRefusal } from '../../health/index.js';
 
 export type DriveState =
@@ -58,6 +58,12 @@ export interface DriveView {
   readonly totalBytes: number | undefined;
   readonly usedBytes: number | undefined;
   readonly freeBytes: number | undefined;
+  readonly usedInodes?: number;
+  readonly freeInodes?: number;
+  /** Its path is a bare mount point. `state` is then `unformatted` or `offline`. */
+  readonly isUnmounted?: true;
+  readonly hardware?: WireDriveHardware;
+  readonly record?: WireDriveRecord & { readonly lastErrorAgeMs?: number };
   /** Writes missed while offline and not yet healed. */
   readonly missedChanges: number;
   /** The estimated time until those are healed. */
@@ -82,6 +88,13 @@ export interface SetView extends SetTolerance {
   readonly drives: readonly DriveView[];
 }
 
+export interface CertificateView {
+  /** RFC 3339. */
+  readonly expires: string;
+  /** Negative once it has expired. */
+  readonly leftMs: number;
+}
+
 export interface NodeView {
   readonly endpoint: string;
   readonly state: 'online' | 'offline' | 'initializing';
@@ -95,6 +108,8 @@ export interface NodeView {
   readonly clockOffsetMs: number | undefined;
   /** The offset is what `reason` reports. */
   readonly isClockSkewed?: true;
+  /** The first of its TLS certificates to expire; absent if it reports none. */
+  readonly certificate?: CertificateView;
   readonly drivesOnline: number;
   readonly drivesTotal: number;
   /** One-based. */
@@ -131,6 +146,16 @@ export interface ClusterState {
   readonly warnings?: readonly string[];
   /** It does not affect `health` either. Absent where no bucket is replicated. */
   readonly replication?: NonNullable<ServerInfo['mts']>['replication'];
+  /** Absent without a KMS. */
+  readonly kms?: readonly { readonly endpoint: string; readonly isOffline: boolean; readonly reason: string }[];
+  /** The targets of events and logs that are offline or have rejected events. Absent where there are none. */
+  readonly failingTargets?: readonly {
+    readonly name: string;
+    readonly isOffline: boolean;
+    readonly reason: string;
+    readonly waiting: number;
+    readonly deadLetters: number;
+  }[];
   /** Absent without site replication. */
   readonly primarySite?: NonNullable<ServerInfo['mts']>['primarySite'];
   /** Absent if the server keeps no list of lost versions. */

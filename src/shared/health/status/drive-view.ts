@@ -33,6 +33,7 @@ interface DriveContext {
   readonly node: string;
   readonly slowAtMs: number;
   readonly missedChanges: number;
+  readonly isUnmounted: boolean;
   /** The deployment has several pools. */
   readonly hasPools: boolean;
   readonly nowMs: number;
@@ -40,7 +41,7 @@ interface DriveContext {
 
 export function driveView(
   drive: WireDrive,
-  { node, slowAtMs, missedChanges, hasPools, nowMs }: DriveContext,
+  { node, slowAtMs, missedChanges, isUnmounted, hasPools, nowMs }: DriveContext,
 ): DriveView {
   const latencyMs = latencyOf(drive);
   const isOnline = drive.state === 'ok';
@@ -59,7 +60,9 @@ export function driveView(
     ...(refusesWrites !== undefined && { refusesWrites }),
     // A drive whose heal is blocked still lacks data.
     isReadable: isOnline && drive.healing !== true,
-    remark: remarkOn(drive, state, missedChanges),
+    // The server also says how to format the mount point, which would fill the root file system.
+    remark: remarkOn(drive, state, missedChanges).replace(/, or set MINIO_CI_CD.*/, ''),
+    ...(isUnmounted && { isUnmounted }),
     isHindered: drive.mts?.trouble !== undefined,
     missedChanges,
     ...(missedChanges > 0 && drive.mts?.catchUp !== undefined && { catchUpMs: drive.mts.catchUp / 1e6 }),
@@ -67,9 +70,33 @@ export function driveView(
     totalBytes: drive.totalspace,
     usedBytes: drive.usedspace,
     freeBytes: drive.availspace,
+    ...(drive.used_inodes !== undefined && { usedInodes: drive.used_inodes, freeInodes: drive.free_inodes ?? 0 }),
+    ...(drive.mts?.hardware !== undefined && { hardware: drive.mts.hardware }),
+    ...recordOf(drive, nowMs),
     // The last latency of an offline drive is stale.
     latencyMs: drive.state === 'ok' ? latencyMs : undefined,
     healing: state === 'healing' ? healingOf(drive.heal_info, nowMs) : undefined,
+  };
+}
+
+function recordOf({ mts }: WireDrive, nowMs: number): Pick<DriveView, 'record'> {
+  if (mts?.record === undefined) return {};
+  const { lastError } = mts.record;
+  return {
+    record: { ...mts.record, ...(lastError !== undefined && { lastErrorAgeMs: nowMs - Date.parse(lastError) }) },
+  };
+}
+
+/** Tests whether a drive's path is a bare mount point. The root file system is intended if it holds working drives. */
+export function unmountedTest(
+  drives: readonly { readonly drive: WireDrive; readonly node: string }[],
+): (drive: WireDrive, node: string) => boolean {
+  const diskOf = ({ major = 0, minor = 0 }: WireDrive, node: string): string => `${node} ${major}:${minor}`;
+  const inUse = new Set(drives.flatMap(({ drive, node }) => (drive.state === 'ok' ? diskOf(drive, node) : [])));
+  return (drive, node) => {
+    if (drive.state !== 'unformatted' && drive.state !== 'offline') return drive.state === 'root-mount';
+    const isOnRoot = drive.rootDisk === true && !inUse.has(diskOf(drive, node));
+    return isOnRoot || drive.mts?.remark?.includes('is probably not mounted') === true;
   };
 }
 

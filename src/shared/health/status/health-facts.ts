@@ -12,7 +12,7 @@ export function isOnline({ isReadable, isWritable, refusesWrites }: DriveView): 
  * after a decommission, so writes fail although the drives have a quorum.
  */
 export function setsWithoutLocks({ nodes, sets }: Pick<ClusterState, 'nodes' | 'sets'>): SetView[] {
-  const offline = new Set(nodes.flatMap(({ endpoint, state }) => (state === 'offline' ? endpoint : [])));
+  const offline = new Set(nodes.flatMap(({ endpoint, state }) => (state === 'online' ? [] : endpoint)));
   return sets.filter(({ pool, drives }) => {
     const voters = [...new Set(pool === 0 ? drives.flatMap(({ node }) => node || []) : [])];
     return voters.length > 0 && 2 * voters.filter((node) => offline.has(node)).length >= voters.length;

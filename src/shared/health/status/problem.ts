@@ -4,10 +4,9 @@ import { setsWithoutLocks } from './health-facts.js';
 import { numberRanges, phrase, phraseText, sentencesText, type Phrase, type Translation } from './phrases.js';
 
 export interface Problem {
-  readonly kind: 'node' | 'drive' | 'rebuild' | 'missed-writes' | 'loss' | 'parity' | 'replication' | 'warning';
   /** `critical`: something has failed, or requests fail. */
   readonly severity: 'critical' | 'warning';
-  /** The endpoints of its nodes and drives. Each drive belongs to at most one problem. */
+  /** The endpoints of its nodes and drives, or the names of its sets, objects or targets. */
   readonly subjects: readonly string[];
   /** The drive failures that its worst set still tolerates, by which problems of one severity are ordered. */
   readonly failuresLeft: number;
@@ -23,7 +22,22 @@ export interface Problem {
   readonly caution?: Phrase | undefined;
   /** The command that shows or starts the healing. */
   readonly followUp?: Phrase | undefined;
+  /** A shell command that fixes the problem of the first subject, or leads to its cause if no command can. */
+  readonly command: string;
+  /** The server is already healing it. */
+  readonly isHealing?: boolean;
   readonly percent?: number | undefined;
+  /** The summary or another problem says the same, so the status leaves it out. `doctor` and the metric have it. */
+  readonly isImplied?: boolean;
+}
+
+export function problem(
+  severity: Problem['severity'],
+  cause: Phrase,
+  command: string,
+  more: Partial<Problem> = {},
+): Problem {
+  return { severity, cause, command, subjects: [], failuresLeft: Infinity, detail: '', effects: [], ...more };
 }
 
 export interface ProblemContext {
@@ -32,6 +46,8 @@ export interface ProblemContext {
   readonly alias: string;
   /** The most names that a problem lists. */
   readonly namesShown: number;
+  /** Each subject gets its own problem, whose cause says "the drive" or "the node" instead of the name. */
+  readonly isPerSubject?: boolean;
 }
 
 interface ProblemText {
@@ -41,8 +57,8 @@ interface ProblemText {
 }
 
 /** A translation keeps the general remedy, because its reader may not understand the server's. */
-export function problemText(problem: Problem, texts?: Translation): ProblemText {
-  const { cause, detail, isExplained, effects, remedy, caution, followUp } = problem;
+export function problemText(shown: Problem, texts?: Translation): ProblemText {
+  const { cause, detail, isExplained, effects, remedy, caution, followUp } = shown;
   const steps = [isExplained === true && texts === undefined ? undefined : remedy, caution, followUp];
   return {
     cause: phraseText(phrase(detail === '' ? 'sentence' : 'explained', { text: cause, detail }), texts).replace(

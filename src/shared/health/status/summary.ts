@@ -7,14 +7,15 @@ import { mayLackShards } from './replacement.js';
 import { storedData } from './stored-data.js';
 
 export interface Summary {
-  readonly level: 'healthy' | 'degraded' | 'critical' | 'unknown';
+  readonly level: 'healthy' | 'warning' | 'degraded' | 'critical' | 'unknown';
   /** What clients experience. */
   readonly service: Phrase;
   /** How many more drives can fail, or how many must return. */
   readonly tolerance: Phrase;
 }
 
-export function summaryOf(state: ClusterState): Summary {
+/** @param hasProblems a healthy cluster then has the level `warning`, for example with a drive that is nearly full */
+export function summaryOf(state: ClusterState, hasProblems = false): Summary {
   const { health, waitingFor, isOutOfSpace, readFailuresLeft: reads, writeFailuresLeft: writes } = state;
   const sets = state.sets.filter(({ isRetired }) => isRetired !== true);
   const critical = (service: Phrase, tolerance: Phrase): Summary => ({ level: 'critical', service, tolerance });
@@ -51,7 +52,7 @@ export function summaryOf(state: ClusterState): Summary {
   }
   const isIncomplete = sets.some(mayLackShards);
   return {
-    level: health,
+    level: health === 'healthy' && hasProblems ? 'warning' : health,
     service: phrase(storedData(state).lost > 0 ? 'servingWithLosses' : isIncomplete ? 'someReadsMayFail' : 'serving'),
     tolerance: sets.every(({ parity }) => parity === 0) ? phrase('noParity') : phrase('tolerance', { reads, writes }),
   };

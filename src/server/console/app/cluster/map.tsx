@@ -12,7 +12,7 @@ import { Table } from '../ui/table.js';
 import { ReplicationLags } from './replication.js';
 import { Maintenance } from './maintenance.js';
 import { Problems } from './problems.js';
-import { healthLabel, driveLabels, LEVEL_TONES, statusTexts, type ClusterSnapshot } from './state.js';
+import { healthLabel, driveLabels, LEVEL_TONES, problemsIn, statusTexts, type ClusterSnapshot } from './state.js';
 import { StoredParity } from './stored-parity.js';
 
 export function ClusterMap({ now }: { readonly now: Loaded<ClusterSnapshot> }): JSX.Element {
@@ -44,7 +44,7 @@ export function ClusterMap({ now }: { readonly now: Loaded<ClusterSnapshot> }): 
 
 function HealthSummary({ state }: { readonly state: ClusterState }): JSX.Element {
   const { drivesOnline, drivesOffline, objects, usedByObjectsBytes, rawTotalBytes, rawUsedBytes } = state;
-  const { level, service, tolerance } = summaryOf(state);
+  const { level, service, tolerance } = summaryOf(state, problemsIn(state).length > 0);
   const share = rawTotalBytes === 0 ? 0 : rawUsedBytes / rawTotalBytes;
   return (
     <section class={`verdict ${LEVEL_TONES[level]}`}>

@@ -30,11 +30,11 @@ export function Problems({ state }: { readonly state: ClusterState }): JSX.Eleme
 }
 
 function Item({ problem }: { readonly problem: Problem }): JSX.Element {
-  const { kind, severity, percent } = problem;
+  const { isHealing, severity, percent } = problem;
   const { cause, advice } = problemText(problem, statusTexts());
   return (
     <li class={severity === 'critical' ? 'bad' : 'warn'}>
-      <Icon name={kind === 'rebuild' || kind === 'missed-writes' ? 'heal' : 'warning'} />
+      <Icon name={isHealing === true ? 'heal' : 'warning'} />
       <div>
         <b>{withCommands(cause)}</b>
         {advice !== '' && <p>{withCommands(advice)}</p>}
@@ -45,4 +45,4 @@ function Item({ problem }: { readonly problem: Problem }): JSX.Element {
 }
 
 const withCommands = (text: string): (string | JSX.Element)[] =>
-  text.split(/`(mts [^`]+)`/).map((part, index) => (index % 2 === 0 ? part : <code key={index}>{part}</code>));
+  text.split(/`([^`]+)`/).map((part, index) => (index % 2 === 0 ? part : <code key={index}>{part}</code>));

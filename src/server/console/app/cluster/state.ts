@@ -90,6 +90,7 @@ export const problemsIn = (state: ClusterState): Problem[] => problemsOf(state, 
 
 export const LEVEL_TONES: Readonly<Record<Summary['level'], Tone>> = {
   healthy: 'good',
+  warning: 'warn',
   degraded: 'warn',
   critical: 'bad',
   unknown: 'warn',

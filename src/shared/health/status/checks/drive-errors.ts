@@ -1,0 +1,51 @@
+/** The check `drive-errors`: a disk that works, but whose record says that it is dying. */
+import { sum } from '../../../base/values.js';
+import type { DriveView } from '../cluster-views.js';
+import { isOnline } from '../health-facts.js';
+import { phrase, type PhraseId } from '../phrases.js';
+import { problem, type Problem, type ProblemContext } from '../problem.js';
+import { isFailing, mayNeedFailingDrives, needsFailingDrives } from '../replacement.js';
+import { readSmart } from './drives.js';
+import { allDrives, byCause, diskEffects, driveNames, setsWith } from './subjects.js';
+
+const REPEATED_ERRORS = 5;
+/** A busy machine or a snapshot also causes timeouts. */
+const REPEATED_TIMEOUTS = 10;
+/** The counts never fall, so without this a disk whose cable was fixed would be reported forever. */
+const REPORTED_MS = 30 * 86_400_000;
+
+function hasRepeatedErrors({ record }: DriveView): boolean {
+  if (record === undefined || (record.lastErrorAgeMs ?? 0) >= REPORTED_MS) return false;
+  return record.corruptShards + record.ioErrors >= REPEATED_ERRORS || record.timeouts >= REPEATED_TIMEOUTS;
+}
+
+export function driveErrorProblems(context: ProblemContext): Problem[] {
+  const dying = allDrives(context.state).filter(hasRepeatedErrors);
+  return byCause(dying, context, (drive) => String(isOnline(drive))).map((drives) => {
+    const counts = (['corruptShards', 'ioErrors', 'timeouts'] as const).flatMap((kind) => {
+      const count = sum(drives.map(({ record }) => record?.[kind] ?? 0));
+      return count === 0 ? [] : phrase(kind, { count });
+    });
+    const errors = counts.reduce((first, second) => phrase('pair', { first, second }));
+    const cause = phrase('hadErrors', { names: driveNames(drives, context), errors });
+    return problem('warning', cause, readSmart(drives[0]), {
+      subjects: drives.map(({ endpoint }) => endpoint),
+      effects: [phrase('dyingEffect'), ...diskEffects(drives, context)],
+      remedy: phrase(remedyFor(drives, context), { alias: context.alias }),
+      // The check `drives` reports an offline drive.
+      isImplied: !isOnline(drives[0]),
+    });
+  });
+}
+
+/** A replacement is rebuilt from the other drives, so it is safe only if they have every version. */
+function remedyFor(drives: readonly DriveView[], { state }: ProblemContext): PhraseId {
+  const sets = setsWith(drives, state).map((set) => ({
+    ...set,
+    drives: set.drives.map((drive) => (hasRepeatedErrors(drive) ? { ...drive, isHindered: true } : drive)),
+  }));
+  if (sets.some(({ parity }) => parity === 0)) return 'copyDisk';
+  const hasOtherFaults = sets.some((set) => set.drives.filter(isFailing).length > 1);
+  if (sets.some(needsFailingDrives) || hasOtherFaults) return 'healThenReplace';
+  return sets.some((set) => mayNeedFailingDrives(set, state.nodes)) ? 'replaceAndKeep' : 'replaceDisk';
+}

@@ -1,0 +1,80 @@
+/** What the checks share: how they group nodes and drives into problems, and how they name them. */
+import { groupBy } from '../../../base/values.js';
+import type { ClusterState, DriveView, NodeView, SetView } from '../cluster-views.js';
+import { isOnline } from '../health-facts.js';
+import { namesPhrase, phrase, type Phrase } from '../phrases.js';
+import { byUrgency, type ProblemContext } from '../problem.js';
+import { isMinio } from '../summary.js';
+
+export type Group<T> = readonly [T, ...T[]];
+
+/** Subjects with the same cause are one problem, unless the context asks for a problem for each. */
+export function byCause<T>(
+  subjects: readonly T[],
+  { isPerSubject }: Pick<ProblemContext, 'isPerSubject'>,
+  causeOf: (subject: T) => string,
+): Group<T>[] {
+  const groups = isPerSubject === true ? subjects.map((one) => [one]) : [...groupBy(subjects, causeOf).values()];
+  return groups.flatMap(([first, ...others]) => (first === undefined ? [] : [[first, ...others] as const]));
+}
+
+/** Those of the worst sets come first, because a problem names only its first drives. */
+export const allDrives = ({ sets, strays }: ClusterState): DriveView[] => [
+  ...[...sets].sort(byUrgency).flatMap((set) => set.drives),
+  ...strays,
+];
+
+/** A queried node that waits to start still reports why each of its drives is unusable. */
+export const isAbsent = ({ state }: NodeView, { waitingFor }: ClusterState): boolean =>
+  state === 'offline' || (state === 'initializing' && waitingFor === undefined);
+
+/** Tests whether a drive is offline because its node is offline or starting, which is then the problem. */
+export function ofAbsentNode(state: ClusterState): (drive: DriveView) => boolean {
+  const absent = state.nodes.filter((node) => isAbsent(node, state));
+  // The slots of a node that is listed without drives have no endpoint and no node.
+  const names = new Set(absent.flatMap(({ endpoint, drivesTotal }) => (drivesTotal === 0 ? [endpoint, ''] : endpoint)));
+  return (drive) => names.has(drive.node) && !isOnline(drive);
+}
+
+export function setsWith(drives: readonly DriveView[], { sets }: ClusterState): SetView[] {
+  const positions = new Set(drives.map(({ pool, set }) => `${pool} ${set}`));
+  return sets.filter(({ pool, set }) => positions.has(`${pool} ${set}`));
+}
+
+/** `NAME is STATE`, or `3 drives are STATE (NAMES)`. */
+export function drivesAre(drives: readonly DriveView[], state: Phrase, context: ProblemContext): Phrase {
+  if (drives.length === 1) return phrase('is', { name: driveNames(drives, context), state });
+  return phrase('named', {
+    text: phrase('drivesAre', { count: drives.length, state }),
+    names: driveNames(drives, context),
+  });
+}
+
+/** `store-1:9000/mnt/disk3`. A drive on the same node as the one before it has only its path. */
+export function driveNames(drives: readonly DriveView[], context: ProblemContext): Phrase['values'][string] {
+  if (context.isPerSubject === true) return phrase('theDrive');
+  const names = [...groupBy(drives, ({ node }) => node).values()].flatMap((own) =>
+    own.map(({ endpoint, path }, index) => (index > 0 ? path : endpoint.replace(/^https?:\/\//, ''))),
+  );
+  return namesPhrase(names, context.namesShown);
+}
+
+/** `/dev/sdb1 ST16000NM S/N ZL2K`, as far as it is known. */
+export function diskName({ hardware = {} }: DriveView): string {
+  const { device, model, serial } = hardware;
+  return [device, model, serial && `S/N ${serial}`].filter(Boolean).join(' ');
+}
+
+/** Identifies the disks for someone who has to pull them. */
+export function diskEffects(drives: readonly DriveView[], { namesShown }: ProblemContext): Phrase[] {
+  const known = drives.filter((drive) => diskName(drive) !== '');
+  if (known.length === 0) return [];
+  const names = known.map((drive) => (drives.length === 1 ? diskName(drive) : `${drive.path} on ${diskName(drive)}`));
+  return [phrase(drives.length === 1 ? 'disk' : 'disks', { names: namesPhrase(names, namesShown) })];
+}
+
+/** MinIO does not record all writes that a drive misses, so only a heal of everything restores the parity soon. */
+export const afterRepair = ({ state, alias }: ProblemContext): Phrase | undefined =>
+  state.nodes.length === 0 || state.parity === 0
+    ? undefined
+    : phrase(isMinio(state) ? 'thenHeal' : 'thenFollow', { alias });
