@@ -95,7 +95,7 @@ it('reports a MinIO node that is initializing, and the node that it waits for', 
     .poll(async () => (await findingsOf(started)).map(lineOf), WAIT)
     .toEqual([
       'critical nodes srv: the server is still waiting for other nodes or drives',
-      `critical nodes ${started.host}:${cluster.port}: the node is initializing`,
+      `critical nodes ${started.host}:${cluster.port}: the node is starting`,
       `critical nodes ${absent.host}:${cluster.port}: the node is offline`,
     ]);
 });

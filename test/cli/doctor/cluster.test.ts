@@ -2,26 +2,16 @@
  * The findings of `mts doctor` that concern several nodes.
  * @module-tag long
  */
-import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { TestCluster } from '../../support/cluster/harness.js';
 import { faultyLine } from '../../support/doubles/faulty-line.js';
+import { otherRelease } from '../../support/servers/other-release.js';
 import { doctor, findingsOf, lineOf, mtsOn, runFix, START_MS, WAIT } from '../../support/clients/run-doctor.js';
 
 /** The temporary directory may be on a disk that is nearly full. */
 const ANY_DISK = ['--ignore', 'space,inodes'];
-
-/** A copy of the program that reports another version. */
-function otherRelease(folder: string): string {
-  const project = join(import.meta.dirname, '../../..');
-  for (const name of ['bin', 'dist', 'oclif.manifest.json'])
-    cpSync(join(project, name), join(folder, name), { recursive: true });
-  symlinkSync(join(project, 'node_modules'), join(folder, 'node_modules'));
-  const manifest = JSON.parse(readFileSync(join(project, 'package.json'), 'utf8')) as object;
-  writeFileSync(join(folder, 'package.json'), JSON.stringify({ ...manifest, version: '99.0.0' }));
-  return join(folder, 'bin/run.js');
-}
 
 const preloading = (script: string): Record<string, string> => ({
   NODE_OPTIONS: `--import data:text/javascript,${encodeURIComponent(script)}`,
@@ -78,7 +68,7 @@ it(
       .poll(findings, WAIT)
       .toContainEqual(expect.objectContaining({ check: 'clock', severity: 'critical', subject }));
     const status = await mtsOn(first, ['cluster', 'status', 'srv']);
-    expect([status.code, status.stdout]).toEqual([1, expect.stringMatching(/its\s+clock\s+differs/)]);
+    expect([status.code, status.stdout]).toEqual([1, expect.stringMatching(/The clock of \S+ is \d+ s ahead/)]);
     // The node itself now rejects the time in our signatures.
     await expect
       .poll(async () => (await findingsOf(last)).map(lineOf), WAIT)
@@ -123,7 +113,7 @@ it(
       .poll(async () => (await findingsOf(slow, { timeoutMs: 4000 })).map(lineOf), WAIT)
       .toEqual([
         'critical nodes srv: the server is still waiting for other nodes or drives',
-        `critical nodes ${slow.host}:${cluster.port}: the node is initializing`,
+        `critical nodes ${slow.host}:${cluster.port}: the node is starting`,
         expect.stringContaining(`critical nodes ${behind.host}:${cluster.port}: the node is offline`),
         expect.stringContaining(`critical nodes ${queried.host}:${cluster.port}: the node is offline`),
       ]);
@@ -136,7 +126,7 @@ it(
       .toEqual(
         expect.arrayContaining([
           expect.stringMatching(
-            `^warning nodes ${slow.host}:${cluster.port}: \\d+ ms round trip from the queried node`,
+            `^warning nodes ${slow.host}:${cluster.port}: the node is online, but impaired: \\d+ ms round trip from the queried node`,
           ),
           expect.stringMatching(
             `^warning clock ${behind.host}:${cluster.port}: its clock is \\d+ s behind that of 127`,

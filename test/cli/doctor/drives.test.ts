@@ -59,13 +59,13 @@ it('names the state of each unusable or misplaced drive', async () => {
   await reports(
     server,
     `critical drives ${missing}: the drive is offline`,
-    `critical drives ${empty}: the drive is empty or not mounted`,
-    `critical drives ${corrupt}: the drive has a damaged format.json`,
-    `critical drives ${twin}: the drive has the identity of another drive`,
-    `critical drives ${old}: the drive is not usable`,
-    `critical drives ${faulty}: the drive returns I/O errors`,
-    `warning drives ${left}: the drive is mounted in the place of another`,
-    `warning drives ${right}: the drive is mounted in the place of another`,
+    `critical drives ${empty}: the drive is unformatted`,
+    `critical drives ${corrupt}: the drive is corrupt`,
+    `critical drives ${twin}: the drive is a duplicate`,
+    `critical drives ${old}: the drive is in an unknown state`,
+    `critical drives ${faulty}: the drive is faulty`,
+    `warning drives ${left}: the drive is misplaced`,
+    `warning drives ${right}: the drive is misplaced`,
   );
 });
 
@@ -73,13 +73,13 @@ it('reports a damaged format.json, with a command that returns the drive to serv
   const drives = drivesNamed('corrupt', 4);
   await using server = await startServer({ ...KEYS, drives });
   writeFileSync(formatOf(drives[0]!), '{');
-  await reports(server, `critical drives ${drives[0]}: the drive has a damaged format.json`);
+  await reports(server, `critical drives ${drives[0]}: the drive is corrupt`);
   await runFix(
     server,
     (await findings(server)).find(({ subject }) => subject === drives[0])!,
   );
   await expect
-    .poll(async () => (await lines(server)).filter((line) => !line.includes('being healed')), WAIT)
+    .poll(async () => (await lines(server)).filter((line) => !line.includes('being rebuilt')), WAIT)
     .toEqual([]);
 });
 
@@ -107,7 +107,7 @@ it(
     mkdirSync(replaced);
     await reports(
       server,
-      `warning drives ${replaced}: the drive is being healed`,
+      `warning drives ${replaced}: the drive is being rebuilt`,
       'critical quorum pool 1, set 1: the set is below read quorum',
     );
   },
@@ -126,7 +126,7 @@ it('reports a drive that lacks recent writes', async () => {
 
   // A server that may write would heal the drive before the check.
   await using readOnly = await startServer({ ...KEYS, drives, readOnly: true });
-  await reports(readOnly, `warning drives ${drives[0]}: the drive lacks recent writes (missed`);
+  await reports(readOnly, `warning drives ${drives[0]}: the drive is healing`);
   const finding = (await findings(readOnly)).find(({ subject }) => subject === drives[0])!;
   await readOnly.close();
 

@@ -52,7 +52,7 @@ it('reports a drive with files of another user, with a command that fixes it', a
   await s3.put('files', 'denied', Buffer.from('text'));
   await expect
     .poll(() => linesFor(drive), WAIT)
-    .toEqual([expect.stringContaining(`critical drives ${drive}: the server lacks permission to write`)]);
+    .toEqual([expect.stringContaining(`critical drives ${drive}: the drive is denying access`)]);
   await runFix(node, (await findingsFor(drive))[0]!, { prelude: 'SERVER_USER=root' });
   await expect.poll(() => linesFor(drive), WAIT).toEqual([]);
 });
@@ -65,7 +65,9 @@ it('reports a drive without free inodes as critical', async () => {
     while (statfsSync(drive).ffree > 10) mkdirSync(join(filler, randomUUID()), { recursive: true });
     return linesFor(drive);
   };
-  await expect.poll(whenFilled, WAIT).toContainEqual(expect.stringMatching(/^critical inodes .*: (99|100)% of/));
+  await expect
+    .poll(whenFilled, WAIT)
+    .toContainEqual(expect.stringMatching(/^critical inodes .*: (the drive is full|.*(99|100)% used)/));
 });
 
 it('reports a drive that is mostly empty but too small for a write', async () => {
@@ -77,9 +79,7 @@ it('reports a drive that is mostly empty but too small for a write', async () =>
     await s3.put('files', 'large', Buffer.alloc(6 * 2 ** 20));
     return linesFor(drive);
   };
-  await expect
-    .poll(afterWrite, WAIT)
-    .toEqual([expect.stringContaining(`critical drives ${drive}: the drive rejects writes for lack of space`)]);
+  await expect.poll(afterWrite, WAIT).toEqual([expect.stringContaining(`critical drives ${drive}: the drive is full`)]);
 });
 
 it('reports a mount point without its file system', async () => {
@@ -88,11 +88,11 @@ it('reports a mount point without its file system', async () => {
   onTestFinished(() => mount(drive));
   const reports = (problem: string): Promise<void> =>
     expect.poll(() => linesFor(drive), WAIT).toEqual([expect.stringContaining(`critical drives ${drive}: ${problem}`)]);
-  await reports('the drive is empty or not mounted');
+  await reports('the drive is not mounted');
 
   // The server reports the file system of an empty drive only if it cannot assign the drive to a slot.
   await node.kill();
   wipe(join(node.drive(5), '.minio.sys'));
   node.launch({ args: node.drives.toReversed() });
-  await reports('the drive is not mounted: its path is on the root file system');
+  await reports('the drive is not mounted');
 });

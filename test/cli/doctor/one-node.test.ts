@@ -22,7 +22,8 @@ import { ServerProcess } from '../../support/servers/server-process.js';
 import { one } from '../../support/fixtures/test-certificates.js';
 import { clientOf, hostOf } from '../../support/clients/tiers.js';
 import { reservePort } from '../../support/ports.js';
-import { doctor, findingsOf, lineOf, mtsOn, WAIT } from '../../support/clients/run-doctor.js';
+import { doctor, findingsOf, lineOf, mtsOn, runFix, WAIT } from '../../support/clients/run-doctor.js';
+import { expectHealthy, expectProblem } from '../../support/clients/health-checks.js';
 import { Documents } from '../../../src/engine/store/index.js';
 import { SETUP } from '../../support/doubles/held-lock.js';
 
@@ -241,6 +242,15 @@ it('reports an offline target, rejected events and an offline KMS', async () => 
         expect.stringContaining('the KMS server is offline'),
       ]),
     );
+
+  await expectProblem(own, 'critical kms', /^1 DEGRADED .* KMS server \S+ is offline.* Start it/);
+  await kes.start();
+  await expectProblem(own, 'warning queues', /^0 WARNING .* Target hook:webhook is offline.* Start the target/);
+  const accepting = createServer((request, response) => request.resume().on('end', () => response.end()));
+  await new Promise<void>((resolve) => accepting.listen(hookPort, '127.0.0.1', resolve));
+  onTestFinished(() => accepting.close().closeAllConnections());
+  await runFix(own, await expectProblem(own, 'warning queues', /^(?!.*is offline).* Fix the receiver, then run/));
+  await expectHealthy(own);
 });
 
 it('reports an offline replication target, and a resync job that fails', { tags: ['soak'] }, async () => {
@@ -287,7 +297,7 @@ it('reports a replication target that rejects changes, and an offline tier', asy
   await s3.put('files', 'large', Buffer.alloc(100));
   await expect
     .poll(async () => (await doctor(source, ANY_DISK)).findings, WAIT)
-    .toMatchObject([{ check: 'queues', problem: expect.stringContaining('does not accept changes') as unknown }]);
+    .toMatchObject([{ check: 'queues', problem: expect.stringContaining('is rejecting changes') as unknown }]);
   await target.close();
   const { code, findings } = await doctor(source, ANY_DISK);
   expect([code, findings[0]]).toMatchObject([2, { check: 'tiers', command: 'mts ilm tier check srv WARM' }]);

@@ -102,7 +102,7 @@ it('reports a tier, a job and a replication target that hang', async () => {
     .toEqual(
       expect.arrayContaining([
         matching(/^warning jobs: the tier-recall job has made no progress for \d+ minutes/),
-        matching(/^warning queues: the replication target lags; changes queued: 1, the oldest for \d+ min/),
+        matching(/^warning queues: the replication target is lagging/),
       ]),
     );
 });

@@ -169,6 +169,7 @@ describe('the state of a cluster on a terminal', () => {
     }));
     const lines = render(clusterState({ info: { ...info, servers }, storage, nowMs: NOW_MS }), 100, true).split('\n');
     expect(lines.filter((line) => line.includes('clock')).map((line) => line.split('clock ')[1])).toEqual([
+      'of m3:9000 is 3 s ahead of that of m2:9000.',
       '-0.012s',
       '+0.000s',
       '+2.5s',

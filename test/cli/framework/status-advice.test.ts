@@ -61,7 +61,7 @@ it('does not say that reads work if recent writes are on too few online drives',
 
 it.each([
   ['permission-denied', "Give the drive's files to the server's user."],
-  ['root-mount', 'Check the mount and the kernel log.'],
+  ['root-mount', 'Mount it on its node: `mount /mnt/disk1`.'],
 ])('does not advise replacing a drive that MinIO reports as %s', (state, remedy) => {
   const text = textOf(withFirstDrive(() => ({ state })));
   expect(text).toContain(remedy);

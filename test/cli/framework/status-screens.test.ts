@@ -151,9 +151,16 @@ function modelOf({ pools, parity, offlineNodes = [], fault, lost = 0 }: Deployme
   const open = sets.filter(({ pool }) => sets.every((set) => set.pool !== pool || set.writes >= 0));
   const canRead = sets.every(({ reads }) => reads >= 0);
   const canWrite = open.length > 0 && sets.every(({ deletions }) => deletions >= 0);
+  // Other files fill a drive if at least half of the other readable drives of its set are not full.
+  const isOverfull = (drive: (typeof drives)[number]): boolean => {
+    if (drive.fault !== 'full') return false;
+    const others = drives.filter((other) => other !== drive && other.pool === drive.pool && other.set === drive.set);
+    const roomy = others.filter((other) => other.fault === 'none' || other.fault === 'read-only').length;
+    return roomy > 0 && roomy >= others.filter((other) => other.fault === 'full').length;
+  };
   const isWell = lost === 0 && drives.every((drive) => drive.fault === 'none');
   return {
-    drives,
+    drives: drives.map((drive) => (isOverfull(drive) ? { ...drive, fault: 'overfull' } : drive)),
     level: !canRead || !canWrite ? 'CRITICAL' : isWell ? 'HEALTHY' : 'DEGRADED',
     offline: drives.filter((drive) => ['node', 'failed', 'faulty'].includes(drive.fault)).length,
     tolerance: !canRead
@@ -174,7 +181,8 @@ const CAUSES: Readonly<Record<string, RegExp>> = {
   failed: /offline.*directory does not exist/,
   faulty: /faulty/,
   rebuilding: /being rebuilt.*41%, about 2 hours left/,
-  full: /(is|are) full/,
+  full: /(is|are) full.*Delete objects/,
+  overfull: /(is|are) full.*more than the other drives/,
   'read-only': /(is|are) read-only/,
 };
 
@@ -197,7 +205,7 @@ it('random failures of random layouts get the status, causes and tolerance of th
     expect(problems).toHaveLength(causes.length + Math.min(1, given.lost));
     for (const cause of causes) {
       const subjects = problems
-        .filter((one) => CAUSES[cause]!.test(problemText(one).cause))
+        .filter((one) => CAUSES[cause]!.test(`${problemText(one).cause} ${problemText(one).advice}`))
         .map((one) => [...one.subjects].sort());
       const drives = endpoints.filter((_, index) => model.drives[index]!.fault === cause);
       expect(subjects).toEqual([[...drives, ...(cause === 'node' ? given.offlineNodes.map(nodeName) : [])].sort()]);

@@ -180,6 +180,8 @@ export class TestNode {
       readonly env?: Readonly<Record<string, string>>;
       readonly before?: readonly string[];
       readonly minio?: string;
+      /** With TLS: a directory with its own certificate. */
+      readonly certificates?: string;
     } = {},
   ): void {
     const { isTls } = this.cluster.options;
@@ -192,7 +194,7 @@ export class TestNode {
       'server',
       '--address',
       `${this.host}:${this.cluster.port}`,
-      ...(isTls === true ? ['--certs-dir', this.cluster.certificates] : []),
+      ...(isTls === true ? ['--certs-dir', more.certificates ?? this.cluster.certificates] : []),
       ...(more.args ?? this.cluster.args),
     ];
     const child = spawn(words[0]!, words.slice(1), {

@@ -183,7 +183,7 @@ export const CHINESE_STATUS: Translation = {
   replay: '请修复接收方，然后运行 `{command}`。',
   startKms: '请启动它，然后用 `{command}` 检查密钥。',
   checkSites: '请检查所有站点是否在线且一致。命令中的站点名称代表其别名。',
-  endIsolation: '仅当这是生产服务器而非其副本时，才可结束隔离。',
+  endIsolation: '如果此副本要取代生产环境，请停止原服务器，并用 --end-isolation 启动所有节点一次。',
   listLosses: '请从备份恢复：参见 `mts cluster losses {alias}`。',
   upgradeParity: '请运行 `mts admin heal --upgrade-parity {alias}`，将其重写为 EC:{parity}。',
   checkTarget: '请检查目标及其网络连接。',

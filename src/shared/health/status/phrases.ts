@@ -189,7 +189,8 @@ const ENGLISH = {
   replay: 'Fix the receiver, then run `{command}`.',
   startKms: 'Start it, then check the key with `{command}`.',
   checkSites: 'Check that all sites are online and agree. In a quoted command, site names stand for their aliases.',
-  endIsolation: 'End the isolation only if this is the production server, not a copy of it.',
+  endIsolation:
+    'If this copy must replace production, stop the original, and start all nodes once with --end-isolation.',
   listLosses: 'Restore from a backup: see `mts cluster losses {alias}`.',
   upgradeParity: 'Run `mts admin heal --upgrade-parity {alias}` to rewrite them to EC:{parity}.',
   checkTarget: 'Check the target and the network to it.',

@@ -73,5 +73,5 @@ export function siteProblems({ state, alias }: ProblemContext): Problem[] {
 export function isolationProblems({ state }: ProblemContext): Problem[] {
   if (state.isIsolated !== true) return [];
   const more = { remedy: phrase('endIsolation'), isExplained: true };
-  return [problem('warning', phrase('isolated'), 'mts server --end-isolation $MINIO_OPTS $MINIO_VOLUMES', more)];
+  return [problem('warning', phrase('isolated'), 'mts server --end-isolation $MINIO_VOLUMES', more)];
 }

@@ -1,0 +1,136 @@
+/**
+ * Each test causes a problem of a drive on real file systems, follows the printed remedy, and ends with a healthy server.
+ * @module-tag system
+ */
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import type { S3 } from '../../../src/shared/client/index.js';
+import { expectHealthy, expectProblem } from '../../support/clients/health-checks.js';
+import { KEYS, mtsOn, runFix, WAIT } from '../../support/clients/run-doctor.js';
+import { clientOf } from '../../support/clients/tiers.js';
+import { LoopDrive } from '../../support/drives/loop-drive.js';
+import { temporaryFolder } from '../../support/folders.js';
+import { ServerProcess } from '../../support/servers/server-process.js';
+
+/** An unmounted drive is recognized by its path on the root file system. */
+const folder = temporaryFolder('remedies');
+const root = folder.toString();
+const drive = (number: number): string => join(root, `drive${number}`);
+const sh = (script: string): string => execFileSync('sh', ['-c', script], { cwd: root, encoding: 'utf8' });
+const mountEmpty = (path: string): string => sh(`mount --mkdir -t tmpfs -o size=64m,nr_inodes=2000 none ${path}`);
+const DATA = randomBytes(600_000);
+let server: ServerProcess;
+let loop: LoopDrive;
+let s3: S3;
+
+beforeAll(async () => {
+  // Mounts can be moved only below a private mount.
+  sh(`mount --bind ${root} ${root} && mount --make-private ${root}`);
+  for (const number of [1, 2, 3]) mountEmpty(drive(number));
+  loop = new LoopDrive(root);
+  const environment = { MINIO_CI_CD: '', MINIO_ROOTDRIVE_THRESHOLD_SIZE: '' };
+  server = await ServerProcess.start([drive(1), drive(2), drive(3), loop.path], environment);
+  s3 = clientOf({ url: server.url, ...KEYS });
+  await s3.createBucket('files');
+  await expectHealthy(server);
+});
+
+afterAll(async () => {
+  s3.transport.close();
+  await server.end('SIGKILL');
+  loop[Symbol.dispose]();
+  execFileSync('umount', ['-l', root]);
+  folder[Symbol.dispose]();
+});
+
+it('space: a file that is no object fills a drive to 93%, and then completely', async () => {
+  const dump = join(drive(1), 'core.dump');
+  const fill = (fraction: number): void => {
+    rmSync(dump, { force: true });
+    const { bavail, blocks, bsize } = statfsSync(drive(1));
+    writeFileSync(dump, Buffer.alloc(Math.floor(bavail - blocks * (1 - fraction)) * bsize));
+  };
+  fill(0.935);
+  await expectProblem(server, 'warning space', /^0 WARNING .*drive1 is 93% full.* MiB more than the other drives/);
+  fill(0.998);
+  const { command } = await expectProblem(server, 'critical space', /^1 (?!.*add a pool).*drive1 is full.* Remove the/);
+  expect(sh(command)).toContain(dump);
+  rmSync(dump);
+  await expectHealthy(server);
+});
+
+it('inodes: files that are no objects use most of them', async () => {
+  const spool = join(drive(2), '.spool');
+  mkdirSync(spool);
+  for (let left = statfsSync(drive(2)).ffree; left > 150; left--) writeFileSync(join(spool, String(left)), '');
+  const { command } = await expectProblem(server, 'warning inodes', /^0 WARNING .*drive2 is short of inodes/);
+  expect(sh(command)).toContain(spool);
+  rmSync(spool, { recursive: true });
+  await expectHealthy(server);
+});
+
+it('drives: a disk is not mounted', async () => {
+  sh(`mount --mkdir --move ${drive(3)} aside`);
+  const status = /^1 DEGRADED (?!.*(unformatted|MINIO_CI_CD)).*drive3 is not mounted\..* `mount \S+drive3`/;
+  const finding = await expectProblem(server, 'critical drives', status);
+  expect((await mtsOn(server, ['cluster', 'status', '--all', 'srv'])).stdout).not.toMatch(/unformatted|MINIO_CI_CD/);
+  // The function stands in for the drive's line in /etc/fstab.
+  await runFix(server, finding, { cwd: root, prelude: 'mount() { command mount --move aside "$1"; }' });
+  await expectHealthy(server);
+});
+
+it('drives: two disks have swapped their mount points', async () => {
+  const swap = async (): Promise<void> => {
+    await server.end();
+    sh('mount --mkdir --move drive1 aside && mount --move drive2 drive1 && mount --move aside drive2');
+    await server.start();
+  };
+  await swap();
+  await expectProblem(
+    server,
+    'warning drives',
+    /misplaced.* Stop the server, swap the mounts of \S+drive[12] and \S+drive[12]/,
+  );
+  await swap();
+  await expectHealthy(server);
+});
+
+it('drive-errors: a disk has twelve corrupt shards, which are all repaired', async () => {
+  for (let index = 0; index < 12; index++) await s3.put('files', `rotten${index}`, DATA);
+  const parts = (): string[] =>
+    sh(`find ${drive(2)}/files -name part.1`)
+      .trim()
+      .split('\n');
+  await expect.poll(parts, WAIT).toHaveLength(12);
+  for (const part of parts()) writeFileSync(part, readFileSync(part).fill(0, 100, 200));
+  await server.mts('admin', 'heal', '-r', '--scan', 'deep', 'srv/files');
+  await expectProblem(server, 'warning drive-errors', /^0 WARNING .*drive2 had 12 corrupt shards\..* Replace the disk/);
+  sh(`umount -l ${drive(2)}`);
+  mountEmpty(drive(2));
+  await expect.poll(() => sh(`find ${drive(2)} -name part.1 -path '*/files/*' | wc -l`).trim(), WAIT).toBe('12');
+  await expectHealthy(server);
+});
+
+it('parity: versions have less parity than the setting', async () => {
+  await server.mts('admin', 'config', 'set', 'srv', 'storage_class', 'standard=EC:1');
+  await s3.put('files', 'weak', DATA);
+  await server.mts('admin', 'config', 'set', 'srv', 'storage_class', 'standard=EC:2');
+  await runFix(server, await expectProblem(server, 'warning parity', /^0 WARNING .* EC:1.* --upgrade-parity srv`/));
+  await expectHealthy(server);
+});
+
+it('drives: a file system is frozen', async () => {
+  const device = sh(`findmnt -no SOURCE ${loop.path}`).trim();
+  loop.freeze();
+  try {
+    await s3.put('files', 'while-frozen', DATA);
+    const status = new RegExp(`${basename(loop.path)} is (not responding|slow).* Disk: ${device}.* \`fsfreeze -u `);
+    await runFix(server, await expectProblem(server, 'warning drives', status));
+  } finally {
+    sh(`fsfreeze -u ${loop.path} 2> /dev/null; true`);
+  }
+  await expect.poll(() => mtsOn(server, ['cluster', 'status', 'srv']), WAIT).toMatchObject({ code: 0 });
+});

@@ -1,0 +1,143 @@
+/** The limits and the safety of the remedies, for states that are hard to cause on real servers. */
+import { expect, it } from 'vitest';
+import { clusterText } from '../../../../src/cli/framework/admin/cluster-status.js';
+import { NO_COLOURS } from '../../../../src/cli/framework/output/terminal.js';
+import type { ServerInfo, WireDrive, WireServer } from '../../../../src/shared/client/admin/types.js';
+import { clusterState } from '../../../../src/shared/health/status/cluster-state.js';
+import { NOW_MS } from '../../../support/doubles/admin-responses.js';
+import { nodeName, serverInfoOf } from '../../../support/doubles/deployments.js';
+
+const TIB = 1024 ** 4;
+const inDays = (days: number): string => new Date(NOW_MS + days * 86_400_000).toISOString();
+const style = { alias: 'prod', width: 80, paint: NO_COLOURS, hasUnicode: true, isComplete: false, nowMs: NOW_MS };
+
+/** Four nodes with two drives each. The changes apply to the nodes and drives of the same index. */
+function infoOf(nodes: readonly Partial<WireServer>[], drives: readonly Partial<WireDrive>[] = []): ServerInfo {
+  const info = serverInfoOf({ pools: [{ nodes: 4, sets: 1, setSize: 8 }], parity: 3 });
+  const servers = info.servers!.map((server, index) => ({
+    ...server,
+    ...nodes[index],
+    mts: { ...server.mts, ...nodes[index]?.mts },
+    drives: server.drives!.map((drive, disk) => ({ ...drive, ...drives[2 * index + disk] })),
+  }));
+  return { ...info, servers };
+}
+
+const screenOf = (info: ServerInfo, isComplete = false): string =>
+  clusterText(clusterState({ info, nowMs: NOW_MS }), { ...style, isComplete });
+const textOf = (...changes: Parameters<typeof infoOf>): string => screenOf(infoOf(...changes)).replace(/\s+/g, ' ');
+
+const hardware = { device: '/dev/sdb1', model: 'ST16000NM001G', serial: 'ZL2K0ABC' };
+const withErrors = (counts: object, days = -1): Partial<WireDrive> => ({
+  mts: {
+    hardware,
+    record: { since: inDays(-90), corruptShards: 0, ioErrors: 0, timeouts: 0, lastError: inDays(days), ...counts },
+  },
+});
+const dying = withErrors({ corruptShards: 12, ioErrors: 1 });
+const nearlyFull = { usedspace: 14.9 * TIB, availspace: 1.1 * TIB };
+const expiring = (days: number): Partial<WireServer> => ({ mts: { certificateExpires: inDays(days) } });
+
+it('names the disk that has repeated errors, and says to replace it', () => {
+  expect(textOf([], [dying])).toMatch(
+    /^WARNING .*disk1 had 12 corrupt shards, 1 I\/O error\..* \/dev\/sdb1 ST16000NM001G S\/N ZL2K0ABC\. Replace the disk:/,
+  );
+});
+
+it.each([
+  ['a few errors', withErrors({ corruptShards: 2, ioErrors: 2, timeouts: 9 })],
+  ['errors that ended a month ago', withErrors({ corruptShards: 12 }, -31)],
+])('lists %s only with --all', (_, drive) => {
+  expect(textOf([], [drive])).toMatch(/^HEALTHY/);
+  expect(screenOf(infoOf([], [drive]), true)).toMatch(/ZL2K0ABC; \d+ corrupt shards/);
+});
+
+it.each([
+  ['also has errors', dying],
+  ['is offline', { state: 'offline' }],
+])('puts off the replacement of a disk with errors while another drive of its set %s', (_, other) => {
+  expect(textOf([], [dying, other])).toMatch(/^(?!.*Replace the disk).* replace one disk at a time and keep it/);
+});
+
+it('does not advise replacing a hanging disk whose data is needed', () => {
+  const hanging = {
+    state: 'faulty',
+    mts: { hardware, remark: 'the drive did not respond to readFile within 30000 ms' },
+  };
+  expect(textOf([], [hanging])).toMatch(
+    /not responding\..* ZL2K0ABC.*fsfreeze -u \/mnt\/disk1.*umount -l \/mnt\/disk1/,
+  );
+  expect(textOf([], [hanging, hanging, hanging, hanging])).toMatch(/^(?!.*replace).*Do not wipe.*fsfreeze/);
+});
+
+it('advises more space if all drives of a set are nearly full, and looks for other files if only one is', () => {
+  const all = Array.from({ length: 8 }, () => nearlyFull);
+  expect(textOf([], all)).toMatch(/8 drives are 93% full.* Delete objects or add a pool/);
+  expect(textOf([], [nearlyFull])).toMatch(/^(?!.*add a pool).*disk1 is 93% full.* It holds 4.9 TiB more/);
+});
+
+it('does not take the data of a drive on the same file system for other files', () => {
+  const shared = { ...nearlyFull, major: 8, minor: 1 };
+  expect(textOf([], [shared, shared])).toContain('Delete objects or add a pool');
+});
+
+it('quotes a path in the command of a remedy', () => {
+  expect(textOf([], [{ state: 'root-mount', path: '/mnt/a b;c' }])).toContain("`mount '/mnt/a b;c'`");
+});
+
+it.each([
+  [22, /^HEALTHY/],
+  [20, /^WARNING .* ▲ The TLS certificate of store-02\S+ expires on 2026-05-24/],
+  [6, /^WARNING .* ✖ The TLS certificate/],
+  [-1, /^DEGRADED .* expired on 2026-05-03/],
+])('reports a certificate with %i days left', (days, expected) => {
+  expect(textOf([expiring(300), expiring(days)])).toMatch(expected);
+});
+
+it('names the queried node if its own clock is the wrong one', () => {
+  const nodes = [0, -30e9, -30e9, -30e9].map((clockOffset) => ({ mts: { clockOffset } }));
+  expect(textOf(nodes)).toContain(`The clock of ${nodeName(0)} is 30 s ahead`);
+});
+
+it('reports a starting node as one problem with its drives', () => {
+  const text = textOf([{}, { state: 'initializing' }], [{}, {}, { state: 'offline' }, { state: 'offline' }]);
+  expect(text).toContain(`${nodeName(1)} is starting, with 2 drives.`);
+  expect(text).not.toMatch(/is offline|are offline|Start the node|replace/i);
+});
+
+it.each([
+  ['0.9.0', '0.10.0'],
+  ['1.0.0-rc1', '1.0.0'],
+])('upgrades from %s to %s', (older, newer) => {
+  const nodes = [newer, older, newer, newer].map((version) => ({ version }));
+  expect(textOf(nodes)).toContain(`Upgrade ${nodeName(1)} next: install ${newer} there`);
+});
+
+it('does not advise restarting a node for its upgrade while the cluster needs it', () => {
+  const text = textOf([{ version: '0.6.0' }], [{ state: 'offline' }, { state: 'offline' }]);
+  expect(text).toMatch(/^(?!.*systemctl).* cannot be stopped safely now/);
+});
+
+it('fits any three problems into 24 lines', () => {
+  const faults: readonly Parameters<typeof infoOf>[] = [
+    [[{}, {}, {}, expiring(-1)], []],
+    [[{}, {}, { version: '0.6.0' }], []],
+    [[{ mts: { clockOffset: 0 } }, { mts: { clockOffset: 9e9 } }], []],
+    [[], [dying]],
+    [[], [{}, nearlyFull]],
+    [[], [{}, {}, { state: 'faulty', mts: { hardware, remark: 'it is not responding' } }]],
+    [[], [{}, {}, {}, { state: 'root-mount' }]],
+    [[], [{}, {}, {}, {}, { mts: { hardware, misplaced: true } }, { mts: { hardware, misplaced: true } }]],
+  ];
+  const merged = <T extends object>(lists: readonly (readonly T[])[]): T[] =>
+    Array.from({ length: 8 }, (_, index) => Object.assign({}, ...lists.map((list) => list[index])) as T);
+  const triples = faults.flatMap((a, i) =>
+    faults.slice(0, i).flatMap((b, j) => faults.slice(0, j).map((c) => [a, b, c])),
+  );
+  for (const three of triples) {
+    const screen = screenOf(
+      infoOf(merged(three.map(([nodes]) => nodes)), merged(three.map(([, drives = []]) => drives))),
+    );
+    expect(screen.split('\n').length, screen).toBeLessThan(24);
+  }
+});
