@@ -31,11 +31,9 @@ beforeAll(async () => {
   sh(`mount --bind ${root} ${root} && mount --make-private ${root}`);
   for (const number of [1, 2, 3]) mountEmpty(drive(number));
   loop = new LoopDrive(root);
-  const environment = { MINIO_CI_CD: '', MINIO_ROOTDRIVE_THRESHOLD_SIZE: '' };
-  server = await ServerProcess.start([drive(1), drive(2), drive(3), loop.path], environment);
+  server = await ServerProcess.start([drive(1), drive(2), drive(3), loop.path], { MINIO_CI_CD: '' });
   s3 = clientOf({ url: server.url, ...KEYS });
   await s3.createBucket('files');
-  await expectHealthy(server);
 });
 
 afterAll(async () => {

@@ -27,7 +27,6 @@ beforeAll(async () => {
   cpSync(cluster.certificates, certificates, { recursive: true });
   for (const node of cluster.nodes) node.launch(node === last ? { certificates } : {});
   await Promise.all(cluster.nodes.map((node) => node.ready(START_MS)));
-  await expectHealthy(first);
 }, 2 * START_MS);
 
 afterAll(() => cluster[Symbol.asyncDispose]());

@@ -22,7 +22,7 @@ import { ServerProcess } from '../../support/servers/server-process.js';
 import { one } from '../../support/fixtures/test-certificates.js';
 import { clientOf, hostOf } from '../../support/clients/tiers.js';
 import { reservePort } from '../../support/ports.js';
-import { doctor, findingsOf, lineOf, mtsOn, runFix, WAIT } from '../../support/clients/run-doctor.js';
+import { doctor, findingsOf, KEYS, lineOf, mtsOn, runFix, WAIT } from '../../support/clients/run-doctor.js';
 import { expectHealthy, expectProblem } from '../../support/clients/health-checks.js';
 import { Documents } from '../../../src/engine/store/index.js';
 import { SETUP } from '../../support/doubles/held-lock.js';
@@ -163,7 +163,7 @@ describe('a server on four file systems', () => {
     const otherId = (id: string): string => others.get(id) ?? others.set(id, randomUUID()).get(id)!;
     await replaceWith(own.replaceAll(/[\da-f-]{36}/g, otherId));
     onTestFinished(() => replaceWith(own), WAIT.timeout);
-    await expect.poll(() => findingsOf(server), WAIT).toContainEqual(driveFinding(drive(1), 'another deployment'));
+    await expect.poll(() => findingsOf(server), WAIT).toContainEqual(driveFinding(drive(1), 'is foreign'));
   });
 
   it('reports a drive that is not mounted', async () => {
@@ -301,6 +301,16 @@ it('reports a replication target that rejects changes, and an offline tier', asy
   await target.close();
   const { code, findings } = await doctor(source, ANY_DISK);
   expect([code, findings[0]]).toMatchObject([2, { check: 'tiers', command: 'mts ilm tier check srv WARM' }]);
+});
+
+it('reports an isolated server until a start with --end-isolation', async () => {
+  const drives = [join(root, 'isolated')];
+  await (await startServer({ ...KEYS, drives })).close();
+  await using isolated = await ServerProcess.start(drives, {}, { flags: ['--isolated'] });
+  await expectProblem(isolated, 'warning isolation', /^0 WARNING .* until a start with --end-isolation/);
+  await isolated.end();
+  await using ended = await ServerProcess.start(drives, {}, { flags: ['--end-isolation'] });
+  await expectHealthy(ended);
 });
 
 it('reports site replication that is configured but not running', async () => {
