@@ -5,13 +5,12 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { S3 } from '../../../src/shared/client/index.js';
 import { expectHealthy, expectProblem } from '../../support/clients/health-checks.js';
 import { KEYS, mtsOn, runFix, WAIT } from '../../support/clients/run-doctor.js';
 import { clientOf } from '../../support/clients/tiers.js';
-import { LoopDrive } from '../../support/drives/loop-drive.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { ServerProcess } from '../../support/servers/server-process.js';
 
@@ -23,15 +22,14 @@ const sh = (script: string): string => execFileSync('sh', ['-c', script], { cwd:
 const mountEmpty = (path: string): string => sh(`mount --mkdir -t tmpfs -o size=64m,nr_inodes=2000 none ${path}`);
 const DATA = randomBytes(600_000);
 let server: ServerProcess;
-let loop: LoopDrive;
 let s3: S3;
 
 beforeAll(async () => {
   // Mounts can be moved only below a private mount.
   sh(`mount --bind ${root} ${root} && mount --make-private ${root}`);
-  for (const number of [1, 2, 3]) mountEmpty(drive(number));
-  loop = new LoopDrive(root);
-  server = await ServerProcess.start([drive(1), drive(2), drive(3), loop.path], { MINIO_CI_CD: '' });
+  const drives = [1, 2, 3, 4].map(drive);
+  drives.forEach(mountEmpty);
+  server = await ServerProcess.start(drives, { MINIO_CI_CD: '' });
   s3 = clientOf({ url: server.url, ...KEYS });
   await s3.createBucket('files');
 });
@@ -39,7 +37,6 @@ beforeAll(async () => {
 afterAll(async () => {
   s3.transport.close();
   await server.end('SIGKILL');
-  loop[Symbol.dispose]();
   execFileSync('umount', ['-l', root]);
   folder[Symbol.dispose]();
 });
@@ -118,17 +115,4 @@ it('parity: versions have less parity than the setting', async () => {
   await server.mts('admin', 'config', 'set', 'srv', 'storage_class', 'standard=EC:2');
   await runFix(server, await expectProblem(server, 'warning parity', /^0 WARNING .* EC:1.* --upgrade-parity srv`/));
   await expectHealthy(server);
-});
-
-it('drives: a file system is frozen', async () => {
-  const device = sh(`findmnt -no SOURCE ${loop.path}`).trim();
-  loop.freeze();
-  try {
-    await s3.put('files', 'while-frozen', DATA);
-    const status = new RegExp(`${basename(loop.path)} is (not responding|slow).* Disk: ${device}.* \`fsfreeze -u `);
-    await runFix(server, await expectProblem(server, 'warning drives', status));
-  } finally {
-    sh(`fsfreeze -u ${loop.path} 2> /dev/null; true`);
-  }
-  await expect.poll(() => mtsOn(server, ['cluster', 'status', 'srv']), WAIT).toMatchObject({ code: 0 });
 });

@@ -120,16 +120,19 @@ describe('a server on four file systems', () => {
     await server.mts('rm', 'srv/files/broken/object');
   });
 
-  it('reports a drive that stalls', async () => {
+  it('reports a frozen drive with its device, and with a command that thaws it', async () => {
     loop.freeze();
     try {
       await server.mts('cp', file, 'srv/files/while-frozen');
-      await expect
-        .poll(() => findingsOf(server), WAIT)
-        .toContainEqual(expect.objectContaining({ check: 'drives', subject: join(loop.path, 'data') }));
-    } finally {
+      const status = /data is not responding\..* Disk: \/dev\/loop\d+.* `fsfreeze -u /;
+      await runFix(server, await expectProblem(server, 'critical drives', status));
+    } catch (error) {
       loop.thaw();
+      throw error;
     }
+    const { findings } = await doctor(server);
+    expect(findings.filter(({ check }) => check === 'drive-errors')).toEqual([]);
+    await expect.poll(summary, WAIT).not.toContain('critical drives');
   });
 
   it('reports a drive that is much slower than the others', { tags: ['soak'] }, async () => {

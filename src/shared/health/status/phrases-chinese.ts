@@ -153,7 +153,7 @@ export const CHINESE_STATUS: Translation = {
   freeSpace: '请删除对象或添加存储池；`mts cluster space {alias}` 可显示空间占用。',
   remount: '请检查内核日志，然后重新挂载或更换磁盘。',
   chown: '请将磁盘上文件的所有者改为运行服务器的用户。',
-  checkSmart: '请检查 SMART 数据，并在磁盘故障前更换。',
+  checkSmart: '请检查 SMART 数据和内核日志，并在磁盘故障前更换。',
   awaitStart: '如果持续如此，其日志会说明它在等待什么：`{command}`。',
   readLogs: '如果持续如此，请运行 `{command}`。',
   retry: '请用 `{command}` 重试。',

@@ -157,7 +157,7 @@ const ENGLISH = {
   freeSpace: 'Delete objects or add a pool; `mts cluster space {alias}` shows what takes the space.',
   remount: 'Check the kernel log, then remount or replace the drive.',
   chown: "Give the drive's files to the server's user.",
-  checkSmart: 'Check the SMART data, and replace a drive before it fails.',
+  checkSmart: 'Check the SMART data and the kernel log, and replace a drive before it fails.',
   awaitStart: 'If this lasts, its log says what it waits for: `{command}`.',
   readLogs: 'If this lasts, run `{command}`.',
   retry: 'Retry with `{command}`.',
