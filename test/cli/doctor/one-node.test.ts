@@ -124,7 +124,7 @@ describe('a server on four file systems', () => {
     loop.freeze();
     try {
       await server.mts('cp', file, 'srv/files/while-frozen');
-      const status = /data is not responding\..* Disk: \/dev\/loop\d+.* `fsfreeze -u /;
+      const status = /1 drive offline.*data is not responding\..* Disk: \/dev\/loop\d+.* `fsfreeze -u /;
       await runFix(server, await expectProblem(server, 'critical drives', status));
     } catch (error) {
       loop.thaw();
