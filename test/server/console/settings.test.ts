@@ -192,18 +192,19 @@ it('a setting of the cluster takes effect without a restart', async () => {
 });
 
 it('the first page and the overview report unreadable objects and clock skew', async () => {
-  const info = JSON.parse(await seen('admin/info')) as { servers: { mts?: object }[] };
+  const info = JSON.parse(await seen('admin/info')) as { servers: { endpoint: string; state: string; mts?: object }[] };
   const unreadable = [{ bucket: 'site', key: 'damaged', reason: 'too few shards' }];
-  for (const node of info.servers) node.mts = { ...node.mts, unreadable, clockOffset: 3600e9 };
+  for (const node of info.servers) node.mts = { ...node.mts, unreadable };
+  info.servers.push({ endpoint: 'peer:9000', state: 'online', mts: { clockOffset: 3600e9 } });
   await page.route(/admin\/info$/, (route) => route.fulfill({ json: info }));
   await open('');
-  await page.getByText(/degraded.*1 version is lost \(site\/damaged\).*is online, but impaired/).waitFor();
+  await page.getByText(/degraded.*1 version is lost \(site\/damaged\).*The clock of peer:9000/).waitFor();
   expect(await barriers(page)).toEqual([]);
   await keys.press(page.getByRole('link', { name: 'Details' }));
-  await page.getByText(/its clock differs/).waitFor();
+  await page.getByText(/Enable NTP/).waitFor();
   expect(await page.locator('.troubles b').allTextContents()).toEqual([
     '1 version is lost (site/damaged).',
-    expect.stringContaining('is online, but impaired: its clock differs'),
+    expect.stringContaining('The clock of peer:9000 is 3600 s ahead'),
   ]);
   await page.unroute(/admin\/info$/);
 });
