@@ -22,7 +22,8 @@ import { ServerProcess } from '../../support/servers/server-process.js';
 import { one } from '../../support/fixtures/test-certificates.js';
 import { clientOf, hostOf } from '../../support/clients/tiers.js';
 import { reservePort } from '../../support/ports.js';
-import { doctor, findingsOf, lineOf, mtsOn, WAIT } from '../../support/clients/run-doctor.js';
+import { doctor, findingsOf, KEYS, lineOf, mtsOn, runFix, WAIT } from '../../support/clients/run-doctor.js';
+import { expectHealthy, expectProblem } from '../../support/clients/health-checks.js';
 import { Documents } from '../../../src/engine/store/index.js';
 import { SETUP } from '../../support/doubles/held-lock.js';
 
@@ -119,16 +120,19 @@ describe('a server on four file systems', () => {
     await server.mts('rm', 'srv/files/broken/object');
   });
 
-  it('reports a drive that stalls', async () => {
+  it('reports a frozen drive with its device, and with a command that thaws it', async () => {
     loop.freeze();
     try {
       await server.mts('cp', file, 'srv/files/while-frozen');
-      await expect
-        .poll(() => findingsOf(server), WAIT)
-        .toContainEqual(expect.objectContaining({ check: 'drives', subject: join(loop.path, 'data') }));
-    } finally {
+      const status = /1 drive offline.*data is not responding\..* Disk: \/dev\/loop\d+.* `fsfreeze -u /;
+      await runFix(server, await expectProblem(server, 'critical drives', status));
+    } catch (error) {
       loop.thaw();
+      throw error;
     }
+    const { findings } = await doctor(server);
+    expect(findings.filter(({ check }) => check === 'drive-errors')).toEqual([]);
+    await expect.poll(summary, WAIT).not.toContain('critical drives');
   });
 
   it('reports a drive that is much slower than the others', { tags: ['soak'] }, async () => {
@@ -162,7 +166,7 @@ describe('a server on four file systems', () => {
     const otherId = (id: string): string => others.get(id) ?? others.set(id, randomUUID()).get(id)!;
     await replaceWith(own.replaceAll(/[\da-f-]{36}/g, otherId));
     onTestFinished(() => replaceWith(own), WAIT.timeout);
-    await expect.poll(() => findingsOf(server), WAIT).toContainEqual(driveFinding(drive(1), 'another deployment'));
+    await expect.poll(() => findingsOf(server), WAIT).toContainEqual(driveFinding(drive(1), 'is foreign'));
   });
 
   it('reports a drive that is not mounted', async () => {
@@ -241,6 +245,15 @@ it('reports an offline target, rejected events and an offline KMS', async () => 
         expect.stringContaining('the KMS server is offline'),
       ]),
     );
+
+  await expectProblem(own, 'critical kms', /^1 DEGRADED .* KMS server \S+ is offline.* Start it/);
+  await kes.start();
+  await expectProblem(own, 'warning queues', /^0 WARNING .* Target hook:webhook is offline.* Start the target/);
+  const accepting = createServer((request, response) => request.resume().on('end', () => response.end()));
+  await new Promise<void>((resolve) => accepting.listen(hookPort, '127.0.0.1', resolve));
+  onTestFinished(() => accepting.close().closeAllConnections());
+  await runFix(own, await expectProblem(own, 'warning queues', /^(?!.*is offline).* Fix the receiver, then run/));
+  await expectHealthy(own);
 });
 
 it('reports an offline replication target, and a resync job that fails', { tags: ['soak'] }, async () => {
@@ -287,10 +300,20 @@ it('reports a replication target that rejects changes, and an offline tier', asy
   await s3.put('files', 'large', Buffer.alloc(100));
   await expect
     .poll(async () => (await doctor(source, ANY_DISK)).findings, WAIT)
-    .toMatchObject([{ check: 'queues', problem: expect.stringContaining('does not accept changes') as unknown }]);
+    .toMatchObject([{ check: 'queues', problem: expect.stringContaining('is rejecting changes') as unknown }]);
   await target.close();
   const { code, findings } = await doctor(source, ANY_DISK);
   expect([code, findings[0]]).toMatchObject([2, { check: 'tiers', command: 'mts ilm tier check srv WARM' }]);
+});
+
+it('reports an isolated server until a start with --end-isolation', async () => {
+  const drives = [join(root, 'isolated')];
+  await (await startServer({ ...KEYS, drives })).close();
+  await using isolated = await ServerProcess.start(drives, {}, { flags: ['--isolated'] });
+  await expectProblem(isolated, 'warning isolation', /^0 WARNING .* until a start with --end-isolation/);
+  await isolated.end();
+  await using ended = await ServerProcess.start(drives, {}, { flags: ['--end-isolation'] });
+  await expectHealthy(ended);
 });
 
 it('reports site replication that is configured but not running', async () => {
