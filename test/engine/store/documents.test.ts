@@ -94,6 +94,10 @@ const DIRECT_CHANGES: Record<string, [calls: number, reason: string]> = {
   'heal/quarantine.ts': [4, 'changes only quarantine entries'],
   'repair/quarantine-entry.ts': [2, 'changes only quarantine entries'],
   'losses/loss-list.ts': [2, 'the mark of a lost version, which never changes'],
+  'losses/deletion-marks.ts': [
+    2,
+    "each drive's own mark that a lost version was deleted, which holds that version's time",
+  ],
   'pools/align-buckets.ts': [2, 'empty directories in pools that take no objects'],
   'pools/queue-files.ts': [1, "copies this node's own event queues"],
   'space/reclaim.ts': [1, 'only checks an orphan'],
