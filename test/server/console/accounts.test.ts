@@ -81,7 +81,10 @@ async function changePassword(server: AccessServer, page: Page, keys: Keys): Pro
   expect(await read(server, `user-info?accessKey=${accessKey}`)).toEqual(before);
 }
 
-/** Each edit of a key that has every attribute must change only one. The page shows the key. */
+/**
+ * Edits, in the open page, an access key that has every attribute. Each edit must leave the other attributes as they
+ * are.
+ */
 async function editKey(server: AccessServer, page: Page): Promise<void> {
   const info = (): Promise<object> => read(server, `info-service-account?accessKey=${KEY.accessKey}`);
   const before = await info();
@@ -224,7 +227,7 @@ it('a new user changes their password unless a policy denies it, and works in th
 });
 
 it(
-  'an LDAP user has one home folder, shares beyond the logout, and edits keys once a policy allows it',
+  'an LDAP user gets one home folder, creates presigned URLs that outlast the logout, and edits access keys once a policy allows that',
   { tags: ['soak'] },
   async () => {
     const server = await openServer();

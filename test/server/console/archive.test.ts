@@ -28,19 +28,19 @@ async function startDownload(): Promise<{ download: Response; object: ServerResp
   return { download, object: objects[0]! };
 }
 
-it('breaks the download if reading an object fails midway', async () => {
+it('aborts a zip download if reading an object fails midway', async () => {
   const { download, object } = await startDownload();
   object.destroy();
   await expect(download.arrayBuffer()).rejects.toThrow('terminated');
 });
 
-it('stops reading the object if the download is cancelled', async () => {
+it('stops reading the object if the zip download is cancelled', async () => {
   const { download, object } = await startDownload();
   await download.body?.cancel();
   await expect.poll(() => object.destroyed, POLL).toBe(true);
 });
 
-it('gives distinct names to keys that differ only in replaced characters', async () => {
+it('gives distinct file names in a zip to keys that differ only in characters that must be replaced', async () => {
   const options = { bucket: 'logs', prefix: '', keys: ['10:30.log', '10_30.log', '10_30 (2).log', '10\\30.log'] };
   const server = createServer(
     (message, response) => void sendArchive(options, (_, object) => object.end(), message, response),
@@ -72,6 +72,6 @@ it('requests an object again after a 503', async () => {
   expect(zip).not.toContain('NOT-INCLUDED');
 });
 
-it('breaks the download if the 503 persists', { tags: ['long'] }, async () => {
+it('aborts a zip download if an object keeps getting status 503', { tags: ['long'] }, async () => {
   await expect(downloadAfter(Infinity)).rejects.toThrow(/terminated|fetch failed/);
 });

@@ -69,7 +69,7 @@ it('a rule sends the events of new objects to its target, and targets are edited
   await dialog.getByLabel('comment', { exact: true }).fill('two words');
   await confirm(page);
   await dialog.waitFor({ state: 'detached' });
-  // The secret is kept, so it is still left out.
+  // The listing omits a token that is set. An edit that had erased the token would show an empty `auth_token`.
   expect(await targets()).toMatch(/^notify_webhook:second (?!.*auth_token).*comment="two words"/m);
   await edit('second');
   await dialog.getByRole('button', { name: 'Remove target' }).click();

@@ -1,5 +1,5 @@
 // @module-tag system
-/** People whom others know log in to the console: those of an LDAP directory, and of an OpenID provider. */
+/** Console logins of LDAP users and OpenID users. */
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
@@ -47,9 +47,9 @@ afterAll(async () => {
   folder[Symbol.dispose]();
 });
 
-/** As far as the provider's answer. */
+/** Logs in on the OpenID provider's pages, up to the consent that redirects back to the console. */
 async function signIn(page: Page, name: string): Promise<void> {
-  // The provider's own pages would fetch letters from elsewhere.
+  // The provider's pages would load fonts from the internet.
   await page.route(
     ({ hostname }) => hostname !== '127.0.0.1',
     (route) => route.abort(),
@@ -69,7 +69,7 @@ it('an LDAP user sees what the policies of their groups allow', async () => {
   await page.context().close();
 });
 
-it('an OpenID user returns with a session, and no token', async () => {
+it('an OpenID login ends with a session cookie, and exposes no token to the page', async () => {
   const page = await openConsole(browser, server.url);
   expect(await barriers(page)).toEqual([]);
   await signIn(page, 'ada');
@@ -77,7 +77,7 @@ it('an OpenID user returns with a session, and no token', async () => {
   expect(page.url()).toBe(`${server.url}${ROOT}`);
   await page.getByRole('link', { name: 'papers', exact: true }).waitFor();
   expect(await page.getByRole('button', { name: 'Create bucket' }).count()).toBe(0);
-  // Those of the provider are for the same host.
+  // The provider runs on the same host, so its cookies are listed too.
   const cookies = await page.context().cookies(`${server.url}${ROOT}api/session`);
   const own = cookies.filter(({ name }) => name.startsWith('mts-'));
   expect(own.map(({ name, httpOnly, sameSite }) => [name, httpOnly, sameSite])).toEqual([
@@ -94,7 +94,7 @@ it('an OpenID user returns with a session, and no token', async () => {
   await page.context().close();
 });
 
-it('a user without a policy gets an explanation', async () => {
+it('an OpenID user without a policy is told why the login failed', async () => {
   const page = await openConsole(browser, server.url);
   await signIn(page, 'eve');
   expect(await page.getByRole('alert').textContent()).toContain('This identity has no policy');

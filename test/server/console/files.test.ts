@@ -1,5 +1,5 @@
 // @module-tag system
-/** Files in the console, as people use them. */
+/** Everyday work with files in the console. */
 import { linkSync, mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -35,7 +35,7 @@ afterAll(async () => {
 
 const row = (page: Page, name: string) => page.getByRole('grid').getByRole('row').filter({ hasText: name });
 
-/** From the log-in to the last file deleted. */
+/** Goes through the whole life of a file, from the login to the deletion. */
 async function walk(page: Page, input: InputMethod, bucket: string): Promise<void> {
   const { press, write } = input;
   const button = (name: string) => page.getByRole('button', { name, exact: true });
@@ -68,7 +68,7 @@ async function walk(page: Page, input: InputMethod, bucket: string): Promise<voi
   expect(await (await fetch(link)).text()).toBe('first words');
   await page.keyboard.press('Escape');
 
-  // The same name again: asked about, then a second version.
+  // Uploading the same name again asks for a confirmation, and then creates a second version.
   writeFileSync(join(folder, 'note.txt'), 'second words');
   await press(button('Close').last());
   await choose('Upload files', 'note.txt');
@@ -149,41 +149,45 @@ it('a long folder is fetched on scroll, and only the visible rows are drawn', as
   await page.context().close();
 });
 
-it('a folder whose listing arrives just as it is canceled shows its contents', { tags: ['soak'] }, async () => {
-  const page = await openConsole(browser, server.url);
-  await logIn(page, server);
-  const root = new Visitor(server.url);
-  await root.logIn(server.accessKey, server.secretKey);
-  await root.call('s3/slow', { method: 'PUT' });
-  await root.call('s3/slow/inner/late.txt', { method: 'PUT', body: 'x' });
-  await page.clock.install();
-  await page.goto(`${server.url}${ROOT}files/slow`);
-  await row(page, 'inner').waitFor();
-  let answer = (): void => undefined;
-  const mayAnswer = new Promise<void>((resolve) => (answer = resolve));
-  await page.route(/prefix=inner/, async (route) => {
-    await mayAnswer;
-    await route.continue();
-  });
-  await page.clock.pauseAt(Date.now() + 60_000);
-  await row(page, 'inner').click();
-  const waiting = page.getByRole('main').getByRole('status');
-  while ((await waiting.count()) === 0) await page.clock.runFor(1);
-  // Before the next frame, when the view begins to follow the new list.
-  const answered = page.waitForResponse(/prefix=inner/);
-  answer();
-  await (await answered).finished();
-  await page.waitForTimeout(300);
-  await page.clock.resume();
-  await row(page, 'late.txt').waitFor();
-  await page.context().close();
-});
+it(
+  'shows the contents of a folder whose listing arrives just as the listing request is canceled',
+  { tags: ['soak'] },
+  async () => {
+    const page = await openConsole(browser, server.url);
+    await logIn(page, server);
+    const root = new Visitor(server.url);
+    await root.logIn(server.accessKey, server.secretKey);
+    await root.call('s3/slow', { method: 'PUT' });
+    await root.call('s3/slow/inner/late.txt', { method: 'PUT', body: 'x' });
+    await page.clock.install();
+    await page.goto(`${server.url}${ROOT}files/slow`);
+    await row(page, 'inner').waitFor();
+    let answer = (): void => undefined;
+    const mayAnswer = new Promise<void>((resolve) => (answer = resolve));
+    await page.route(/prefix=inner/, async (route) => {
+      await mayAnswer;
+      await route.continue();
+    });
+    await page.clock.pauseAt(Date.now() + 60_000);
+    await row(page, 'inner').click();
+    const waiting = page.getByRole('main').getByRole('status');
+    while ((await waiting.count()) === 0) await page.clock.runFor(1);
+    // The listing arrives before the next frame, in which the view would subscribe to the new list.
+    const answered = page.waitForResponse(/prefix=inner/);
+    answer();
+    await (await answered).finished();
+    await page.waitForTimeout(300);
+    await page.clock.resume();
+    await row(page, 'late.txt').waitFor();
+    await page.context().close();
+  },
+);
 
 it('a dialog receives input typed right after the key that opened it', async () => {
   const page = await openConsole(browser, server.url);
   await logIn(page, server);
   await page.getByRole('button', { name: 'Create bucket' }).focus();
-  // A browser that is too busy to draw a frame in between.
+  // Pausing the clock simulates a browser that is too busy to draw a frame between the keystrokes.
   await page.clock.install();
   await page.clock.pauseAt(Date.now() + 60_000);
   await page.keyboard.press('Enter');

@@ -1,4 +1,4 @@
-/** What the console lets through, and what it refuses. */
+/** The requests that the console's HTTP handler accepts and refuses. */
 import { readZip } from '../../../src/shared/encoding/index.js';
 import { startServer, type RunningServer } from '../../../src/server/main/index.js';
 import { mkdtempSync } from 'node:fs';
@@ -46,7 +46,7 @@ describe("the server's own address", () => {
   const ask = (headers: Record<string, string>, path = '/'): Promise<Response> =>
     fetch(server.url + path, { headers, redirect: 'manual' });
 
-  it('gives a browser the console, and every other client S3', async () => {
+  it('serves the console to a browser, and the S3 API to every other client', async () => {
     const browser = await ask({ accept: 'text/html,application/xhtml+xml,*/*;q=0.8' });
     expect([browser.status, browser.headers.get('location')]).toEqual([307, ROOT]);
     for (const accept of ['*/*', 'application/xml', '']) {
@@ -102,7 +102,7 @@ describe('a session', () => {
     expect((await user.call('link', { method: 'POST', body })).status).toBe(403);
   });
 
-  it('is refused to a name that exceeds the limit', async () => {
+  it('is refused if the user name exceeds the length limit', async () => {
     const answer = await new Visitor(server.url).logIn('n'.repeat(60_000), 'mistyped');
     expect([answer.status, await answer.text()]).toEqual([403, expect.stringContaining('longer than 1024 bytes')]);
   });
@@ -182,14 +182,14 @@ it.each([
     'add-canned-policy?name=twice',
     { Version: '2012-10-17', Statement: [{ Effect: 'Allow', Action: ['admin:ServerInfo'] }] },
   ],
-])('of concurrent create-only calls of %s exactly one succeeds', async (path, document) => {
+])('exactly one of several concurrent %s calls with If-None-Match: * succeeds', async (path, document) => {
   const request = { method: 'PUT', body: JSON.stringify(document), headers: { 'if-none-match': '*' } };
   const answers = await Promise.all([1, 2, 3].map(() => root.call(`admin/${path}`, request)));
   expect(answers.map(({ status }) => status).sort((a, b) => a - b)).toEqual([200, 412, 412]);
 });
 
 describe('objects', () => {
-  it('have an opaque origin, in the console and at a presigned URL', async () => {
+  it('are served with a sandbox CSP that isolates their origin, in the console and at a presigned URL', async () => {
     const shown = await root.call('s3/photos/page.html');
     expect(shown.headers.get('content-security-policy')).toMatch(/^sandbox; default-src 'none'/);
     const { url } = (await (
@@ -211,12 +211,12 @@ describe('objects', () => {
     'response-content-type=application/pdf&Response-Content-Type=text/html',
     'response-content-type=application/pdf&tagging',
     'round=?response-content-type=application/pdf',
-  ])('stay in the sandbox with ?%s', async (query) => {
+  ])('keep the sandbox CSP when requested with ?%s', async (query) => {
     const { headers } = await root.call(`s3/photos/page.html?${query}`);
     expect(headers.get('content-security-policy')).toMatch(/^sandbox;/);
   });
 
-  it('leave the sandbox only as a PDF, and run no script there', async () => {
+  it('are served without the sandbox CSP only as a PDF, with scripts forbidden', async () => {
     const { headers } = await root.call('s3/photos/page.html?response-content-type=application%2Fpdf&round=1');
     expect(headers.get('content-type')).toBe('application/pdf');
     expect(headers.get('content-security-policy')).toMatch(/^script-src 'none'/);

@@ -1,5 +1,5 @@
 // @module-tag system
-/** Names, metadata and contents that want to be a program stay text in every view. */
+/** Names, metadata and contents that contain markup or scripts are shown as text in every view. */
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
@@ -96,7 +96,7 @@ it.each([
   'live/requests',
   'live/log',
   `files/hostile?prefix=${encodeURIComponent(`${BAIT.replaceAll('/', '∕')}/`)}`,
-])('/%s', async (path) => {
+])('the view /%s runs no injected script and passes the accessibility check', async (path) => {
   await page.goto(`${server.url}${ROOT}${path}`);
   await page.locator('h1').waitFor();
   await page.waitForLoadState('load');
@@ -108,7 +108,7 @@ it.each([
   }
 });
 
-it('a PDF file is drawn, and what is in it does not reach the console', async () => {
+it('a PDF file is previewed, and its script cannot access the console', async () => {
   await page.goto(`${server.url}${ROOT}${object(`${BAIT.replaceAll('/', '∕')}.pdf`)}`);
   const frame = page.locator('iframe.preview');
   await frame.waitFor();
@@ -128,7 +128,7 @@ it('a PDF file is drawn, and what is in it does not reach the console', async ()
   expect(await page.evaluate('top.caught')).toBeUndefined();
 });
 
-it('a page in a bucket, opened by itself, does not reach the console', async () => {
+it('an HTML object that is opened directly cannot access the console', async () => {
   const visitor = new Visitor(server.url);
   await visitor.logIn(server.accessKey, server.secretKey);
   const body = `<script>fetch('${ROOT}api/session').then((answer) => answer.text()).then((text) => (document.title = text), () => (document.title = 'refused'))</script>`;

@@ -1,5 +1,5 @@
 // @module-tag system
-/** Browsers and S3 clients come to the same address, and each gets what is theirs. */
+/** One address serves the console to browsers and the S3 API to other clients. */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -44,20 +44,20 @@ it('a browser gets the console', async () => {
   await browser.close();
 });
 
-it('curl gets S3', async () => {
+it("curl reaches the S3 API on the console's address", async () => {
   expect(await run('curl', '-s', `${server.url}/`)).toContain('<Code>AccessDenied</Code>');
   const keys = ['--user', `${server.accessKey}:${server.secretKey}`, '--aws-sigv4', 'aws:amz:us-east-1:s3'];
   expect(await run('curl', '-s', ...keys, `${server.url}/`)).toContain('<Name>papers</Name>');
 });
 
-it('the AWS CLI gets S3', { tags: ['soak'] }, async () => {
+it("the AWS CLI reaches the S3 API on the console's address", { tags: ['soak'] }, async () => {
   expect(await run(PYTHON, '-m', 'awscli', 's3', 'ls', '--endpoint-url', server.url)).toMatch(/ papers$/m);
 });
 
-it('boto3 gets S3', { tags: ['soak'] }, async () => {
+it("boto3 reaches the S3 API on the console's address", { tags: ['soak'] }, async () => {
   expect(await run(PYTHON, '-c', BOTO3, server.url)).toBe("['papers']\n");
 });
 
-it('mts gets S3', async () => {
+it("mts reaches the S3 API on the console's address", async () => {
   expect(await run(process.execPath, MTS, 'ls', 'srv')).toContain('papers/');
 });

@@ -1,5 +1,5 @@
 // @module-tag system
-/** The cluster and its users in the console, with servers that are processes of their own. */
+/** The console's cluster and user views, against servers in separate processes. */
 import { mkdirSync, readdirSync, renameSync, rmSync, truncateSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
@@ -47,7 +47,7 @@ it('shows a not-found page for an unknown view', async () => {
   await page.context().close();
 });
 
-it('shows what uses the disk space, with the coverage of the count', async () => {
+it('shows what uses the disk space, and how many drives were counted', async () => {
   const page = await openConsole(browser, server.url);
   await logIn(page, KEYS);
   await page.goto(`${server.url}${ROOT}cluster/space`);
@@ -73,13 +73,13 @@ describe.each(WAYS)('an operator $name', ({ input, screen, tags }) => {
   });
   afterAll(() => page.context().close());
 
-  /** By the links that lead there. */
+  /** Navigates by following these links in order. */
   const open = async (...links: readonly string[]): Promise<void> => {
     for (const name of links) await press(page.getByRole('link', { name, exact: true }));
   };
   const button = (name: string) => page.getByRole('button', { name, exact: true });
 
-  it('creates a user with a policy, who can do only what it allows', { tags }, async () => {
+  it('creates a user with a policy, and the user can do only what the policy allows', { tags }, async () => {
     const dialog = page.getByRole('dialog');
     await open('Access', 'Policies');
     await press(button('Create policy'));

@@ -29,7 +29,7 @@ beforeAll(async () => {
 });
 afterAll(() => browser.close());
 
-/** Those of nginx, and those of the server. */
+/** nginx listens on the `public` ports, and the server on the other two. */
 type Ports = Readonly<Record<'public' | 'publicConsole' | 's3' | 'console', number>>;
 
 interface SetUp {

@@ -57,7 +57,7 @@ class Scene {
     headers: Record<string, string> = {},
   ): Promise<boolean> {
     const response = await this.user.call(`s3/${target}`, { method, headers, ...(body !== undefined && { body }) });
-    // A setting that is not set, and a bucket that is not empty.
+    // Besides AccessDenied, a permitted request may find a setting unset or the bucket not empty.
     const [, code = ''] = /<Code>(\w+)/.exec(await response.text()) ?? [];
     expect(code).toMatch(/^(?:|AccessDenied|NoSuchObjectLockConfiguration|NoSuchTagSet|BucketNotEmpty)$/);
     return response.status !== 403;
@@ -193,7 +193,7 @@ it(
 );
 
 it(
-  'leads the member of an LDAP group to the home folder, and observes a Deny of the bucket',
+  'leads the member of an LDAP group to their home folder, and respects a Deny in the bucket policy',
   { tags: ['soak'] },
   async () => {
     await using ldap = await LdapServer.start();

@@ -113,7 +113,7 @@ describe('deleting an object', () => {
     expect(await get('s3/changing/a')).toBe('only copy');
   });
 
-  it('deletes no object that arrives in a folder after the count, until it was counted again', async () => {
+  it('does not delete an object that was added to a folder after the dialog counted its objects, until they are counted again', async () => {
     await put('s3/growing');
     await put('s3/growing/dir/a', 'data');
     await open('files/growing');
@@ -181,7 +181,7 @@ describe('creating never overwrites', () => {
     ['policy', 'access/policies', 'admin/list-canned-policies'],
     ['bucket', '', 's3/taken?versioning'],
     ['folder', 'files/taken', 's3/taken?versions'],
-  ])('a %s', async (kind, view, state) => {
+  ])('an existing %s of the same name', async (kind, view, state) => {
     const before = await get(state);
     await open(view);
     await click(`Create ${kind}`);
@@ -194,7 +194,7 @@ describe('creating never overwrites', () => {
     expect(await get(state)).toBe(before);
   });
 
-  it('another bucket through a folder name with ".."', async () => {
+  it('anything outside the bucket: a folder name with ".." is refused', async () => {
     await open('files/taken');
     await click('Create folder');
     await dialog().getByLabel('Name').fill('../escaped');
@@ -365,7 +365,7 @@ describe('state is shown truthfully', () => {
   });
 });
 
-it('deletes all versions of an object or folder, and of no key that only starts alike', async () => {
+it('deletes all versions of an object or folder, but not other keys that start with the same characters', async () => {
   await put('s3/purged');
   await setVersioning('purged', 'Enabled');
   for (const key of ['a', 'a', 'ab', 'dir/x', 'dir/x', 'dir/y', 'dir2']) await put(`s3/purged/${key}`, 'data');

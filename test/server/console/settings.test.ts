@@ -1,6 +1,6 @@
 // @module-tag system
 /**
- * What the console changes about buckets, identities and the cluster is what other clients then see.
+ * Other clients see the changes that the console makes to buckets, identities and the cluster.
  * @module-tag long
  */
 import type { Browser, Locator, Page } from 'playwright-core';
@@ -42,7 +42,7 @@ async function confirmAndWait(): Promise<void> {
   await page.locator('dialog').first().waitFor({ state: 'detached' });
 }
 
-it('a public prefix opens only its objects, and the bucket list flags it', async () => {
+it('making a prefix public allows anonymous access to only its objects, and the bucket list flags the bucket', async () => {
   await root.call('s3/site', { method: 'PUT' });
   for (const key of ['www/a', 'other']) await root.call(`s3/site/${key}`, { method: 'PUT', body: 'a' });
   const status = async (key: string): Promise<number> => (await fetch(`${server.url}/site/${key}`)).status;
@@ -144,7 +144,7 @@ describe('settings of a bucket', () => {
     await expect.poll(() => seen('s3/locked?object-lock')).toMatch(/COMPLIANCE.*<Days>3</s);
   });
 
-  it('delete the bucket once its name is typed', async () => {
+  it('can delete the bucket after the user has typed its name', async () => {
     await open('settings/papers');
     await page.getByRole('button', { name: 'Delete bucket' }).click();
     const remove = page.getByRole('dialog').getByRole('button', { name: 'Delete' });
