@@ -25,7 +25,8 @@ export class Addresses {
   constructor(private readonly options: AddressOptions) {
     const path = options.consoleUrl?.pathname ?? '/';
     const hasOwnPort = options.s3Port !== undefined;
-    // On the S3 port every path outside of ROOT names a bucket, so the console cannot move to the top.
+    // On the S3 port, every path outside of ROOT names a bucket. A configured path that ROOT starts with, such as
+    // `/minio/`, is therefore part of the console's own path there, and not a path that a proxy removes.
     this.#base = !hasOwnPort && ROOT.startsWith(path) ? '/' : path;
     this.root = hasOwnPort && this.#base !== '/' ? this.#base : this.#base + ROOT.slice(1);
   }
@@ -39,7 +40,7 @@ export class Addresses {
   below(url: string): string | undefined {
     if (url.startsWith(ROOT)) return url.slice(ROOT.length);
     if (this.root !== this.#base) return undefined;
-    // A browser that bypasses the proxy sends the whole public path.
+    // A browser that bypasses the proxy sends the path that the proxy would have removed.
     const isWhole = url.startsWith(this.root) && !/^\/(api|assets)\//.test(url);
     return url.slice(isWhole ? this.root.length : 1);
   }
@@ -78,7 +79,7 @@ export class Addresses {
     const { serverUrl, consoleUrl, s3Port } = this.options;
     if (serverUrl !== undefined) return serverUrl.origin;
     const origin = this.originOf(message);
-    // A proxy that serves the console below a path serves S3 at the top.
+    // A proxy that serves the console below a path, such as `/console/`, serves S3 at `/` of the same origin.
     if (s3Port === undefined || (this.#base !== '/' && origin === consoleUrl?.origin)) return origin;
     return `${this.#scheme}://${(message.headers.host ?? '').replace(/(:\d+)?$/, `:${s3Port}`)}`;
   }

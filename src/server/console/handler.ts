@@ -31,7 +31,7 @@ import { API, RETURN } from './paths.js';
 
 export interface ConsoleOptions extends AddressOptions {
   readonly s3: RequestHandler;
-  /** Uses unencrypted bodies in both directions, because a browser has no secret key to encrypt them with. */
+  /** The admin handler. Its bodies are unencrypted, because a browser has no secret key to encrypt them with. */
   readonly admin: RequestHandler;
   readonly authority: Authority;
   readonly changes: Changes;
@@ -65,14 +65,14 @@ const ASKED = [
   'admin:AttachUserOrGroupPolicy',
 ] as const;
 
-/** A Deny of either prevents users from changing their own secret key. */
+/** A policy that denies either action prevents users from changing their own secret key. */
 const OF_PASSWORD = ['admin:CreateUser', 'admin:ChangeMyPassword'] as const;
 
 const PROVIDER_ERRORS = ['outsider-refused', 'outsider-denied'] as const;
 
 const BUCKET = /^[\w.:-]+$/;
 const JSON_LENGTH_MAX = 64 * 1024;
-/** Ten thousand long names. */
+/** The size limit of the zip download form: enough for ten thousand long keys. */
 const FORM_LENGTH_MAX = 12 * 1024 * 1024;
 const LINK_SECONDS_MAX = 7 * 24 * 3600;
 
@@ -224,10 +224,11 @@ export class ConsoleHandler {
       throw new ConsoleError('CallMalformed');
     if (!(Number.isInteger(seconds) && seconds > 0 && seconds <= LINK_SECONDS_MAX))
       throw new ConsoleError('CallMalformed', 'A presigned URL is valid for at most 7 days.');
-    // Paths below it are the server's own APIs.
+    // Paths below `/minio/` are the server's own APIs, for which no URL may be presigned.
     if (bucket === 'minio') throw new ConsoleError('CallMalformed', 'The bucket name minio is reserved.');
     const endpoint = new URL(this.#addresses.s3Origin(message));
-    // The cookie of a revoked session still decrypts, and must not yield a signature of the user.
+    // The cookie of a revoked session still decrypts. Authenticate the session's credentials first, so that a revoked
+    // session cannot obtain a URL that is signed with the user's secret key.
     this.#sign(message, session.credentials);
     const { who } = await this.#authenticate(message, response);
     const lasting = await this.#sessions.linkCredentials(who, seconds);
@@ -247,7 +248,10 @@ export class ConsoleHandler {
     });
   }
 
-  /** The admin API takes a new secret key only from the current one, so a session alone cannot take over its account. */
+  /**
+   * Changes the user's secret key with a request that is signed with the current secret key. The admin API refuses a
+   * session's temporary credentials for this, so that a stolen session cannot take over the account.
+   */
   async #changePassword(message: IncomingMessage, response: ServerResponse): Promise<void> {
     const session = await this.#sessions.of(message);
     const { current, secretKey } = await readMembers(message);
@@ -273,7 +277,7 @@ export class ConsoleHandler {
 
   async #archive(message: IncomingMessage, response: ServerResponse): Promise<void> {
     const { credentials } = await this.#sessions.of(message);
-    // The cookie of a revoked session still decrypts.
+    // The cookie of a revoked session still decrypts, so authenticate the session's credentials before the download.
     this.#sign(message, credentials);
     const { body } = await this.#authenticate(message, response);
     requireLength(message, FORM_LENGTH_MAX);
@@ -348,5 +352,5 @@ function requireLength(message: IncomingMessage, lengthMax: number): void {
 }
 
 function ignore(): void {
-  // An unhandled error would end the process.
+  // An `error` event without a listener would end the process.
 }

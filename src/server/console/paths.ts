@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 
 export const ROOT = '/minio/console/';
-/** Below the root. */
+/** The path of the console's API, relative to the console's root. */
 export const API = 'api/';
 
 /** The OpenID redirect path. It is the one that providers have registered for MinIO's console. */

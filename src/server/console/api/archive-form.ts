@@ -1,4 +1,7 @@
-/** The form that asks for a zip download. Its keys stay encoded, outside the heap, until each one is needed. */
+/**
+ * Parses the form that requests a zip download. To save heap memory, each object key stays URL-encoded in the request's
+ * buffer until it is needed.
+ */
 import { isAscii } from 'node:buffer';
 import { setImmediate } from 'node:timers/promises';
 import { KEY_BYTES_MAX } from '../../../shared/base/index.js';
@@ -9,7 +12,7 @@ import type { ArchiveOptions } from './archive.js';
 const FILES_MAX = 10_000;
 const OTHER_FIELDS_MAX = 10;
 const FIELDS_PER_TURN = 50;
-/** A name and a key of which every byte is escaped. */
+/** The longest valid form field: its name, and an object key in which every byte is percent-encoded. */
 const FIELD_BYTES_MAX = 3 * KEY_BYTES_MAX + 'prefix='.length;
 
 /** Throws CallMalformed, BadRequest. */

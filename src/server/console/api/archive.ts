@@ -13,14 +13,14 @@ const BACKOFF = { firstMs: 250, maxMs: 2000 };
 
 export interface ArchiveOptions {
   readonly bucket: string;
-  /** All keys begin with it; names in the archive do not. */
+  /** Every key begins with this prefix, which is removed from the file names in the archive. */
   readonly prefix: string;
   readonly keys: Iterable<string>;
 }
 
 /**
- * Resolves when the archive is sent or the browser disconnects. A file at the end lists the unreadable objects.
- * An object that is only unavailable for now is never left out: the download fails instead.
+ * Resolves when the archive is sent or the browser disconnects. A file at the end lists the unreadable objects. If an
+ * object is only temporarily unavailable, the download fails instead of leaving the object out.
  *
  * @param s3 the S3 handler, which treats requests as those of the logged-in user
  */
@@ -43,7 +43,7 @@ export async function sendArchive(
   const missing: Buffer[] = [];
   try {
     for (const key of keys) {
-      // In-memory requests that are refused need no I/O.
+      // A refused in-memory request does no I/O, so a long run of refusals would block the event loop.
       await setImmediate();
       const answer = await getObject(endpoint, `/${bucket}/${encodePath(key)}`, gone.signal);
       if (answer.statusCode === 200)
@@ -87,7 +87,7 @@ async function getObject(endpoint: OwnConnection, path: string, signal: AbortSig
   }
 }
 
-/** Numbers a name that the archive already has, because its files would overwrite each other when it is extracted. */
+/** Adds a number to a name that the archive already has, so that extraction does not overwrite the first file. */
 function distinctName(wanted: string, uses: Map<string, number>): string {
   let [name, count] = [wanted, uses.get(wanted) ?? 1];
   while (uses.has(name)) name = wanted.replace(/(?:\.[^./]*)?$/, ` (${++count})$&`);

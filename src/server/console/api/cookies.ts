@@ -5,7 +5,7 @@ import type { Addresses } from '../addresses.js';
 export interface CookieKind {
   readonly name: string;
   readonly addresses: Addresses;
-  /** Below the console's root. */
+  /** The cookie's path, relative to the console's root. */
   readonly path: string;
 }
 
@@ -26,6 +26,9 @@ export function setCookie(
   return `${ownName(message, name)}=${value}; Path=${addresses.root}${path}; Max-Age=${seconds}; HttpOnly; SameSite=Strict${secure}`;
 }
 
-/** Cookies are not scoped by port, so two servers on one host would otherwise log each other's users out. */
+/**
+ * Adds the port to a cookie's name. Browsers share cookies between the ports of a host, so two servers on one host
+ * would otherwise overwrite each other's session cookie.
+ */
 const ownName = ({ headers }: IncomingMessage, name: string): string =>
   `${name}${/:(\d+)$/.exec(headers.host ?? '')?.[1]?.padStart(6, '-') ?? ''}`;

@@ -8,7 +8,10 @@ export const SANDBOX = "sandbox; default-src 'none'; img-src 'self'; media-src '
 const PDF = "script-src 'none'; form-action 'none'; base-uri 'none'; frame-ancestors 'self'";
 
 const TYPE = 'response-content-type';
-/** The query of the console's PDF preview. Any other parameter could select another operation or content type. */
+/**
+ * The query parameters that the console's PDF preview sends. A request with any other parameter keeps the sandbox,
+ * because that parameter could select another operation or content type.
+ */
 const PREVIEW = new Set([TYPE, 'versionId', 'round']);
 
 /** @param url path and query of the S3 request */

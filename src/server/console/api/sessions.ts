@@ -24,12 +24,12 @@ import { cookieOf, setCookie, type CookieKind } from './cookies.js';
 const LASTS_SECONDS = 12 * 3600;
 /** `revoke-tokens` finds browser sessions by this token type. */
 const CREDENTIAL_OPTIONS = { seconds: String(LASTS_SECONDS), policy: '', revokeType: CONSOLE_SESSION };
-/** Temporary credentials cannot be issued for less. */
+/** The shortest lifetime that temporary credentials can have. */
 const LINK_SECONDS_MIN = 15 * 60;
 const CIPHER = 'aes-256-gcm';
 const NONCE_SIZE = 12;
 const TAG_SIZE = 16;
-/** Login names reach caches, the log and the cookie. */
+/** Limits a login name, because the name is copied into caches, the log and the cookie. */
 const NAME_BYTES_MAX = 1024;
 
 export interface Session {
@@ -79,8 +79,8 @@ export class Sessions {
   }
 
   /**
-   * Credentials for a presigned URL that outlasts the session. An OpenID user has none, because the server would not
-   * learn that they have left the provider.
+   * Credentials that sign a presigned URL, so that the URL stays valid after the session ends. Undefined for an OpenID
+   * user: the server would not learn that the provider has removed the user, and the URL would keep working.
    */
   async linkCredentials(who: Requester, seconds: number): Promise<Credentials | undefined> {
     const { authority } = this.options;
@@ -104,7 +104,10 @@ export class Sessions {
     return { accessKey: user, secretKey, sessionToken: '' };
   }
 
-  /** Returns the client's address. An attempt counts as failed until it succeeds, which also limits concurrent ones. */
+  /**
+   * Counts a login attempt and returns the client's address. An attempt counts as failed until it succeeds, so
+   * concurrent attempts are throttled too.
+   */
   #beginAttempt(name: string, message: IncomingMessage): string {
     const [{ address }, nowMs] = [clientOf(message), this.options.clock.now()];
     this.#attempts.check(name, address, nowMs);
@@ -154,7 +157,8 @@ export class Sessions {
           'LoginRefused',
           'Service accounts cannot log in to the console. Log in as the user who owns this access key.',
         );
-      // A read-only server cannot store temporary credentials. Use the user's own, which the cookie does not hold.
+      // A read-only server cannot store temporary credentials, so the session uses the user's permanent credentials.
+      // Their secret key is not written to the cookie.
       if (isStorageError(error, 'store-read-only'))
         return { user, credentials: { accessKey: user, secretKey: known, sessionToken: '' } };
       throw error;
@@ -218,7 +222,10 @@ export class Sessions {
     return { user, expiresMs, credentials };
   }
 
-  /** External users have no secret key here; their sessions end when their credentials are revoked. */
+  /**
+   * The key that encrypts a user's session cookie. LDAP and OpenID users have no secret key to derive it from, so their
+   * sessions end only when their temporary credentials expire or are revoked.
+   */
   async #keyFor(user: string): Promise<Buffer> {
     const { authority, changes } = this.options;
     const [root, own = ''] = [authority.secretOf(changes.root) ?? '', await this.#secretOf(user)];

@@ -12,7 +12,7 @@ import { ConsoleError } from '../errors.js';
 import { API } from '../paths.js';
 import { cookieOf, setCookie, type CookieKind } from './cookies.js';
 
-/** Time enough to find a password. */
+/** How long the user may take to log in at the provider. */
 const LASTS_SECONDS = 15 * 60;
 const SECRET_SIZE = 32;
 
@@ -38,7 +38,7 @@ export class LoginFlows {
     }));
   }
 
-  /** Throws LoginRefused, outsider-refused. */
+  /** Starts a login: returns the provider's URL and the login cookie. Throws LoginRefused, outsider-refused. */
   async begin(name: string, message: IncomingMessage): Promise<{ readonly url: string; readonly cookie: string }> {
     const secret = Buffer.from(this.options.random.bytes(SECRET_SIZE)).toString('base64url');
     const provider = this.#provider(name);
@@ -47,7 +47,7 @@ export class LoginFlows {
     return { url, cookie: setCookie(message, this.#cookie, value, LASTS_SECONDS) };
   }
 
-  /** Throws LoginRefused, outsider-refused. */
+  /** Completes a login with the code that the provider returned. Throws LoginRefused, outsider-refused. */
   async end(
     { state, code, issuer }: { readonly state: string; readonly code: string; readonly issuer: string },
     message: IncomingMessage,

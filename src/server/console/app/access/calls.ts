@@ -51,12 +51,12 @@ export const listPolicies = (signal?: AbortSignal): Promise<Readonly<Record<stri
 
 export const listPolicyNames = async (signal: AbortSignal): Promise<Names> => Object.keys(await listPolicies(signal));
 
-/** These calls replace what has the same name, unless the header forbids it. */
+/** The admin API replaces a user or policy of the same name. `If-None-Match: *` makes the call fail instead. */
 async function create(name: string, query: Readonly<Record<string, string>>, body: unknown): Promise<void> {
   await call(adminPath(name, query), { method: 'PUT', headers: { 'if-none-match': '*' }, body: JSON.stringify(body) });
 }
 
-/** The user's edit from `seen` to `wanted`, without the parts that are already in effect. */
+/** The names that the user added and removed between `seen` and `wanted`, except changes that `current` already has. */
 function difference(seen: Names, wanted: Names, current: Names): { readonly added: Names; readonly removed: Names } {
   return {
     added: wanted.filter((name) => !seen.includes(name) && !current.includes(name)),
@@ -110,7 +110,7 @@ export async function saveUser(
   const { name, status } = current;
   const { secretKey, policies } = wanted;
   const groups = difference(seen.memberOf ?? [], wanted.groups, current.memberOf ?? []);
-  // Adding a member would create a deleted group again.
+  // The server creates a group when a member is added to it, which would bring back a group that was just deleted.
   const existing = groups.added.length === 0 ? [] : await listGroupNames();
   if (groups.added.some((group) => !existing.includes(group))) throw conflict();
   if (secretKey !== '') await adminRequest('PUT', 'add-user', { accessKey: name }, { secretKey, status });
@@ -137,7 +137,7 @@ export async function deleteGroup({ name, members, policy }: Group): Promise<voi
   const current = await readGroup(name);
   expectUnchanged([members, policy], [current.members, current.policy]);
   if (members.length > 0) await updateGroup(name, members, true);
-  // Removing no members from an empty group deletes it.
+  // The admin API deletes an empty group when it is asked to remove an empty list of members.
   await updateGroup(name, [], true);
 }
 

@@ -136,7 +136,7 @@ export function Keys(): JSX.Element {
 }
 
 interface NewKeyProps {
-  /** undefined for the current user. */
+  /** The user who owns the keys; undefined for the logged-in user. */
   readonly user: string | undefined;
   readonly onClose: () => void;
 }

@@ -39,7 +39,7 @@ export function AttachToLdap({ kind, reload }: AttachToLdapProps): JSX.Element |
 
 interface LdapPoliciesProps {
   readonly kind: Kind;
-  /** Without it, the dialog asks for a name. */
+  /** The DN of the user or group. If it is omitted, the dialog asks for a name. */
   readonly dn?: string;
   readonly seen: readonly string[];
   readonly onClose: () => void;

@@ -14,7 +14,7 @@ interface PicksProps {
 
 export function Picks({ label, list, chosen, onChange }: PicksProps): JSX.Element {
   const loaded = useLoad(list, label);
-  // A policy can be attached without existing.
+  // A chosen name may be missing from the server's list: a policy can be attached although it does not exist.
   const names = [...new Set([...(loaded.value ?? []), ...chosen])];
   return (
     <fieldset class="picks">

@@ -13,7 +13,7 @@ import { PolicyText, problemOf } from '../ui/policy-text.js';
 import { Table } from '../ui/table.js';
 import { createPolicy, listPolicies, replacePolicy } from './calls.js';
 
-/** Every server has them. */
+/** The policies that every server has. */
 const BUILT_IN = new Set(['consoleAdmin', 'diagnostics', 'readonly', 'readwrite', 'writeonly']);
 
 const EXAMPLE = {

@@ -118,7 +118,7 @@ export function Users(): JSX.Element {
 }
 
 interface EditUserProps {
-  /** undefined for a new one. */
+  /** The user to edit; undefined to create one. */
   readonly user: User | undefined;
   readonly onClose: () => void;
 }

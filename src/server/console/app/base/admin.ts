@@ -35,7 +35,7 @@ export interface Bucket {
     readonly locking: boolean;
     readonly quota: { readonly quota?: number; readonly size?: number } | null;
   };
-  /** Present if it was requested and the user may read the policy, which is empty if the bucket has none. */
+  /** The bucket policy (empty if there is none). Present only if it was requested and the user may read it. */
   readonly mts?: { readonly policy: string };
 }
 
@@ -46,7 +46,10 @@ export const quotaOf = ({ details }: Bucket): number => details.quota?.size || d
 export const listBuckets = (signal?: AbortSignal, { withPolicies = false } = {}): Promise<readonly Bucket[]> =>
   bucketsBy({ 'mts-policies': withPolicies ? 'true' : undefined }, signal);
 
-/** Undefined if it does not exist or the user may not see it. A node of release 0.6 responds with all buckets. */
+/**
+ * Undefined if the bucket does not exist or the user may not see it. A node of release 0.6 ignores the filter and
+ * responds with all buckets, so the result is searched by name.
+ */
 export const findBucket = async (name: string, signal?: AbortSignal): Promise<Bucket | undefined> =>
   (await bucketsBy({ 'mts-bucket': name }, signal)).find((one) => one.name === name);
 

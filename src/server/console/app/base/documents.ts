@@ -7,7 +7,10 @@ import { useLoad, type Loaded } from './load.js';
 import { put } from './s3.js';
 import { t } from './text.js';
 
-/** Any other 404 is an error: the bucket or object is gone, or a proxy answered. */
+/**
+ * The error codes that mean "no such document". Any other 404 is an error: the bucket or object is gone, or a proxy
+ * answered.
+ */
 const NOT_SET = new Set([
   'NoSuchBucketPolicy',
   'NoSuchLifecycleConfiguration',

@@ -101,8 +101,8 @@ export function refusalOf(status: number, text: string): CallError {
         Message: document?.querySelector('Message')?.textContent ?? '',
       };
   const { Code: code = '', Message: message = '' } = said;
-  // The server gives its own message if the cause is not a policy, as with a locked version.
-  // The response to a HEAD request has no body.
+  // A denial by policy has no message or the generic one, and the response to a HEAD request has no error code either.
+  // For other causes, such as a locked version, the server's own message is kept.
   if ((code === 'AccessDenied' || (status === 403 && code === '')) && (message === '' || message === 'Access Denied.'))
     return new CallError(status, code, t('Access denied. You do not have permission for this action.'));
   return new CallError(

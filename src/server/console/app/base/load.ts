@@ -28,7 +28,7 @@ export function useLoad<T>(adminGet: (signal: AbortSignal) => Promise<T>, what: 
       const value = await latest.current(controller.signal);
       if (!controller.signal.aborted) setState({ what, value });
     } catch (error) {
-      // A failed refresh keeps the last value, but never the value of another subject.
+      // A failed refresh keeps the last value, unless that value was loaded for a different `what`.
       if (!controller.signal.aborted)
         setState((before) => ({ ...(before.what === what && before), what, error: toError(error) }));
     }
@@ -71,7 +71,7 @@ export function useAction(): {
   return { isBusy: state.isBusy, error: state.error, run };
 }
 
-/** What a dialog edits, if it is open. Closing it reloads the list that it was opened from. */
+/** The item that an edit dialog shows, and functions that open and close the dialog. Closing calls `reload`. */
 export function useEditor<T>(reload: () => Promise<void>): [T | undefined, open: (item: T) => void, close: () => void] {
   const [edited, setEdited] = useState<T>();
   const close = (): void => {

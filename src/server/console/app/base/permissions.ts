@@ -11,7 +11,10 @@ export interface Question {
     readonly versionId?: string | undefined;
     readonly conditions?: Readonly<Record<string, readonly string[]>>;
   };
-  /** The key is a folder, and any new name in it suffices. For CreateBucket, any new bucket does. */
+  /**
+   * Asks whether the request is allowed for at least one new name in the folder that `key` names. For CreateBucket,
+   * asks whether the user may create at least one bucket.
+   */
   readonly isAnyName?: boolean;
 }
 
@@ -31,11 +34,11 @@ export const listing = (action: string, bucket: string, prefix: string, isDeep =
   request: { action, bucket, conditions: { 's3:prefix': [prefix], 's3:delimiter': isDeep ? [] : ['/'] } },
 });
 
-/** With the longest keys, a call stays below the size limit of JSON documents. */
+/** Questions per call. Even with the longest keys, the body stays below the server's size limit for JSON. */
 const PER_CALL = 100;
-/** Of each control. A longer selection is judged by its start. */
+/** Questions per control, such as a button. For a larger selection of objects, only the first ones are checked. */
 const PER_CONTROL = 200;
-/** Controls beyond this many questions are offered; the server still decides each request. */
+/** Further questions are not sent and count as allowed. The server still authorizes each real request. */
 const QUESTIONS_MAX = 1000;
 
 type Controls<Name extends string> = Readonly<Record<Name, readonly Question[]>>;
@@ -52,8 +55,8 @@ async function refusedAmong(questions: readonly string[], signal: AbortSignal): 
 }
 
 /**
- * For each control, whether all its requests are allowed; undefined until the server has responded. If it fails to, as a
- * node of an earlier release does, every control is offered.
+ * For each control, whether all its requests are allowed; undefined until the server has responded. If the permission
+ * check itself fails, every control is offered.
  */
 export function usePermissions<Name extends string>(
   controls: Controls<Name>,
@@ -69,9 +72,9 @@ export function usePermissions<Name extends string>(
 }
 
 interface NamedFolders {
-  /** Those at any depth in which the user can work. */
+  /** The folders, at any depth, in which the user has permissions. */
   readonly folders: readonly string[];
-  /** Those that belong in the listing of the prefix. Nodes of 0.4 omit them. */
+  /** The folders to show in the listing of the prefix. */
   readonly prefixes?: readonly string[];
 }
 

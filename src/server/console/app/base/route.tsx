@@ -31,7 +31,7 @@ export function addressOf(path: readonly string[], query: Query = {}): string {
   return ROOT + path.map(encodeURIComponent).join('/') + (text === '' ? '' : `?${text}`);
 }
 
-/** `isSame`: the view is the same, so no history entry is added. */
+/** Navigates to a URL. With `isSame`, the URL replaces the current history entry instead of adding one. */
 export function go(address: string, { isSame = false } = {}): void {
   if (address === location.pathname + location.search) return;
   history[isSame ? 'replaceState' : 'pushState'](null, '', address);

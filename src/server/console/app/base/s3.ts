@@ -109,7 +109,7 @@ export async function* versionsIn(
     const page: Page<Version> = await listVersions(bucket, { prefix: key, ...next }, signal);
     yield previous;
     previous = page.items.filter((version) => isFolder || version.key === key);
-    // Longer keys with the same prefix are listed after an object's own versions.
+    // Longer keys with the same prefix are listed after the object's own versions, so stop at the first such key.
     next = previous.length === page.items.length ? page.next : undefined;
   }
   yield previous;
@@ -120,7 +120,7 @@ export interface RemovalFailure {
   readonly message: string;
 }
 
-/** XML cannot hold these, not even as references. */
+/** XML cannot hold these characters, not even as character references. */
 const XML_INVALID_CHARACTERS = /[\u0000-\u0008\u000b\u000c\u000e-\u001f]/;
 
 /** An object, or with `id` one of its versions. */
@@ -150,7 +150,7 @@ export async function removeObjects(bucket: string, items: readonly Removal[]): 
   }));
 }
 
-/** In base64. */
+/** The CRC-32 checksum in base64. */
 function crc32(bytes: Uint8Array): string {
   let crc = ~0;
   for (const byte of bytes) {
@@ -171,7 +171,7 @@ export const put = async (path: string, body: string, options: Call = {}): Promi
 export const parse = (text: string): Document =>
   new DOMParser().parseFromString(text === '' ? '<none/>' : text, 'application/xml');
 
-/** Tags in either kind of document. */
+/** The tags in the tagging document of a bucket or an object. */
 export const tagsIn = (text: string): [name: string, value: string][] =>
   [...parse(text).querySelectorAll('Tag')].map((node) => [textIn(node, 'Key'), textIn(node, 'Value')]);
 

@@ -13,7 +13,6 @@ export interface Session {
   readonly version: string;
   /** The allowed actions among those that views check: `admin:ListUsers`. */
   readonly may: readonly string[];
-  /** Nodes of 0.4 omit this field and those below. */
   readonly mayChangePassword?: boolean;
   readonly hasLdap?: boolean;
   readonly website?: { readonly scheme: string; readonly port: number; readonly domains: readonly string[] };

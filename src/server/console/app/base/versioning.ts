@@ -39,14 +39,17 @@ export interface Scope {
   readonly isFolder: boolean;
 }
 
-/** The excluded prefixes that may apply. Only the part before a wildcard is compared, which errs towards a warning. */
+/**
+ * The prefixes excluded from versioning that may cover objects in `scopes`. Only the part before a wildcard is
+ * compared, so the user may be warned needlessly but never misses a warning.
+ */
 export const exclusionsOf = ({ excludedPrefixes }: Versioning, scopes: readonly Scope[]): readonly string[] =>
   excludedPrefixes.filter((prefix) => {
     const [start = ''] = prefix.split(/[*?]/);
     return scopes.some(({ key, isFolder }) => key.startsWith(start) || (isFolder && start.startsWith(key)));
   });
 
-/** Promises recovery only if a version of every object remains. */
+/** The text that says whether a deletion can be undone. It says so only if every object keeps a version. */
 export function deletionConsequence(versioning: Versioning, scopes: readonly Scope[]): string {
   const excluded = exclusionsOf(versioning, scopes);
   switch (versioning.status) {

@@ -13,7 +13,7 @@ import { Section } from './section.js';
 
 type Choice = 'none' | 'download' | 'upload' | 'public' | 'custom';
 
-/** As `mts anonymous set` and `mc anonymous set` write them. */
+/** The actions of each preset, as `mts anonymous set` and `mc anonymous set` write them. */
 const GRANTS: Readonly<
   Record<
     Exclude<Choice, 'none' | 'custom'>,
@@ -70,7 +70,7 @@ function grantsOf(text: string): string {
   return [...new Set(lines)].sort().join('\n');
 }
 
-/** A preset only if the policy grants exactly the same, to everyone, on the whole bucket. */
+/** The preset that grants exactly what the policy grants, to everyone and on the whole bucket; otherwise `custom`. */
 function choiceOf(bucket: string, text: string): Choice {
   if (text === '') return 'none';
   const presets = Object.keys(GRANTS) as (keyof typeof GRANTS)[];
@@ -88,7 +88,7 @@ const choices = (): Readonly<Record<Choice, readonly [label: string, effect: str
   custom: [t('Custom policy'), t('The bucket policy determines access, including access without credentials.')],
 });
 
-/** Both sections edit the same policy. */
+/** Two sections that edit the same bucket policy: access to the whole bucket, and access by prefix. */
 export function AnonymousAccess({
   bucket,
   mayChange,
@@ -125,7 +125,8 @@ interface PolicyProps {
 }
 
 function Policy({ bucket, value, save }: PolicyProps): JSX.Element {
-  // `basis` is the policy from which `text` was edited. A change to the prefixes reloads `value`.
+  // `basis` is the policy as it was when the user began to edit `text`. It can differ from `value`, which is reloaded
+  // when the section for prefixes changes the policy.
   const [draft, setDraft] = useState<{ readonly choice?: Choice; readonly text?: string; readonly basis?: string }>({});
   const current = choiceOf(bucket, value);
   const stored = value === '' ? '' : JSON.stringify(JSON.parse(value), null, 2);

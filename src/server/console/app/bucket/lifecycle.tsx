@@ -75,7 +75,7 @@ interface Draft {
 
 const EMPTY: Draft = { prefix: '', days: '', isNoncurrent: false };
 
-/** Without an ID: the server assigns a unique one. */
+/** The XML of a new rule. The rule has no ID, so the server assigns a unique one. */
 function ruleFrom({ prefix, days, isNoncurrent }: Draft): string {
   const action = isNoncurrent
     ? `<NoncurrentVersionExpiration><NoncurrentDays>${Number(days)}</NoncurrentDays></NoncurrentVersionExpiration>`

@@ -81,7 +81,7 @@ export function Prefixes({ bucket, policy, onChange }: PrefixesProps): JSX.Eleme
       consequences: [others],
       run: () => apply(rule.prefix, 'private'),
     });
-  // A policy would read these as wildcards or a variable, and grant more than the prefix.
+  // A policy reads `*` and `?` as wildcards and `${` as a variable, and would grant access beyond the prefix.
   const isPattern = /[*?]|\$\{/.test(draft.prefix);
   return (
     <>

@@ -14,7 +14,9 @@ export interface RuleDocument {
   readonly onChange: () => Promise<void>;
 }
 
-/** The serializer declares each element's namespace, but the document that is sent has none. */
+/**
+ * A rule as XML. The `xmlns` attribute that the serializer adds is removed, because the document that is sent has none.
+ */
 export const serialize = (rule: Element): string =>
   new XMLSerializer().serializeToString(rule).replace(/^(<\w+) xmlns="[^"]*"/, '$1');
 
@@ -35,7 +37,7 @@ export const addRule = (document: RuleDocument, rule: string): Promise<void> =>
 interface RulesProps {
   readonly document: RuleDocument;
   readonly text: string;
-  /** Of removing a rule. */
+  /** The warning that is shown before a rule is removed. */
   readonly consequence: string;
   /** Describes a rule. */
   readonly children: (rule: Element) => ComponentChildren;

@@ -35,13 +35,15 @@ export const Overrides = ({ config: { variables } }: { readonly config: Config }
 
 interface ValuesProps {
   readonly help: readonly Help[];
-  /** undefined for a new target. */
+  /** The values that the server has stored; undefined for a new target. */
   readonly stored: ReadonlyMap<string, string> | undefined;
   readonly changes: Readonly<Record<string, string>>;
   readonly onChange: (changes: Readonly<Record<string, string>>) => void;
 }
 
-/** The server omits `enable=on`, some defaults, and secrets that are set. */
+/**
+ * One field per key. `stored` can lack a key: the server omits `enable=on`, some defaults, and secrets that are set.
+ */
 export const Values = ({ help, stored, changes, onChange }: ValuesProps): JSX.Element => (
   <>
     {help.map(({ key, type, description, optional, mtsSecret }) => {

@@ -7,7 +7,7 @@ import { t } from '../base/text.js';
 export interface Config {
   /** Lines by target name: `notify_webhook:primary`. Secrets that are set are left out. */
   readonly targets: ReadonlyMap<string, string>;
-  /** `NAME=value` of the environment variables that override them. */
+  /** The environment variables that override these settings, as `NAME=value`. */
   readonly variables: readonly string[];
 }
 
@@ -57,7 +57,7 @@ export async function saveValues(
   seen: Config,
   changes: Readonly<Record<string, string>>,
 ): Promise<string> {
-  // The quote would end the value, and the rest would set other keys.
+  // The server ends a value at a quote that is followed by a space, and would read the rest as further keys.
   const [ambiguous] = Object.entries(changes).find(([, value]) => /"\s/.test(value)) ?? [];
   if (ambiguous !== undefined)
     throw new Error(t('The value of {name} cannot contain a double quote followed by a space.', { name: ambiguous }));
@@ -66,7 +66,7 @@ export async function saveValues(
   const before = valuesIn(seen.targets.get(name));
   const current = valuesIn(targets.get(name));
   for (const key of Object.keys(changes)) expectUnchanged(before.get(key), current.get(key));
-  // A line without `enable` switches the subsystem on.
+  // A line without `enable` switches the subsystem on, so the current value is sent again.
   const enable = current.get('enable');
   const pairs = Object.entries({ ...(enable !== undefined && { enable }), ...changes });
   return set([`${name} ${pairs.map(([key, value]) => `${key}="${value}"`).join(' ')}`]);

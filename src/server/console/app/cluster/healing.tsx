@@ -180,7 +180,7 @@ function HealRun({ run: { path, token } }: { readonly run: Run }): JSX.Element {
 const listQuarantine = (signal?: AbortSignal): Promise<readonly QuarantinedItem[]> =>
   adminGet('mts/quarantine', {}, signal);
 
-/** As many IDs fit in the body of one request. */
+/** The number of IDs that fit in the body of one request. */
 const IDS_MAX = 2000;
 
 function Quarantine(): JSX.Element {

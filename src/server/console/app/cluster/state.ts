@@ -16,7 +16,9 @@ import { language, t } from '../base/text.js';
 export interface ClusterSnapshot {
   readonly state: ClusterState;
   readonly info: ServerInfo;
-  /** Why the heal status is missing from `state`, if the user may see it. */
+  /**
+   * The error of the call for the heal status, if that call was made and failed. `state` then lacks the heal status.
+   */
   readonly problem: Error | undefined;
 }
 
@@ -37,7 +39,9 @@ export async function clusterNow(signal: AbortSignal): Promise<ClusterSnapshot> 
   return { state, info, problem: heal instanceof CallError ? heal : undefined };
 }
 
-/** The state can be computed without these calls. */
+/**
+ * Returns the error of an optional call instead of throwing it, because the state can be computed without that call.
+ */
 function asValue(error: unknown): CallError {
   if (!(error instanceof CallError)) throw error;
   return error;
@@ -85,7 +89,7 @@ export function healthLabel(health: SetHealth): { readonly name: string; readonl
 /** The translation of the cluster status; undefined for English. */
 export const statusTexts = (): Translation | undefined => (language.value === 'zh' ? CHINESE_STATUS : undefined);
 
-/** The console does not know the user's alias, so commands have this placeholder. */
+/** The commands that problems suggest contain `ALIAS`, because the console does not know the user's alias. */
 export const problemsIn = (state: ClusterState): Problem[] => problemsOf(state, 'ALIAS');
 
 export const LEVEL_TONES: Readonly<Record<Summary['level'], Tone>> = {

@@ -28,7 +28,7 @@ interface Traffic {
 }
 
 const EVERY_MS = 3000;
-/** Ten minutes. */
+/** The number of samples that a chart shows: ten minutes. */
 const LENGTH = 200;
 
 function sampleOf({ atMs, operations, firstByteBounds }: Traffic): TrafficSample {

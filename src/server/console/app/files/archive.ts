@@ -5,7 +5,7 @@ import { t } from '../base/text.js';
 import type { Entry } from './listing.js';
 import { attachment } from './versions.js';
 
-/** The same limit as on the server. */
+/** The most objects in one zip file. The server enforces the same limit. */
 const FILES_MAX = 10_000;
 
 /** Throws if the selection is too large for an archive. */

@@ -22,7 +22,7 @@ export function ClusterNotice(): JSX.Element | null {
     const problem = new Error(t('The cluster status is unknown: {reason}', { reason: error.message }));
     return <Problem error={problem} onRetry={() => void reload()} />;
   }
-  // Worded while rendering, so that it follows a change of language.
+  // The text is built at each render, so that it changes when the user switches the language.
   const notice = value?.();
   if (notice === undefined) return null;
   return (

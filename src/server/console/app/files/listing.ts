@@ -8,7 +8,7 @@ import { listObjects, listVersions, type Page, type StoredObject, type Version }
 export interface Entry {
   /** Ends with a slash for a folder. */
   readonly key: string;
-  /** Below the folder that is shown. */
+  /** The key, relative to the folder that is shown. */
   readonly name: string;
   readonly isFolder: boolean;
   readonly size: number;
@@ -20,7 +20,7 @@ export interface Entry {
 export interface ListingQuery {
   readonly bucket: string;
   readonly prefix: string;
-  /** The text that names contain (`isDeep`) or start with. */
+  /** The search text. With `isDeep` a name must contain it; otherwise a name must start with it. */
   readonly wanted: string;
   /** Searches all subfolders. */
   readonly isDeep: boolean;
@@ -32,7 +32,10 @@ export type Order = 'name' | 'size' | 'time';
 type Next = Readonly<Record<string, string>> | undefined;
 
 const FOUND_MAX = 10_000;
-/** Fills any screen. Later pages have a thousand entries and load before the user scrolls to them. */
+/**
+ * The size of the first page: enough to fill any screen. Later pages have a thousand entries and load before the user
+ * scrolls to them.
+ */
 const FIRST_PAGE = '200';
 
 export class Listing {
@@ -97,7 +100,7 @@ export class Listing {
       ...(!isDeep && { delimiter: '/' }),
       ...this.#next,
     };
-    // The stored objects are shown even if this call fails.
+    // If the call for the folders that policies name fails, the listing still shows the stored objects.
     const naming =
       this.#named || isDeep ? undefined : namedFolders(bucket, query.prefix, signal).catch(() => undefined);
     const page: Page<StoredObject | Version> = withDeleted
@@ -114,7 +117,7 @@ export class Listing {
     for (const key of folders) add(key, { isFolder: true, size: 0, modifiedMs: 0, isDeleted: false });
     for (const item of page.items) {
       const isOld = 'isLatest' in item && !item.isLatest;
-      // A folder may itself be an empty object.
+      // `item.key === prefix` is the empty object that represents the listed folder itself.
       if (isOld || item.key === prefix || !isWanted(item.key)) continue;
       const { key, size, modifiedMs } = item;
       const isDeleted = 'isDeleteMarker' in item && item.isDeleteMarker;

@@ -15,7 +15,7 @@ import { Pending, showToast } from '../ui/notes.js';
 interface LockProps {
   readonly bucket: string;
   readonly objectKey: string;
-  /** Always named, so that a change never applies to a version that was uploaded after the panel opened. */
+  /** Required even for the latest version, so that a change never applies to one uploaded after the panel opened. */
   readonly versionId: string;
 }
 

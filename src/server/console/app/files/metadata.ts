@@ -1,4 +1,4 @@
-/** Header values as their author wrote them. */
+/** Decodes header values to the text that the uploader wrote. */
 
 /** RFC 2047, in which S3 returns user metadata that is not ASCII. A space between two encoded words is not text. */
 const ENCODED_WORD = /=\?utf-8\?([bq])\?([^?\s]*)\?=(?:\s+(?==\?))?/gi;

@@ -1,11 +1,15 @@
-/** The requests behind the controls of a folder and of a selection. */
+/**
+ * The S3 requests that the buttons for a folder or a selection would send, so that their permissions can be checked.
+ */
 import { inFolder, listing, onObject, usePermissions, type Question } from '../base/permissions.js';
 import type { Entry } from './listing.js';
 
-/** More than a control is judged by. */
+/** Entries beyond this number are skipped, because `usePermissions` checks no more requests per control. */
 const ENTRIES_MAX = 200;
 
-/** The objects of a folder are listed first, and so are the versions of an object. */
+/**
+ * The requests needed to apply `action` to the entries, including the listing of a folder or of an object's versions.
+ */
 export function needsOf(action: string, bucket: string, entries: readonly Entry[]): readonly Question[] {
   const isOfVersions = action.endsWith('Version');
   return entries

@@ -23,7 +23,8 @@ export function NewBucket({ onClose }: { readonly onClose: () => void }): JSX.El
   const isGood = GOOD_NAME.test(name);
   const make = (): void =>
     run(async () => {
-      // Object Lock is requested at creation, so the server must refuse it for a bucket that exists.
+      // Object Lock is requested when a bucket is created. A retry that asks for it therefore sends CreateBucket again
+      // and gets the server's refusal, instead of reporting success for a bucket without Object Lock.
       if (created !== name || hasLocks)
         await put(pathOf(name), '', hasLocks ? { headers: { 'x-amz-bucket-object-lock-enabled': 'true' } } : {});
       setCreated(name);

@@ -154,10 +154,10 @@ const Part = ({ title, children }: { readonly title: string; readonly children: 
   </section>
 );
 
-/** Not Cache-Control, which the console adds to its responses. */
+/** The standard headers to show. Cache-Control is left out, because the console adds its own to each response. */
 const STANDARD = ['Content-Encoding', 'Content-Disposition', 'Content-Language'];
 
-/** Of an object whose data is in a remote tier. */
+/** Describes the `x-amz-restore` header of an object whose data is in a remote tier. */
 function restoreStatus(header: string | null): string | null {
   if (header === null) return null;
   const expiry = /expiry-date="([^"]+)"/.exec(header)?.[1];

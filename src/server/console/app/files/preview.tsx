@@ -1,6 +1,6 @@
 /**
  * Object previews. No content can run scripts: images, audio and video use inert elements, text is inserted as text,
- * and the server sandboxes every response without an origin.
+ * and the server's Content-Security-Policy blocks scripts in every response.
  */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
@@ -16,7 +16,9 @@ interface PreviewProps {
   readonly size: number;
   readonly contentType: string;
   readonly versionId: string | undefined;
-  /** Part of the URL, because browsers cache images that they have shown. */
+  /**
+   * A reload counter. It is part of the URL, so that the browser fetches the object again instead of using its cache.
+   */
   readonly round: number;
 }
 

@@ -57,7 +57,8 @@ export function Remove({ bucket, entries, isVersioned, onChange, onDone, onClose
       try {
         for await (const items of itemsOf(bucket, entries, withVersions)) {
           if (closed.aborted) break;
-          // A user who confirms during the count agrees to whatever the rest of the folder holds.
+          // Stop if a page differs from the page that was counted for the user. If the user confirmed before the count
+          // had finished, the pages that were not counted are deleted without this check.
           const counted = contents.pages[page++];
           if (counted === undefined ? contents.isCounted : counted !== checksumOf(items)) {
             throw new Error(

@@ -1,4 +1,4 @@
-/** In place of a listing that the user is denied: the folders below it in which the user can work. */
+/** Shown when the user may not list a folder: the subfolders in which the user has permissions. */
 import type { JSX } from 'preact';
 import { useLoad } from '../base/load.js';
 import { namedFolders } from '../base/permissions.js';

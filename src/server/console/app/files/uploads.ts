@@ -145,7 +145,10 @@ async function withRetries<T>(signal: AbortSignal, work: () => Promise<T>): Prom
   }
 }
 
-/** Browsers report a file that was changed or deleted after its selection like a lost connection. */
+/**
+ * The error for a failed upload request. Browsers report a file that was changed or deleted after its selection as a
+ * network error, so one byte of the file is read to tell the two causes apart.
+ */
 const failureOf = (body: Blob): Promise<CallError> =>
   body
     .slice(0, 1)
@@ -155,7 +158,7 @@ const failureOf = (body: Blob): Promise<CallError> =>
       () => new CallError(400, 'UnreadableFile', t('The file cannot be read. Select it again.')),
     );
 
-/** XMLHttpRequest reports upload progress. */
+/** Uses XMLHttpRequest because, unlike fetch, it reports upload progress. */
 function sendBody(
   path: string,
   body: Blob,
@@ -220,7 +223,7 @@ async function sendParts(
   );
   const body = `<CompleteMultipartUpload>${parts.join('')}</CompleteMultipartUpload>`;
   const answer = await call(pathOf(bucket, key, { uploadId }), { method: 'POST', body, headers: condition, signal });
-  // CompleteMultipartUpload sends its status before the outcome is known.
+  // CompleteMultipartUpload sends status 200 before the outcome is known, so the body may still hold an error.
   const text = await answer.text();
   if (text.includes('<Error>')) throw refusalOf(500, text);
   localStorage.removeItem(keptName(one));

@@ -30,7 +30,7 @@ async function versionsOf(bucket: string, key: string, signal?: AbortSignal): Pr
 const describe = ({ key, id, modifiedMs, isDeleteMarker, size: bytes }: Version): string =>
   [key, time(modifiedMs), isDeleteMarker ? t('Delete marker') : size(bytes), id].join(' · ');
 
-/** The controls of the versions, by `read ID`, `restore ID` and `remove ID`. */
+/** The requests that each version's buttons would send, under the keys `read ID`, `restore ID` and `remove ID`. */
 function controlsOf(bucket: string, versions: readonly Version[]): Record<string, readonly Question[]> {
   return Object.fromEntries(
     versions.flatMap(({ key, id }) => {
@@ -53,7 +53,7 @@ export function Versions({ bucket, objectKey, shownId, onShow, onChange }: Versi
     await reload();
     onChange();
   };
-  /** A copy of the old version becomes the current one. */
+  /** Restores an old version by copying it, which makes the copy the current version. */
   const copy = async ({ id }: Version): Promise<void> => {
     const source = `/${bucket}/${objectKey.split('/').map(encodeURIComponent).join('/')}?versionId=${encodeURIComponent(id)}`;
     await call(pathOf(bucket, objectKey), { method: 'PUT', headers: { 'x-amz-copy-source': source } });
@@ -78,7 +78,8 @@ export function Versions({ bucket, objectKey, shownId, onShow, onChange }: Versi
       });
     });
   const remove = async (version: Version): Promise<void> => {
-    // The ID `null` is reused by each unversioned write, and a marker may have been superseded.
+    // Check that the version is still the one shown. Each unversioned write reuses the ID `null`, and a delete marker
+    // may no longer be the latest version.
     expectUnchanged(
       version,
       (await versionsOf(bucket, objectKey)).find(({ id }) => id === version.id),

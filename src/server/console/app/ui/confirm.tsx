@@ -25,7 +25,7 @@ export const confirmAction = (confirmation: Confirmation): void => pending.set(c
 
 export function Confirmations(): JSX.Element | null {
   const confirmation = useCell(pending);
-  // A confirmation outlives neither its view nor the session.
+  // Close the confirmation when the user navigates to another view or the session ends.
   useEffect(() => {
     const stop = route.follow(close);
     return () => {

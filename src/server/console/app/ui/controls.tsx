@@ -90,7 +90,7 @@ export const SearchInput = (props: TextInputProps): JSX.Element => (
 );
 
 interface EditableProps {
-  /** undefined while it is not known. */
+  /** Whether the user may change the setting; undefined until that is known. */
   readonly isAllowed: boolean | undefined;
   readonly children: ComponentChildren;
 }

@@ -26,7 +26,8 @@ export function Dialog(props: DialogProps): JSX.Element {
   useLayoutEffect(() => {
     const dialog = element.current;
     dialog?.showModal();
-    // Closing restores the focus; elements outside a modal cannot take it earlier.
+    // `close()` returns the focus to the element that had it before. While a modal is open, no outside element can take
+    // the focus.
     return () => dialog?.close();
   }, []);
   const submit = (event: Event): void => {

@@ -7,7 +7,7 @@ export type Column =
       readonly title: string;
       /** `number` is right-aligned; `narrow-out` is hidden on a phone. */
       readonly class?: string;
-      /** Only for screen readers. */
+      /** Hides the heading visually, but not from screen readers. */
       readonly isHidden?: boolean;
     };
 

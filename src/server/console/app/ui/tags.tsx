@@ -12,10 +12,10 @@ import { Pending, Problem } from './notes.js';
 type Tag = readonly [key: string, value: string];
 
 interface TagsProps {
-  /** Of the tagging document. */
+  /** The API path of the tagging document. */
   readonly path: string;
   readonly mayPut?: boolean | undefined;
-  /** Removing the last tag deletes the document. */
+  /** Whether the user may delete the tagging document, which removing the last tag does. */
   readonly mayDelete?: boolean | undefined;
 }
 
