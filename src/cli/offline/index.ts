@@ -23,4 +23,5 @@ export const loadRescue = () => import('./rescue/index.js');
 export type * from './rescue/index.js';
 export { layoutArguments } from './format/server-setup.js';
 export { refuseChangingSource } from './running-server.js';
+export { localHistory } from './history/local-history.js';
 export const loadSpace = () => import('./space/local-space.js');

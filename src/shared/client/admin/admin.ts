@@ -34,6 +34,7 @@ import type {
   TraceLine,
   WireScannerMetrics,
 } from './types.js';
+import type { HistoryQuery, HistoryResponse } from '../../history/index.js';
 import type { ReclaimResult, SpaceReport } from '../../space/index.js';
 
 export type TraceType =
@@ -385,6 +386,12 @@ export class Admin {
   /** Only mts. */
   space(signal?: AbortSignal): Promise<SpaceReport> {
     return this.#json('GET', 'mts/space', { signal });
+  }
+
+  /** MinIO and mts 0.6 have no history: `isUnknownAdminCall` is true for their error. */
+  history({ sinceMs, untilMs, kinds, ...subjects }: HistoryQuery, signal?: AbortSignal): Promise<HistoryResponse> {
+    const query = { ...subjects, since: sinceMs?.toFixed(0), until: untilMs?.toFixed(0), kinds: kinds?.join(',') };
+    return this.#json('GET', 'mts/history', { query, signal });
   }
 
   async previewReclaim(olderThanMs: number, signal: AbortSignal): Promise<ReclaimPreview> {

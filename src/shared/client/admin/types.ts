@@ -2,6 +2,7 @@
  * Admin API responses from mts and MinIO. Either server may omit optional members; only mts sends `mts` members.
  * Durations are in nanoseconds, sizes in bytes, times in RFC 3339.
  */
+import type { RecentHistory } from '../../history/events.js';
 import type { PrimaryStatus } from './primary-types.js';
 import type { LossSummary, StoredParity } from './data-types.js';
 
@@ -247,6 +248,7 @@ export interface ServerInfo {
   readonly mts?: {
     /** Its drives were used with --isolated. */
     readonly isolated?: boolean;
+    readonly history?: RecentHistory;
     readonly warnings?: readonly string[];
     readonly replication?: readonly ReplicationLag[];
     /** Only with site replication. Its lists of differences and saved changes are empty. */
