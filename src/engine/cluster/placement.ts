@@ -42,7 +42,7 @@ export interface PoolSpace {
   readonly parity: number;
   /** Being drained: accepts no new objects. */
   readonly isSuspended: boolean;
-  /** One full drive closes the pool: a version that is only moved must not lose redundancy. */
+  /** Reject the pool if any of its drives is full, so that moving a version there does not reduce its redundancy. */
   readonly needsEveryDrive?: boolean;
 }
 
@@ -61,7 +61,7 @@ export function choosePool(
   fraction: number,
 ): number | undefined {
   const roomy = pools.filter((pool) => !pool.isSuspended && hasSpace(pool, size ?? 0));
-  // These are preferences, because a drive that did not respond may only be late.
+  // Each test narrows the choice only if some pool passes it, because a drive that did not respond may only be slow.
   const candidates = [
     // Offline drives raise the parity of a new object, up to half of the set.
     (pool: PoolSpace) => takesWrites(pool, size, Math.floor(pool.drives.length / 2)),
@@ -78,7 +78,9 @@ export function choosePool(
   return (winner ?? candidates.at(-1))?.index;
 }
 
-/** True if full drives close the pool, but those that have not responded could still make up a write quorum. */
+/**
+ * True if full drives leave the pool without write quorum, unless the drives that have not responded yet have space.
+ */
 export function dependsOnLateDrives(pool: PoolSpace, size = 0): boolean {
   const full = known(pool).filter((drive) => !fits(drive, pool, size)).length;
   const { length } = pool.drives;
@@ -96,7 +98,7 @@ function takesWrites(pool: PoolSpace, size = 0, parity = pool.parity): boolean {
   return setTolerance({ parity, drives }).writeFailuresLeft >= 0;
 }
 
-/** Full drives close a pool only if they cost it the write quorum, as in the health model. */
+/** True if the pool has space for the object. Full drives are tolerated while the others still form a write quorum. */
 function hasSpace(pool: PoolSpace, size: number): boolean {
   const drives = known(pool);
   if (drives.length === 0 || drives.length < halfOf(pool.drives.length)) return false;

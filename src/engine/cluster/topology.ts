@@ -22,7 +22,7 @@ export interface ErasureSet {
    * it again for each operation: a drive that comes back under another path is put into its slot here.
    */
   readonly drives: readonly (Drive | undefined)[];
-  /** True for a drive whose healing tracker is not finished, or may not be: data missing on it proves nothing. */
+  /** True if the drive is being healed, or may be. An object's absence from such a drive does not show a deletion. */
   isHealing(drive: Drive): boolean;
   /** True if `isHealing` holds only because the drive's tracker could not be read at the last attempt. */
   isHealingUnknown(drive: Drive): boolean;
@@ -42,7 +42,7 @@ export interface Pool {
   readonly sets: readonly ErasureSet[];
   /** Index of the set that stores a key. */
   readonly setIndexOf: SetChooser;
-  /** It belongs to the layout that follows `resize-to` in the arguments. */
+  /** True for a pool that follows `resize-to` in the arguments. */
   readonly isAdded?: boolean | undefined;
 }
 

@@ -4,7 +4,7 @@
  */
 import type { DriveErrorCode } from '../../shared/base/index.js';
 
-/** Recent figures cover the last one to two of these. */
+/** The `recent` figures cover the current window of this length and the previous one. */
 const WINDOW_MS = 30_000;
 
 export interface CallCounts {

@@ -35,7 +35,9 @@ export interface DriveInfo {
   readonly formattedMs?: number | undefined;
   /** Why the drive takes no writes at present. Never set by a drive that was opened read-only, or by an older node. */
   readonly refusesWrites?: 'read-only' | 'denied' | 'full';
-  /** Set while the drive has the file at `LIVENESS_PROBE_PATH`. */
+  /**
+   * Set while the file at `LIVENESS_PROBE_PATH` exists, that is, while another server asks whether the drive is in use.
+   */
   readonly isKnocked?: true;
   /** Set if any local user can enter the drive's directory. */
   readonly admitsOthers?: true;
@@ -71,9 +73,14 @@ export type OneChange = (
       readonly entry: XlVersionEntry;
       /** This drive's inline shard stream, with bitrot frames; undefined if the data is in part files or absent. */
       readonly inline?: Uint8Array;
-      /** Directory below `.minio.sys` holding this version's part files, renamed to `<object>/<dataDir>` at commit; absent for files created in this transaction. */
+      /**
+       * Directory below `.minio.sys` with this version's part files, which the commit renames to `<object>/<dataDir>`.
+       * Absent if the part files were created in this transaction.
+       */
       readonly dataFrom?: string;
-      /** A client's write, which is refused with `metadata-full` if it would lengthen a history that is at its limit. */
+      /**
+       * Set for a client's write. It is refused with `metadata-full` if the object already has the maximum of versions.
+       */
       readonly isLimited?: true;
     }
   | {
@@ -128,7 +135,10 @@ export interface ReadMetaOptions {
 }
 
 export interface CommitOptions {
-  /** List the transaction as `committed` until it is settled, whatever the change, because another drive missed it. */
+  /**
+   * Keep listing the transaction as `committed` until it is settled, even if nothing is left to clean up. Set if
+   * another drive missed the change, so that recovery finds the object after a crash.
+   */
   readonly leavesTrace?: boolean;
 }
 
@@ -151,7 +161,7 @@ export interface StagedTransaction {
   readonly state: 'staged' | 'committed';
   /** xl.meta as it will be after the commit, without inline data; empty if the object is deleted; undefined once committed. */
   readonly xlMeta?: Uint8Array;
-  /** Set for a change of several versions, if the drive has found the object as it was when that change was staged. */
+  /** Set for a change of several versions, if the object on this drive is unchanged since the change was staged. */
   readonly isBaseCurrent?: true;
 }
 
@@ -258,7 +268,10 @@ export interface UploadFolder {
 
 export interface UploadFolders {
   readonly folders: readonly UploadFolder[];
-  /** The start of the newest upload of any bucket that does not record its key, unless `folders` includes it. */
+  /**
+   * Some uploads do not record their key. This is the start time of the newest such upload in any bucket, unless
+   * `folders` includes it.
+   */
   readonly newestUnnamedMs?: number;
 }
 
@@ -273,7 +286,7 @@ export interface Drive {
   readonly state: DriveState;
   /** Call statistics; undefined if they are not collected. */
   readonly calls?: DriveCalls | undefined;
-  /** Only the instance that serves a local drive has these two. They stay available while the drive fails. */
+  /** `record` and `hardware` exist only on the instance that serves a local drive, and also while the drive fails. */
   readonly record?: DriveRecord | undefined;
   readonly hardware?: DiskHardware | undefined;
 
@@ -325,10 +338,12 @@ export interface Drive {
   /** Creates a transaction's data directory, for part files that a request worker writes and syncs. Local drives only. */
   reserveData?(transaction: string, dataDir: string): Promise<void>;
   /**
-   * Makes the change and the transaction's part files durable beside the object, not yet visible. Staging again, before the
-   * commit, replaces the change. A `put` on a damaged xl.meta starts a new one. The caller holds the object's write lock until
-   * after `commit`. Another transaction's uncommitted change to the object stays staged unless `inPlaceOf` names it;
-   * then it can no longer become visible.
+   * Makes the change and the transaction's part files durable, but not yet visible. Staging the same transaction again
+   * replaces its change. A `put` on a damaged xl.meta starts a new one. The caller holds the object's write lock until
+   * after `commit`.
+   *
+   * If another transaction has staged a change of the object, that change stays and is returned as `occupiedBy`. Naming
+   * it in `inPlaceOf` discards it, so that it can never become visible.
    */
   stage(
     transaction: string,
@@ -348,8 +363,9 @@ export interface Drive {
   /** Hands a staged transaction to the next `listStaged`, because its writer has disconnected. */
   abandon?(transaction: string): void;
   /**
-   * Transactions left by an earlier process, and those of this one that failed to settle; the call removes those
-   * without a staged change. With `abandonedMs`, also those staged in this process that have been idle that long.
+   * Lists the transactions that an earlier process left, and those of this process that failed to settle. Transactions
+   * without a staged change are removed instead. With `abandonedMs`, it also lists transactions that this process
+   * staged and that have been idle that long.
    */
   listStaged(options?: ListStagedOptions): Promise<StagedTransaction[]>;
 
@@ -405,8 +421,9 @@ export interface Drive {
   /** Passes over files outside the buckets, in steps of a few milliseconds. It follows no symbolic link or mount. */
   sweep(options: SweepOptions): AsyncIterable<SweepStep>;
   /**
-   * Checks or moves an orphaned data dir. It stays if this drive's metadata names it or is unreadable, if it is in use,
-   * or if it holds anything but part files. Only a check returns its figures. The caller holds the object's write lock.
+   * Checks or moves a data dir that no metadata names. The directory is not moved if this drive's metadata names it or
+   * is unreadable, if it is in use, or if it holds anything but part files. Only a check returns its size and age. The
+   * caller holds the object's write lock.
    */
   handleOrphan(volume: string, orphan: Orphan, action: OrphanAction): Promise<OrphanState>;
 }

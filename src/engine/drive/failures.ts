@@ -86,7 +86,7 @@ export function driveFailure(error: unknown, action: string, drive: string): Err
   return new StorageError(code, message, { drive });
 }
 
-/** True for the message of a system call that failed with an I/O error, which not every `drive-faulty` is. */
+/** True if the message is that of a system call's I/O error. A `drive-faulty` error can also have other causes. */
 export const isIoErrorMessage = (message: string): boolean => message.endsWith(IO_ERROR_HINT);
 
 /** Runs file calls and turns their failures into StorageErrors. */

@@ -1,6 +1,6 @@
 import { StorageError } from '../../shared/base/index.js';
 
-/** The timeout of a call that continues in the drive's thread, with the memory that it was given. */
+/** A call has timed out but continues in the drive's thread, where it may still use the memory that it was given. */
 export class HungCallError extends StorageError {
   /** @param ended resolves when the call has returned, which may be never */
   constructor(

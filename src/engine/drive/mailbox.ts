@@ -1,6 +1,6 @@
 /**
- * One end of the channel between the event loop and a thread that serves several drives. The batches of one turn travel
- * as one message, because waking the other side costs more than most calls.
+ * One end of the channel between the event loop and a thread that serves several drives. The batches of one turn of the
+ * event loop travel as one message, because waking the other side costs more than most calls.
  */
 
 /** One drive's batch, with the buffers to transfer. */

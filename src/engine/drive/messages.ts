@@ -22,7 +22,10 @@ import type { Measured, Orphan, OrphanAction, OrphanState, SweepOptions, SweepSt
 
 /** Place of a byte string in the buffers of its batch, or in the arena. */
 export type BytesRef = readonly [buffer: number, offset: number, length: number];
-/** As `buffer`: the arena, sent once at startup because passing shared memory would dominate a message's cost. */
+/**
+ * The `buffer` index that refers to the arena, the shared memory that the thread receives once at startup. Passing
+ * shared memory with each message would cost more than the rest of the message.
+ */
 export const ARENA = -1;
 
 /** A part file of a transaction; `writer` tells the thread's open files apart. */

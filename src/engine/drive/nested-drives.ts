@@ -1,4 +1,7 @@
-/** Finds drives inside a directory. A resize puts one there if it reuses a disk whose drive is the root of its mount. */
+/**
+ * Finds drives inside a directory. They occur if a resize reuses a disk: the old drive is the mount point itself, and
+ * the new drive is a subdirectory of it.
+ */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -13,7 +16,10 @@ export interface NestedDrive {
 
 const formatFile = (directory: string): string => join(directory, SYSTEM_VOLUME, 'format.json');
 
-/** In a bucket that holds the backup of a drive, format.json is an object, and therefore a directory. */
+/**
+ * True if the directory has a format.json that is a file. If a bucket holds the backup of a drive, its format.json is
+ * an object, which is stored as a directory.
+ */
 export const isDriveDirectory = (directory: string): boolean =>
   existsSync(formatFile(directory)) && !existsSync(`${formatFile(directory)}/`);
 

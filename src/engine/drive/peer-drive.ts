@@ -64,7 +64,7 @@ export class PeerDrive extends RemoteDrive {
     return this.#routeOf(args[0])?.commitPart(...args) ?? super.commitPart(...args);
   }
 
-  /** A staged transaction belongs to the drive's owner, so any route can commit it. */
+  /** Commits by any route, because a staged transaction is kept by the drive's owner and not by a connection. */
   override commit(transaction: string, options?: CommitOptions): Promise<void> {
     return this.#route()?.commit(transaction, options) ?? super.commit(transaction, options);
   }

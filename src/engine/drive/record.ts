@@ -16,7 +16,7 @@ export type DriveEvent =
     }
   | { readonly kind: 'io-error'; readonly message: string }
   | { readonly kind: 'timeout' }
-  /** The keys are divided into `stepCount` steps. The shards of `count` steps from `first` on were verified. */
+  /** A deep scan divides the keys into `stepCount` steps. It has verified `count` steps, starting at step `first`. */
   | { readonly kind: 'verified'; readonly first: number; readonly count: number; readonly stepCount: number };
 
 export interface DriveRecord {

@@ -134,7 +134,7 @@ export class SharedDrive extends RemoteDrive {
   }
 }
 
-/** For a promise that may never be awaited. */
+/** Prevents an unhandled rejection of a promise that may never be awaited. */
 function handled(promise: Promise<void>): Promise<void> {
   promise.catch(() => undefined);
   return promise;

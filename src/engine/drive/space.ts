@@ -40,6 +40,6 @@ export type OrphanAction =
 export interface OrphanState extends SpaceUse {
   /** Since its last modification, on the drive's clock. */
   readonly ageMs: number;
-  /** Why it must stay. It was not moved then. */
+  /** Why the directory must not be moved. If this is set, it was left in place. */
   readonly obstacle?: string;
 }

@@ -33,7 +33,7 @@ const RUSTFS_VOLUME = '.rustfs.sys';
 const FS_HINT =
   'stop the server that uses it and migrate its objects to new drives: mts convert /mnt/old /mnt/new{1...4}';
 
-/** Reads the format of a drive that has no identity attached. Never rejects. */
+/** Reads format.json from a drive on which `attach` has not been called. Never rejects. */
 export async function requestFormat(drive: Drive): Promise<FormatResponse> {
   try {
     const { isRootDevice, usedBytes, freeBytes } = await drive.info();
@@ -45,7 +45,8 @@ export async function requestFormat(drive: Drive): Promise<FormatResponse> {
     const evidence = await slotEvidence(drive, answer.format);
     return evidence === undefined ? answer : { ...answer, evidence };
   } catch (error) {
-    // A broken connection has the same code, but says nothing about the directory.
+    // A broken connection to the drive's node is also `drive-not-found`, but does not mean that the directory is
+    // missing.
     if (isStorageError(error, 'drive-not-found') && !(error.cause instanceof PeerError)) return { kind: 'missing' };
     return { kind: 'offline', reason: errorMessage(error) };
   }
@@ -55,7 +56,7 @@ async function hasRustFsData(drive: Drive): Promise<boolean> {
   return (await orUndefined(drive.statVolume(RUSTFS_VOLUME), 'volume-not-found')) !== undefined;
 }
 
-/** Interprets a drive's format.json, which does not show whether the drive is empty. */
+/** Interprets the bytes of a drive's format.json. It does not check whether the drive is empty. */
 export function formatResponseOf(bytes: Uint8Array, isRootDevice: boolean): FormatResponse {
   let format: FormatJson;
   try {
@@ -123,8 +124,9 @@ export async function writeTracker(drive: Drive, facts: TrackerInfo, clock: Cloc
 }
 
 /**
- * True if the drive has its own unfinished tracker, or a damaged one: healing a healthy drive only costs time, but
- * trusting an empty one loses data. Undefined if the drive or its node is overloaded or does not respond.
+ * True if the drive has an unfinished healing tracker with its own ID, or a damaged tracker: healing a healthy drive
+ * only costs time, but trusting an empty drive loses data. Undefined if the drive or its node is overloaded or does not
+ * respond.
  */
 export async function hasUnfinishedTracker(drive: Drive, driveId: string): Promise<boolean | undefined> {
   try {
@@ -159,9 +161,9 @@ async function readIfThere(drive: Drive, path: string): Promise<Uint8Array | und
 }
 
 /**
- * Throws a UsageError if formatting drives that all lost their identity would hide their objects or let healing corrupt
- * them. With several sets, a new deployment hashes keys to different sets; within one set, reordered drives appear
- * corrupted.
+ * Throws a UsageError if drives that have all lost format.json hold objects that a new format would hide or corrupt.
+ * With several sets, a new deployment ID hashes keys to different sets. Within one set, drives that are given in
+ * another order appear corrupted, and healing would overwrite them.
  */
 export async function refuseHiding(drives: readonly Drive[], format: PoolFormat): Promise<void> {
   for (const [position, drive] of drives.entries()) {

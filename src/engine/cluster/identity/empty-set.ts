@@ -1,6 +1,7 @@
 /**
- * The empty drives of a set are formatted only while half of the set is in place. Every write quorum then includes a
- * real drive, so mounting the missing disks later hides no acknowledged write.
+ * Empty drives are formatted only while at least half of their erasure set's original drives are in use. Every write
+ * then reaches an original drive. Otherwise, if the empty drives were only the mount points of unmounted disks,
+ * mounting those disks later would hide acknowledged writes.
  */
 import { halfOf } from '../quorum.js';
 
@@ -12,7 +13,7 @@ interface Planned {
   readonly remark: string;
 }
 
-/** Withdraws the formatting of drives whose set is mostly absent, and names the command that overrides this. */
+/** Cancels the formatting of drives whose set is mostly absent. The remark names the command that overrides this. */
 export function withoutEmptySets<Plan extends Planned>(
   plans: readonly Plan[],
   setSize: number,
@@ -33,7 +34,10 @@ export function withoutEmptySets<Plan extends Planned>(
   });
 }
 
-/** The peer is another node if possible. A directory as the peer knows only its own pool, which is then pool 1. */
+/**
+ * The `format rebuild` command for the empty drives. Its `--from` is another node if possible, or else a local drive. A
+ * local drive describes only its own pool, so `--slot` then calls that pool number 1.
+ */
 function rebuildCommand(empty: readonly Planned[], all: readonly Planned[], poolIndex: number): string {
   const own = originOf(empty[0]?.path ?? '');
   const peers = all.flatMap(({ path, condition }) => (condition === 'ok' ? path : []));

@@ -35,8 +35,8 @@ export type PoolPlan =
 export class DrivesMissingError extends UsageError {}
 
 /**
- * True if more than half of the given drives, or of those a format lists, agree: further responses cannot change the
- * result.
+ * True if the formats that agree cover more than half of the drives, counted by the arguments or by the format's drive
+ * table. Responses that arrive later cannot change the result then.
  */
 export function isCertain(layout: NamedLayout, answers: readonly FormatResponse[]): boolean {
   const formats = answers.flatMap((answer) => (answer.kind === 'formatted' ? [answer.format] : []));
@@ -75,7 +75,9 @@ export function planPool(layout: NamedLayout, given: readonly FormatResponse[], 
   };
 }
 
-/** One drive is enough: RustFS has then served the pool, also if other drives were offline. */
+/**
+ * Throws if even one drive has RustFS's data: RustFS has then served the pool, perhaps while other drives were offline.
+ */
 function refuseRustFs(layout: NamedLayout, answers: readonly FormatResponse[]): void {
   const path = layout.drives.find((_, index) => answers[index]?.kind === 'rustfs');
   if (path === undefined) return;

@@ -20,8 +20,9 @@ export interface PoolList {
 }
 
 /**
- * Throws a UsageError if a pool is missing. Pools may be added, reordered or moved to other paths. A decommissioned
- * pool may be omitted, as may those that `without` names exactly as in the list. Returns the pools that `without` gives up.
+ * Throws a UsageError if a pool of the stored list is missing from the arguments. Pools may be added, reordered or
+ * moved to other paths. A pool may be omitted if it is decommissioned, or if `without` (--without-pool) names it
+ * exactly as the list does. Returns the pools that are omitted because of `without`.
  */
 export function checkPools(
   given: readonly GivenPool[],
@@ -40,7 +41,8 @@ export function checkPools(
   const expected = (newest?.pools ?? []).filter(
     (pool) => isGiven(pool) || (pool.decommission?.isComplete !== true && !without.includes(pool.commandLine)),
   );
-  // Without an ID, a pool that is not recognized may only have moved.
+  // A list entry without an ID is matched by its path. If it matches no argument, the pool may only have moved, so such
+  // entries are compared by count.
   const identified = expected.filter((pool) => pool.id !== undefined && !isGiven(pool));
   const missingCount = Math.max(identified.length, expected.length - known.length);
   if (missingCount <= 0)

@@ -13,7 +13,7 @@ interface Claimant {
   readonly set: JoinedSet;
 }
 
-/** The refusal of objects that nothing ties to the erasure set. */
+/** The drive holds objects, and there is no evidence that this erasure set wrote them. */
 export class UnmatchedError extends UsageError {}
 
 /** Throws a UsageError if the drive holds something that the deployment must not adopt. Propagates drive errors. */

@@ -1,7 +1,7 @@
 /**
- * Converts to the current format the pools that predate deployment IDs (2016 to 2018-08) and the drives whose ID a 2025
- * release erased. It is a pure function of the responses, so all nodes, and a restart after a crash midway, get the
- * same result.
+ * Converts two kinds of MinIO formats to the current one: pools that predate deployment IDs (2016 to 2018-08), and
+ * drives whose ID a 2025 release erased. The result depends only on the drives' format.json files, so every node
+ * computes the same one, also after a crash in the middle of the conversion.
  */
 import { createHash } from 'node:crypto';
 import type { FormatResponse } from './pool-format.js';

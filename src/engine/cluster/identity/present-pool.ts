@@ -1,4 +1,4 @@
-/** Checks that a pool which `--without-pool` gives up is really lost. */
+/** Checks that a pool which the operator declares lost with `--without-pool` is not in fact present. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 

@@ -1,7 +1,7 @@
 /**
  * Decides whether the objects on a drive without format.json were written by a given erasure set. Objects do not name
- * their deployment, but each write gets a random data directory, which all drives of its set record. Replication and
- * copies keep version IDs and times, and never that name.
+ * their deployment, but each write gets a data directory with a random name, which all drives of its set record.
+ * Replicas and copies keep version IDs and times but get a new data directory, so a matching name is proof.
  */
 import { errorMessage, isStorageError, orUndefined, unlessStorageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
@@ -16,7 +16,7 @@ import {
 import { setChooser } from '../placement.js';
 import type { PoolFormat } from './pool-format.js';
 
-/** One or more formatted drives of an erasure set. */
+/** One or more formatted drives of the erasure set, whose objects are compared with those of the unformatted drive. */
 export interface Witness {
   /** Each drive's copy of an object's metadata. Throws if the drives cannot be asked. */
   readonly copiesOf: (volume: string, path: string) => Promise<readonly Uint8Array[]>;
@@ -28,7 +28,7 @@ export interface Witness {
 export interface JoinedSet {
   readonly size: number;
   readonly witnesses: readonly Witness[];
-  /** The other drives that get their identity now, if the set has no drive that is known to hold its objects. */
+  /** The set's other drives that are being formatted now. Given only if no drive is known to hold the set's objects. */
   readonly companions?: readonly Drive[];
   /** Undefined in a new pool. */
   readonly place?: { readonly format: Omit<PoolFormat, 'isSingle'>; readonly setIndex: number };
@@ -49,9 +49,9 @@ interface Sampled {
 /** The sample is divided among the buckets, within the limits for one bucket. */
 const SAMPLE = { total: 2000, bucketMin: 4, bucketMax: 200 };
 const CONFIG_PREFIX = 'config/';
-/** Users, settings and bucket metadata rarely change, so they also identify a drive whose objects are all outdated. */
+/** Users, settings and bucket metadata rarely change, so they still match if all objects on the drive are outdated. */
 const SYSTEM_PREFIXES = [CONFIG_PREFIX, 'buckets/'];
-/** The keys of another deployment all hash to a given set with at most this probability. */
+/** Keys that all hash to the set count as evidence if another deployment's keys would do so at most this often. */
 const COINCIDENCE_MAX = 2 ** -16;
 
 export const witnessOf = (drive: Drive): Witness => ({
@@ -69,7 +69,7 @@ export const witnessOf = (drive: Drive): Witness => ({
   },
 });
 
-/** Propagates the errors of `drive`. Another drive that fails only gives no evidence. */
+/** Propagates the errors of `drive`. A witness that fails is ignored. */
 export async function provenanceOf(drive: Drive, set: JoinedSet): Promise<Provenance> {
   const buckets = (await drive.listVolumes()).map(({ name }) => name);
   if (buckets.length === 0) return { kind: 'empty' };
@@ -95,7 +95,7 @@ export async function provenanceOf(drive: Drive, set: JoinedSet): Promise<Proven
     : { kind: 'unmatched', object: `${first.volume}/${first.key}`, failure: witnesses.failure };
 }
 
-/** Asks several witnesses at once, and none again that has failed. */
+/** Queries several witnesses in parallel. A witness that has failed is not queried again. */
 class Witnesses {
   readonly #working: Set<Witness>;
   #failure: string | undefined;
@@ -104,12 +104,12 @@ class Witnesses {
     this.#working = new Set(witnesses);
   }
 
-  /** Undefined while a witness responds. */
+  /** The last error, once all witnesses have failed. */
   get failure(): string | undefined {
     return this.#working.size > 0 ? undefined : this.#failure;
   }
 
-  /** The number of drives that have one of the object's writes. */
+  /** The number of witness drives whose copy of the object has a write in common with the sampled copy. */
   async copiesLike({ volume, key, meta }: Sampled): Promise<number> {
     const writes = new Set(writesIn(meta));
     if (writes.size === 0) return 0;
@@ -126,7 +126,10 @@ class Witnesses {
   }
 }
 
-/** The first system documents, then the first objects of each bucket. Adds the buckets that it may not read to `denied`. */
+/**
+ * Yields the first system documents, then the first objects of each bucket. Buckets that cannot be read for lack of
+ * permission are added to `denied`.
+ */
 async function* sampleOf(drive: Drive, buckets: readonly string[], denied: string[] = []): AsyncGenerator<Sampled> {
   const share = Math.min(SAMPLE.bucketMax, Math.max(SAMPLE.bucketMin, Math.ceil(SAMPLE.total / buckets.length)));
   const ranges = [
@@ -152,7 +155,10 @@ async function* sampleOf(drive: Drive, buckets: readonly string[], denied: strin
     }
 }
 
-/** Samples in the other direction, because the first keys of a large, outdated drive may all have expired. */
+/**
+ * Samples the witnesses' objects and looks for them on `drive`. This finds a match on a large, outdated drive whose own
+ * first keys have all been deleted from the set since.
+ */
 async function holdsVersionOf(
   drive: Drive,
   buckets: readonly string[],
@@ -167,7 +173,10 @@ async function holdsVersionOf(
   return found.includes(true);
 }
 
-/** The probability that another deployment has placed these keys alike; undefined if one belongs to another set. */
+/**
+ * The probability that another deployment would also have hashed all of these keys to this set. Undefined if this
+ * deployment hashes one of the keys to another set.
+ */
 function placementChance(objects: readonly Sampled[], { place }: JoinedSet): number | undefined {
   if (place === undefined) return 1;
   const { algorithm, deploymentId, sets } = place.format;
@@ -197,7 +206,7 @@ async function isRestorable(objects: readonly Sampled[], { size, companions }: J
 const versionsIn = (meta: Uint8Array): readonly XlVersionEntry[] =>
   unlessStorageError(() => parseXlMetaIndex(meta).versions) ?? [];
 
-/** Delete markers are left out, because a replica has the same ones. */
+/** Identifies the writes in an xl.meta. Delete markers are left out, because they are identical on a replica site. */
 function writesIn(meta: Uint8Array): string[] {
   return versionsIn(meta).flatMap((entry) => {
     const dataDir = unlessStorageError(() => entryDataDir(entry));

@@ -1,7 +1,9 @@
 /**
- * A file on each drive of a layout that may lack objects because of a resize. It holds the arguments with both layouts.
- * The pool list decides whether a layout may start alone. The mark prevents such a start where that list is not written
- * yet, is unreadable, or is MinIO's. When the resize is complete, the mark of the old drives holds only the new arguments.
+ * The resize mark is a file on each drive that may lack objects because a resize moves them to or from other drives. It
+ * holds the server's arguments with both layouts; after the resize, the old drives' mark holds the new arguments.
+ *
+ * Normally the stored pool list (pool.bin) keeps the server from starting with only one of the two layouts. The mark
+ * does so if that list is not written yet, is unreadable, or was written by MinIO.
  */
 import { orUndefined, UsageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
@@ -19,7 +21,7 @@ export const finishedMark = (args: readonly string[]): string => FINISHED + args
 const newArgumentsIn = (mark: string | undefined): string | undefined =>
   mark?.startsWith(FINISHED) === true ? mark.slice(FINISHED.length) : undefined;
 
-/** The refusal of the old drives of a complete resize; undefined for any other mark. */
+/** The error for starting on the old drives of a completed resize; undefined if the mark says anything else. */
 export function finishedResize(drives: string, mark: string | undefined): UsageError | undefined {
   const args = newArgumentsIn(mark);
   if (args === undefined) return undefined;
@@ -33,7 +35,7 @@ type NamedPool = Pick<PoolLayout, 'commandLine' | 'isAdded'>;
 type MarkedPool = GivenPool &
   NamedPool & { readonly resizeMark: string | undefined; readonly list: PoolList | undefined };
 
-/** Returns the write of each drive. */
+/** Writes the mark to each drive, and returns one promise per drive. */
 export function markDrives(drives: readonly Drive[], pools: readonly NamedPool[]): Promise<void>[] {
   const first = pools.find(({ isAdded }) => isAdded);
   const text = pools.map((pool) => (pool === first ? `${RESIZE_TO} ` : '') + pool.commandLine).join(' ');
@@ -42,7 +44,7 @@ export function markDrives(drives: readonly Drive[], pools: readonly NamedPool[]
   );
 }
 
-/** A mark that stays is removed by a later start. */
+/** Ignores failures: the next start removes any mark that is left. */
 export async function unmarkDrives(drives: readonly Drive[]): Promise<void> {
   await Promise.allSettled(drives.map((drive) => drive.remove(SYSTEM_VOLUME, RESIZE_MARK)));
 }
@@ -50,20 +52,20 @@ export async function unmarkDrives(drives: readonly Drive[]): Promise<void> {
 export async function readMark(drives: readonly Drive[]): Promise<string | undefined> {
   const marks = await Promise.all(drives.map((drive) => orUndefined(drive.readFile(SYSTEM_VOLUME, RESIZE_MARK))));
   const texts = marks.flatMap((bytes) => (bytes === undefined ? [] : Buffer.from(bytes).toString()));
-  // The drives of a node that has left keep the earlier mark.
+  // Prefer the mark of a completed resize: the drives of a node that left before the end still have the earlier mark.
   return texts.find((text) => text.startsWith(FINISHED)) ?? texts[0];
 }
 
 const markOf = (pools: readonly MarkedPool[]): string | undefined =>
   pools.find(({ resizeMark }) => resizeMark !== undefined)?.resizeMark;
 
-/** According to the pool's own copy of the list; undefined if that does not name it. */
+/** True if the pool's own copy of the pool list calls it decommissioned; undefined if that list lacks the pool. */
 function isEmptied({ list, format }: MarkedPool): boolean | undefined {
   const entry = list?.pools.find(({ id }) => id !== undefined && id === format?.sets[0]?.[0]);
   return entry && entry.decommission?.isComplete === true;
 }
 
-/** How to start marked drives; undefined if there are none. */
+/** Tells the operator which arguments to start marked drives with; undefined if no drive has a mark. */
 export function resizeHint(pools: readonly MarkedPool[]): string | undefined {
   const mark = markOf(pools);
   if (newArgumentsIn(mark) !== undefined) return `start with "${newArgumentsIn(mark)}"`;
@@ -74,7 +76,7 @@ export function resizeHint(pools: readonly MarkedPool[]): string | undefined {
   return mark && `mount all drives, start with "${mark}", and run \`mts cluster resize\` for the next step`;
 }
 
-/** Why these arguments could hide objects, apart from pools that are known to be missing. */
+/** The error for arguments that could hide objects because of a resize. Missing pools are left to `checkPools`. */
 export function resizeRefusal(pools: readonly MarkedPool[], lists: readonly PoolList[]): UsageError | undefined {
   const added = pools.filter(({ isAdded }) => isAdded);
   const current = pools.filter(({ isAdded }) => !isAdded);
@@ -84,13 +86,15 @@ export function resizeRefusal(pools: readonly MarkedPool[], lists: readonly Pool
       `the drives of "${empty.commandLine}" are empty, but the drives before ${RESIZE_TO} must be the current ones`,
       `mount them, or correct the order; if the resize is complete, specify only the drives after ${RESIZE_TO}`,
     );
-  // A drive can keep its mark if it was offline while its pool was filled again, so the list overrules the mark.
+  // A drive that was offline while objects were moved back to its pool still has the mark of the earlier resize, so the
+  // pool list overrules the mark.
   const [finished] = (added.length > 0 ? [] : current).flatMap((pool) =>
     isEmptied(pool) === false ? [] : (finishedResize(pool.commandLine, pool.resizeMark) ?? []),
   );
   if (finished !== undefined) return finished;
   const mark = markOf(current);
-  // Only MinIO writes a list without IDs. Until the move starts, nothing keeps it from serving the new drives.
+  // Only MinIO writes a pool list without IDs. Such a list on the new drives means that MinIO was started on them
+  // alone, which is possible until objects begin to move.
   const served = added.find(
     ({ resizeMark, list }) => resizeMark !== undefined && list?.pools.every(({ id }) => id === undefined),
   );
@@ -102,7 +106,7 @@ export function resizeRefusal(pools: readonly MarkedPool[], lists: readonly Pool
     );
   if (mark === undefined || markOf(added.filter(({ format }) => format !== undefined)) !== undefined) return undefined;
   const hasList = lists.some((list) => list.pools.some(({ id }) => id !== undefined));
-  // As ordinary pools, both layouts would have the parity of the first.
+  // If `resize-to` is omitted, the two layouts become ordinary pools, and the second would get the parity of the first.
   const lacksSeparator = mark.replace(` ${RESIZE_TO}`, '') === current.map(({ commandLine }) => commandLine).join(' ');
   if (hasList && !lacksSeparator) return undefined;
   return new UsageError(

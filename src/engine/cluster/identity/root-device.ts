@@ -12,13 +12,13 @@ export interface PlanOptions {
   readonly allowRootDrive: boolean;
   /** MINIO_ROOTDRIVE_THRESHOLD_SIZE: a file system of at most this size counts as the root file system. */
   readonly rootThresholdBytes?: number | undefined;
-  /** Of the pool being planned, for advice. Default 0. */
+  /** The index of the pool being planned, for the command that an error suggests. Default 0. */
   readonly poolIndex?: number;
 }
 
 export interface VanishedMount {
   readonly problem: string;
-  /** How to format the drive where it is. */
+  /** Tells the operator how to format the drive although it looks like a missing mount. */
   readonly override: string;
 }
 

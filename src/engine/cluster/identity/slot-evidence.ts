@@ -13,7 +13,10 @@ import type { SlotPosition } from './pool-format.js';
 
 /** Maximum number of objects examined. */
 const OBJECTS_MAX = 1000;
-/** Metadata that MinIO updated in place indicates a wrong slot, so other objects must outvote it. */
+/**
+ * The number of objects that vote on the slot. One is not enough: metadata that MinIO updated in place can indicate a
+ * wrong slot.
+ */
 const VOTES_MAX = 32;
 
 export interface SlotEvidence extends SlotPosition {

@@ -114,7 +114,10 @@ function provenOrder(
   return orders.find((order) => owners.every((position, slot) => position === undefined || order[position] === slot));
 }
 
-/** Position of the drive that carries each slot's id; of two with the same id, the one at the slot's own position. */
+/**
+ * For each slot, the argument position of the drive that has the slot's ID. If two drives have the same ID, the drive
+ * whose position equals the slot is chosen.
+ */
 function slotOwners(
   answers: readonly FormatResponse[],
   format: PoolFormat,

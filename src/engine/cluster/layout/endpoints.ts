@@ -35,7 +35,7 @@ export interface PoolLayout {
   readonly drives: readonly DriveEndpoint[];
   /** Drives per erasure set; 1 only for a single drive. */
   readonly setSize: number;
-  /** It follows `resize-to`. */
+  /** True for a pool that follows `resize-to` in the arguments. */
   readonly isAdded?: boolean | undefined;
 }
 
@@ -103,7 +103,10 @@ function typedPools(args: readonly string[], wanted: number | undefined): TypedP
   return layoutPools(args, wanted);
 }
 
-/** One variable sets the set size of both layouts, so it is ignored for a layout that cannot have this size. */
+/**
+ * MINIO_ERASURE_SET_DRIVE_COUNT applies to both layouts of a resize, so it is ignored for a layout that cannot have
+ * sets of that size.
+ */
 function resizedPools(args: readonly string[], wanted: number | undefined): NamedLayout[] {
   const counts = args.map((argument) => (hasRange(argument) ? expandRanges(argument).labels.length : args.length));
   return layoutPools(args, counts.every((count) => count % (wanted ?? 1) === 0) ? wanted : undefined);
@@ -213,7 +216,7 @@ function checkTwice(args: readonly string[]): void {
 /** True for a directory in a drive's root that no server lists as a bucket or uses itself. */
 export const isHiddenName = (name: string): boolean => name.startsWith('.') && !name.endsWith('.sys');
 
-/** It suggests a name that none of the drives has. */
+/** Suggests a subdirectory for reusing a disk, with a name that none of the drives has. */
 const reuseHint = (drives: readonly DriveEndpoint[]): string => {
   const taken = new Set(drives.flatMap(({ path }) => path.split(/[\\/]/)));
   let name = '.mts';

@@ -11,7 +11,7 @@ import { locateNodes } from './node-addresses.js';
 const DRIVES_MAX = 1024;
 
 export interface ResizeArguments extends Readonly<Record<'from' | 'both' | 'to', NodeArguments>> {
-  /** Of `both`. */
+  /** The parsed layout of the arguments in `both`. */
   readonly layout: ClusterLayout;
   /** The wanted drives are those before `resize-to`. */
   readonly isReversed: boolean;
@@ -82,14 +82,17 @@ function checkWanted(wanted: readonly string[], { scheme }: ResizeOptions): void
   }
 }
 
-/** The name that these arguments have for this node, if any. */
+/** The `host:port` by which these arguments refer to this node, if they do. */
 async function ownNode(args: readonly string[], options: ResizeOptions): Promise<string | undefined> {
   const urls = new Map(expand(args.filter(isUrl)).map((drive) => [nodeOf(drive, options), parseDriveUrl(drive)]));
   const located = await Promise.allSettled([...urls.values()].map((url) => locateNodes([url], options)));
   return [...urls.keys()][located.findIndex(({ status }) => status === 'fulfilled')];
 }
 
-/** @param isOnAnyNode wanted paths also stand for a layout on one other node */
+/**
+ * True if both argument lists name the same drives in the same pools.
+ * @param isOnAnyNode plain paths are taken to be on the first node of `args`, instead of on this node
+ */
 function isSame(
   args: readonly string[],
   wanted: readonly string[],
@@ -106,7 +109,7 @@ function isSame(
   return poolsOf(args) === poolsOf(wanted);
 }
 
-/** Paths become URLs if the other layout has URLs. */
+/** The arguments with both layouts. If only one layout has URLs, the paths of the other are converted to URLs. */
 function joined(current: readonly string[], wanted: readonly string[], options: ResizeOptions): string[] {
   const origin = `${options.scheme}://${options.self}`;
   const path = wanted.find((argument) => !isUrl(argument));

@@ -7,7 +7,7 @@ interface SetSizeRequest {
   readonly driveCount: number;
   /** Length of the leftmost `{a...b}` of the argument; undefined for drives listed one by one. */
   readonly leftmostLength?: number | undefined;
-  /** MINIO_ERASURE_SET_DRIVE_COUNT; wins over symmetry. */
+  /** MINIO_ERASURE_SET_DRIVE_COUNT. If set, it is used even if the sets are then spread unevenly over the hosts. */
   readonly wanted?: number | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The tokens that writes require. The classes have private fields and leave this module only as types, so a token comes
- * either from a locker or from `unshared`.
+ * Every write requires a `Guard`, which shows that the caller holds a lock or needs none. The classes have private
+ * fields and are exported only as types, so a guard can come only from a locker or from `unshared`.
  */
 import { StorageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
@@ -42,12 +42,15 @@ export class Guard {
     return this.#grant.signal;
   }
 
-  /** Fails with write-quorum if the lock is lost. Reads the clock, so it is more reliable than the signal after a stall. */
+  /**
+   * Fails with write-quorum if the lock is lost. It reads the clock, so it notices a lease that expired while the
+   * process was stalled, before the timer that aborts `signal` has run.
+   */
   check(): void | Promise<void> {
     return this.#grant.check();
   }
 
-  /** The drive's changes outside a transaction. Each checks the lock first; calls that start together share a check. */
+  /** The drive's write calls that use no transaction. Each checks the lock first; simultaneous calls share a check. */
   on(drive: Drive): DriveChanges {
     const checked =
       (name: keyof DriveChanges) =>

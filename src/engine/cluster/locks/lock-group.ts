@@ -2,8 +2,8 @@
  * Distributed locks: a name is held while a quorum of the nodes responsible for it grants it. Requests of one node
  * first queue in its own process, so that at most one of them competes with those of other nodes.
  *
- * Grants are leases, which this side renews. It times a lease from sending the request, and the table from receiving
- * it, so a lock expires here, by a monotonic clock, before any table grants it to another owner.
+ * Grants are leases, which the requester renews. The requester times a lease from sending its request, and each node's
+ * lock table from receiving it. So the requester sees its lock expire before any table grants it to another owner.
  */
 import { pause, StorageError, type Clock, type Random } from '../../../shared/base/index.js';
 import { LocalLocker } from './local-locker.js';
@@ -25,19 +25,23 @@ export interface LockGroupOptions {
 /** Lease check interval. Leases are renewed every `RENEW_TICKS` ticks, which allows several attempts before expiry. */
 const TICK_MS = 500;
 const RENEW_TICKS = 4;
-/** A lock expires this much earlier here than elsewhere: longer than an already permitted change takes to arrive. */
+/**
+ * The holder treats a lock as expired this much earlier than the lock tables do, so that a write which has just passed
+ * the lock check reaches the drives before another owner can get the lock.
+ */
 const LEASE_MARGIN_MS = 1000;
 /** How long a quorum of nodes may be unresponsive before the request fails. */
 const SILENCE_MAX_MS = 2500;
 /**
- * The same limit if enough nodes respond but some have just started and do not know their earlier grants yet. They know
- * after one lease at most, and a cold start with one node missing should not fail requests.
+ * Replaces `SILENCE_MAX_MS` if enough nodes respond, but some have just started and cannot vote yet. They can vote
+ * after one lease period at most, and a cold start with one node missing should not fail requests.
  */
 const STARTING_MAX_MS = LOCK_LEASE_MS + 500;
 /** Maximum wait in the queue of the first responding node, after which the request queues again. */
 const QUEUE_MS = 5000;
 /**
- * Wait for the other nodes after the first one granted a name: only an owner that is releasing it can still hold it.
+ * How long to wait for the other nodes once the first node has granted a name. It is short, because any owner that
+ * still holds the name there is already releasing it.
  */
 const FOLLOW_MS = 500;
 const BACKOFF_MS = 100;
@@ -48,7 +52,9 @@ export class LockGroup implements Locker {
   readonly #holds = new Set<Hold>();
   /** Since when too few of these voters have granted or refused anything. */
   readonly #silentSince = new WeakMap<readonly LockVoter[], number>();
-  /** The voters that have had a report since they last connected, and need none while no lock is held. */
+  /**
+   * Voters that have been sent this node's locks since they last connected. They need no renewal while none is held.
+   */
   readonly #informed = new Set<LockVoter>();
   readonly #timer: NodeJS.Timeout;
   #lastNumber = 0;
@@ -182,7 +188,8 @@ export class LockGroup implements Locker {
         if (vote === 'granted') granted++;
         look();
         if (isCertain || vote !== 'starting') return;
-        // Another node has not responded yet. This one may finish starting before that one times out.
+        // This voter is still starting, and another has not responded. Ask this voter again, because it may become
+        // ready before the other times out.
         missing++;
         await pause(BACKOFF_MS, undefined);
         if (!isCertain) await ask(voter);
@@ -218,7 +225,10 @@ export class LockGroup implements Locker {
     for (const hold of this.#holds) this.#noteLoss(hold);
   }
 
-  /** A loss is final. Tables renew an expired claim if its name is free, but another owner may have held it meanwhile. */
+  /**
+   * Marks the lock as lost for good if its leases have expired. A table would renew an expired claim whose name is
+   * free, but another owner may have held the name in between.
+   */
   #noteLoss(hold: Hold): void {
     if (hold.onLost === undefined || hold.isLost || hold.isReleased || this.#isValid(hold)) return;
     hold.isLost = true;
@@ -243,7 +253,7 @@ export class LockGroup implements Locker {
       this.#informed.add(voter);
       for (const hold of holds) {
         if (hold.isReleased) continue;
-        // The new lease would hide that the previous ones have expired.
+        // Check for expiry first: the renewed lease would hide a gap in which the lock was not valid.
         this.#noteLoss(hold);
         if (gone.has(hold.claim.id)) hold.until.delete(voter);
         else hold.until.set(voter, askedMs + LOCK_LEASE_MS);

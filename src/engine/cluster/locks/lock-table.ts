@@ -11,7 +11,7 @@ import type { LockMode } from './locker.js';
 /** How long a grant lasts unless it is renewed: longer than detecting a dead peer takes, shorter than users wait. */
 export const LOCK_LEASE_MS = 9000;
 
-/** A refused writer retries within this time, or has given up. */
+/** How long a name stays reserved for a refused writer. A writer that has not retried by then has given up. */
 const KEPT_FOR_WRITER_MS = 2000;
 
 /** One process of one node: a restarted node is a different owner. */
@@ -38,7 +38,10 @@ export interface LockVoter {
   vote(owner: LockOwner, claim: LockClaim, waitMs: number): Promise<LockVote>;
   /** Releases a claim or cancels its wait. Not awaited: if the release is lost, the lease expires. */
   release(owner: LockOwner, claim: LockClaim): void;
-  /** Renews all locks of an owner and returns the IDs of claims lost to others. A starting table waits for one. */
+  /**
+   * Renews all locks of an owner and returns the IDs of claims that others have taken. A table that has just started
+   * learns its earlier grants from this call.
+   */
   renew(owner: LockOwner, claims: readonly LockClaim[]): Promise<readonly string[]>;
 }
 
@@ -150,7 +153,8 @@ export class LockTable implements LockVoter {
     const lost = claims.filter((claim) => {
       const state = this.#stateOf(claim.name);
       this.#dropExpired(state);
-      // An unknown claim is one that this table lost, unless another owner holds the name.
+      // A claim that this table does not know, for example after a restart, is granted again unless another owner holds
+      // the name.
       if (!state.grants.has(claim.id) && !isFree(state, claim)) return true;
       this.#grant(state, owner, claim);
       return false;

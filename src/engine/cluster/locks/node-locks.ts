@@ -14,7 +14,7 @@ const RELEASE_AGAIN_MS = 100;
 const CONTROL = { connectionKind: 'control' } as const;
 
 interface LockPayload {
-  /** The worker's number for it. */
+  /** The number by which the worker refers to the lock. */
   readonly number: number;
   readonly names: readonly string[];
   readonly mode: LockMode;
@@ -57,7 +57,7 @@ export class NodeLocker implements Locker {
         signal,
       });
     } catch (error) {
-      // It may have been granted just then.
+      // The node may have granted the lock just as the call failed.
       void release();
       if (signal?.aborted === true)
         throw new StorageError('aborted', `the request was canceled while waiting to lock ${names[0] ?? 'nothing'}`);

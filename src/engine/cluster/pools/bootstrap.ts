@@ -109,7 +109,7 @@ export async function openDeployment(options: OpenDeploymentOptions): Promise<Op
 const SILENT_MS = 3000;
 const CHANGED_MS = 2000;
 const REPEAT_MS = 30_000;
-/** Lets all nodes that start together see an error before the first of them exits. */
+/** The pauses between finding an error and exiting, so that all nodes that start together can report the error too. */
 const PAUSES_BEFORE_REFUSAL = 10;
 
 /** Plans every pool, retrying until the other nodes are ready, and logs what it is waiting for. */
@@ -136,8 +136,9 @@ async function planAll(pools: readonly PoolDrives[], options: OpenDeploymentOpti
 }
 
 /**
- * In a cluster, delays a UsageError until all nodes have had time to see it, and drops it if it no longer applies: the
- * first node may have been formatting. Nodes that have exited on the error in the meantime do not clear it.
+ * In a cluster, delays a UsageError until all nodes have had time to see it, and then checks again. The error is
+ * dropped if it no longer applies, for example because the first node was still formatting. It is kept if the only
+ * change is that other nodes have exited because of it.
  */
 async function withDelayedError({ waiting }: OpenDeploymentOptions, look: () => Promise<string[]>): Promise<string[]> {
   try {
@@ -185,7 +186,7 @@ async function checkKnownPools(
     list: copies[at],
   }));
   const refusal = resizeRefusal(given, lists);
-  // The drives of further nodes can make the pool list readable.
+  // Wait instead of failing: the pool list may become readable when more nodes come up.
   if (refusal !== undefined && waiting !== undefined && pools.some((pool) => pool.members().isPartial))
     return [refusal.message];
   if (refusal !== undefined) throw refusal;
@@ -195,8 +196,8 @@ async function checkKnownPools(
 }
 
 /**
- * Throws a UsageError if a drive of a new pool holds data of others. Each node checks its own drives, and the node that
- * formats checks all of them. Returns the conditions to wait for.
+ * Throws a UsageError if a drive of a new pool holds foreign data. Each node checks its own drives, and the node that
+ * formats checks all drives. Returns the conditions to wait for.
  */
 async function checkNewDrives(
   pools: readonly PoolDrives[],
@@ -212,7 +213,7 @@ async function checkNewDrives(
       // A new deployment may serve the objects of drives that have all lost format.json. An added pool must be empty.
       const set = { size: layout.setSize, witnesses: [], ...(deploymentId === undefined && { companions }) };
       try {
-        // The plan of a resize accepts hidden directories, which the new drive never reads.
+        // A resize may reuse a disk that has another drive in a hidden directory, because the new drive never reads it.
         const nested = ((await nestedDrives?.(endpoint)) ?? []).filter(
           ({ path }) => layout.isAdded !== true || !isHiddenName(basename(path)),
         );
@@ -225,7 +226,7 @@ async function checkNewDrives(
   return [];
 }
 
-/** Every copy of the list must agree, and none of these pools may be among the given ones. */
+/** The pools that are missing from the arguments and that every copy of the pool list calls decommissioned. */
 function emptiedPools(pools: readonly PoolDrives[]): PoolState[] {
   if (pools.some(({ layout }) => layout.isAdded === true)) return [];
   const entries = pools.flatMap(({ list }) => list?.pools ?? []);
@@ -236,7 +237,10 @@ function emptiedPools(pools: readonly PoolDrives[]): PoolState[] {
   return [...new Map(entries.filter(isEmptied).map((entry) => [entry.id, entry])).values()];
 }
 
-/** The new drives of a resize are marked before they are formatted. A layout that may start alone needs no marks. */
+/**
+ * Writes the resize mark (see resize-mark.ts) to the new drives of a resize before they are formatted. Without a
+ * resize, removes old marks, because the earlier checks have shown that these drives may start alone.
+ */
 async function updateMarks(
   pools: readonly PoolDrives[],
   { layouts, isReadOnly }: OpenDeploymentOptions,

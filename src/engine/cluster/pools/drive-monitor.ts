@@ -20,7 +20,7 @@ export class DriveMonitor {
   /** Endpoints of the drives last seen offline. */
   readonly #down = new Set<string>();
   #cancel: (() => void) | undefined;
-  /** The latest round, and one that has not begun. */
+  /** `#last` is the latest round of checks. `#next` is a round that is queued and has not begun. */
   #last = Promise.resolve();
   #next: Promise<void> | undefined;
   #isClosed = false;
@@ -36,7 +36,10 @@ export class DriveMonitor {
     this.#plan();
   }
 
-  /** Runs a round after the current one, which may already have missed the change in question. Never rejects. */
+  /**
+   * Checks all drives. If a round is running, starts another after it, because the running one may have missed the
+   * change that the caller knows of. Never rejects.
+   */
   check(): Promise<void> {
     this.#next ??= this.#last = this.#last.then(() => {
       this.#next = undefined;
@@ -65,7 +68,7 @@ export class DriveMonitor {
       } catch (error) {
         this.log.error('drive health check failed', { pool: pool.index + 1, error: String(error) });
       }
-      // Only these can have been replaced or come back just now.
+      // Check the drives that were or are offline again: `reconsider` may just have replaced or readmitted them.
       const doubtful = pool.drives.filter((drive) => !isUp(drive) || this.#down.has(drive.endpoint));
       await Promise.all(doubtful.map((drive) => withLimit(this.#look(drive), LOOK_MS_MAX)));
     }

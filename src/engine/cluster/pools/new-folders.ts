@@ -22,7 +22,10 @@ export class NewDirectories {
   }
 }
 
-/** Returns the topmost directory that it created. Parents stay open, because they can also lead to other users' drives. */
+/**
+ * Creates a drive's directory and returns the topmost directory that was created. Parents get the default permissions,
+ * because other users' drives may be below them too.
+ */
 export async function createDriveDirectory(path: string): Promise<string | undefined> {
   const parent = await mkdir(dirname(path), { recursive: true });
   const own = await mkdir(path, { recursive: true, mode: DRIVE_DIRECTORY_MODE });

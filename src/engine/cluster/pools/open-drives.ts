@@ -7,7 +7,7 @@ import type { DriveEndpoint } from '../layout/endpoints.js';
 import type { NodeAddress } from '../layout/node-addresses.js';
 
 export interface DriveAccess {
-  /** Opens a drive without an identity. A guest is a temporary instance beside the one that serves requests. */
+  /** Opens a drive without an ID. With `isGuest`, the instance is temporary, beside the one that serves requests. */
   readonly openDrive: (endpoint: DriveEndpoint, options: { readonly isGuest: boolean }) => Drive;
   /** In a cluster: false for a node that does not respond. */
   readonly isReachable?: (node: NodeAddress) => boolean;

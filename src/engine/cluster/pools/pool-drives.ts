@@ -20,7 +20,7 @@ import { waitingDrives, type WaitingDrive } from './waiting-drives.js';
 const FORMATTING_MS = 5000;
 
 export class PoolDrives {
-  /** As it was read before the start. */
+  /** The text of the drives' resize mark, as read before the pool was started. */
   resizeMark: string | undefined;
   /** The pool's copy of the pool list, as it was read before the start. */
   list: PoolList | undefined;
@@ -29,7 +29,7 @@ export class PoolDrives {
   readonly #slots: PoolSlots;
   readonly #named: NamedLayout;
   #plan: PoolPlan | undefined;
-  /** Those of the last attempt to plan the pool. */
+  /** The drives' format responses from the last attempt to plan the pool. */
   #responses: readonly FormatResponse[] = [];
   /** Directories created for new drives that are not formatted yet. */
   #made: readonly DriveEndpoint[] = [];
@@ -109,7 +109,10 @@ export class PoolDrives {
       : `the directories of the new drives do not exist yet: ${absent.map(({ name }) => name).join(', ')}`;
   }
 
-  /** True for a limited time if some drives are unformatted and the rest empty: the first node is still formatting. */
+  /**
+   * True if some drives are unformatted and the rest are empty, which means that the first node is still formatting.
+   * After `FORMATTING_MS` in that state it returns false.
+   */
   #isBeingFormatted(answers: readonly FormatResponse[]): boolean {
     const isYoung = answers.every(
       (answer) => answer.kind === 'unformatted' || (answer.kind === 'formatted' && answer.isEmpty),
@@ -162,7 +165,7 @@ export class PoolDrives {
     await Promise.allSettled(this.#made.map(async (endpoint) => this.context.removeFolder(endpoint)));
   }
 
-  /** Once the pool is started. */
+  /** Call it only after the pool has started. */
   setClasses(classes: StorageClasses): void {
     this.#slots.setClasses(classes);
   }

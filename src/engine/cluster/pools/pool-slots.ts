@@ -71,8 +71,8 @@ export class PoolSlots {
   }
 
   /**
-   * Reads the healing state of other nodes' drives, and of those whose state is unknown: data missing on a healing drive
-   * must prove nothing here.
+   * Reads the healing trackers of other nodes' drives, and of drives whose healing state is unknown. This node must
+   * know which drives are healing, or it would take an object's absence from such a drive as evidence of a deletion.
    */
   async refreshHealing(): Promise<void> {
     await Promise.all(
@@ -105,7 +105,7 @@ export class PoolSlots {
     });
   }
 
-  /** Puts every drive where its plan says. `isToHeal`: drives formatted now lack what the others have. */
+  /** Puts every drive where its plan says. With `isToHeal`, drives that are formatted now are marked for healing. */
   async apply(plans: readonly DrivePlan[], format: PoolFormat, isToHeal: boolean): Promise<void> {
     const before = this.#plans;
     // Vacate the slot before the drive gets another identity, so that requests for one drive never reach the other.
@@ -166,7 +166,8 @@ export class PoolSlots {
         done = {
           ...plan,
           condition: 'offline',
-          // An unmounted mount point is usually owned by root. Giving the server write access would fill it.
+          // The usual cause is an unmounted mount point, which root owns. Suggest mounting rather than granting write
+          // access, which would fill the root file system.
           remark:
             `drive ${plan.path} is empty and could not be formatted; check that its disk is mounted: ` +
             `${errorMessage(error)}`,
@@ -197,8 +198,8 @@ export class PoolSlots {
   }
 
   /**
-   * A read-only drive still serves reads, but a pool without a writable drive is a configuration error. Full drives are
-   * not: only a running server can delete objects from them.
+   * Throws if no drive of the pool is writable, which is a configuration error. Some read-only drives are accepted,
+   * because they still serve reads. So are full drives, because only a running server can delete objects from them.
    */
   async checkWritable(): Promise<void> {
     const usable = this.#plans.flatMap((plan, position) => {

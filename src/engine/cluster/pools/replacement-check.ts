@@ -8,12 +8,14 @@ import { isOwn, type DriveEndpoint, type PoolLayout } from '../layout/endpoints.
 import type { OpenDrives } from './open-drives.js';
 import type { PoolContext } from './pool-context.js';
 
-/** A comparison that finds no match reads thousands of files, so the drive monitor must not repeat it in each round. */
+/**
+ * How long a refusal is cached. Finding no match reads thousands of files, which is too costly for every drive check.
+ */
 const REPEAT_MS = 60_000;
 
 interface Refusal {
   readonly error: UnmatchedError;
-  /** The drive's buckets with their times, and the drives that it was compared with. */
+  /** The drive's buckets with their times, and the drives that it was compared with. A change ends the caching. */
   readonly inputs: string;
   readonly untilMs: number;
 }
@@ -27,7 +29,7 @@ export class ReplacementCheck {
     private readonly context: PoolContext,
   ) {}
 
-  /** Withdraws the formatting of each drive that may hold data of others. */
+  /** Returns the plans, with the formatting cancelled for each drive that may hold foreign data. */
   checked(plans: readonly DrivePlan[], format: PoolFormat): Promise<DrivePlan[]> {
     return Promise.all(
       plans.map(async (plan, position): Promise<DrivePlan> => {

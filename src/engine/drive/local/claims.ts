@@ -68,7 +68,7 @@ export class DriveClaims {
     throw inUse(drive, `process ${owner.process} on ${owner.host}`);
   }
 
-  /** Writes `OWNER_PATH` on a claimed drive that has its ID. A full or read-only drive goes without. */
+  /** Records this server in `OWNER_PATH` on a claimed, formatted drive. Failures, such as a full drive, are ignored. */
   async recordOwner(drive: Drive): Promise<void> {
     const held = this.#claims.get(drive.endpoint);
     if (held === undefined || held.isOwnerRecorded) return;

@@ -16,10 +16,13 @@ import type { DriveThread } from './thread-link.js';
 
 /** A drive whose disk is not identified within this time gets its own thread. */
 const STAT_TIMEOUT_MS = 1000;
-/** A single thread would stall on every blocking file call; one per core would take CPU from request handling. */
+/**
+ * The threads for one disk. A single one would stall on every blocking file call; one per core would take CPU from
+ * request handling.
+ */
 const threadsPerDisk = (processes: number): number =>
   Math.min(Math.max(2, Math.floor(availableParallelism() / 2 / processes)), THREADS_PER_DISK_MAX);
-/** More would mostly add to the memory and the wakeups of an idle server. */
+/** More threads would mostly add to the memory and the wakeups of an idle server. */
 const THREADS_PER_DISK_MAX = 4;
 /** The threads of libuv's pool that remain for DNS, zlib, crypto and other files, at most a quarter of it. */
 const POOL_RESERVE = 8;
@@ -51,7 +54,8 @@ export class DiskThreads {
 
   start(drive: ThreadData): DriveThread {
     const disk = this.disks.get(drive.root);
-    // If all drives are on one disk, there is no other to protect, and a sync in their threads would delay all reads.
+    // If all drives are on one disk, always give them a share of libuv's pool. There is no other disk that a hung sync
+    // could block, and syncing in the drives' own threads would delay all reads.
     const isOnlyDisk = disk !== undefined && new Set(this.disks.values()).size === 1;
     const data = { poolShare: Math.max(this.poolShare, isOnlyDisk ? 1 : 0), filesMax: this.filesMax, ...drive };
     if (disk === undefined) return new DriveThreads(1).start(data);

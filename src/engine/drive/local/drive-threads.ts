@@ -115,7 +115,7 @@ class SharedThread extends EventEmitter {
     try {
       worker = startThread(new URL('../thread/drive-thread.js', import.meta.url), YOUNG_HEAP_MB);
     } catch (error) {
-      // In the constructor, no drive listens yet.
+      // Report the failure later: this can run in the constructor, before any drive listens for errors.
       return queueMicrotask(() => this.#failed(toError(error)));
     }
     this.#worker = worker;

@@ -61,12 +61,12 @@ const RECORD_DEADLINE_MS = 5000;
 /** Bounds `#settled`, where transactions that are never settled stay in memory. */
 const SETTLED_MAX = 10_000;
 /**
- * Bulk deletes arrive by the hundred. Other calls wait in the thread behind those that are being staged, and each delete
- * marker has a file open meanwhile.
+ * Limits the deletes that are staged at once. Bulk deletes arrive by the hundred: other calls would wait behind all of
+ * them in the drive's thread, and each delete marker keeps a file open while it is staged.
  */
 const STAGING_DELETES_MAX = 32;
 
-/** With less free space, a small write that succeeds proves nothing about uploads. */
+/** A write is retried only with this much free space. With less, a small test file may fit although uploads do not. */
 const RETRY_FREE_BYTES = 4 * 1024 ** 2;
 const RETRY_PATH = 'tmp/.write-retry';
 
@@ -145,7 +145,9 @@ export class LocalDrive implements Drive {
     return refusesWrites === undefined ? info : { ...info, refusesWrites };
   }
 
-  /** Health checks take a failure of this call for an offline drive, so an overloaded process repeats the last result. */
+  /**
+   * If this process is overloaded, returns the last result, because health checks take a failure for an offline drive.
+   */
   async #readInfo(): Promise<DriveInfo> {
     try {
       return (this.#lastInfo = await this.#link.call('info', []));
@@ -155,7 +157,10 @@ export class LocalDrive implements Drive {
     }
   }
 
-  /** Only a write shows that a drive takes writes again, and requests avoid a drive that refuses them. */
+  /**
+   * Writes a test file to a drive that has refused writes. Requests avoid such a drive, so nothing else would show that
+   * it accepts writes again.
+   */
   async #retryWrite(): Promise<void> {
     if (this.#id === undefined) return;
     await this.writeFile(SYSTEM_VOLUME, RETRY_PATH, new Uint8Array(1))
@@ -242,7 +247,7 @@ export class LocalDrive implements Drive {
   ): Promise<StageResult> {
     const stage = (): Promise<StageResult> => this.#stage(transaction, volume, path, change, inPlaceOf);
     const isDelete = partsOf(change).every((one) => one.kind === 'remove' || one.entry.header.type === 'delete-marker');
-    // The wait comes before the change is ordered, because the thread must receive changes in that order.
+    // Wait for a slot before `stage` records the change's order, because the thread must receive changes in that order.
     return isDelete ? this.#stagingDeletes.run(stage) : stage();
   }
 
@@ -388,5 +393,5 @@ function startOwnThread(data: ThreadData): DriveThread {
   return new DriveThreads(1).start(data);
 }
 
-/** A sync that hangs in libuv's pool would take a thread from the other drives. */
+/** Starts a thread that syncs without libuv's pool, where a hung sync would take a thread from the other drives. */
 const startWithoutPool = (data: ThreadData): DriveThread => startOwnThread({ ...data, poolShare: 0 });

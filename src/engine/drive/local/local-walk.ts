@@ -28,7 +28,7 @@ export async function* walkBatches(
       if (batch.measured !== undefined) onMeasured?.(batch.measured);
       ahead = ahead > 0 ? ahead - batch.sizes.length : Infinity;
       next = isOpen && ahead > 0 ? link.call('nextWalk', [walk]) : undefined;
-      // A consumer that stops here never awaits it.
+      // Prevent an unhandled rejection: a consumer that stops at this batch never awaits the prefetched one.
       next?.catch(() => undefined);
       if (batch.sizes.length === 0 && (!isOpen || performance.now() - yieldedMs < PROGRESS_MS)) continue;
       yield batch.sizes.length === 0 ? [] : entriesOf(batch);

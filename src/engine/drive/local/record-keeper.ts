@@ -22,7 +22,9 @@ import {
 export interface RecordOptions {
   readonly clock: Clock;
   readonly log: Log;
-  /** Shared by a node's drives. It limits the threads that run when a scan ends on all of them at once. */
+  /**
+   * Limits concurrent saves across a node's drives. Each save starts a thread, and a scan ends on all drives at once.
+   */
   readonly saves: Slots;
 }
 
@@ -30,7 +32,10 @@ const SAVE_DELAY_MS = 1000;
 const RETRY_MS = 60_000;
 /** Beyond this many, the oldest unrepaired shard is forgotten, and counts again when it is found. */
 const UNREPAIRED_MAX = 1000;
-/** One hang times out every waiting call in every process, and one bad sector fails every read of its file. */
+/**
+ * Repeats of an event within this time count once. One hang times out every waiting call in every process, and one bad
+ * sector fails every read of its file.
+ */
 const REPEAT_MS = { timeout: 60_000, 'io-error': 3_600_000 } as const;
 const RECENT_MAX = 1000;
 
@@ -66,7 +71,7 @@ export class RecordKeeper {
     return { sinceMs, corruptShards, ioErrors, timeouts, lastErrorMs, lastDeepScanMs };
   }
 
-  /** A replacement gets the ID of the disk that it replaces, so only its new format.json tells them apart. */
+  /** Detects a replaced disk. The new disk gets the old one's ID, so only the time of its format.json differs. */
   observe({ formattedMs, deviceId }: DriveInfo): void {
     if (formattedMs === undefined) return;
     if (formattedMs !== this.#disk) {

@@ -1,8 +1,7 @@
 /**
- * Orders the changes that different servers stage on one drive. A server that is slow, or that resumes after a stall
- * unaware that it lost its lock, must not commit a change computed from an older state: only one of an object's staged
- * changes may become visible. A new change replaces it by naming it, so a call delayed by the network cannot replace a
- * change staged since.
+ * Orders the changes that different servers stage on one drive. Only one of an object's staged changes may become
+ * visible: a server that stalled and lost its lock must not commit a change that it computed from an older state. A new
+ * change must name the staged change that it replaces, so a call that the network delayed cannot replace a newer one.
  *
  * Also tracks abandoned transactions for which the drive's thread still holds state.
  */
@@ -33,7 +32,7 @@ export class StagedOrder {
   /** Returns the transaction that blocks this one; undefined if this one may now become visible. */
   stage(transaction: string, volume: string, path: string, inPlaceOf?: string): string | undefined {
     const object = `${volume}/${path}`;
-    // Recorded in either case: its server may disconnect before it settles what it wrote.
+    // Record the transaction even if it is blocked: its server may disconnect without settling what it wrote.
     this.#staged.set(transaction, { object, touchedMs: performance.now(), isCommitted: false });
     const next = this.#next.get(object);
     if (
@@ -55,7 +54,7 @@ export class StagedOrder {
   /** Throws drive-timeout if another change of the object was staged since. */
   commit(transaction: string): void {
     const staged = this.#staged.get(transaction);
-    // Staged before the drive was opened: the caller that commits it holds the object's lock.
+    // The transaction was staged before this process opened the drive. The caller holds the object's lock, so allow it.
     if (staged === undefined) return;
     staged.touchedMs = performance.now();
     if (this.#next.get(staged.object) === transaction) {
@@ -85,8 +84,8 @@ export class StagedOrder {
   }
 
   /**
-   * Transactions that failed to commit or settle, and staged ones idle for `idleMs`, whose server is gone. Unstaged
-   * part files have no time limit here: their duration depends on the client.
+   * Transactions that failed to commit or settle, and staged ones that have been idle for `idleMs`, whose server is
+   * presumed gone. Transactions that are still writing part files never time out here, because a client may be slow.
    */
   abandoned(idleMs = Infinity): string[] {
     const limitMs = performance.now() - idleMs;

@@ -38,7 +38,9 @@ const DEFERRED_MS = 100;
 /** The part of a worker thread that a drive depends on. */
 export interface DriveThread {
   on(event: 'message', listener: (batch: ResponseBatch) => void): unknown;
-  /** A thread that cannot start for a shortage does not exit. It is started again, and takes no batch until then. */
+  /**
+   * The thread could not start for lack of descriptors or threads. It is started again, and takes no batch until then.
+   */
   on(event: 'error', listener: (error: Error) => void): unknown;
   on(event: 'exit', listener: () => void): unknown;
   /** Calls `write` for the batch to send at the end of this turn of the event loop. */

@@ -24,7 +24,10 @@ export interface WorkerFilesOptions {
 export class WorkerFiles {
   readonly #link: ThreadLink;
   #lastNumber = 0;
-  /** How many more readers may hold their part file open. A worker stages nothing, so they get that share. */
+  /**
+   * How many more readers may keep their part file open. They use the descriptors that a drive's owner needs for
+   * staging, which a request worker never does.
+   */
   #holdableCount: number;
 
   constructor(

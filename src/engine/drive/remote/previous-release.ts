@@ -18,7 +18,7 @@ export async function removeFilesOneByOne(
   await Promise.all(names.map((name) => drive.remove(volume, `${directory}/${name}`).catch(ignoreMissing)));
 }
 
-/** Any folder may hold the wanted uploads. */
+/** Returns every upload folder, because a listing does not show which keys a folder belongs to. */
 export async function findUploadsByListing(drive: Drive): Promise<UploadFolders> {
   const names = (await drive.listDir(SYSTEM_VOLUME, MULTIPART_FOLDER).catch(ignoreMissing)) ?? [];
   return { folders: names.flatMap((name) => (name.endsWith('/') ? [{ name: name.slice(0, -1) }] : [])) };

@@ -43,7 +43,7 @@ export type StatefulResponse = readonly [state: DriveState, value: unknown];
 /** Limit on shard data per message, which the receiver buffers in full. */
 export const SHARD_BYTES_MAX = 16 * 1024 * 1024;
 
-/** A part file being written; the position shows the other side that nothing before is missing. */
+/** Identifies a part file being written. The position lets the drive's owner check that no earlier write is missing. */
 export type PartPayload = readonly [
   ...DriveAddress,
   writer: number,

@@ -14,9 +14,12 @@ export interface RemoteCalls {
   wroteOn(transaction: string, connection: number): void;
 }
 
-/** Short, because the data directory can be removed until it is open. */
+/**
+ * How long the call that opens a data directory may be deferred. It is short, because an overwrite can remove the
+ * directory until it is open.
+ */
 const OPEN_DEFER_MS = 20;
-/** No request waits for the closing of a data directory, so it can share the record of a later message. */
+/** No request waits for a data directory to be closed, so that call can wait this long to be sent with another. */
 const CLOSE_DEFER_MS = 100;
 
 let lastNumber = 0;
@@ -109,7 +112,7 @@ function portionsOf(buffers: readonly Uint8Array[]): Uint8Array[][] {
 interface OpenUrgency {
   /** Nobody waits for `opened`, so the response may be deferred. */
   readonly isUnawaited: boolean;
-  /** So may the call. */
+  /** The call that opens the directory may be deferred too. */
   readonly isDeferrable: boolean;
 }
 
@@ -151,7 +154,10 @@ export class RemoteDataReader implements DataReader {
     await this.#outcomeOf(Promise.all(reads));
   }
 
-  /** The owner's drive thread verifies the frames, which relieves this event loop, and the connection protects them. */
+  /**
+   * The owner's drive thread verifies the frames, which spares this event loop. The connection detects changes in
+   * transit.
+   */
   async readFrames(partNumber: number, offset: number, pieces: readonly Uint8Array[]): Promise<void> {
     if (this.#isClosed) throw closed();
     const targets = new FrameTargets(pieces);

@@ -359,7 +359,7 @@ export class RemoteDrive implements Drive {
 /** Cleanup calls. A closed drive still makes them, or part files would remain on the owner's drive. */
 const CLEANUP_CALLS: ReadonlySet<CallName> = new Set<CallName>(['abortPart', 'settle', 'closeData']);
 
-/** Their responses can be deferred, so their duration says nothing about the drive. */
+/** Calls whose responses can be deferred, so that their duration says nothing about the drive. */
 const UNTIMED_CALLS: ReadonlySet<CallName> = new Set<CallName>(['openData', 'closeData']);
 
 /** States that an error implies before the owner's next report. */
@@ -385,7 +385,7 @@ function ifUnsupported<T>(call: Promise<T>, instead: () => Promise<T>): Promise<
   });
 }
 
-/** Half a surrogate pair would arrive as another name. */
+/** Rejects text with a lone surrogate, which UTF-8 encoding would turn into a different name. */
 function checkUnicode(text: string): void {
   if (/\p{Surrogate}/u.test(text))
     throw new StorageError(

@@ -30,8 +30,8 @@ export interface ServedDrives {
   /** This node's drive at a path, once it has one. */
   find(path: string): Drive | undefined;
   /**
-   * Opens the drive's directory again without an ID, to inspect what is mounted there. Used for callers that know no
-   * ID, when the drive has one that the disk does not carry.
+   * Opens the drive's directory again without an ID, to inspect what is mounted there. It serves callers that send no
+   * ID while the disk at that path is not the one that this node's drive instance expects.
    */
   openUnattached(path: string): Drive;
 }
@@ -153,7 +153,8 @@ class DriveHost {
     const drive = this.drives.find(path);
     if (drive === undefined)
       throw new StorageError('drive-not-found', `drive ${path} is not in use on this node`, { drive: path });
-    // The caller reached quorum first; this node's own quorum will agree or report the mismatch.
+    // The calling node has read a quorum of formats before this node did. Accept its ID; this node's own startup will
+    // confirm it or report the mismatch.
     if (drive.id === undefined && id !== null) drive.attach(id);
     if (drive.id !== (id ?? undefined))
       throw new StorageError(
@@ -206,7 +207,7 @@ class DriveHost {
     return withState(drive, async () => drive.reserveData?.(transaction, dataDir));
   }
 
-  /** The caller passed this transaction on for a writer that has disconnected. */
+  /** Leaves a staged transaction to recovery. The caller had forwarded it for a writer that has since disconnected. */
   abandon({ payload, caller }: IncomingCall): void {
     const [path, id, transaction] = payload as readonly [...DriveAddress, string];
     const drive = this.owned([path, id]);
@@ -247,7 +248,7 @@ class DriveHost {
     this.#session(caller).readers.set(number, {
       drive,
       reader: drive.openData(volume, directory, dataDir, onlyPart ?? undefined),
-      // Until 2021, MinIO stored even small documents with secret keys in part files.
+      // System objects can hold secret keys, and until 2021 MinIO stored even small ones in part files.
       isSecret: volume === SYSTEM_VOLUME,
     });
     return isUnawaited === true ? new DeferrableResponse([drive.state, null]) : [drive.state, null];
@@ -288,7 +289,7 @@ class DriveHost {
     const session: Session = { unstaged: new Map(), staged: new Map(), writers: new Map(), readers: new Map() };
     this.#sessions.set(caller, session);
     const end = (): void => {
-      // What is not staged by now never will be: its writer stages on this connection or not at all.
+      // Discard the part files that are not staged yet. A writer can stage them only on the connection that wrote them.
       const aborts = [...session.writers.values()].map((file) => file.abort());
       const drop = async (): Promise<void> => {
         await Promise.allSettled(aborts);

@@ -42,7 +42,8 @@ export class Responder {
 
   receive({ requests, buffers }: RequestBatch): void {
     const running = requests.map((request) => this.#handle(request, buffers));
-    // They outlive a sync, so only a full collection would free them, which V8 starts at 64 MB in each thread.
+    // Large buffers are freed explicitly. They live until a sync ends, so only a full garbage collection would free
+    // them, and V8 starts one only after 64 MB have accumulated in a thread.
     const large = buffers.filter(({ byteLength }) => byteLength >= LARGE_BUFFER_BYTES);
     if (large.length > 0)
       void Promise.all(running.filter((call) => call !== undefined)).then(() => {

@@ -27,7 +27,7 @@ import { INDEX_PIECE_BYTES, indexLength } from './walk/walk.js';
 
 /** A call reads folders for this long; other calls wait no longer for it. */
 const SLICE_MS = 5;
-/** Fewer names are read again by each search, which costs less than an inotify watch. */
+/** With fewer folders than this, each search lists them again, which costs less than an inotify watch. */
 const WATCHED_MIN = 256;
 /** The index is dropped once its changes outnumber its folders by this many, because nobody is searching. */
 const UNREAD_CHANGES_MAX = 10_000;
@@ -35,7 +35,7 @@ const UNREAD_CHANGES_MAX = 10_000;
 interface Folder {
   /** `bucket/key`, if a record has it. */
   readonly target?: string;
-  /** The start of the newest upload whose record does not have it. */
+  /** The start time of the folder's newest upload that does not record its key. */
   readonly newestUnnamedMs?: number;
   /** True if a record is unreadable, so that the folder may be of any key. */
   readonly isDamaged?: boolean;
@@ -47,7 +47,7 @@ export class UploadIndex {
   readonly #folders = new Map<string, Folder>();
   /** Folders that must be read before a search can end. */
   readonly #changed = new Set<string>();
-  /** Of the multipart directory; undefined while nothing is indexed. */
+  /** Identifies the multipart directory that was indexed; undefined while nothing is indexed. */
   #identity: string | undefined;
   #watch: DirectoryWatch | undefined;
   /** False if other programs may have added or removed folders unnoticed. */

@@ -34,7 +34,7 @@ import { sortKeyParts } from './walk/key-parts.js';
 /** An S3 bucket name has at least three characters; shorter names and other characters (`lost+found`) are excluded. */
 const BUCKET_LIKE = /^[a-z0-9][a-z0-9._-]{2,}$/i;
 
-/** Every write begins in the work area. Unlike a failed write, this check also covers a drive that gets no requests. */
+/** Checks write access to the work area, where every write begins. This also finds problems on a drive that is idle. */
 function writeAccess(workArea: string): Pick<DriveInfo, 'refusesWrites'> {
   try {
     accessSync(workArea, constants.W_OK);
@@ -78,7 +78,9 @@ export class Volumes {
     });
   }
 
-  /** A new bucket needs its directory in a full pool too. */
+  /**
+   * Creates a volume. It may use the space of spare files, because a new bucket needs a directory in a full pool too.
+   */
   async make(volume: string, spares: SpareFiles): Promise<void> {
     const { root } = this;
     root.check();

@@ -1,4 +1,4 @@
-/** The descriptors that a drive's thread keeps open for speed. Without one, each use has a slower way. */
+/** Counts the file descriptors that a drive's thread may keep open for speed. Callers fall back to a slower method. */
 export class SpareDescriptors {
   #free: number;
 
@@ -17,7 +17,9 @@ export class SpareDescriptors {
   }
 }
 
-/** Divides the descriptors of a drive. Part files that are being written are charged to their uploads instead. */
+/**
+ * Divides a drive's file descriptors among their uses. Part files being written count against their uploads instead.
+ */
 export function divideDescriptors(filesMax: number): Record<'reads' | 'syncs' | 'spare', number> {
   const part = (share: number): number => Math.max(1, Math.floor(filesMax * share));
   return { reads: part(0.3), syncs: part(0.2), spare: part(0.5) };

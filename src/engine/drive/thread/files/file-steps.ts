@@ -37,7 +37,7 @@ export async function createDurable(path: string, bytes: Uint8Array, syncs: Sync
 export async function syncAndClose(fd: number, syncs: Syncs): Promise<void> {
   const canWait = syncs.descriptors.tryTake();
   try {
-    // Blocking the thread keeps it from opening the files of further calls.
+    // Without a spare descriptor, sync in this thread. That blocks further calls, which would open even more files.
     if (canWait) await syncs.data(fd);
     else fdatasyncSync(fd);
   } finally {

@@ -24,7 +24,10 @@ export function makeFolder(directory: string, volumeDirectory: string): void {
   }
 }
 
-/** Some file systems, such as exFAT through FUSE, report a forbidden character as ENOENT instead of EINVAL. */
+/**
+ * Creates a directory whose parent exists. Some file systems, such as exFAT through FUSE, report a forbidden character
+ * in its name as ENOENT instead of EINVAL.
+ */
 function makeInParent(directory: string): void {
   try {
     mkdirSync(directory, DRIVE_DIRECTORY_MODE);
@@ -55,7 +58,8 @@ export function removeEmptyFolder(directory: string): void {
 export function pruneDirectories(root: DriveRoot, directory: string, volumeDirectory: string): string {
   let path = directory;
   for (; path.length > volumeDirectory.length; path = dirname(path)) {
-    // Most parents hold other objects, and an error costs more than a stat.
+    // Check before trying to remove a parent: most parents hold other objects, and a failed rmdir costs more than a
+    // stat.
     if (path !== directory && hasSubdirectories(root, path)) break;
     try {
       rmdirSync(path);

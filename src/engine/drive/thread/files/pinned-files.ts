@@ -1,8 +1,7 @@
 /**
- * The kernel frees a removed file's blocks when its last reference ends, normally inside `unlink` or `rmdir`. On ext4
- * without a journal that waits for the device (for a discard, if it is mounted so), and with it all requests of the
- * drive's thread. Holding the file open moves the wait to `close`, which runs on libuv's pool, in parallel with
- * the sync.
+ * Keeps ("pins") files open while they are removed. The kernel frees a file's blocks when its last reference ends,
+ * normally inside `unlink` or `rmdir`. On ext4 without a journal, that waits for the device and would block all
+ * requests of the drive's thread. For an open file the wait happens in `close`, which runs on libuv's pool.
  */
 import { openSync } from 'node:fs';
 
@@ -21,8 +20,8 @@ export class PinnedFiles {
   ) {}
 
   /**
-   * Runs `remove`, which removes these files and empty directories before it first waits. Resolves when it has ended and
-   * their space is free.
+   * Keeps `paths` open while `remove` runs. `remove` must unlink these files and empty directories before its first
+   * `await`. Resolves when it has ended and their space is free.
    */
   async during(paths: readonly string[], remove: () => Promise<void>): Promise<void> {
     const isNeeded = this.root.fileSystem.freesSynchronously === true;

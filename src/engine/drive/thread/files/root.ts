@@ -35,10 +35,13 @@ export class DriveRoot {
   #id: string | undefined;
   /** The drive may hold xl.json objects, tried if xl.meta is missing. Assumed for a drive without an identity. */
   holdsOldObjects = true;
-  /** The xl.meta that represents an empty directory as a key; undefined if such directories are not keys here. */
+  /**
+   * Old MinIO releases stored the key `dir/` as an empty directory. This is the xl.meta to report for such a key;
+   * undefined if this drive has no such keys.
+   */
   oldDirectory: Uint8Array | undefined;
   #identity: Identity = { state: 'online' };
-  /** Of the format.json that was last read and accepted. */
+  /** The stats of the format.json that was last read and accepted. */
   #formatStats: Stats | undefined;
   /** Detected on first use, and again whenever another disk may have been mounted. */
   #mount: Mount | undefined;
@@ -95,17 +98,19 @@ export class DriveRoot {
     this.#mount = undefined;
   }
 
-  /** Throws volume-not-found if the file system takes the name for that of another volume. */
+  /**
+   * The directory of a volume. Throws if the file system confuses its name with another, such as `Logs` with `logs`.
+   */
   folderOf(volume: string): string {
     return this.#exactly(checkName(volume), 'file-not-found');
   }
 
-  /** The path of something to read or remove. Throws file-not-found if the file system takes it for another. */
+  /** The path of a file to read or remove. Throws file-not-found if only another spelling of it exists. */
   resolve(volume: string, path: string): string {
     return this.#exactly(`${checkName(volume)}/${checkPath(path)}`, 'file-not-found');
   }
 
-  /** The path of something to write. Throws file-name-invalid if the file system takes it for another. */
+  /** The path of a file to write. Throws file-name-invalid if it would lead to a file with another spelling. */
   resolveForWriting(volume: string, path: string): string {
     return this.#exactly(`${checkName(volume)}/${checkPath(path)}`, 'file-name-invalid');
   }
@@ -180,7 +185,7 @@ export class DriveRoot {
     }
   }
 
-  /** Runs file calls below a volume; ENOENT and ENOTDIR become the right one of the three "not found". */
+  /** Runs file calls below a volume. ENOENT and ENOTDIR become file-not-found, volume-not-found or drive-not-found. */
   inVolume<T>(volume: string, action: string, calls: () => T): T {
     try {
       return calls();
@@ -301,13 +306,13 @@ function isSameFile(now: Stats, before: Stats | undefined): boolean {
 
 interface FoundIdentity {
   readonly driveId: string;
-  /** The drive table lists the ID, and a 2025 release blanked the drive's own: its contents determine its slot. */
+  /** True if the drive's own ID is blank, as a MinIO release of 2025 left it, and its drive table lists `id`. */
   isBlankFor(id: string): boolean;
   /** Its sets were created before 2021 and may hold xl.json objects. */
   readonly isOld: boolean;
   /**
-   * The drives of the only set, if a release from 2018 on created it: those listed empty directories as keys. With
-   * several sets, such a key is in a different set than today.
+   * The drive IDs of the pool's only set, if the pool is from the MinIO releases (2018 on) that stored `dir/` keys as
+   * empty directories. Undefined with several sets, where today's hash would look for such a key in another set.
    */
   readonly oldSet: readonly unknown[] | undefined;
 }

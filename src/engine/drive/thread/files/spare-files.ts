@@ -18,17 +18,22 @@ const COUNT = 32;
 const CONTENT = Buffer.alloc(16 * 1024, 'spare ');
 
 /**
- * How many files each use must leave to the more important ones. Delete markers and new system objects do not return
- * all that they take, and must never prevent the removals that free space.
+ * How many spare files each kind of change must leave for more important kinds. Delete markers and new system objects
+ * use up space for good, so they must never take the files that removals need to free space.
  */
 const KEPT_FILES = { removal: 0, 'system-update': 6, 'delete-marker': 12, 'system-creation': 20 } as const;
 
 export type SpareUse = keyof typeof KEPT_FILES;
 
-/** What a decommission, a rebalance or another job creates, and what a site records before it deletes. */
+/**
+ * System objects that may be created on a full drive: the state of a decommission, a rebalance or another job, and the
+ * records that site replication writes before it deletes something.
+ */
 const SYSTEM_STATE = /^(pool\.bin$|rebalance\.bin$|mts\/|config\/site-replication\/)/;
 
-/** Undefined for a change that fails on a full drive. */
+/**
+ * The kind of a change, for `KEPT_FILES`. Undefined if the change may not use a spare file, and fails on a full drive.
+ */
 export function spareUseOf(volume: string, path: string, change: VersionChange, isNew: boolean): SpareUse | undefined {
   if (change.kind === 'several') {
     const uses = new Set(change.changes.map((one) => spareUseOf(volume, path, one, isNew)));
@@ -37,7 +42,8 @@ export function spareUseOf(volume: string, path: string, change: VersionChange, 
   }
   if (change.kind === 'remove') return 'removal';
   if (change.entry.header.type === 'delete-marker') return isNew ? undefined : 'delete-marker';
-  // The mark lets an overwrite go to another pool. Like a delete marker, it makes the xl.meta a little longer.
+  // Marking a version as superseded lets its overwrite go to another pool that has space. Like a delete marker, the
+  // mark makes the xl.meta only a little longer.
   if (!isNew && hasSupersededMark(change.entry) && mayBeSuperseded(decodeVersion(change.entry))) return 'delete-marker';
   if (volume !== SYSTEM_VOLUME || change.inline === undefined) return undefined;
   if (!isNew) return 'system-update';
@@ -50,12 +56,12 @@ export class SpareFiles {
 
   constructor(private readonly root: DriveRoot) {}
 
-  /** Another disk may have been mounted. */
+  /** Forgets which spare files exist. Call it when another disk may have been mounted. */
   reset(): void {
     this.#supply = 'unknown';
   }
 
-  /** Completes the files as space allows. Called before a write can take that space; costs nothing if none is short. */
+  /** Creates the missing spare files as space allows. Call it before a write can take that space. */
   fill(): void {
     if (this.#supply === 'complete') return;
     this.#supply = 'complete';

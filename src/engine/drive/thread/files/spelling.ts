@@ -11,7 +11,7 @@ import { isErrno } from '../../failures.js';
 import { hasSettled } from '../walk/settled.js';
 
 const NON_ASCII = /[^\0-\x7f]/;
-/** Names of the directories read last. */
+/** Limits the cache of the names in recently read directories. */
 const CACHED_BYTES_MAX = 16 * 1024 * 1024;
 const ENTRY_BYTES = 64;
 
@@ -32,14 +32,15 @@ export class Spelling {
     private readonly showsChanges: (stats: BigIntStats) => boolean,
   ) {}
 
-  /** Another file system may be mounted now. */
+  /** Forgets what was detected. Call it when another file system may have been mounted. */
   reset(): void {
     if (this.#isAlwaysChecked === false) this.#isAlwaysChecked = undefined;
   }
 
   /**
-   * The leading part of a path below the root that leads to an entry of another name; undefined if all that exists of it
-   * is spelt exactly. Costs no file call for an ASCII path on a case-sensitive drive. Throws what the file system throws.
+   * The leading part of `path` that the file system resolves to an entry with another spelling, such as `Logs` if
+   * `logs` exists. Undefined if there is no such conflict. Needs no file call for an ASCII path on a case-sensitive
+   * drive. Throws what the file system throws.
    */
   conflictIn(path: string): string | undefined {
     if (!this.mayConflict(path)) return undefined;

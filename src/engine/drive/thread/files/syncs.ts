@@ -11,7 +11,10 @@ import { isErrno } from '../../failures.js';
 import { divideDescriptors, SpareDescriptors } from './descriptors.js';
 import type { DriveRoot } from './root.js';
 
-/** The limit for a drive with a larger share, and for one that a command opens without a server. */
+/**
+ * The most concurrent calls, even if the drive's share of libuv's pool is larger or a command opens it without a
+ * server.
+ */
 const RUNNING_MAX = 16;
 
 type Done = (error: Error | null, writtenBytes?: number) => void;
@@ -31,7 +34,7 @@ const IN_POOL: DeviceCalls = {
   writev: (fd, buffers, position, done) => writev(fd, buffers, position, done),
 };
 
-/** For a drive without a share. */
+/** Runs the calls in the drive's own thread, for a drive that has no share of libuv's pool. */
 const IN_THREAD: DeviceCalls = {
   close: (fd, done) => blocking(() => closeSync(fd), done),
   fdatasync: (fd, done) => blocking(() => fdatasyncSync(fd), done),
@@ -53,7 +56,7 @@ function blocking(call: () => number | void, done: Done): void {
 }
 
 export class Syncs {
-  /** For files that stay open only so that their calls can run here, and not in the drive's thread. */
+  /** Limits the files that stay open while their sync or close waits in libuv's pool. */
   readonly descriptors: SpareDescriptors;
   readonly #calls: DeviceCalls;
   readonly #runningMax: number;
@@ -73,7 +76,7 @@ export class Syncs {
     this.#runningMax = Math.min(Math.max(poolShare, 1), RUNNING_MAX, syncs);
   }
 
-  /** Contents of an open file. */
+  /** Syncs the contents of an open file. */
   data(fd: number): Promise<void> {
     return this.#run((done) => this.#calls.fdatasync(fd, done));
   }

@@ -75,12 +75,15 @@ export class WorkArea {
     }
   }
 
-  /** MinIO moves `tmp` away when it starts, and a new drive has none; an empty mount point has none either. */
+  /**
+   * Creates `.minio.sys/tmp`. It is missing on a new drive, after MinIO has moved it away at its start, and on an empty
+   * mount point.
+   */
   #makeTmp(): void {
     this.root.check();
     for (const path of [dirname(this.root.tmp), this.root.tmp]) {
       try {
-        // Without it nothing can be deleted.
+        // Even deletions need this directory, so it may use the space of spare files.
         this.spares.withSpace('removal', () => mkdirSync(path, DRIVE_DIRECTORY_MODE));
       } catch (error) {
         if (!isErrno(error, 'EEXIST')) throw error;

@@ -10,7 +10,7 @@ import { removeEmptyFolder } from '../files/object-folder.js';
 import type { DriveRoot } from '../files/root.js';
 import { DIRECTORY_SUFFIX } from '../walk/key-parts.js';
 
-/** Removals and writes leave directories empty for a moment, or until crash recovery cleans up. */
+/** An empty directory counts as a key only after this time, because writes, removals and crashes leave some briefly. */
 const SETTLED_MS = 60 * 60_000;
 
 /** The xl.meta of the key stored as `dir__XLDIR__`, if only an empty `dir` exists; otherwise undefined. */

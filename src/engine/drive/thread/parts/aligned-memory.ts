@@ -3,11 +3,11 @@ import { IdleRelease, ResizableBuffer } from '../../../../shared/base/index.js';
 
 /** Large enough for the full speed of a drive, small enough for many clients at once. */
 const CHUNK_BYTES = 512 * 1024;
-/** As much as clients send at once to a busy disk. */
+/** About as much data as clients send to a busy disk at once. */
 const CHUNKS_MAX = 24;
-/** Beyond this, each file makes do with one chunk. */
+/** With this many chunks in use, a file that has a chunk gets no second one. */
 const SPARE_BELOW = 20;
-/** Short, because downloads that follow cannot reuse these pages. */
+/** Idle memory is released after this time. It is short, because downloads cannot reuse these pages. */
 const IDLE_MS = 3000;
 /** A file that has waited this long for its client loses its chunk to a new file, and uses the page cache. */
 const PAUSED_MS = 250;
@@ -16,7 +16,10 @@ export class AlignedMemory {
   readonly #free: Uint8Array[] = [];
   #memory: ResizableBuffer | undefined;
   #count = 0;
-  /** The functions that make waiting files return their chunks, with the start of each wait; the longest is first. */
+  /**
+   * For each file that waits for its client: the function that returns its chunk, and when the wait began. Oldest
+   * first.
+   */
   readonly #waiting = new Map<() => void, number>();
   readonly #idle = new IdleRelease(
     () => this.#free.length < this.#count,

@@ -95,7 +95,10 @@ export class DataReaders {
     }
   }
 
-  /** Checks the drive's identity: the same file name on another disk is another shard, undetectable by content. */
+  /**
+   * Opens a part file and checks the drive's ID. A swapped disk has another shard under the same name, with valid
+   * hashes.
+   */
   #openPart(reader: Reader, partNumber: number): number {
     const [oldest] = reader.files;
     if (oldest !== undefined && reader.files.size >= OPEN_FILES_MAX) this.#closeFile(reader, ...oldest);
@@ -107,7 +110,7 @@ export class DataReaders {
     const fd = openSync(partFileOf(reader.folder, partNumber), 'r');
     try {
       this.root.checkIs(reader.driveId);
-      // Healing can have put another shard in the file's place, which its hashes would not reveal.
+      // While the file was closed, healing may have replaced it with another shard, whose hashes would also be valid.
       const identity = reader.closed?.get(partNumber);
       if (identity !== undefined && identity !== identityOf(fd)) {
         const message = `part.${partNumber} in ${reader.folder} was replaced while it was being read`;
@@ -188,13 +191,15 @@ export class DataReaders {
   }
 }
 
-/** It leaves out the inode number, which some file systems do not keep while a file is closed. */
+/**
+ * Identifies an open file. The inode number is not used, because some file systems change it while a file is closed.
+ */
 function identityOf(fd: number): string {
   try {
     const { size, mtimeMs } = fstatSync(fd);
     return `${size} ${mtimeMs}`;
   } catch {
-    // The failure belongs to this file's reader, and not to the one that needs its descriptor.
+    // Do not throw: the caller is another reader, which only needs this file's descriptor.
     return 'unknown';
   }
 }

@@ -17,7 +17,7 @@ function closeQuietly(fd: number): void {
   try {
     closeSync(fd);
   } catch {
-    // The descriptor is released anyway, and only the sync decides whether the data counts.
+    // The descriptor is released even if `close` fails, and write errors are reported by the sync.
   }
 }
 
@@ -60,7 +60,10 @@ export class PartFile {
     return this.#inTurn(() => this.syncs.data(this.#fd)).finally(() => this.close());
   }
 
-  /** Closes the file as soon as no call uses it. Never rejects. Idempotent, because the descriptor is soon another file's. */
+  /**
+   * Closes the file as soon as no call uses it. Never rejects. Idempotent, because a second `close` could hit another
+   * file that has been given the same descriptor.
+   */
   async close(): Promise<void> {
     while (this.#callCount > 0) await this.#last.catch(() => undefined);
     if (this.#isClosed) return;
@@ -87,7 +90,7 @@ export class PartFile {
       this.#position = writeAll(this.#fd, buffers, this.#position);
       return;
     }
-    // Each write has a fixed cost, so full chunks wait for the next ones while there are chunks to spare.
+    // Each write has a fixed cost, so collect several full chunks for one write while spare chunks are available.
     const full: Uint8Array[] = [];
     let leftBytes = totalLength(buffers);
     for (const buffer of buffers) {
@@ -160,7 +163,10 @@ export class PartFile {
     this.#direct = 'refused';
   }
 
-  /** The rest of the file goes through the page cache. If the chunk cannot be written, the next call fails. */
+  /**
+   * Returns the file's chunk for another file to use, and continues through the page cache. If the chunk's bytes cannot
+   * be written, the next call fails.
+   */
   readonly #giveBack = (): void => {
     try {
       this.#writeRest();

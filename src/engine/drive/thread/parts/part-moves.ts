@@ -45,7 +45,7 @@ export class PartMoves {
     partMeta: Uint8Array,
   ): Promise<void> {
     const { root, area, removals } = this.tools;
-    // Another disk in its place would keep this drive's shard as its own.
+    // If the disk was swapped meanwhile, the new disk would store this drive's shard as its own.
     root.check();
     const upload = root.resolve(SYSTEM_VOLUME, uploadPath);
     const from = area.path(transaction, dataDir);
@@ -83,9 +83,10 @@ export class PartMoves {
   }
 
   /**
-   * Creates the metadata beside the renamed part file, so that its sync also commits the rename, which is earlier in the
-   * journal. A power failure before that can leave the metadata empty, which counts as a missing part. Returns false, with
-   * the upload unchanged, where that is not certain or would cost an earlier upload of the part.
+   * Adds a part with one sync less than `#addOrReplace`. It renames the part file and then creates `part.N.meta` in
+   * place; syncing that file also commits the earlier rename. A power failure can leave the metadata empty, which
+   * counts as a missing part. Returns false, with nothing changed, if the file system does not guarantee this, or if
+   * the part was uploaded before.
    */
   async #addWithTwoSyncs({ transaction, from, upload, folder, name, partMeta }: NewPart): Promise<boolean> {
     const { root, syncs, writers } = this.tools;
@@ -99,7 +100,7 @@ export class PartMoves {
     try {
       fd = createFile(meta, partMeta);
     } catch (error) {
-      // A full drive gets its space back.
+      // Remove both files, so that a full drive gets its space back.
       for (const path of [meta, file]) unlinkIfThere(path);
       throw error;
     }
@@ -112,7 +113,7 @@ export class PartMoves {
     const { syncs, writers } = this.tools;
     await Promise.all([this.#writePartMeta(`${from}/${name}.meta`, partMeta), writers.sync(transaction)]);
     makeFolder(folder, upload);
-    // The meta of an earlier upload of this part must never stand beside the new data.
+    // Remove the metadata of an earlier upload of this part first, so that it can never describe the new data.
     unlinkIfThere(`${folder}/${name}.meta`);
     renameSync(`${from}/${name}`, `${folder}/${name}`);
     renameSync(`${from}/${name}.meta`, `${folder}/${name}.meta`);

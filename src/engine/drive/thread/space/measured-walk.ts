@@ -17,7 +17,7 @@ import { DATA_FILE, holdsOnlyData, mentionedDataDirs } from './orphans.js';
 
 type Step = ReturnType<Walk['step']>;
 
-/** More would delay the drive's other calls. */
+/** The most data dirs that `passQuickly` measures in one step. More would delay the drive's other calls. */
 const QUICK_DATA_DIRS_MAX = 8;
 
 export class MeasuredWalk {
@@ -28,7 +28,7 @@ export class MeasuredWalk {
   /** The entry that is being measured. The walk's step for it is held back until then. */
   #pending: { readonly key: string; readonly steps: Steps } | undefined;
   #held: Step;
-  /** Complete entries that came before the pending one. */
+  /** The sizes of the entries that were completely measured before the pending one. */
   #tally: SpaceTally = {};
   #orphans: Orphan[] = [];
   #through: string;
@@ -74,14 +74,15 @@ export class MeasuredWalk {
 
   #hold(step: Step): Step {
     if (this.#pending === undefined) return step;
-    // The metadata is in scratch memory.
+    // Copy the metadata, because it is in scratch memory that the next read overwrites.
     this.#held = typeof step === 'object' ? { key: step.key, meta: step.meta && Buffer.from(step.meta) } : step;
     return 'nothing';
   }
 
   /**
-   * Measures an ordinary object without reading any directory, which would cost more than all its other calls. The link
-   * count proves that it has only the data dirs of its versions. Stray files in them end up in the remainder.
+   * Measures an ordinary object without reading any directory, which would cost more than all its other calls. The
+   * directory's link count proves that it has only the data dirs of its versions. Files other than `part.1` in those
+   * are not seen. Returns false if the object needs the full measurement.
    */
   passQuickly({ key, path, stats }: PassedEntry, meta: Uint8Array): boolean {
     const files = this.#files;
@@ -143,7 +144,7 @@ export class MeasuredWalk {
     }
   }
 
-  /** Records a directory that no metadata names, and returns true, if it is a data dir. */
+  /** If a directory that no metadata names is a data dir, records it as an orphan and returns true. */
   #noteOrphan(directory: string): boolean {
     const dataDir = basename(directory);
     const path = dirname(directory).slice(this.#volumeDirectory.length + 1);

@@ -35,7 +35,7 @@ export function mentionedDataDirs(root: DriveRoot, directory: string): Set<strin
   try {
     return new Set(parseXlMetaIndex(readObjectMeta(root, directory, WHOLE_FILE_BYTES)).versions.map(entryDataDir));
   } catch (error) {
-    // The xl.json of an old object is not read on newer drives.
+    // A directory with an xl.json is an old object whose metadata was not read, so its data dirs are unknown.
     return isErrno(error, 'ENOENT') && !pathExists(`${directory}/xl.json`) ? new Set() : undefined;
   }
 }
@@ -106,7 +106,10 @@ export class Orphans {
     return { ...useOf(files.take(), 'orphaned'), ageMs: Date.now() - modifiedMs };
   }
 
-  /** The record is durable first, because an entry without one counts as empty. Returns the obstacle, if any. */
+  /**
+   * Moves a data dir into a quarantine entry, or returns why it must stay. The entry's record file is made durable
+   * first, because an entry without a record counts as empty.
+   */
   async #quarantine(
     volume: string,
     directory: string,
@@ -126,7 +129,8 @@ export class Orphans {
       });
       await syncAndClose(file, syncs);
       await syncs.withParents(entry);
-      // The key's lock does not cover the keys below it. No other call runs between this check and the rename.
+      // Check again: the caller's lock on the key does not stop writes of keys below it, which may have used the
+      // directory meanwhile. No other call runs between this check and the rename.
       root.check();
       const obstacle = this.#obstacle(directory, dataDir);
       if (obstacle !== undefined) return obstacle;

@@ -1,4 +1,4 @@
-/** Passes over the files outside the buckets, which measure them or remove the unused ones. Neither needs free space. */
+/** A sweep visits the files outside the buckets, to measure them or to remove unused ones. It works on a full drive. */
 import { readFileSync, rmdirSync, statfsSync, statSync, unlinkSync, type Stats } from 'node:fs';
 import { hostname } from 'node:os';
 
@@ -84,7 +84,8 @@ class Sweep {
     const except = new Set(options.except);
     for (const name of files.names(root.path, statSync(root.path))) {
       const path = `${root.path}/${name}`;
-      // A nested drive is no foreign file: it may be the other layout of a resize.
+      // Skip a drive that is nested in this one: it may belong to the other layout of a resize, so it is not foreign
+      // data.
       const stats = NOT_MEASURED.has(name) || isDriveDirectory(path) ? undefined : files.stat(path);
       if (stats === undefined) continue;
       if (except.has(name)) files.add('overhead', stats);
@@ -113,7 +114,8 @@ class Sweep {
       return isUnused;
     }
     if (!isUnused) return false;
-    // An interrupted removal has modified the other directories, so only their contents tell their age.
+    // Removing files updates a directory's mtime, so an interrupted sweep makes directories look new. Only an empty
+    // upload directory is judged by its own mtime; any other is removed once its contents are gone.
     const isOld = stats.mtimeMs <= this.#beforeMs || (stats.isDirectory() && !isAbandoned);
     const isGone = isOld && isEmpty && (this.options.kind === 'preview' || remove(file, stats));
     if (isGone || !isOld) files.add(isGone ? kind : 'recent', stats);
@@ -135,7 +137,8 @@ function remove(path: string, stats: Stats): boolean {
 
 function fileSystemUse(path: string): FileSystemUse {
   const usage = statfsSync(path);
-  // Device numbers belong to the kernel, which containers share although their host names differ.
+  // The ID uses the kernel's boot ID rather than the host name: containers on one machine have different host names,
+  // but the same device numbers.
   const kernel = unlessErrno(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8'), 'ENOENT', 'EACCES');
   return {
     id: `${kernel?.trim() ?? hostname()}/${statSync(path).dev}`,

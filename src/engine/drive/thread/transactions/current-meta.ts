@@ -20,7 +20,8 @@ export function readCurrent(
   action: string,
 ): Uint8Array | undefined {
   try {
-    // Most writes are of new objects, for which a stat costs less than an error. Most removals find their object.
+    // Most writes create a new object, and a stat is cheaper than a failed read. Removals skip the stat, because they
+    // usually find their object.
     if (addsVersion(change) && !hasObjectMeta(root, objectDirectory) && pathExists(root.folderOf(volume)))
       return undefined;
     return readObjectMeta(root, objectDirectory, WHOLE_FILE_BYTES);

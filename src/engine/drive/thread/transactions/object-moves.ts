@@ -59,7 +59,8 @@ export class ObjectMoves {
         state.displaced.add(`${DISPLACED}${name}`);
         renameSync(target, area.path(transaction, `${DISPLACED}${name}`));
       };
-      // A pool of disks would merge the two directories, and the old part files could hide the new ones.
+      // A union file system such as mergerfs would merge the two directories, and the old part files could hide the new
+      // ones.
       if (!root.fileSystem.isKnown && pathExists(target) && pathExists(source)) displace();
       try {
         renameInto(source, state.objectDirectory, name, volumeDirectory);
@@ -127,7 +128,10 @@ export class ObjectMoves {
     }
   }
 
-  /** Throws if another disk has taken this one's place meanwhile: it has the same transaction, and needs its files. */
+  /**
+   * Removes a tree. Throws if the disk was swapped meanwhile, so that the caller does not go on to remove the files of
+   * the same transaction from the other disk.
+   */
   async removeTree(path: string): Promise<void> {
     const { removals, root } = this.tools;
     const driveId = root.id;

@@ -17,7 +17,7 @@ import type { ChangePlan } from './version-change.js';
 /** In removal order: the members that mark a transaction as staged go first, so a crash leaves no partial one. */
 export const STAGED = ['target', 'removal', 'xl.meta'];
 
-/** Links that tell recovery more about a change: their content, by member. */
+/** Extra links of a transaction that recovery reads: each link's content, by the suffix of its file name. */
 export type Notes = ReadonlyMap<string, string>;
 
 /** @param base set for a change of several versions, which recovery cannot check by comparing the versions */
@@ -46,7 +46,7 @@ export class StagedFiles {
   ): Pick<StagedState, 'metaMember' | 'hasLink' | 'usesSpareFile'> & { readonly file: number } {
     const { area } = this;
     const isFromUpload = change.kind === 'put' && change.dataFrom !== undefined;
-    // After the commit such a change needs no trace: nothing is left to do.
+    // If nothing is left to do after the commit, one file is enough: the staged xl.meta, with the object in its name.
     const named = notes.size > 0 || isFromUpload ? undefined : namedMeta(link);
     try {
       return named === undefined
@@ -102,10 +102,9 @@ export class StagedFiles {
   }
 
   /**
-   * Returns the member that records the removal. It needs no sync: only the commit's rename must be durable, and
-   * without that the staged change is dropped. A hard link needs no inode, and a drive that deletes a lot has few
-   * readily available. On a full drive nothing records the removal until its commit: freeing space must not require
-   * space.
+   * Stages the removal of an object, and returns the name of the file that records it. That file needs no sync: if a
+   * crash loses it before the commit, the removal is simply dropped. A hard link is preferred because it needs no new
+   * inode. On a full drive no file is written, because freeing space must not require space.
    */
   writeRemoval(transaction: string, target: string, objectDirectory: string, notes: Notes): string {
     const { area } = this;

@@ -18,17 +18,19 @@ import { dataDirsOf } from './version-change.js';
 
 /** Name prefix of a staged xl.meta whose name identifies its object. */
 const NAMED_META = 'put.';
-/** The same for the xl.meta of an object to be deleted. */
+/** Name prefix of the hard link to the xl.meta of an object that is to be deleted. */
 const NAMED_REMOVAL = 'removal.';
 /** A file's name has 255 bytes, of which the transaction's UUID and a dot take 37. */
 const NAME_LENGTH_MAX = 200;
 
-/** A name for a staged xl.meta that replaces the link to the object's directory; undefined if it would be too long. */
+/**
+ * A file name for a staged xl.meta that encodes its object, so that no separate link is needed; undefined if too long.
+ */
 export function namedMeta(link: string): string | undefined {
   return named(NAMED_META, link);
 }
 
-/** The same for a removal's. */
+/** Like `namedMeta`, for the file that records a removal. */
 export function namedRemoval(link: string): string | undefined {
   return named(NAMED_REMOVAL, link);
 }
@@ -52,7 +54,7 @@ export const DISPLACED = 'displaced-';
 
 /** Name prefix of the links that each name a replaced data dir. */
 export const REPLACED = 'replaced';
-/** The link with the digest of the versions from which a change of several was computed. */
+/** The link that holds a digest of the object's versions, as they were when a change of several versions was staged. */
 export const BASE = 'base';
 
 const isNote = (member: string): boolean => member === BASE || member.startsWith(REPLACED);
@@ -73,7 +75,7 @@ export interface StagedState {
   readonly notes: readonly string[];
   /** Members that were in the object's directory under a data dir's name; removed on settle. */
   readonly displaced: Set<string>;
-  /** `target` is there. */
+  /** True if the transaction has the link `target`, which names the object's directory. */
   hasLink: boolean;
   /** Set if the change may take spare files. */
   readonly spareUse?: SpareUse | undefined;
@@ -85,7 +87,7 @@ export interface StagedState {
   isDurable: boolean;
 }
 
-/** Names of a transaction's files in the work area, without the transaction. */
+/** The members of a transaction: the names of its files in the work area, without the prefix `<transaction>.`. */
 export function membersOf(root: DriveRoot, transaction: string): string[] {
   const start = `${transaction}.`;
   return namesIn(root.tmp).flatMap((name) => (name.startsWith(start) ? [name.slice(start.length)] : []));

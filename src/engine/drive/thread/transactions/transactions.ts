@@ -49,7 +49,10 @@ interface TransactionDependencies extends MoveTools {
   readonly spares: SpareFiles;
 }
 
-/** Two transactions can each hold a spare file on the drive where the other waits. */
+/**
+ * Limits the wait for a spare file. Two transactions could otherwise wait forever, each holding a spare file on the
+ * drive where the other needs one.
+ */
 const SPARE_WAIT_MS = 5000;
 
 export class Transactions {
@@ -71,7 +74,8 @@ export class Transactions {
       try {
         return await this.#stage(transaction, volume, path, change);
       } catch (error) {
-        // A bulk delete has more changes in progress than there are spare files.
+        // A bulk delete has more changes in progress than there are spare files, so wait for another change to free
+        // one.
         const mayWait = isStorageError(error, 'drive-full') && spareUseOf(volume, path, change, false) !== undefined;
         if (!mayWait || ![...this.#states.values()].some(({ usesSpareFile }) => usesSpareFile)) throw error;
         const leftMs = (untilMs ??= performance.now() + SPARE_WAIT_MS) - performance.now();
@@ -86,14 +90,14 @@ export class Transactions {
 
   async #stage(transaction: string, volume: string, path: string, change: VersionChange): Promise<StageResult> {
     const { root, area, writers, spares } = this.tools;
-    // Another disk in its place would get this drive's shard.
+    // If the disk was swapped meanwhile, the new disk would get this drive's shard.
     root.check();
     const objectDirectory = root.resolveForWriting(volume, path);
     const action = `stage a change of ${volume}/${path}`;
     const current = readCurrent(root, volume, objectDirectory, change, action);
     checkHistoryLimit(current, change);
     const { isNew, newest, plan } = planChange(current, change);
-    // Before `current`, which is in scratch memory, is overwritten.
+    // Compute this now: `current` is in scratch memory, which the next read overwrites.
     const base = change.kind === 'several' ? digestOfVersions(current) : undefined;
     const result = {
       changed: plan !== undefined,
@@ -105,7 +109,8 @@ export class Transactions {
       this.#unstage(transaction);
       await this.#dropEarlier(transaction, objectDirectory);
       if (plan === undefined) return;
-      // A failed commit would leave the change and its data to recovery, which cannot commit it either.
+      // Fail now if the volume is on another device. The commit's rename would fail, and recovery could not commit it
+      // either.
       root.checkSameDevice(volume);
       spares.fill();
       const spareUse = spareUseOf(volume, path, change, isNew);
@@ -145,9 +150,9 @@ export class Transactions {
   }
 
   /**
-   * Drops changes staged earlier for the object. They must never become visible, even after a crash, which loses the
-   * staging order. They are rare: their server died or lost the object's lock. Those of an earlier process count too,
-   * because other servers write before recovery has handled them.
+   * Drops other transactions' staged changes of the object, which remain if a server died or lost the object's lock.
+   * They must be removed now: after a crash, recovery would not know that they are older, and might commit one. This
+   * includes the changes of an earlier process, because other servers can write before recovery has handled them.
    */
   async #dropEarlier(transaction: string, objectDirectory: string): Promise<void> {
     this.#before ??= stagedBefore(this.tools.root, this.tools.area);
@@ -278,7 +283,8 @@ export class Transactions {
 
   #leaveTrace(transaction: string, state: StagedState): void {
     if (state.hasLink || state.removesObject || state.usesSpareFile === true) return;
-    // Not through `area.create`: an earlier process's transaction must remain one, so that listStaged reports it.
+    // `area.create` would mark the transaction as belonging to this process, and listStaged would no longer report one
+    // that an earlier process left.
     createLink(linkTo(state.volume, state.path), this.tools.area.path(transaction, 'target'));
     state.hasLink = true;
   }

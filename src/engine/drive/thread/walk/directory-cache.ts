@@ -18,9 +18,9 @@ const CACHED_NAMES_MIN = 16;
 const CACHED_BYTES_MAX = 96 * 1024 * 1024;
 /** What a name in a small directory costs beside its characters. */
 const NAME_OVERHEAD_BYTES = 32;
-/** For what was read of objects, some 150 bytes each. */
+/** Limits the cached metadata of objects, which takes about 150 bytes per object. */
 const OBJECT_CACHE_BYTES_MAX = 16 * 1024 * 1024;
-/** Each takes one of the user's inotify watches. */
+/** Each cached large directory takes one of the user's inotify watches. */
 const LARGE_DIRECTORIES_MAX = 64;
 /** A large directory that no walk has used for this long is dropped, which ends the cost of following its changes. */
 const IDLE_MS = 10 * 60_000;

@@ -6,7 +6,7 @@
 import { readFileSync, watch, type FSWatcher } from 'node:fs';
 import { basename } from 'node:path';
 
-/** Too short for other processes to fill half of the kernel's queue. */
+/** In a turn of the event loop that is this short, other processes cannot fill half of the kernel's event queue. */
 const SHORT_TURN_MS = 20;
 
 interface WatchListener {
@@ -21,7 +21,7 @@ const watches = new Set<DirectoryWatch>();
 let eventsInTurn = 0;
 let eventsInTurnMax: number | undefined;
 
-/** Through the global `setImmediate`, which the simulation replaces. */
+/** Uses the global `setImmediate`, so that the simulation tests can replace it. */
 export function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
@@ -32,7 +32,10 @@ export async function drainEvents(): Promise<void> {
   await nextTurn();
 }
 
-/** libuv does not report a queue overflow, but it reads a full queue in one turn, where the count reveals it. */
+/**
+ * Detects an overflow of the kernel's event queue, which libuv does not report. libuv reads the whole queue in one turn
+ * of the event loop, so a turn with too many events means that some may be lost.
+ */
 function countEvent(): void {
   if (eventsInTurn++ === 0) setImmediate(() => (eventsInTurn = 0));
   if (eventsInTurn >= (eventsInTurnMax ?? 0)) for (const one of watches) one.lose();
@@ -77,7 +80,10 @@ export class DirectoryWatch {
     if (watches.delete(this)) void this.#closeWhenDrained();
   }
 
-  /** libuv discards the queued events of a closed watcher uncounted, which would hide an overflow from other watches. */
+  /**
+   * Closes the watcher once the queue is nearly empty. libuv drops the queued events of a closed watcher without
+   * reporting them, so `countEvent` could miss an overflow that affects other watches.
+   */
   async #closeWhenDrained(): Promise<void> {
     for (let tookMs = Infinity; tookMs > SHORT_TURN_MS && watches.size > 0;) {
       const startMs = performance.now();

@@ -19,7 +19,8 @@ export class FirstKeys {
 
   /**
    * True if there is a key below the directory; false proves nothing. Sibling directories often have the same layout,
-   * as in `ID/chunks/000001`, so the place of the last key is tried first. Throws what the file system throws.
+   * as in `ID/chunks/000001`, so the relative path of the last key found is tried first. Throws what the file system
+   * throws.
    */
   findsKeyBelow(directory: string): boolean {
     const lastPath = this.#lastPath;

@@ -47,7 +47,7 @@ export class LargeDirectory implements DirectoryNames {
 
   constructor(private readonly options: LargeDirectoryOptions) {
     this.#names = new NameSet(options.bytesMax, options.from);
-    // Before reading: entries that change meanwhile may be missing from what the file system returns.
+    // Start watching before reading, because the read may miss entries that change while it runs.
     if (options.isWatchable)
       this.#watch = DirectoryWatch.start(options.directory, {
         onEntry: (name) => this.#update(name),
@@ -117,7 +117,7 @@ export class LargeDirectory implements DirectoryNames {
     }
   }
 
-  /** An event does not say whether the entry was created or removed. If it changes again, another event follows. */
+  /** Looks the name up, because an inotify event does not say whether the entry was created or removed. */
   #update(name: string): void {
     const exists = this.#exists(name);
     if (exists === undefined) return this.#watch?.lose();

@@ -45,8 +45,8 @@ const SHORT_PAGE_MAX = 64;
 const NAME_LENGTH_MAX = 255;
 
 /**
- * `latestOnly` shortens a history of more versions than this. The object cache is shared with other walks, but has no room
- * for so many headers.
+ * `latestOnly` shortens a history of more versions than this. A shortened history never reaches other walks through the
+ * shared object cache, because it is still too large for a cache entry.
  */
 const LISTED_VERSIONS_MAX = 32;
 
@@ -63,7 +63,7 @@ export interface PassedEntry {
   readonly stats: Stats;
   /** Set for an object that has no subdirectories but these, all of which its metadata names. */
   readonly dataDirs?: readonly string[];
-  /** Set for any other object. It is true for the entries that the walk will come to. */
+  /** Set for objects without `dataDirs`. Returns true for the directory entries that the walk will visit. */
   readonly isChild?: ((name: string) => boolean) | undefined;
 }
 
@@ -97,7 +97,9 @@ interface Frame {
   end: number;
   /** Where the next page starts; undefined after the last wanted one. */
   nextPage: string | undefined;
-  /** Directories to go into after names that sort before their `/`; the last one is the first to come. */
+  /**
+   * Subdirectories whose keys come later: `a/` must wait for `a-b`, which sorts before it. The next to enter is last.
+   */
   readonly below: Subdirectory[];
 }
 
@@ -249,7 +251,7 @@ export class Walk {
     return isFound ? { key: prefix, meta: undefined } : 'nothing';
   }
 
-  /** True for a directory with subdirectories and without metadata. Failing to open that costs ten times this check. */
+  /** True for a directory with subdirectories and no xl.meta. A failed open of xl.meta costs ten times this check. */
   #isPlainFolder(directory: string, stats: Stats): boolean {
     if ((this.root.subdirectoryCount(stats) ?? 0) === 0) return false;
     try {
@@ -320,7 +322,8 @@ export class Walk {
     // A directory may be named xl.meta too: then it belongs to a key, and this directory is not an object's.
     const meta = names.mayHave('xl.meta') || names.mayHave('xl.json') ? this.#readMeta(directory) : undefined;
     frame.isChild = meta instanceof Uint8Array ? this.#childTest(directory, meta) : () => true;
-    // Of the names before `from`, only those that it begins with can have later keys below them.
+    // A name that sorts before `from` can hold later keys only if it is a prefix of `from`: with `from` = `ab/c`, the
+    // directory `ab` can. Visit those names.
     const partEnd = from.includes('/') ? from.indexOf('/') : from.length;
     const isBefore = precedes(from);
     for (let length = 0; length <= Math.min(partEnd, NAME_LENGTH_MAX); length++) {
@@ -438,8 +441,8 @@ function namedDataDirs(meta: Uint8Array): Set<string> {
 }
 
 /**
- * True for a data dir in an object's directory that holds part files or a backup of an xl.meta, but no keys: one that
- * nothing names any more, or that of legacy versions. A key may have a part with such a name.
+ * True for a data dir that holds part files or a backup of an xl.meta, but no keys. No metadata names it, or it belongs
+ * to legacy versions. The contents are checked because a component of a key can look like a data dir's name.
  */
 function isOrphanedData(root: DriveRoot, objectDirectory: string, name: string, meta: Uint8Array): boolean {
   if (!isUuid(name) && !(name === LEGACY_DATA_DIR && namedDataDirs(meta).has(name))) return false;
@@ -452,7 +455,7 @@ function isOrphanedData(root: DriveRoot, objectDirectory: string, name: string, 
   return unlessErrno(() => !hasEntry(directory, (entry) => entry.isDirectory()), 'ENOENT', 'ENOTDIR') ?? true;
 }
 
-/** Keeps the directory that comes first at the end. Nearly always that is the newest: it begins with the names before it. */
+/** Inserts a subdirectory into `frame.below`, which is in descending key order. The place is nearly always the end. */
 function pushInOrder(frame: Frame, below: Subdirectory): void {
   let index = frame.below.length;
   while (index > 0 && compareKeys(`${frame.below[index - 1]?.name ?? ''}/`, `${below.name}/`) < 0) index--;
