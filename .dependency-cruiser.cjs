@@ -60,12 +60,12 @@ module.exports = {
     forbid('no-cycles', {}, { circular: true }),
     forbid(
       'commands-start-without-the-engine',
-      { path: '^(commands|src/cli/(operations|framework|dashboard))/', pathNot: '^commands/server\\.ts$' },
+      { path: '^(commands|src/cli/(operations|views|framework|dashboard))/', pathNot: '^commands/server\\.ts$' },
       { path: '^src/(engine|server)/' },
     ),
     forbid(
-      'framework-imports-only-types-of-offline-commands',
-      { path: '^src/cli/framework/' },
+      'views-and-framework-import-only-types-of-offline-commands',
+      { path: '^src/cli/(views|framework)/' },
       { path: '^src/cli/(offline|doctor)/', dependencyTypesNot: ['type-only'] },
     ),
     forbid(

@@ -1,5 +1,6 @@
 import { Flags } from '@oclif/core';
-import { AdminCommand, argument, failWith, loadProvisioningView } from '../src/cli/framework/index.js';
+import { AdminCommand, argument, failWith } from '../src/cli/framework/index.js';
+import { loadProvisioningView } from '../src/cli/views/index.js';
 import { plural, UsageError, type Confirmed } from '../src/shared/base/index.js';
 import type { Plan } from '../src/shared/provision/index.js';
 

@@ -8,14 +8,8 @@ import {
   rootCredential,
   type ConvertListener,
 } from '../src/cli/offline/index.js';
-import {
-  argument,
-  convertSummary,
-  networkFlags,
-  ProgressCommand,
-  rescueKeyFlags,
-  statsFlags,
-} from '../src/cli/framework/index.js';
+import { argument, networkFlags, ProgressCommand, rescueKeyFlags, statsFlags } from '../src/cli/framework/index.js';
+import { convertSummary } from '../src/cli/views/index.js';
 
 export default class Convert extends ProgressCommand<typeof Convert> {
   static override summary = 'Migrate objects from old MinIO drives to new drives or to a server.';

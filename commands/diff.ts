@@ -10,12 +10,12 @@ import {
   Failure,
   linkFlags,
   ObjectCommand,
-  printable,
   readKeyFlags,
   sizeFlags,
   treeFlags,
   walkFlags,
 } from '../src/cli/framework/index.js';
+import { printable } from '../src/cli/views/index.js';
 
 /** As in diff(1). */
 const DIFF_EXIT = { different: 1, failed: 2 };

@@ -2,7 +2,8 @@ import { Flags } from '@oclif/core';
 import { sanitize, UsageError } from '../src/shared/base/index.js';
 import { DOCTOR_USER_AGENT } from '../src/shared/client/index.js';
 import { CHECKS, loadExamine, loadMigration, type Finding, type FeatureUse } from '../src/cli/doctor/index.js';
-import { AdminCommand, defaultAlias, Failure, loadDoctorView } from '../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, Failure } from '../src/cli/framework/index.js';
+import { loadDoctorView } from '../src/cli/views/index.js';
 
 /** As for monitoring plugins. */
 const EXIT = { ok: 0, warning: 1, critical: 2, unknown: 3 } as const;

@@ -15,14 +15,13 @@ import {
 import {
   EXIT_HELP,
   Failure,
-  formatTightSize,
   linkFlags,
   ObjectCommand,
-  printable,
   sizeFlags,
   targetArguments,
   walkFlags,
 } from '../src/cli/framework/index.js';
+import { formatTightSize, printable } from '../src/cli/views/index.js';
 
 export default class Du extends ObjectCommand<typeof Du> {
   static override summary = 'Show the disk usage of a bucket, prefix or directory.';

@@ -18,16 +18,13 @@ import {
   EXIT,
   EXIT_HELP,
   Failure,
-  formatJsonTime,
-  formatSize,
-  formatTime,
   linkFlags,
   ObjectCommand,
-  printable,
   refuseEmptyFlags,
   targetArguments,
   walkFlags,
 } from '../src/cli/framework/index.js';
+import { formatJsonTime, formatSize, formatTime, printable } from '../src/cli/views/index.js';
 
 /** Presigned URLs from {url} have the longest expiry that S3 allows. */
 const URL_EXPIRY_SECONDS = 604_800;

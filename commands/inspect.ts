@@ -1,13 +1,11 @@
 import { inspectMetadata, inspectObject } from '../src/cli/offline/index.js';
+import { argument, EXIT, MtsCommand } from '../src/cli/framework/index.js';
 import {
-  argument,
-  EXIT,
   metadataReportObject,
   metadataReportText,
-  MtsCommand,
   objectReportObject,
   objectReportText,
-} from '../src/cli/framework/index.js';
+} from '../src/cli/views/index.js';
 
 export default class Inspect extends MtsCommand<typeof Inspect> {
   static override summary = "Inspect an object's on-disk metadata (xl.meta) or another metadata file.";

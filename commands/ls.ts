@@ -1,17 +1,8 @@
 import { resolve } from '../src/shared/platform/index.js';
 import { Flags } from '@oclif/core';
 import { kindOf, list, parseRewind, type ListingOptions, type Location } from '../src/cli/operations/index.js';
-import {
-  EXIT_HELP,
-  formatSize,
-  listingLine,
-  listingObject,
-  locationUrl,
-  ObjectCommand,
-  sizeFlags,
-  targetArguments,
-  walkFlags,
-} from '../src/cli/framework/index.js';
+import { EXIT_HELP, ObjectCommand, sizeFlags, targetArguments, walkFlags } from '../src/cli/framework/index.js';
+import { formatSize, listingLine, listingObject, locationUrl } from '../src/cli/views/index.js';
 
 export default class Ls extends ObjectCommand<typeof Ls> {
   static override summary = 'List buckets, objects and local files.';

@@ -20,13 +20,11 @@ import {
   commandText,
   EXIT_HELP,
   Failure,
-  formatSize,
   linkFlags,
-  printable,
   refuseEmptyFlags,
   TransferCommand,
-  transferLine,
 } from '../src/cli/framework/index.js';
+import { formatSize, printable, transferLine } from '../src/cli/views/index.js';
 
 /** A time from a listing comes from the server's clock, which S3 allows to differ by this much. */
 const CLOCK_SKEW_MS = 15 * 60_000;

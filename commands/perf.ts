@@ -1,17 +1,8 @@
 import { Flags } from '@oclif/core';
 import { parseSize, UsageError } from '../src/shared/base/index.js';
 import { PERF_OPS, runPerf, type PerfEndpoint, type PerfOp } from '../src/cli/operations/index.js';
-import {
-  argument,
-  EXIT_HELP,
-  failWith,
-  formatSize,
-  PERF_COLUMNS,
-  perfCells,
-  perfRowJson,
-  renderTable,
-  RowsCommand,
-} from '../src/cli/framework/index.js';
+import { argument, EXIT_HELP, failWith, RowsCommand } from '../src/cli/framework/index.js';
+import { formatSize, PERF_COLUMNS, perfCells, perfRowJson, renderTable } from '../src/cli/views/index.js';
 
 const OBJECT_FLAGS = ['vs', 'op', 'size', 'concurrency', 'objects', 'bucket'];
 const DRIVE_BLOCK_BYTES = 4 * 2 ** 20;

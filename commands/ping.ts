@@ -3,7 +3,8 @@ import { Flags } from '@oclif/core';
 import { errorMessage, UsageError } from '../src/shared/base/index.js';
 import type { S3 } from '../src/shared/client/index.js';
 import type { RemoteLocation } from '../src/cli/operations/index.js';
-import { defaultAlias, EXIT_HELP, Failure, MtsCommand, renderTable, unknownAlias } from '../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, Failure, MtsCommand, unknownAlias } from '../src/cli/framework/index.js';
+import { renderTable } from '../src/cli/views/index.js';
 
 interface Tally {
   readonly s3: S3;

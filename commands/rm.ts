@@ -12,8 +12,6 @@ import {
   dryRunFlags,
   EXIT_HELP,
   Failure,
-  formatTime,
-  printable,
   sizeFlags,
   statsFlags,
   targetArguments,
@@ -22,6 +20,7 @@ import {
   withPrefixCommand,
   confirmByFlag,
 } from '../src/cli/framework/index.js';
+import { formatTime, printable } from '../src/cli/views/index.js';
 
 const IRREVERSIBLE =
   'This operation is *IRREVERSIBLE*. Please review carefully before performing this *DANGEROUS* operation.';

@@ -15,18 +15,15 @@ import {
   type Selection,
 } from '../src/cli/operations/index.js';
 import {
-  bucketBlock,
-  bucketObject,
   encryptionFrom,
   EXIT_HELP,
   Failure,
   ObjectCommand,
   readKeyFlags,
-  statBlock,
-  statObjectJson,
   targetArguments,
   walkFlags,
 } from '../src/cli/framework/index.js';
+import { bucketBlock, bucketObject, statBlock, statObjectJson } from '../src/cli/views/index.js';
 
 /** Concurrent stat requests. */
 const STATS_PARALLEL = 16;

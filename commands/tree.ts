@@ -11,16 +11,8 @@ import {
   type Location,
   type Selection,
 } from '../src/cli/operations/index.js';
-import {
-  EXIT_HELP,
-  Failure,
-  listingObject,
-  locationUrl,
-  ObjectCommand,
-  printable,
-  targetArguments,
-  walkFlags,
-} from '../src/cli/framework/index.js';
+import { EXIT_HELP, Failure, ObjectCommand, targetArguments, walkFlags } from '../src/cli/framework/index.js';
+import { listingObject, locationUrl, printable } from '../src/cli/views/index.js';
 
 export default class Tree extends ObjectCommand<typeof Tree> {
   static override summary = 'Show buckets, prefixes and directories as a tree.';

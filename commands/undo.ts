@@ -8,10 +8,10 @@ import {
   Failure,
   failWith,
   ObjectCommand,
-  printable,
   walkFlags,
   confirmByFlag,
 } from '../src/cli/framework/index.js';
+import { printable } from '../src/cli/views/index.js';
 
 export default class Undo extends ObjectCommand<typeof Undo> {
   static override summary = 'Permanently remove the latest version or delete marker of objects.';

@@ -3,15 +3,8 @@ import { plural } from '../src/shared/base/index.js';
 import { loadAdmin, type HealResultItem } from '../src/shared/client/index.js';
 import { loadCluster } from '../src/cli/operations/index.js';
 import { loadRescue, type VerifySummary, type ShardMismatch } from '../src/cli/offline/index.js';
-import {
-  argument,
-  EXIT,
-  Failure,
-  formatSize,
-  loadHealView,
-  renderTable,
-  RescueCommand,
-} from '../src/cli/framework/index.js';
+import { argument, EXIT, Failure, RescueCommand } from '../src/cli/framework/index.js';
+import { formatSize, loadHealView, renderTable } from '../src/cli/views/index.js';
 
 export default class Verify extends RescueCommand<typeof Verify> {
   static override summary = 'Verify data integrity (bitrot and parity) and identify faulty drives.';

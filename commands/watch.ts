@@ -3,15 +3,8 @@ import { join, resolve } from '../src/shared/platform/index.js';
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/shared/base/index.js';
 import { loadEvents, type RemoteEvent, type RemoteLocation } from '../src/cli/operations/index.js';
-import {
-  argument,
-  eventFilterFlags,
-  EXIT_HELP,
-  Failure,
-  failWith,
-  formatSize,
-  MtsCommand,
-} from '../src/cli/framework/index.js';
+import { argument, eventFilterFlags, EXIT_HELP, Failure, failWith, MtsCommand } from '../src/cli/framework/index.js';
+import { formatSize } from '../src/cli/views/index.js';
 
 interface Seen extends Pick<RemoteEvent, 'name' | 'time' | 'sizeBytes' | 'source'> {
   readonly path: string;

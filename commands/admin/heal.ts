@@ -9,13 +9,11 @@ import {
   EXIT_HELP,
   Failure,
   failWith,
-  hasUnicode,
-  loadHealStatusView,
-  loadHealView,
   loadParityUpgrade,
   statusFailure,
   type AdminTarget,
 } from '../../src/cli/framework/index.js';
+import { hasUnicode, loadHealStatusView, loadHealView } from '../../src/cli/views/index.js';
 
 /** Interval between redraws. */
 const REDRAW_MS = 125;

@@ -1,5 +1,6 @@
 import { Flags } from '@oclif/core';
-import { AdminCommand, defaultAlias, EXIT_HELP, Failure, infoText } from '../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, Failure } from '../../src/cli/framework/index.js';
+import { infoText } from '../../src/cli/views/index.js';
 
 export default class AdminInfo extends AdminCommand<typeof AdminInfo> {
   static override summary = 'Show server information: nodes, drives and storage usage.';

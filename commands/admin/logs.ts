@@ -1,13 +1,6 @@
 import { Flags } from '@oclif/core';
-import {
-  argument,
-  AdminCommand,
-  defaultAlias,
-  EXIT_HELP,
-  Failure,
-  logObject,
-  logText,
-} from '../../src/cli/framework/index.js';
+import { argument, AdminCommand, defaultAlias, EXIT_HELP, Failure } from '../../src/cli/framework/index.js';
+import { logObject, logText } from '../../src/cli/views/index.js';
 
 export default class AdminLogs extends AdminCommand<typeof AdminLogs> {
   static override summary = 'Show and follow the server log.';

@@ -2,7 +2,8 @@ import { Flags } from '@oclif/core';
 import { parseDurationMs, UsageError } from '../../src/shared/base/index.js';
 import { loadAdmin, type TraceType } from '../../src/shared/client/index.js';
 import { loadCluster } from '../../src/cli/operations/index.js';
-import { AdminCommand, defaultAlias, EXIT_HELP, Failure, loadTraceView } from '../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, Failure } from '../../src/cli/framework/index.js';
+import { loadTraceView } from '../../src/cli/views/index.js';
 
 const many = { multiple: true, multipleNonGreedy: true } as const;
 

@@ -1,14 +1,8 @@
 import { UsageError } from '../../src/shared/base/index.js';
 import { checkAliasName, parseAlias, parseEndpoint, type Alias } from '../../src/shared/client/index.js';
 import { loadDocumentFile } from '../../src/cli/operations/index.js';
-import {
-  argument,
-  aliasObject,
-  EXIT_HELP,
-  Failure,
-  MtsCommand,
-  withoutSecrets,
-} from '../../src/cli/framework/index.js';
+import { argument, EXIT_HELP, Failure, MtsCommand } from '../../src/cli/framework/index.js';
+import { aliasObject, withoutSecrets } from '../../src/cli/views/index.js';
 
 export default class AliasImport extends MtsCommand<typeof AliasImport> {
   static override summary = 'Import an alias from JSON.';

@@ -1,12 +1,5 @@
-import {
-  argument,
-  aliasBlock,
-  aliasObject,
-  EXIT_HELP,
-  MtsCommand,
-  unknownAlias,
-  withoutSecrets,
-} from '../../src/cli/framework/index.js';
+import { argument, EXIT_HELP, MtsCommand, unknownAlias } from '../../src/cli/framework/index.js';
+import { aliasBlock, aliasObject, withoutSecrets } from '../../src/cli/views/index.js';
 
 export default class AliasList extends MtsCommand<typeof AliasList> {
   static override summary = 'List aliases.';

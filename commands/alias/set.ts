@@ -5,14 +5,13 @@ import { loadProbe } from '../../src/cli/operations/index.js';
 import {
   argument,
   ACCESS_KEY_PROMPT,
-  aliasObject,
   prompt,
   EXIT_HELP,
   Failure,
   MtsCommand,
   SECRET_KEY_PROMPT,
-  withoutSecrets,
 } from '../../src/cli/framework/index.js';
+import { aliasObject, withoutSecrets } from '../../src/cli/views/index.js';
 
 export default class AliasSet extends MtsCommand<typeof AliasSet> {
   static override summary = 'Create or update an alias for a server and its credentials.';

@@ -1,12 +1,6 @@
 import { accessRules, getBucketPolicy } from '../../src/cli/operations/index.js';
-import {
-  ACCESS_RULES,
-  asBucket,
-  bucketArgument,
-  EXIT_HELP,
-  failWith,
-  MtsCommand,
-} from '../../src/cli/framework/index.js';
+import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../src/cli/framework/index.js';
+import { ACCESS_RULES } from '../../src/cli/views/index.js';
 
 export default class AnonymousList extends MtsCommand<typeof AnonymousList> {
   static override summary = 'List the anonymous access rules of a bucket by prefix.';

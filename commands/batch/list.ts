@@ -1,14 +1,8 @@
 import { Flags } from '@oclif/core';
 import { sanitize } from '../../src/shared/base/index.js';
 import type { BatchStatus } from '../../src/shared/client/index.js';
-import {
-  BatchCommand,
-  defaultAlias,
-  EXIT_HELP,
-  failWith,
-  formatTime,
-  renderTable,
-} from '../../src/cli/framework/index.js';
+import { BatchCommand, defaultAlias, EXIT_HELP, failWith } from '../../src/cli/framework/index.js';
+import { formatTime, renderTable } from '../../src/cli/views/index.js';
 
 export default class BatchList extends BatchCommand<typeof BatchList> {
   static override summary = 'List the batch jobs.';

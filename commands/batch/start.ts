@@ -2,14 +2,8 @@ import { Flags } from '@oclif/core';
 import { plural, sanitize } from '../../src/shared/base/index.js';
 import type { BatchCalls } from '../../src/shared/client/index.js';
 import { loadBatchFiles } from '../../src/cli/operations/index.js';
-import {
-  argument,
-  batchArguments,
-  BatchCommand,
-  EXIT_HELP,
-  failWith,
-  formatSize,
-} from '../../src/cli/framework/index.js';
+import { argument, batchArguments, BatchCommand, EXIT_HELP, failWith } from '../../src/cli/framework/index.js';
+import { formatSize } from '../../src/cli/views/index.js';
 
 export default class BatchStart extends BatchCommand<typeof BatchStart> {
   static override summary = 'Start a batch job from a YAML file.';

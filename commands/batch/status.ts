@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { plural, sanitize } from '../../src/shared/base/index.js';
 import type { BatchStatus } from '../../src/shared/client/index.js';
-import { batchArguments, BatchCommand, EXIT, failWith, formatSize } from '../../src/cli/framework/index.js';
+import { batchArguments, BatchCommand, EXIT, failWith } from '../../src/cli/framework/index.js';
+import { formatSize } from '../../src/cli/views/index.js';
 
 const POLL_MS = 1000;
 

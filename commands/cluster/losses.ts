@@ -2,16 +2,8 @@ import { Flags } from '@oclif/core';
 import { plural, shell, UsageError } from '../../src/shared/base/index.js';
 import { isUnknownAdminCall, type Admin } from '../../src/shared/client/index.js';
 import type { LostVersion } from '../../src/shared/health/index.js';
-import {
-  AdminCommand,
-  defaultAlias,
-  EXIT,
-  Failure,
-  formatSize,
-  printable,
-  failWith,
-  needsYes,
-} from '../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT, Failure, failWith, needsYes } from '../../src/cli/framework/index.js';
+import { formatSize, printable } from '../../src/cli/views/index.js';
 
 const NO_LIST =
   'MinIO, and mts before 0.5, keep no list of lost versions. MinIO also deletes their remains when it heals, so what it ' +

@@ -1,15 +1,8 @@
 import { Flags } from '@oclif/core';
 import { monotonicMs, parseDurationMs, plural, UsageError } from '../../src/shared/base/index.js';
 import { loadCluster, type RestartEvent } from '../../src/cli/operations/index.js';
-import {
-  argument,
-  AdminCommand,
-  EXIT_HELP,
-  Failure,
-  failWith,
-  restartEventText,
-  stopText,
-} from '../../src/cli/framework/index.js';
+import { argument, AdminCommand, EXIT_HELP, Failure, failWith } from '../../src/cli/framework/index.js';
+import { restartEventText, stopText } from '../../src/cli/views/index.js';
 
 /** A wait is reported at most this often, because its counts change constantly. */
 const REPEAT_MS = 5000;

@@ -7,10 +7,10 @@ import {
   defaultAlias,
   EXIT_HELP,
   Failure,
-  loadSpaceView,
   needsYes,
   type AdminTarget,
 } from '../../src/cli/framework/index.js';
+import { loadSpaceView } from '../../src/cli/views/index.js';
 
 const DEFAULT_AGE = '1h';
 

@@ -6,10 +6,9 @@ import {
   CLUSTER_EXIT,
   CLUSTER_EXIT_HELP,
   defaultAlias,
-  hasUnicode,
-  loadClusterView,
   statusFailure,
 } from '../../src/cli/framework/index.js';
+import { hasUnicode, loadClusterView } from '../../src/cli/views/index.js';
 
 export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
   static override summary = 'Show cluster status: health, failure tolerance, and each problem with its next step.';

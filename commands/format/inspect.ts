@@ -1,12 +1,6 @@
 import { inspectFormats, type FormatReport } from '../../src/cli/offline/index.js';
-import {
-  defaultAlias,
-  EXIT,
-  FormatCommand,
-  formatFlags,
-  formatReportObject,
-  formatReportText,
-} from '../../src/cli/framework/index.js';
+import { defaultAlias, EXIT, FormatCommand, formatFlags } from '../../src/cli/framework/index.js';
+import { formatReportObject, formatReportText } from '../../src/cli/views/index.js';
 
 export default class FormatInspect extends FormatCommand<typeof FormatInspect> {
   static override summary = 'Inspect the format.json of drives: deployment, pool, erasure set and position.';

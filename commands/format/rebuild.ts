@@ -8,14 +8,8 @@ import {
   type RebuildPlan,
   type SlotCandidate,
 } from '../../src/cli/offline/index.js';
-import {
-  argument,
-  FormatCommand,
-  formatFlags,
-  rebuildObject,
-  rebuildText,
-  ask,
-} from '../../src/cli/framework/index.js';
+import { argument, FormatCommand, formatFlags, ask } from '../../src/cli/framework/index.js';
+import { rebuildObject, rebuildText } from '../../src/cli/views/index.js';
 
 export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
   static override summary = "Rebuild a drive's missing format.json from its peers.";

@@ -1,6 +1,7 @@
 import { Flags } from '@oclif/core';
 import { completeArguments, inspectLocations, layoutArguments, verifyLayout } from '../../src/cli/offline/index.js';
-import { argument, EXIT, FormatCommand, formatFlags, verifyText } from '../../src/cli/framework/index.js';
+import { argument, EXIT, FormatCommand, formatFlags } from '../../src/cli/framework/index.js';
+import { verifyText } from '../../src/cli/views/index.js';
 
 export default class FormatVerify extends FormatCommand<typeof FormatVerify> {
   static override summary = 'Verify that a server would start with the format of the given drives.';

@@ -1,4 +1,5 @@
-import { AdminCommand, argument, EXIT_HELP, failWith, formatSize } from '../../src/cli/framework/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith } from '../../src/cli/framework/index.js';
+import { formatSize } from '../../src/cli/views/index.js';
 
 export default class QuotaInfo extends AdminCommand<typeof QuotaInfo> {
   static override summary = "Show a bucket's quota.";

@@ -1,6 +1,7 @@
 import { Flags } from '@oclif/core';
 import { parseSize, UsageError } from '../../src/shared/base/index.js';
-import { AdminCommand, argument, EXIT_HELP, failWith, formatSize } from '../../src/cli/framework/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith } from '../../src/cli/framework/index.js';
+import { formatSize } from '../../src/cli/views/index.js';
 
 export default class QuotaSet extends AdminCommand<typeof QuotaSet> {
   static override summary = "Set a bucket's quota.";

@@ -1,12 +1,7 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/shared/base/index.js';
-import {
-  argument,
-  EXIT_HELP,
-  failWith,
-  loadReplicationView,
-  ReplicationCommand,
-} from '../../src/cli/framework/index.js';
+import { argument, EXIT_HELP, failWith, ReplicationCommand } from '../../src/cli/framework/index.js';
+import { loadReplicationView } from '../../src/cli/views/index.js';
 
 export default class ReplicateBacklog extends ReplicationCommand<typeof ReplicateBacklog> {
   static override summary = 'List the versions that are waiting for replication.';

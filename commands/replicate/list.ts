@@ -1,13 +1,8 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/shared/base/index.js';
 import { loadReplicationRules } from '../../src/cli/operations/index.js';
-import {
-  bucketArgument,
-  EXIT_HELP,
-  failWith,
-  loadReplicationView,
-  ReplicationCommand,
-} from '../../src/cli/framework/index.js';
+import { bucketArgument, EXIT_HELP, failWith, ReplicationCommand } from '../../src/cli/framework/index.js';
+import { loadReplicationView } from '../../src/cli/views/index.js';
 
 export default class ReplicateList extends ReplicationCommand<typeof ReplicateList> {
   static override summary = 'List the replication rules of a bucket.';

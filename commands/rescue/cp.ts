@@ -6,13 +6,12 @@ import {
   dryRunFlags,
   EXIT,
   Failure,
-  formatJsonTime,
-  formatSize,
   RescueCommand,
   rescueKeyFlags,
   statsFlags,
   walkFlags,
 } from '../../src/cli/framework/index.js';
+import { formatJsonTime, formatSize } from '../../src/cli/views/index.js';
 
 export default class RescueCp extends RescueCommand<typeof RescueCp> {
   static override summary = 'Recover objects from offline drives to a directory or a server.';

@@ -1,6 +1,7 @@
 import { Flags } from '@oclif/core';
 import { loadRescue, type FormatPlan } from '../../src/cli/offline/index.js';
-import { argument, renderTable, RescueCommand } from '../../src/cli/framework/index.js';
+import { argument, RescueCommand } from '../../src/cli/framework/index.js';
+import { renderTable } from '../../src/cli/views/index.js';
 
 export default class RescueFormat extends RescueCommand<typeof RescueFormat> {
   static override summary = 'Recover missing format.json files from the object metadata on offline drives.';

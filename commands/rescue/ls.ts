@@ -1,15 +1,7 @@
 import { Flags } from '@oclif/core';
 import { loadRescue, type ObjectVersion, type RescuedKey } from '../../src/cli/offline/index.js';
-import {
-  argument,
-  EXIT_HELP,
-  Failure,
-  filterFlags,
-  formatJsonTime,
-  formatListingSize,
-  formatTime,
-  RescueCommand,
-} from '../../src/cli/framework/index.js';
+import { argument, EXIT_HELP, Failure, filterFlags, RescueCommand } from '../../src/cli/framework/index.js';
+import { formatJsonTime, formatListingSize, formatTime } from '../../src/cli/views/index.js';
 
 export default class RescueLs extends RescueCommand<typeof RescueLs> {
   static override summary = 'List recoverable buckets and objects on offline drives.';

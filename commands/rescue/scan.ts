@@ -1,7 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { Flags } from '@oclif/core';
 import { loadRescue, type ScanProblem } from '../../src/cli/offline/index.js';
-import { argument, EXIT, loadRescueView, RescueCommand, type ShownScan } from '../../src/cli/framework/index.js';
+import { argument, EXIT, RescueCommand } from '../../src/cli/framework/index.js';
+import { loadRescueView, type ShownScan } from '../../src/cli/views/index.js';
 
 /** The most problems that the page shows. */
 const PAGE_PROBLEMS_MAX = 1000;

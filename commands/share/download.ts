@@ -10,15 +10,8 @@ import {
   type RemoteLocation,
   type ShareLink,
 } from '../../src/cli/operations/index.js';
-import {
-  EXIT_HELP,
-  Failure,
-  filterFlags,
-  ObjectCommand,
-  shareBlock,
-  shareObject,
-  targetArguments,
-} from '../../src/cli/framework/index.js';
+import { EXIT_HELP, Failure, filterFlags, ObjectCommand, targetArguments } from '../../src/cli/framework/index.js';
+import { shareBlock, shareObject } from '../../src/cli/views/index.js';
 
 export default class ShareDownload extends ObjectCommand<typeof ShareDownload> {
   static override summary = 'Generate presigned URLs for downloading objects.';

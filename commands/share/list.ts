@@ -1,6 +1,7 @@
 import { UsageError } from '../../src/shared/base/index.js';
 import { ShareLinks, timeLeftMs } from '../../src/cli/operations/index.js';
-import { argument, EXIT_HELP, MtsCommand, shareBlock, shareObject } from '../../src/cli/framework/index.js';
+import { argument, EXIT_HELP, MtsCommand } from '../../src/cli/framework/index.js';
+import { shareBlock, shareObject } from '../../src/cli/views/index.js';
 
 export default class ShareList extends MtsCommand<typeof ShareList> {
   static override summary = 'List presigned URLs that have not expired.';

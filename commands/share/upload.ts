@@ -1,14 +1,8 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/shared/base/index.js';
 import { loadShare, ShareLinks } from '../../src/cli/operations/index.js';
-import {
-  EXIT_HELP,
-  Failure,
-  MtsCommand,
-  shareBlock,
-  shareObject,
-  targetArguments,
-} from '../../src/cli/framework/index.js';
+import { EXIT_HELP, Failure, MtsCommand, targetArguments } from '../../src/cli/framework/index.js';
+import { shareBlock, shareObject } from '../../src/cli/views/index.js';
 
 export default class ShareUpload extends MtsCommand<typeof ShareUpload> {
   static override summary = 'Generate presigned curl commands for uploading without credentials.';

@@ -1,12 +1,6 @@
 import { Flags } from '@oclif/core';
-import {
-  argument,
-  asWholeBucket,
-  EXIT_HELP,
-  failWith,
-  MtsCommand,
-  versioningObject,
-} from '../../src/cli/framework/index.js';
+import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/cli/framework/index.js';
+import { versioningObject } from '../../src/cli/views/index.js';
 
 export default class VersionEnable extends MtsCommand<typeof VersionEnable> {
   static override summary = 'Enable bucket versioning.';

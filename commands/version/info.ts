@@ -1,12 +1,5 @@
-import {
-  argument,
-  asBucket,
-  EXIT_HELP,
-  failWith,
-  MtsCommand,
-  versioningObject,
-  versioningText,
-} from '../../src/cli/framework/index.js';
+import { argument, asBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/cli/framework/index.js';
+import { versioningObject, versioningText } from '../../src/cli/views/index.js';
 
 export default class VersionInfo extends MtsCommand<typeof VersionInfo> {
   static override summary = "Show a bucket's versioning status.";

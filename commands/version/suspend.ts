@@ -1,11 +1,5 @@
-import {
-  argument,
-  asWholeBucket,
-  EXIT_HELP,
-  failWith,
-  MtsCommand,
-  versioningObject,
-} from '../../src/cli/framework/index.js';
+import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/cli/framework/index.js';
+import { versioningObject } from '../../src/cli/views/index.js';
 
 export default class VersionSuspend extends MtsCommand<typeof VersionSuspend> {
   static override summary = 'Suspend bucket versioning.';

@@ -4,10 +4,9 @@ import {
   EXIT_HELP,
   failWith,
   newAccessKey,
-  newAccessKeyBlock,
   newAccessKeyFlags,
-  newAccessKeyObject,
 } from '../../../src/cli/framework/index.js';
+import { newAccessKeyBlock, newAccessKeyObject } from '../../../src/cli/views/index.js';
 
 export default class AdminAccesskeyCreate extends AdminCommand<typeof AdminAccesskeyCreate> {
   static override summary = 'Create an access key (service account).';

@@ -1,11 +1,5 @@
-import {
-  accessKeyBlock,
-  accessKeyObject,
-  AdminCommand,
-  argument,
-  EXIT_HELP,
-  failWith,
-} from '../../../src/cli/framework/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/cli/framework/index.js';
+import { accessKeyBlock, accessKeyObject } from '../../../src/cli/views/index.js';
 
 export default class AdminAccesskeyInfo extends AdminCommand<typeof AdminAccesskeyInfo> {
   static override summary = 'Show the parent user, policy and expiry of access keys.';

@@ -1,6 +1,7 @@
 import { Flags } from '@oclif/core';
 import { maskedLines } from '../../../src/shared/config/index.js';
-import { defaultAlias, EXIT_HELP, failWith, masked, SettingsCommand } from '../../../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
+import { masked } from '../../../src/cli/views/index.js';
 
 export default class AdminConfigHistory extends SettingsCommand<typeof AdminConfigHistory> {
   static override summary = 'Show the history of server configuration changes.';

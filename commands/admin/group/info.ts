@@ -1,11 +1,5 @@
-import {
-  AdminCommand,
-  argument,
-  EXIT_HELP,
-  failWith,
-  groupBlock,
-  groupObject,
-} from '../../../src/cli/framework/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/cli/framework/index.js';
+import { groupBlock, groupObject } from '../../../src/cli/views/index.js';
 
 export default class AdminGroupInfo extends AdminCommand<typeof AdminGroupInfo> {
   static override summary = "Show a group's members and policies.";

@@ -1,4 +1,5 @@
-import { AdminCommand, defaultAlias, EXIT_HELP, Failure, quarantineTable } from '../../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, Failure } from '../../../src/cli/framework/index.js';
+import { quarantineTable } from '../../../src/cli/views/index.js';
 
 export default class AdminQuarantineList extends AdminCommand<typeof AdminQuarantineList> {
   static override summary = 'List the object versions in the quarantine.';

@@ -1,12 +1,7 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../src/shared/base/index.js';
-import {
-  argument,
-  EXIT_HELP,
-  failWith,
-  loadReplicationView,
-  ReplicationCommand,
-} from '../../../src/cli/framework/index.js';
+import { argument, EXIT_HELP, failWith, ReplicationCommand } from '../../../src/cli/framework/index.js';
+import { loadReplicationView } from '../../../src/cli/views/index.js';
 import { loadJoin, type S3 } from '../../../src/shared/client/index.js';
 
 export default class AdminReplicateAdd extends ReplicationCommand<typeof AdminReplicateAdd> {

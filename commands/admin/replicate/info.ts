@@ -1,10 +1,5 @@
-import {
-  defaultAlias,
-  EXIT_HELP,
-  failWith,
-  loadReplicationView,
-  ReplicationCommand,
-} from '../../../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, failWith, ReplicationCommand } from '../../../src/cli/framework/index.js';
+import { loadReplicationView } from '../../../src/cli/views/index.js';
 
 export default class AdminReplicateInfo extends ReplicationCommand<typeof AdminReplicateInfo> {
   static override summary = 'List the sites of a site replication.';

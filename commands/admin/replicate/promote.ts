@@ -1,13 +1,7 @@
 import { Flags } from '@oclif/core';
 import { shell, UsageError } from '../../../src/shared/base/index.js';
-import {
-  argument,
-  EXIT_HELP,
-  failWith,
-  loadReplicationView,
-  needsYes,
-  ReplicationCommand,
-} from '../../../src/cli/framework/index.js';
+import { argument, EXIT_HELP, failWith, needsYes, ReplicationCommand } from '../../../src/cli/framework/index.js';
+import { loadReplicationView } from '../../../src/cli/views/index.js';
 
 export default class AdminReplicatePromote extends ReplicationCommand<typeof AdminReplicatePromote> {
   static override summary = 'Make a site the primary of a site replication.';

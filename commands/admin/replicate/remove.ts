@@ -1,14 +1,8 @@
 import { Flags } from '@oclif/core';
 import { plural, sanitize, UsageError } from '../../../src/shared/base/index.js';
 import { siteRemovalRefusal, type PeerReach } from '../../../src/shared/client/index.js';
-import {
-  argument,
-  EXIT_HELP,
-  failWith,
-  loadReplicationView,
-  ReplicationCommand,
-  confirmByFlag,
-} from '../../../src/cli/framework/index.js';
+import { argument, EXIT_HELP, failWith, ReplicationCommand, confirmByFlag } from '../../../src/cli/framework/index.js';
+import { loadReplicationView } from '../../../src/cli/views/index.js';
 
 /** A lost site can delay the status, and must still be removable. */
 const STATUS_LIMIT_MS = 10_000;

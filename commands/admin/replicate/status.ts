@@ -1,13 +1,7 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../src/shared/base/index.js';
-import {
-  defaultAlias,
-  EXIT,
-  EXIT_HELP,
-  failWith,
-  loadReplicationView,
-  ReplicationCommand,
-} from '../../../src/cli/framework/index.js';
+import { defaultAlias, EXIT, EXIT_HELP, failWith, ReplicationCommand } from '../../../src/cli/framework/index.js';
+import { loadReplicationView } from '../../../src/cli/views/index.js';
 
 export default class AdminReplicateStatus extends ReplicationCommand<typeof AdminReplicateStatus> {
   static override summary = 'Compare the sites of a site replication.';

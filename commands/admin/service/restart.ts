@@ -2,14 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Flags } from '@oclif/core';
 import { monotonicMs } from '../../../src/shared/base/index.js';
 import type { Admin, ServiceResult } from '../../../src/shared/client/index.js';
-import {
-  argument,
-  AdminCommand,
-  EXIT_HELP,
-  Failure,
-  restartObject,
-  restartText,
-} from '../../../src/cli/framework/index.js';
+import { argument, AdminCommand, EXIT_HELP, Failure } from '../../../src/cli/framework/index.js';
+import { restartObject, restartText } from '../../../src/cli/views/index.js';
 
 const POLL_MS = 200;
 /** A server that is not back by then needs an operator's attention. */

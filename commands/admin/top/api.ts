@@ -1,13 +1,7 @@
 import { Flags } from '@oclif/core';
 import { loadTop } from '../../../src/cli/operations/index.js';
-import {
-  defaultAlias,
-  EXIT_HELP,
-  failWith,
-  formatCallTime,
-  formatSize,
-  RowsCommand,
-} from '../../../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, failWith, RowsCommand } from '../../../src/cli/framework/index.js';
+import { formatCallTime, formatSize } from '../../../src/cli/views/index.js';
 
 export default class AdminTopApi extends RowsCommand<typeof AdminTopApi> {
   static override summary = 'Show the top S3 API calls: counts, errors, latency and traffic.';

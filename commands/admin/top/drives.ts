@@ -1,5 +1,6 @@
 import { loadTop } from '../../../src/cli/operations/index.js';
-import { defaultAlias, EXIT_HELP, failWith, formatCallTime, RowsCommand } from '../../../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, failWith, RowsCommand } from '../../../src/cli/framework/index.js';
+import { formatCallTime } from '../../../src/cli/views/index.js';
 
 export default class AdminTopDrives extends RowsCommand<typeof AdminTopDrives> {
   static override summary = 'Show the top drives by time spent in calls during the last minute.';

@@ -1,5 +1,6 @@
 import { Flags } from '@oclif/core';
-import { defaultAlias, EXIT_HELP, failWith, formatCallTime, RowsCommand } from '../../../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, failWith, RowsCommand } from '../../../src/cli/framework/index.js';
+import { formatCallTime } from '../../../src/cli/views/index.js';
 
 export default class AdminTopLocks extends RowsCommand<typeof AdminTopLocks> {
   static override summary = 'Show the top locks: those that have been held longest.';

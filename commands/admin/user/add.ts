@@ -7,10 +7,10 @@ import {
   EXIT_HELP,
   failWith,
   givenSecret,
-  masked,
   SECRET_KEY_PROMPT,
   secretFlags,
 } from '../../../src/cli/framework/index.js';
+import { masked } from '../../../src/cli/views/index.js';
 import type { Users } from '../../../src/shared/client/index.js';
 
 export default class AdminUserAdd extends AdminCommand<typeof AdminUserAdd> {

@@ -1,11 +1,5 @@
-import {
-  AdminCommand,
-  argument,
-  EXIT_HELP,
-  failWith,
-  userBlock,
-  userObject,
-} from '../../../src/cli/framework/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/cli/framework/index.js';
+import { userBlock, userObject } from '../../../src/cli/views/index.js';
 import { isS3Error, isUnknownAdminCall } from '../../../src/shared/client/index.js';
 
 export default class AdminUserInfo extends AdminCommand<typeof AdminUserInfo> {

@@ -1,12 +1,5 @@
-import {
-  AdminCommand,
-  byName,
-  defaultAlias,
-  EXIT_HELP,
-  failWith,
-  userLine,
-  userObject,
-} from '../../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, failWith } from '../../../src/cli/framework/index.js';
+import { byName, userLine, userObject } from '../../../src/cli/views/index.js';
 
 export default class AdminUserList extends AdminCommand<typeof AdminUserList> {
   static override summary = 'List users.';

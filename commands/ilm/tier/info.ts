@@ -1,14 +1,6 @@
 import { sanitize } from '../../../src/shared/base/index.js';
-import {
-  argument,
-  defaultAlias,
-  EXIT_HELP,
-  Failure,
-  failWith,
-  formatSize,
-  renderTable,
-  TierCommand,
-} from '../../../src/cli/framework/index.js';
+import { argument, defaultAlias, EXIT_HELP, Failure, failWith, TierCommand } from '../../../src/cli/framework/index.js';
+import { formatSize, renderTable } from '../../../src/cli/views/index.js';
 
 export default class IlmTierInfo extends TierCommand<typeof IlmTierInfo> {
   static override summary = 'Show how much data each tier holds.';

@@ -1,5 +1,6 @@
 import { sanitize } from '../../../src/shared/base/index.js';
-import { defaultAlias, EXIT_HELP, failWith, renderTable, TierCommand } from '../../../src/cli/framework/index.js';
+import { defaultAlias, EXIT_HELP, failWith, TierCommand } from '../../../src/cli/framework/index.js';
+import { renderTable } from '../../../src/cli/views/index.js';
 
 const SECTIONS = { s3: 'S3', minio: 'MinIO', azure: 'Azure', gcs: 'GCS' } as const;
 

@@ -1,12 +1,7 @@
 import { Flags } from '@oclif/core';
 import { loadReplicationRules } from '../../../src/cli/operations/index.js';
-import {
-  bucketArgument,
-  EXIT_HELP,
-  failWith,
-  loadReplicationView,
-  ReplicationCommand,
-} from '../../../src/cli/framework/index.js';
+import { bucketArgument, EXIT_HELP, failWith, ReplicationCommand } from '../../../src/cli/framework/index.js';
+import { loadReplicationView } from '../../../src/cli/views/index.js';
 
 export default class ReplicateResyncStatus extends ReplicationCommand<typeof ReplicateResyncStatus> {
   static override summary = 'Show the progress of a bucket replication resync.';

@@ -18,4 +18,4 @@ export function graph(values: readonly (number | undefined)[], width: number, he
 
 export const fillTone = (fraction: number): Tone => (fraction >= 0.9 ? 'bad' : fraction >= 0.75 ? 'warn' : 'good');
 
-export { bar } from '../framework/index.js';
+export { bar } from '../views/index.js';

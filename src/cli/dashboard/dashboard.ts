@@ -3,7 +3,7 @@ import { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import type { Admin } from '../../shared/client/index.js';
-import { hasUnicode } from '../framework/index.js';
+import { hasUnicode } from '../views/index.js';
 import { loadCluster } from '../operations/index.js';
 import { Folders } from './folders.js';
 import { frameOf } from './frame.js';

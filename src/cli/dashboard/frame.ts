@@ -8,7 +8,7 @@ import {
   HEALTH_TONES,
   replicationSentence,
   usageSentence,
-} from '../framework/index.js';
+} from '../views/index.js';
 import { helpLines } from './help.js';
 import { bodyHeight, COLUMNS_MIN, isTooSmall, layoutOf, ROWS_MIN, type PanelBox } from './layout.js';
 import { fit, line, lineWidth, span, spread, type Line } from './line.js';

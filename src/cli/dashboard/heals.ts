@@ -2,7 +2,7 @@
 import { errorMessage } from '../../shared/base/index.js';
 import type { Admin } from '../../shared/client/index.js';
 import { loadCluster } from '../operations/index.js';
-import { loadHealView } from '../framework/index.js';
+import { loadHealView } from '../views/index.js';
 import type { HealJob, HealTarget } from './state.js';
 
 export class Heals {

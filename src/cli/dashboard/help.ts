@@ -1,5 +1,5 @@
 /** The help screen: key bindings and the symbols of drives. */
-import { DRIVE_MARKS } from '../framework/index.js';
+import { DRIVE_MARKS } from '../views/index.js';
 import { line, span, type Line } from './line.js';
 
 const KEYS: readonly (readonly [keys: string, meaning: string])[] = [

@@ -2,7 +2,7 @@
  * Screen lines: text spans with a tone each, truncated and padded to a width. The text must be clear without colour.
  */
 import stringWidth from 'string-width';
-import { toAscii } from '../framework/index.js';
+import { toAscii } from '../views/index.js';
 
 export type Tone = 'plain' | 'good' | 'warn' | 'bad' | 'accent' | 'strong' | 'dim' | 'chosen';
 

@@ -4,7 +4,7 @@ import { sentencesText } from '../../shared/health/status/phrases.js';
 import { problemText } from '../../shared/health/status/problem.js';
 import { problemsOf } from '../../shared/health/status/problems.js';
 import { caveatsOf } from '../../shared/health/status/summary.js';
-import { problemMark, wrapWords } from '../framework/index.js';
+import { problemMark, wrapWords } from '../views/index.js';
 import { line, span, widthOf, wrapText, type Line } from './line.js';
 import type { State } from './state.js';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { fit, line, lineWidth, paintLine, plainText, span, spread } from '../../../src/cli/dashboard/line.js';
-import { endOf } from '../../../src/cli/framework/index.js';
+import { endOf } from '../../../src/cli/views/index.js';
 
 describe('a line', () => {
   it('fills its columns exactly, whatever it holds', () => {

@@ -1,7 +1,7 @@
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
 import type { HealResultItem, TraceLine } from '../../../src/shared/client/admin/types.js';
-import { infoText } from '../../../src/cli/framework/admin/admin-info.js';
+import { infoText } from '../../../src/cli/views/admin/admin-info.js';
 import {
   healColour,
   healDrivesLine,
@@ -10,14 +10,14 @@ import {
   healSummary,
   healSummaryObject,
   HealTally,
-} from '../../../src/cli/framework/admin/heal.js';
-import { backgroundHealText } from '../../../src/cli/framework/admin/heal-status.js';
+} from '../../../src/cli/views/admin/heal.js';
+import { backgroundHealText } from '../../../src/cli/views/admin/heal-status.js';
 import { clusterState } from '../../../src/shared/health/status/cluster-state.js';
 import { chooseMetrics, scrapeYaml } from '../../../src/cli/framework/admin/prometheus.js';
-import { logText } from '../../../src/cli/framework/admin/server-log.js';
-import { formatCallTime, formatRemaining, formatRoughDuration } from '../../../src/cli/framework/output/short-time.js';
-import { loadPalette } from '../../../src/cli/framework/output/terminal.js';
-import { traceObject, traceText, traceVerboseText } from '../../../src/cli/framework/admin/trace.js';
+import { logText } from '../../../src/cli/views/admin/server-log.js';
+import { formatCallTime, formatRemaining, formatRoughDuration } from '../../../src/cli/views/output/short-time.js';
+import { loadPalette } from '../../../src/cli/views/output/terminal.js';
+import { traceObject, traceText, traceVerboseText } from '../../../src/cli/views/admin/trace.js';
 import { cluster, NOW_MS } from '../../support/doubles/admin-responses.js';
 
 const paint = await loadPalette(false);

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { clusterState } from '../../../src/shared/health/status/cluster-state.js';
 import type { ClusterState } from '../../../src/shared/health/status/cluster-views.js';
-import { clusterText } from '../../../src/cli/framework/admin/cluster-status.js';
-import { loadPalette } from '../../../src/cli/framework/output/terminal.js';
+import { clusterText } from '../../../src/cli/views/admin/cluster-status.js';
+import { loadPalette } from '../../../src/cli/views/output/terminal.js';
 import { cluster, NOW_MS, wireDrive } from '../../support/doubles/admin-responses.js';
 
 const plain = await loadPalette(false);

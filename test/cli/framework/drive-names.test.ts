@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { distinctNames, endOf } from '../../../src/cli/framework/admin/drive-names.js';
+import { distinctNames, endOf } from '../../../src/cli/views/admin/drive-names.js';
 
 const labels = (names: readonly string[]): string[] => names.map(distinctNames(names, (name) => endOf(name, 20)));
 const pod = (node: number, drive: number): string =>

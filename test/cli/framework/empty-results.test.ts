@@ -1,7 +1,7 @@
 /** An empty result is said on a terminal, and a pipe gets what mc would print. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { spaceText } from '../../../src/cli/framework/admin/space.js';
+import { spaceText } from '../../../src/cli/views/admin/space.js';
 import type { SpaceReport } from '../../../src/shared/space/index.js';
 import { runInProcess } from '../../support/clients/in-process.js';
 import { runMts } from '../../support/clients/mts.js';

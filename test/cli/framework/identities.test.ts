@@ -5,17 +5,17 @@ import {
   accessKeyObject,
   keysOfUserBlock,
   serviceAccountTable,
-} from '../../../src/cli/framework/identities/access-keys.js';
+} from '../../../src/cli/views/identities/access-keys.js';
 import {
   hasFailedBuckets,
   hasFailures,
   importedBucketsText,
   importText,
-} from '../../../src/cli/framework/identities/imported.js';
+} from '../../../src/cli/views/identities/imported.js';
 import { providerText } from '../../../src/cli/framework/identities/provider-command.js';
-import { formatFromNow } from '../../../src/cli/framework/output/short-time.js';
+import { formatFromNow } from '../../../src/cli/views/output/short-time.js';
 import { entitiesText, policyHolder } from '../../../src/cli/framework/identities/policies.js';
-import { userLine, userObject } from '../../../src/cli/framework/identities/users.js';
+import { userLine, userObject } from '../../../src/cli/views/identities/users.js';
 
 const NOW_MS = Date.parse('2026-05-04T12:00:00Z');
 const key = { parentUser: 'alice', accountStatus: 'on', impliedPolicy: true, policy: '' } as const;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { terminalText } from '../../../src/cli/framework/output/printable.js';
+import { terminalText } from '../../../src/cli/views/output/printable.js';
 
 test('only layout and the colors of the palette reach a terminal', () => {
   const text = '\u001b[32ma\u001b[39m\t\u001b]0;title\u0007\u001b[8m\r\u009b\n';

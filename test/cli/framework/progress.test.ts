@@ -5,9 +5,9 @@ import stringWidth from 'string-width';
 import { expect, test } from 'vitest';
 import { TransferTotals } from '../../../src/cli/operations/index.js';
 import { commandText } from '../../../src/cli/framework/command/command-line.js';
-import { NO_COLOURS } from '../../../src/cli/framework/output/terminal.js';
-import { progressFrame } from '../../../src/cli/framework/progress/frame.js';
-import { StatusMeter, type Run } from '../../../src/cli/framework/progress/status.js';
+import { NO_COLOURS } from '../../../src/cli/views/output/terminal.js';
+import { progressFrame } from '../../../src/cli/views/progress/frame.js';
+import { StatusMeter, type Run } from '../../../src/cli/views/progress/status.js';
 
 const MIB = 2 ** 20;
 

@@ -3,16 +3,16 @@ import { UsageError } from '../../../src/shared/base/index.js';
 import { S3Error } from '../../../src/shared/client/index.js';
 import type { Listed } from '../../../src/cli/operations/index.js';
 import { Failure, failureObject, failureSentence } from '../../../src/cli/framework/command/failure.js';
-import { listingLine, listingObject } from '../../../src/cli/framework/objects/listing.js';
+import { listingLine, listingObject } from '../../../src/cli/views/objects/listing.js';
 import {
   formatListingSize,
   formatPreciseSize,
   formatSize,
   formatTightSize,
-} from '../../../src/cli/framework/output/size.js';
-import { renderTable } from '../../../src/cli/framework/output/table.js';
-import { loadPalette } from '../../../src/cli/framework/output/terminal.js';
-import { formatJsonTime, formatLongDuration, formatTime } from '../../../src/cli/framework/output/time.js';
+} from '../../../src/cli/views/output/size.js';
+import { renderTable } from '../../../src/cli/views/output/table.js';
+import { loadPalette } from '../../../src/cli/views/output/terminal.js';
+import { formatJsonTime, formatLongDuration, formatTime } from '../../../src/cli/views/output/time.js';
 
 test.each([
   [0, '0 B'],

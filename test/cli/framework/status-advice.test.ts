@@ -1,7 +1,7 @@
 /** The next steps that the status names must be safe to follow literally. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { clusterText } from '../../../src/cli/framework/admin/cluster-status.js';
-import { NO_COLOURS } from '../../../src/cli/framework/output/terminal.js';
+import { clusterText } from '../../../src/cli/views/admin/cluster-status.js';
+import { NO_COLOURS } from '../../../src/cli/views/output/terminal.js';
 import { Admin } from '../../../src/shared/client/admin/admin.js';
 import { DashboardFeed } from '../../../src/cli/operations/cluster/dashboard-feed.js';
 import type { ServerInfo, WireDrive } from '../../../src/shared/client/admin/types.js';

@@ -7,8 +7,8 @@ import { DashboardFeed } from '../../../src/cli/operations/cluster/dashboard-fee
 import { startServer } from '../../../src/server/main/index.js';
 import { frameOf } from '../../../src/cli/dashboard/frame.js';
 import { plainText } from '../../../src/cli/dashboard/line.js';
-import { clusterObject } from '../../../src/cli/framework/admin/cluster-status.js';
-import { healProgressLine, HealTally } from '../../../src/cli/framework/admin/heal.js';
+import { clusterObject } from '../../../src/cli/views/admin/cluster-status.js';
+import { healProgressLine, HealTally } from '../../../src/cli/views/admin/heal.js';
 import type { HealResultItem } from '../../../src/shared/client/admin/types.js';
 import { answer, withServer, type Reply } from '../../support/doubles/fake-server.js';
 import { dashboard, request } from '../../support/doubles/dashboard-states.js';

@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { afterEach, describe, expect, test } from 'vitest';
 import { parseDurationMs, UsageError } from '../../../src/shared/base/index.js';
 import { parseAgeMs, parseCutoff, parseRewind } from '../../../src/cli/operations/input/time-arguments.js';
-import { formatJsonTime, formatLongDuration, formatTime } from '../../../src/cli/framework/output/time.js';
-import { formatRemaining, formatRoughDuration } from '../../../src/cli/framework/output/short-time.js';
+import { formatJsonTime, formatLongDuration, formatTime } from '../../../src/cli/views/output/time.js';
+import { formatRemaining, formatRoughDuration } from '../../../src/cli/views/output/short-time.js';
 
 const DAY_MS = 86_400_000;
 const zone = process.env['TZ'];

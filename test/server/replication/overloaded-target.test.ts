@@ -1,7 +1,7 @@
 // @module-tag long
 /** A target or a site that refuses requests because of its load is not offline, and lacks no object. */
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { sitesStatusText, uncomparedSites } from '../../../src/cli/framework/replication/sites.js';
+import { sitesStatusText, uncomparedSites } from '../../../src/cli/views/replication/sites.js';
 import { startServer, type RunningServer } from '../../../src/server/main/index.js';
 import type { SitesStatus } from '../../../src/shared/client/replication/index.js';
 import { sealPayload } from '../../../src/shared/encoding/index.js';

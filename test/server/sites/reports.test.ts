@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 
 import type { SitesStatus } from '../../../src/shared/client/replication/index.js';
-import { sitesStatusText } from '../../../src/cli/framework/replication/sites.js';
+import { sitesStatusText } from '../../../src/cli/views/replication/sites.js';
 import { Member, shortenTimers, skewClocks } from '../../support/models/sites/member.js';
 import { WAIT } from '../../support/sites/site.js';
 

@@ -17,7 +17,7 @@ import { toS3Error } from '../../../src/server/s3/errors.js';
 import { operations } from '../../../src/server/s3/operations.js';
 import { SUBSYSTEMS, type Subsystem } from '../../../src/shared/config/index.js';
 import { OWN_SETTINGS, type Treatment } from '../../../src/server/main/settings/known.js';
-import { DRIVE_MARKS } from '../../../src/cli/framework/admin/marks.js';
+import { DRIVE_MARKS } from '../../../src/cli/views/admin/marks.js';
 import { EXIT, EXIT_HELP } from '../../../src/cli/framework/command/exit-codes.js';
 import { readCommands } from './commands.js';
 

@@ -1,13 +1,6 @@
 import { readFile } from 'node:fs/promises';
-import {
-  AdminCommand,
-  argument,
-  EXIT,
-  EXIT_HELP,
-  failWith,
-  hasFailedBuckets,
-  importedBucketsText,
-} from '../../../../src/cli/framework/index.js';
+import { AdminCommand, argument, EXIT, EXIT_HELP, failWith } from '../../../../src/cli/framework/index.js';
+import { hasFailedBuckets, importedBucketsText } from '../../../../src/cli/views/index.js';
 
 export default class AdminClusterBucketImport extends AdminCommand<typeof AdminClusterBucketImport> {
   static override summary = 'Import bucket metadata from a file.';

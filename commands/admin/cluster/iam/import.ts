@@ -1,13 +1,6 @@
 import { readFile } from 'node:fs/promises';
-import {
-  AdminCommand,
-  argument,
-  EXIT,
-  EXIT_HELP,
-  failWith,
-  hasFailures,
-  importText,
-} from '../../../../src/cli/framework/index.js';
+import { AdminCommand, argument, EXIT, EXIT_HELP, failWith } from '../../../../src/cli/framework/index.js';
+import { hasFailures, importText } from '../../../../src/cli/views/index.js';
 
 export default class AdminClusterIamImport extends AdminCommand<typeof AdminClusterIamImport> {
   static override summary = 'Import IAM data (users, groups, policies and access keys) from a file.';

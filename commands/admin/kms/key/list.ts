@@ -1,4 +1,5 @@
-import { AdminCommand, defaultAlias, EXIT_HELP, failWith, renderTable } from '../../../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, failWith } from '../../../../src/cli/framework/index.js';
+import { renderTable } from '../../../../src/cli/views/index.js';
 
 export default class AdminKmsKeyList extends AdminCommand<typeof AdminKmsKeyList> {
   static override summary = 'List KMS keys.';

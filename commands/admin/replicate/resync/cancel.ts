@@ -2,10 +2,10 @@ import {
   EXIT,
   EXIT_HELP,
   failWith,
-  loadReplicationView,
   ReplicationCommand,
   siteResyncArguments,
 } from '../../../../src/cli/framework/index.js';
+import { loadReplicationView } from '../../../../src/cli/views/index.js';
 
 export default class AdminReplicateResyncCancel extends ReplicationCommand<typeof AdminReplicateResyncCancel> {
   static override summary = 'Cancel a site replication resync.';

@@ -2,10 +2,10 @@ import {
   EXIT,
   EXIT_HELP,
   failWith,
-  loadReplicationView,
   ReplicationCommand,
   siteResyncArguments,
 } from '../../../../src/cli/framework/index.js';
+import { loadReplicationView } from '../../../../src/cli/views/index.js';
 
 export default class AdminReplicateResyncStart extends ReplicationCommand<typeof AdminReplicateResyncStart> {
   static override summary = 'Replicate all objects of a site to another site again.';

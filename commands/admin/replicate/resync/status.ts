@@ -1,10 +1,5 @@
-import {
-  EXIT_HELP,
-  failWith,
-  loadReplicationView,
-  ReplicationCommand,
-  siteResyncArguments,
-} from '../../../../src/cli/framework/index.js';
+import { EXIT_HELP, failWith, ReplicationCommand, siteResyncArguments } from '../../../../src/cli/framework/index.js';
+import { loadReplicationView } from '../../../../src/cli/views/index.js';
 
 export default class AdminReplicateResyncStatus extends ReplicationCommand<typeof AdminReplicateResyncStatus> {
   static override summary = 'Show the progress of a site replication resync.';

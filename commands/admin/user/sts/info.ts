@@ -1,13 +1,6 @@
 import { Flags } from '@oclif/core';
-import {
-  AdminCommand,
-  argument,
-  EXIT_HELP,
-  failWith,
-  policyText,
-  serviceAccountBlock,
-  serviceAccountObject,
-} from '../../../../src/cli/framework/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../../src/cli/framework/index.js';
+import { policyText, serviceAccountBlock, serviceAccountObject } from '../../../../src/cli/views/index.js';
 
 export default class AdminUserStsInfo extends AdminCommand<typeof AdminUserStsInfo> {
   static override summary = 'Show information about temporary (STS) credentials.';

@@ -5,9 +5,8 @@ import {
   failWith,
   newAccessKey,
   newAccessKeyFlags,
-  newServiceAccountBlock,
-  newServiceAccountObject,
 } from '../../../../src/cli/framework/index.js';
+import { newServiceAccountBlock, newServiceAccountObject } from '../../../../src/cli/views/index.js';
 
 export default class AdminUserSvcacctAdd extends AdminCommand<typeof AdminUserSvcacctAdd> {
   static override summary = 'Create a service account (access key) for a user.';

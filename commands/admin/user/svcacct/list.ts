@@ -1,11 +1,5 @@
-import {
-  AdminCommand,
-  argument,
-  EXIT_HELP,
-  failWith,
-  listedServiceAccount,
-  serviceAccountTable,
-} from '../../../../src/cli/framework/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../../src/cli/framework/index.js';
+import { listedServiceAccount, serviceAccountTable } from '../../../../src/cli/views/index.js';
 
 export default class AdminUserSvcacctList extends AdminCommand<typeof AdminUserSvcacctList> {
   static override summary = "List a user's service accounts (access keys).";

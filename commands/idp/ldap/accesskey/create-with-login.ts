@@ -7,10 +7,9 @@ import {
   failWith,
   MtsCommand,
   newAccessKey,
-  newAccessKeyBlock,
   newAccessKeyFlags,
-  newAccessKeyObject,
 } from '../../../../src/cli/framework/index.js';
+import { newAccessKeyBlock, newAccessKeyObject } from '../../../../src/cli/views/index.js';
 
 export default class IdpLdapAccesskeyCreateWithLogin extends MtsCommand<typeof IdpLdapAccesskeyCreateWithLogin> {
   static override summary = 'Create an access key by logging in with an LDAP user name and password.';

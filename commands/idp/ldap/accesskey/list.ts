@@ -1,15 +1,13 @@
 import {
   AdminCommand,
   argument,
-  byName,
   defaultAlias,
   EXIT_HELP,
   failWith,
   keyChoice,
   keyListFlags,
-  keysOfUserBlock,
-  keysOfUserObject,
 } from '../../../../src/cli/framework/index.js';
+import { byName, keysOfUserBlock, keysOfUserObject } from '../../../../src/cli/views/index.js';
 
 export default class IdpLdapAccesskeyList extends AdminCommand<typeof IdpLdapAccesskeyList> {
   static override summary = 'List the access keys of LDAP users.';

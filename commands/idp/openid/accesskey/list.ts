@@ -7,8 +7,8 @@ import {
   failWith,
   keyChoice,
   keyListFlags,
-  openIdKeysBlock,
 } from '../../../../src/cli/framework/index.js';
+import { openIdKeysBlock } from '../../../../src/cli/views/index.js';
 
 export default class IdpOpenidAccesskeyList extends AdminCommand<typeof IdpOpenidAccesskeyList> {
   static override summary = 'List the access keys of OpenID users.';

@@ -1,7 +1,7 @@
 /** The entries of a folder with their sizes. */
 import { plural } from '../../../shared/base/index.js';
 import type { Folder, FolderEntry, Tally } from '../../operations/index.js';
-import { endOf, formatPercent, formatSize, formatTime } from '../../framework/index.js';
+import { endOf, formatPercent, formatSize, formatTime } from '../../views/index.js';
 import { bar } from '../bars.js';
 import { COUNTED_MAX } from '../folders.js';
 import type { PanelBox } from '../layout.js';

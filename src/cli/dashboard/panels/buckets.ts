@@ -1,5 +1,5 @@
 import { plural } from '../../../shared/base/index.js';
-import { formatRoughDuration, formatSize } from '../../framework/index.js';
+import { formatRoughDuration, formatSize } from '../../views/index.js';
 import { bar } from '../bars.js';
 import type { PanelBox } from '../layout.js';
 import { fit, line, span } from '../line.js';

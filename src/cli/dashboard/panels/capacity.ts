@@ -1,7 +1,7 @@
 /** How full the cluster is, and how fast it fills. */
 import type { SpaceReport } from '../../../shared/space/index.js';
 import type { Capacity } from '../../operations/index.js';
-import { formatPercent, formatRemaining, formatRoughDuration, formatSize } from '../../framework/index.js';
+import { formatPercent, formatRemaining, formatRoughDuration, formatSize } from '../../views/index.js';
 import { bar, fillTone, graph } from '../bars.js';
 import type { PanelBox } from '../layout.js';
 import { line, span, type Line } from '../line.js';

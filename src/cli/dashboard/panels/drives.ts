@@ -11,7 +11,7 @@ import {
   HEALTH_LABELS,
   HEALTH_TONES,
   withoutDomain,
-} from '../../framework/index.js';
+} from '../../views/index.js';
 import type { DriveView } from '../../operations/index.js';
 import { bar, fillTone } from '../bars.js';
 import { arrangeDrives, idsOfLine, labelColumns, setColumns, type DriveLine } from '../drive-map.js';

@@ -1,6 +1,6 @@
 /** Drives being rebuilt, heals started from the dashboard, background healing, and the scanner. */
 import { plural } from '../../../shared/base/index.js';
-import { DRIVE_MARKS, formatRemaining, formatRoughDuration, formatSize } from '../../framework/index.js';
+import { DRIVE_MARKS, formatRemaining, formatRoughDuration, formatSize } from '../../views/index.js';
 import type { DriveView } from '../../operations/index.js';
 import { bar } from '../bars.js';
 import type { PanelBox } from '../layout.js';

@@ -1,7 +1,7 @@
 /** Background jobs, running ones first. */
 import { plural } from '../../../shared/base/index.js';
 import type { JobSummary } from '../../../shared/client/index.js';
-import { formatRemaining } from '../../framework/index.js';
+import { formatRemaining } from '../../views/index.js';
 import type { PanelBox } from '../layout.js';
 import { fit, line, span, type Line } from '../line.js';
 import type { State } from '../state.js';

@@ -1,4 +1,4 @@
-import { distinctNames, formatRoughDuration, nodeMark, stopText, withoutDomain } from '../../framework/index.js';
+import { distinctNames, formatRoughDuration, nodeMark, stopText, withoutDomain } from '../../views/index.js';
 import type { NodeView } from '../../operations/index.js';
 import type { PanelBox } from '../layout.js';
 import { span, type Line } from '../line.js';

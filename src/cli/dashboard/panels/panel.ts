@@ -1,5 +1,5 @@
 /** The content of a panel. */
-import { formatSize } from '../../framework/index.js';
+import { formatSize } from '../../views/index.js';
 import { line, type Line } from '../line.js';
 
 export interface PanelContent {

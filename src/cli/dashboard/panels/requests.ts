@@ -1,5 +1,5 @@
 /** Recent errors and slow requests, and the lines of a live trace: rows of the same kind. */
-import { formatCallTime } from '../../framework/index.js';
+import { formatCallTime } from '../../views/index.js';
 import type { SeenRequest } from '../../operations/index.js';
 import type { PanelBox } from '../layout.js';
 import { line, lineWidth, span, wrapText, type Line, type Tone } from '../line.js';

@@ -1,4 +1,4 @@
-import { formatCallTime, formatRemaining } from '../../framework/index.js';
+import { formatCallTime, formatRemaining } from '../../views/index.js';
 import type { TrafficRates } from '../../operations/index.js';
 import { graph } from '../bars.js';
 import type { PanelBox } from '../layout.js';

@@ -6,7 +6,7 @@ import type { DeadLetterEntry, DeadLetterPage, NodeFailure } from '../../../shar
 import { argument } from '../command/positionals.js';
 import type { FlagValues } from '../command/command.js';
 import { Failure, failWith } from '../command/failure.js';
-import { formatTime } from '../output/time.js';
+import { formatTime } from '../../views/index.js';
 import { AdminCommand, type AdminTarget } from './admin-command.js';
 
 export const deadLetterArguments = {

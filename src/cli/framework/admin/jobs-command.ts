@@ -3,7 +3,7 @@ import type { Command } from '@oclif/core';
 import { loadAdmin, type JobsClient } from '../../../shared/client/index.js';
 import { argument } from '../command/positionals.js';
 import { AdminCommand } from './admin-command.js';
-import type * as view from './jobs.js';
+import { loadJobsView } from '../../views/index.js';
 
 export const jobArguments = { target: argument('ALIAS'), id: argument('job ID from `admin jobs list`') };
 
@@ -13,7 +13,7 @@ export abstract class JobsCommand<T extends typeof Command> extends AdminCommand
     return new (await loadAdmin()).JobsClient(admin.s3);
   }
 
-  protected loadView(): Promise<typeof view> {
-    return import('./jobs.js');
+  protected loadView(): ReturnType<typeof loadJobsView> {
+    return loadJobsView();
   }
 }

@@ -11,7 +11,7 @@ import {
 import { argument } from '../command/positionals.js';
 import { Failure, failWith } from '../command/failure.js';
 import { AdminCommand } from './admin-command.js';
-import type * as PoolsView from './pools.js';
+import { loadPoolsView } from '../../views/index.js';
 
 export const poolArguments = (count: 'one' | 'optional'): Interfaces.ArgInput => ({
   target: argument('ALIAS'),
@@ -47,7 +47,7 @@ export abstract class PoolsCommand<T extends typeof Command> extends AdminComman
     if (!plan.fits) throw new Failure('The other pools do not have enough free space.');
   }
 
-  protected loadView(): Promise<typeof PoolsView> {
-    return import('./pools.js');
+  protected loadView(): ReturnType<typeof loadPoolsView> {
+    return loadPoolsView();
   }
 }

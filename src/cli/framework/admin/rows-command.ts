@@ -2,7 +2,7 @@
 import type { Command } from '@oclif/core';
 import { parseDurationMs, sanitize, UsageError } from '../../../shared/base/index.js';
 import { loadAdmin, type Diagnostics } from '../../../shared/client/index.js';
-import { renderTable } from '../output/table.js';
+import { renderTable } from '../../views/index.js';
 import { AdminCommand } from './admin-command.js';
 
 const DURATION_MAX_MS = 24 * 3_600_000;

@@ -4,7 +4,7 @@ import { UsageError } from '../../../shared/base/index.js';
 import { loadAdmin, type JobDetails } from '../../../shared/client/index.js';
 import { Failure, failWith } from '../command/failure.js';
 import type { AdminTarget } from './admin-command.js';
-import { jobText } from './jobs.js';
+import { loadJobsView } from '../../views/index.js';
 
 const POLL_MS = 500;
 const REFUSED_FLAGS = 'dry-run scan remove force force-stop pool set verbose all-drives rewrite storage-class'.split(
@@ -45,6 +45,7 @@ export async function upgradeParity(
     noted = job.error ?? noted;
     await sleep(POLL_MS, undefined, { signal });
   }
+  const { jobText } = await loadJobsView();
   say({ status: 'success', ...job }, await jobText(job));
   if (job.state !== 'completed') throw new Failure(`The job ended as ${job.state}.`);
 }

@@ -1,6 +1,6 @@
 /** Helpers for the anonymous access commands. */
 import { UsageError } from '../../../shared/base/index.js';
-import type { Access, Location, RemoteLocation } from '../../operations/index.js';
+import type { Location, RemoteLocation } from '../../operations/index.js';
 import { argument } from '../command/positionals.js';
 
 export const bucketArgument = argument('ALIAS/BUCKET[/PREFIX]');
@@ -23,12 +23,3 @@ export function asWholeBucket(location: Location): RemoteLocation {
     'Specify ALIAS/BUCKET.',
   );
 }
-
-/** The name of each access level in rule listings. */
-export const ACCESS_RULES = {
-  private: 'none',
-  download: 'readonly',
-  upload: 'writeonly',
-  public: 'readwrite',
-  custom: 'none',
-} as const satisfies Record<Access, string>;

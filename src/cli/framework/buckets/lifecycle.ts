@@ -9,8 +9,7 @@ import {
   type RuleOptions,
 } from '../../operations/index.js';
 import type { FlagValues } from '../command/command.js';
-import { renderTable } from '../output/table.js';
-import { formatTime } from '../output/time.js';
+import { formatTime, renderTable } from '../../views/index.js';
 
 /** Names as mc has them; the aliases are those of its older releases. */
 export const ruleFlags = {

@@ -16,9 +16,8 @@ import { EXIT } from './exit-codes.js';
 import { Failure, failureObject, failureSentence, parserMessage } from './failure.js';
 import { outageOptions } from './outage.js';
 import { refuseUnsupportedFlags } from './unsupported-flags.js';
-import { Output } from '../output/output.js';
-import { terminalText } from '../output/printable.js';
-import { describeTerminal, loadPalette, type Palette, type Terminal } from '../output/terminal.js';
+import { Output } from './output.js';
+import { describeTerminal, loadPalette, terminalText, type Palette, type Terminal } from '../../views/index.js';
 
 /** Time limit for cleanup after Ctrl-C. */
 const CLEANUP_TIMEOUT_MS = 5000;

@@ -1,4 +1,4 @@
-/** Keeps secrets out of `ps`, the shell history and logs: reads them from a prompt, a file or standard input, and masks them. */
+/** Keeps secrets out of `ps`, the shell history and logs: reads them from a prompt, a file or standard input. */
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../shared/base/index.js';
 import { readSettings } from '../../operations/index.js';
@@ -27,9 +27,6 @@ export async function prompt(questions: readonly PromptSpec[]): Promise<string[]
   for await (const line of createInterface({ input: process.stdin })) answers.push(line.trim());
   return answers;
 }
-
-/** What output shows in place of a secret. An empty one stays empty, which shows that there is none. */
-export const masked = (secret: string): string => (secret === '' ? '' : 'REDACTED');
 
 export const secretFlags = {
   'secret-key': Flags.string({ description: 'secret key; visible to other users in the process list' }),

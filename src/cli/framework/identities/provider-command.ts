@@ -6,7 +6,7 @@ import { AdminCommand } from '../admin/admin-command.js';
 import { argument } from '../command/positionals.js';
 import { failWith } from '../command/failure.js';
 import { linesOf, settingsFileFlags } from '../admin/settings-lines.js';
-import { renderTable } from '../output/table.js';
+import { renderTable } from '../../views/index.js';
 
 const WORDS: Readonly<Record<ProviderType, string>> = { openid: 'OpenID', ldap: 'LDAP' };
 

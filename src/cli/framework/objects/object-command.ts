@@ -14,8 +14,7 @@ import {
 import { MtsCommand, type FlagValues } from '../command/command.js';
 import { EXIT } from '../command/exit-codes.js';
 import { parseIntervalMs } from '../command/interval.js';
-import { printable } from '../output/printable.js';
-import { formatPreciseSize } from '../output/size.js';
+import { formatPreciseSize, printable } from '../../views/index.js';
 import { filterFlags, sizeFlags, type dryRunFlags, type walkFlags } from './object-flags.js';
 
 /** A command may have only some of them. */

@@ -20,13 +20,12 @@ import {
 } from '../../operations/index.js';
 import { limitYoungGeneration, standardOutput } from '../../../shared/platform/index.js';
 import type { CommandLine } from '../command/command-line.js';
-import { printable } from '../output/printable.js';
+import { printable, transferLine, transferTable, transferTotalsJson } from '../../views/index.js';
 import { ProgressCommand, statsFlags } from '../progress/progress-command.js';
 import { encryptionFlags, encryptionFrom } from './encryption-flags.js';
 import { Failure } from '../command/failure.js';
 import { dryRunFlags, filterFlags, sizeFlags, treeFlags, walkFlags } from './object-flags.js';
 import { withPrefixCommand } from './prefix-hint.js';
-import { transferLine, transferTable, transferTotalsJson } from './transfer.js';
 
 /** The lines of this period are written together. */
 const FLUSH_MS = 20;

@@ -8,11 +8,19 @@ import { EXIT } from '../command/exit-codes.js';
 import { Failure, failureSentence } from '../command/failure.js';
 import { parseIntervalMs } from '../command/interval.js';
 import { ObjectCommand } from '../objects/object-command.js';
-import { NO_COLOURS } from '../output/terminal.js';
-import type { ProgressDisplay } from './display.js';
+import {
+  countsObject,
+  loadProgressDisplay,
+  NO_COLOURS,
+  statsLine,
+  statsObject,
+  StatusMeter,
+  summaryText,
+  type Ending,
+  type ProgressDisplay,
+  type Run,
+} from '../../views/index.js';
 import { Repeats } from './repeats.js';
-import { StatusMeter, type Run } from './status.js';
-import { countsObject, statsLine, statsObject, summaryText, type Ending } from './text.js';
 
 /** A command that ends sooner does not load the display. */
 const DISPLAY_AFTER_MS = 200;
@@ -123,7 +131,7 @@ export abstract class ProgressCommand<T extends typeof Command> extends ObjectCo
   }
 
   async #openDisplay(): Promise<void> {
-    const { ProgressDisplay } = await import('./display.js');
+    const { ProgressDisplay } = await loadProgressDisplay();
     if (this.#run === undefined || this.signal.aborted) return;
     this.#display = new ProgressDisplay(this.#run, this.paint);
     this.signal.addEventListener('abort', () => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { promotionPlanText } from '../../../../src/cli/framework/replication/index.js';
+import { promotionPlanText } from '../../../../src/cli/views/replication/index.js';
 
 const PLAN = { site: 'paris', primary: 'paris', term: 2, needsForce: false, offline: [], differences: [] };
 const DISABLED = { item: 'user bob', states: { paris: 'enabled', rome: 'disabled' } };

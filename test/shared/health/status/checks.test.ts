@@ -1,7 +1,7 @@
 /** The limits and the safety of the remedies, for states that are hard to cause on real servers. */
 import { expect, it } from 'vitest';
-import { clusterText } from '../../../../src/cli/framework/admin/cluster-status.js';
-import { NO_COLOURS } from '../../../../src/cli/framework/output/terminal.js';
+import { clusterText } from '../../../../src/cli/views/admin/cluster-status.js';
+import { NO_COLOURS } from '../../../../src/cli/views/output/terminal.js';
 import type { ServerInfo, WireDrive, WireServer } from '../../../../src/shared/client/admin/types.js';
 import { clusterState } from '../../../../src/shared/health/status/cluster-state.js';
 import { NOW_MS } from '../../../support/doubles/admin-responses.js';

@@ -1,6 +1,6 @@
 /** How aliases are shown. */
 import type { Alias } from '../../../shared/client/index.js';
-import { masked } from '../command/secrets.js';
+import { masked } from '../output/printable.js';
 
 export const withoutSecrets = (alias: Alias): Alias => ({
   ...alias,

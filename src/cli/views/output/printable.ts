@@ -16,3 +16,6 @@ export function terminalText(text: string, hasColors: boolean): string {
     .map((piece, index) => (index % 2 === 0 ? escapeControls(piece) : piece))
     .join('');
 }
+
+/** What output shows in place of a secret. An empty one stays empty, which shows that there is none. */
+export const masked = (secret: string): string => (secret === '' ? '' : 'REDACTED');

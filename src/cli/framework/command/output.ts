@@ -1,6 +1,6 @@
 /** Buffered standard output, so that a listing of a million lines is not a million system calls. */
 import { standardOutput } from '../../../shared/platform/index.js';
-import { terminalText } from './printable.js';
+import { terminalText } from '../../views/index.js';
 
 /** Characters buffered before a write. */
 const PIECE_CHARACTERS = 32 * 1024;
