@@ -8,61 +8,65 @@ import { scaled } from '../../support/soak.js';
 
 const READ = { Effect: 'Allow', Action: 's3:GetObject', Resource: 'arn:aws:s3:::ada-files/*' };
 
-it('reports full access or none only if every request has that result', { timeout: 600_000 }, async () => {
-  const server = await AccessServer.start();
-  const ada = await server.addUser('ada', READ);
-  await server.status(ROOT, 'PUT', '/ada-files');
-  const next = generator(Number(process.env['MTS_TEST_SEED'] ?? 1));
-  const pick = <T>(...items: T[]): T => items[Math.floor(next() * items.length)]!;
-  const statement = (
-    Effect: string,
-    bucket = pick('ada-files', '*', 'a?a*', '*s', '${aws:username}-files', 'ada'),
-  ): object => ({
-    Effect,
-    [pick('Action', 'Action', 'NotAction')]: pick('s3:*', '*', 's3:Get*', 's3:*Object', 's3:ListBucket'),
-    [pick('Resource', 'Resource', 'Resource', 'NotResource')]: pick(
-      [''],
-      ['/*'],
-      ['', '/*'],
-      ['', '/in/*'],
-      ['/*.jpg'],
-    ).map((end) => `arn:aws:s3:::${bucket}${end}`),
-    Condition: pick(undefined, undefined, undefined, { Bool: { 'aws:SecureTransport': pick('true', 'false') } }),
-  });
-  const seen = new Set<string>();
-  for (let round = 0; round < scaled(20, 500); round++) {
-    const own = policyOf(statement('Allow'), statement(pick('Allow', 'Deny')));
-    const ofBucket = policyOf({
-      ...statement(pick('Allow', 'Deny'), 'ada-files'),
-      Principal: { AWS: pick('*', 'ada', 'eve') },
+it(
+  'reports full access or no access to a bucket only if every real request is allowed or denied accordingly',
+  { timeout: 600_000 },
+  async () => {
+    const server = await AccessServer.start();
+    const ada = await server.addUser('ada', READ);
+    await server.status(ROOT, 'PUT', '/ada-files');
+    const next = generator(Number(process.env['MTS_TEST_SEED'] ?? 1));
+    const pick = <T>(...items: T[]): T => items[Math.floor(next() * items.length)]!;
+    const statement = (
+      Effect: string,
+      bucket = pick('ada-files', '*', 'a?a*', '*s', '${aws:username}-files', 'ada'),
+    ): object => ({
+      Effect,
+      [pick('Action', 'Action', 'NotAction')]: pick('s3:*', '*', 's3:Get*', 's3:*Object', 's3:ListBucket'),
+      [pick('Resource', 'Resource', 'Resource', 'NotResource')]: pick(
+        [''],
+        ['/*'],
+        ['', '/*'],
+        ['', '/in/*'],
+        ['/*.jpg'],
+      ).map((end) => `arn:aws:s3:::${bucket}${end}`),
+      Condition: pick(undefined, undefined, undefined, { Bool: { 'aws:SecureTransport': pick('true', 'false') } }),
     });
-    // If a policy is invalid, the previous one stays.
-    await server.admin('PUT', 'add-canned-policy?name=ada', own);
-    await server.status(ROOT, 'PUT', '/ada-files?policy', { body: JSON.stringify(ofBucket) });
-    const response = await server.admin('GET', 'mts/bucket-access?bucket=ada-files');
-    const { holders } = (await response.json()) as { holders: Record<string, string>[] };
-    for (const kind of ['user', 'anonymous'])
-      for (const [action, method] of Object.entries({ list: 'GET', write: 'PUT', read: 'GET', delete: 'DELETE' })) {
-        const reach = holders.find((holder) => holder['kind'] === kind)?.[action] ?? 'none';
-        seen.add(reach);
-        if (reach === 'some') continue;
-        const path = `/ada-files/${action === 'list' ? '' : pick('a', 'in/a', 'a.jpg', 'news')}`;
-        if (action === 'read') await server.status(ROOT, 'PUT', path);
-        const status =
-          kind === 'user'
-            ? await server.status(ada, method, path)
-            : (await fetch(server.url + path, { method })).status;
-        expect(status === 403 ? 'none' : 'all', JSON.stringify([kind, method, path, own, ofBucket])).toBe(reach);
-      }
-  }
-  expect(seen.size).toBe(3);
+    const seen = new Set<string>();
+    for (let round = 0; round < scaled(20, 500); round++) {
+      const own = policyOf(statement('Allow'), statement(pick('Allow', 'Deny')));
+      const ofBucket = policyOf({
+        ...statement(pick('Allow', 'Deny'), 'ada-files'),
+        Principal: { AWS: pick('*', 'ada', 'eve') },
+      });
+      // If a policy is invalid, the previous one stays.
+      await server.admin('PUT', 'add-canned-policy?name=ada', own);
+      await server.status(ROOT, 'PUT', '/ada-files?policy', { body: JSON.stringify(ofBucket) });
+      const response = await server.admin('GET', 'mts/bucket-access?bucket=ada-files');
+      const { holders } = (await response.json()) as { holders: Record<string, string>[] };
+      for (const kind of ['user', 'anonymous'])
+        for (const [action, method] of Object.entries({ list: 'GET', write: 'PUT', read: 'GET', delete: 'DELETE' })) {
+          const reach = holders.find((holder) => holder['kind'] === kind)?.[action] ?? 'none';
+          seen.add(reach);
+          if (reach === 'some') continue;
+          const path = `/ada-files/${action === 'list' ? '' : pick('a', 'in/a', 'a.jpg', 'news')}`;
+          if (action === 'read') await server.status(ROOT, 'PUT', path);
+          const status =
+            kind === 'user'
+              ? await server.status(ada, method, path)
+              : (await fetch(server.url + path, { method })).status;
+          expect(status === 403 ? 'none' : 'all', JSON.stringify([kind, method, path, own, ofBucket])).toBe(reach);
+        }
+    }
+    expect(seen.size).toBe(3);
 
-  await server.addUser('eve', { Effect: 'Allow', Action: ['admin:GetPolicy', 'admin:ListGroups'] });
-  const eve = new Visitor(server.url);
-  await eve.logIn('eve', 'eve-secret');
-  expect((await eve.call('admin/mts/bucket-access?bucket=ada-files')).status).toBe(403);
-  expect((await server.admin('GET', 'mts/bucket-access?bucket=absent')).status).toBe(404);
-});
+    await server.addUser('eve', { Effect: 'Allow', Action: ['admin:GetPolicy', 'admin:ListGroups'] });
+    const eve = new Visitor(server.url);
+    await eve.logIn('eve', 'eve-secret');
+    expect((await eve.call('admin/mts/bucket-access?bucket=ada-files')).status).toBe(403);
+    expect((await server.admin('GET', 'mts/bucket-access?bucket=absent')).status).toBe(404);
+  },
+);
 
 it('simulates a request for an ARN, and refuses what cannot be a bucket', async () => {
   const server = await AccessServer.start();

@@ -1,4 +1,4 @@
-/** The settings of buckets on their way to another server: `mc admin cluster bucket export` and `import`. */
+/** Export and import of bucket settings: `mc admin cluster bucket export` and `import`. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Admin } from '../../../src/shared/client/admin/admin.js';
 import { S3 } from '../../../src/shared/client/s3.js';
@@ -31,7 +31,7 @@ const inFolder = (bucket: string, files: Files): Files =>
   Object.fromEntries(Object.entries(files).map(([name, text]) => [`${bucket}/${name}`, text]));
 const withoutHead = (xml = ''): string => xml.replace(/^<\?.*\?>\n/, '').replace(/ xmlns="[^"]*"/, '');
 
-/** As MinIO RELEASE.2025-10-15 writes them. */
+/** The files of an archive, as MinIO RELEASE.2025-10-15 writes them. */
 const ofMinio = {
   'policy.json':
     '{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":["*"]},"Action":["s3:GetObject"],"Resource":["arn:aws:s3:::full/*"]}]}',
@@ -174,7 +174,7 @@ it('neither creates nor changes a bucket that has a refused file, and imports th
 
 it('can be limited to one bucket', async () => {
   const files = { ...inFolder('one', ofMinio), ...inFolder('two', ofMinio) };
-  // As mc sends it: the whole archive.
+  // mc sends the whole archive even when it imports one bucket.
   const answer = await s3.request({
     method: 'PUT',
     plainPath: '/minio/admin/v3/import-bucket-metadata',
@@ -215,14 +215,14 @@ describe('lifecycle rules that MinIO accepts', () => {
     return (await request(Number(new URL(url).port), { ...sent, accessKey, secretKey, timeMs: Date.now() })).status;
   };
 
-  it('imports and keeps a delete marker rule with a tag filter, but refuses a new one', async () => {
+  it('imports and keeps a delete marker rule with a tag filter, but refuses to add a new rule of that kind', async () => {
     await admin.importBuckets(archiveOf({ 'markers/lifecycle.xml': configuration(markers('old')) }), '');
     expect((await filesOf('markers'))['markers/lifecycle.xml']).toContain('<ID>old</ID>');
     expect(await put('markers', markers('old'), rule('added', '', '<Days>9</Days>'))).toBe(200);
     expect(await put('markers', markers('old'), markers('new'))).toBe(400);
   });
 
-  it('reads an empty Tag as not set only beside a prefix', async () => {
+  it('ignores an empty Tag element in a rule that also has a prefix, and refuses a rule with only the empty Tag', async () => {
     const lifecycle = configuration(rule('a', '<Prefix>tmp/</Prefix><Tag></Tag>', '<Days>9</Days>'));
     await admin.importBuckets(archiveOf({ 'unset/lifecycle.xml': lifecycle }), '');
     expect((await filesOf('unset'))['unset/lifecycle.xml']).toContain('<Filter><Prefix>tmp/</Prefix></Filter>');

@@ -27,8 +27,8 @@ interface Info {
   pools: Record<string, Record<string, { rawCapacity: number; healDisks: number }>>;
 }
 
-describe('info', () => {
-  it('has the members that mc reads', async () => {
+describe('the admin call "info"', () => {
+  it('returns the fields that mc reads', async () => {
     const info = (await admin.call('GET', 'info')) as Info;
     expect(info.mode).toBe('online');
     expect(info.deploymentID).toMatch(/^[0-9a-f-]{36}$/);
@@ -235,7 +235,7 @@ const DASHBOARD_CLUSTER = [
   'minio_s3_traffic_received_bytes',
   'minio_s3_traffic_sent_bytes',
 ];
-/** Queried by its dashboard of nodes. */
+/** Queried by MinIO's Grafana dashboard for nodes. */
 const DASHBOARD_NODE = [
   'minio_node_drive_errors_availability',
   'minio_node_drive_errors_timeout',
@@ -299,7 +299,7 @@ it.each([
   await expect(admin.call('GET', path, { [parameter]: 'notify_webhook:old' })).rejects.toThrow(words);
 });
 
-it('empties the quarantine only with an age in decimal digits', async () => {
+it('empties the quarantine only if the age parameter is a decimal number', async () => {
   const empty = (olderThanMs: string): Promise<unknown> => admin.call('POST', 'mts/quarantine/empty', { olderThanMs });
   for (const age of ['', ' ', '0x0', '-0', '-1', '1h'])
     await expect(empty(age), JSON.stringify(age)).rejects.toMatchObject({ code: 'XMinioAdminInvalidArgument' });

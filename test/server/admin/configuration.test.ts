@@ -33,7 +33,7 @@ afterAll(async () => {
 const originFor = async (origin: string): Promise<string | null> =>
   (await fetch(server.url, { headers: { origin } })).headers.get('access-control-allow-origin');
 
-it('take effect immediately and persist across a restart', async () => {
+it('changed settings take effect immediately and persist across a restart', async () => {
   const allowed = 'https://app.example.com';
   expect(await originFor('https://other.example.com')).toBe('https://other.example.com');
   expect(await configuration.set(`api cors_allow_origin=${allowed} requests_max=50 list_quorum=auto`)).toEqual({
@@ -52,11 +52,11 @@ it('take effect immediately and persist across a restart', async () => {
   expect(await originFor('https://other.example.com')).toBe('https://other.example.com');
 });
 
-it('report when they need a restart', async () => {
+it('a change of settings reports whether it needs a restart', async () => {
   expect((await configuration.set('site region=eu-1')).isApplied).toBe(false);
 });
 
-it('can be restored from the history, exported and imported', async () => {
+it('settings can be restored from the history, exported and imported', async () => {
   await configuration.set('scanner speed=slow');
   await configuration.set('scanner speed=fast');
   const history = await configuration.history(2);
@@ -74,7 +74,7 @@ it('can be restored from the history, exported and imported', async () => {
   expect(await configuration.history(10)).toEqual([]);
 });
 
-it('are refused if invalid, and nothing is changed', async () => {
+it('invalid settings are refused, and nothing is changed', async () => {
   const before = await configuration.export();
   // The sets have four drives.
   await expect(configuration.set('storage_class standard=EC:3')).rejects.toThrow('parity 3');

@@ -31,7 +31,7 @@ async function node(name: string, times: readonly number[], peers: readonly Peer
   return { store, ask, peer: { node: name, call } as unknown as Peer };
 }
 
-it('lists and removes the dead letters of all nodes, and names the nodes that are offline', async () => {
+it('lists and removes the undeliverable events (dead letters) of all nodes, and names the nodes that are offline', async () => {
   const times = (first: number): number[] => Array.from({ length: 70 }, (_, n) => first + 2 * n);
   const second = await node('m2:9000', times(2));
   const offline = { node: 'm3:9000', call: () => Promise.reject(new Error('offline')) } as unknown as Peer;
@@ -54,7 +54,7 @@ it('lists and removes the dead letters of all nodes, and names the nodes that ar
   expect(await ask(removeDeadLetters, { all: 'true' })).toMatchObject({ count: 139 });
 });
 
-it('a damaged file can be listed and removed', async () => {
+it('a damaged dead-letter file can be listed and removed', async () => {
   using folder = temporaryFolder('dead-letters');
   const open = (): Promise<DeadLetterStore> => DeadLetterStore.open(folder.toString(), 'a:webhook', 10, silentLog);
   await (await open()).add(letter(1));

@@ -28,7 +28,7 @@ class ManualClock extends SystemClock {
   }
 }
 
-/** Heals that give what a test says, and count what was given. */
+/** Heal sequences whose results come from `items`. Counts the results that were produced. */
 function open(items: (target: HealTarget, options: HealOptions) => AsyncIterable<HealItem>) {
   const clock = new ManualClock();
   const given = { count: 0 };
@@ -51,14 +51,14 @@ async function* some(count: number): AsyncGenerator<HealItem> {
   for (let index = 0; index < count; index++) yield await Promise.resolve(itemOf(index));
 }
 
-/** Ends when it is stopped. */
+/** A heal that runs until it is stopped. */
 async function* endless(_target: HealTarget, { signal }: HealOptions): AsyncGenerator<HealItem> {
   for (let index = 0; signal?.aborted !== true; index++)
     yield await new Promise<HealItem>((resolve) => setImmediate(() => resolve(itemOf(index))));
 }
 
 describe('client-initiated heals', () => {
-  it('keep their results until they are fetched, each once, numbered from 1', async () => {
+  it('keep their results until a client fetches them, and return each result once, numbered from 1', async () => {
     const { sequences } = open(() => some(3));
     const { token } = await sequences.start({ bucket: 'b' }, OPTIONS, { recursive: true }, false);
     const ids: number[] = [];
@@ -90,7 +90,7 @@ describe('client-initiated heals', () => {
     expect(sequences.poll({}, token).items[0]?.id).toBe(2001);
   });
 
-  it('are joined on the same path, refused on an overlapping one, and run concurrently on disjoint ones', async () => {
+  it('share one run for the same path, are refused for an overlapping path, and run concurrently for disjoint paths', async () => {
     const { sequences } = open(endless);
     const first = await sequences.start({ bucket: 'photos', prefix: '2026/' }, OPTIONS, {}, false);
     expect((await sequences.start({ bucket: 'photos', prefix: '2026/' }, OPTIONS, {}, false)).token).toBe(first.token);
@@ -143,7 +143,7 @@ describe('client-initiated heals', () => {
 });
 
 describe('heals on several nodes', () => {
-  /** Two nodes that can ask each other, with the locks of one cluster. */
+  /** Two nodes that can call each other and share the locks of one cluster. */
   function twoNodes() {
     const locker = new LocalLocker();
     const sequences = [open(endless).sequences, open(endless).sequences] as const;
@@ -162,7 +162,7 @@ describe('heals on several nodes', () => {
     return { sequences, start, close: () => Promise.all(sequences.map((one) => one.close())) };
   }
 
-  it('are refused if they overlap a heal on another node, and joined if they are identical', async () => {
+  it('are refused if they overlap a heal on another node, and attach to that heal if they are identical', async () => {
     const { start, close } = twoNodes();
     const first = await start(0, { bucket: 'photos' });
     for (const target of [{}, { bucket: 'photos', prefix: '2026/' }]) {

@@ -57,7 +57,7 @@ it('refuses an invalid archive with the path of the problem, and changes nothing
   expect(await server.status(NIGHTLY, 'GET', '/')).toBe(200);
 });
 
-it('keeps an access key whose replacement is refused, and accepts what MinIO exports', async () => {
+it('an IAM import keeps an existing access key if its replacement is refused, and accepts what MinIO exports', async () => {
   const { server, importFiles } = await withKey();
   expect(await importFiles(key({ secretKey: 'short' }))).toMatchObject({
     failed: { serviceAccounts: [{ name: 'nightly' }] },

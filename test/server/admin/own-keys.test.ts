@@ -10,7 +10,7 @@ async function addKey(server: AccessServer, name: string, targetUser: string, po
   return keysOf(name);
 }
 
-/** The status of each call that acts on the sibling key, the deletion last. */
+/** Returns the status of each admin call on another access key of the same user. The deletion comes last. */
 async function statuses(server: AccessServer, keys: Keys): Promise<number[]> {
   const found: number[] = [];
   for (const [method, call] of [

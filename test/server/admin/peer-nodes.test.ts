@@ -1,4 +1,4 @@
-/** Nodes that ask each other, over peers of one process. */
+/** Calls between the nodes of a cluster, simulated in one process. */
 import { describe, expect, it } from 'vitest';
 import { RecentLog } from '../../../src/server/admin/recent-log.js';
 import { offlineNode, type NodeReport } from '../../../src/server/admin/node-report.js';
@@ -9,7 +9,7 @@ import type { CallHandler, Peer, PeerService, StreamHandler } from '../../../src
 const caller = { node: 'm1:9000', processId: 'p', closed: new AbortController().signal };
 const reportOf = (endpoint: string): NodeReport => ({ ...offlineNode(endpoint, '', [], 0), state: 'online' });
 
-/** What one node registered, and a peer that calls it at once. */
+/** The handlers that one node registered, and a peer that calls them directly. */
 function node(endpoint: string) {
   const calls = new Map<string, CallHandler>();
   const streams = new Map<string, StreamHandler>();

@@ -1,5 +1,5 @@
 // @module-tag long
-/** Administrators other than the root user: each call asks for its own action. */
+/** Administrators other than the root user: each admin call requires its own policy action. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { Admin } from '../../../src/shared/client/admin/admin.js';
@@ -37,7 +37,7 @@ afterAll(async () => {
 
 const denied = { code: 'AccessDenied' };
 
-it('may perform only the actions in their policies', async () => {
+it('administrators may perform only the actions in their policies', async () => {
   const watcher = clientOf('watcher', 'watcher-secret');
   expect((await new Admin(watcher).info()).mode).toBe('online');
   expect(await new Admin(watcher).metrics('cluster')).toContain('minio_cluster_nodes_online_total{');
@@ -51,7 +51,7 @@ it('may perform only the actions in their policies', async () => {
   await expect(policies.attach(['consoleAdmin'], { user: 'helper' })).rejects.toMatchObject(denied);
 });
 
-it('can view their own permissions and change their own secret key', async () => {
+it('users can view their own permissions and change their own secret key', async () => {
   const reader = clientOf('reader', 'reader-secret');
   const answer = await reader.request({ method: 'GET', plainPath: '/minio/admin/v3/accountinfo', attempts: 1 });
   const chunks: Buffer[] = [];

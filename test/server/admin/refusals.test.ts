@@ -62,7 +62,7 @@ async function expectRefused(server: AccessServer, rows: readonly Row[]): Promis
   expect([await settings(), identities()]).toEqual(before);
 }
 
-it('does not let an access key take over its parent, even with all permissions of the parent', async () => {
+it("does not let an access key take over the account of its parent user, even if the key has all of that user's permissions", async () => {
   const server = await start();
   const key = { publicKey: newSshKey().public };
   await expectRefused(server, [
@@ -121,7 +121,7 @@ it('refuses invalid access keys, and hides those of other users', async () => {
   ]);
 });
 
-it('stores no identity provider that would admit the wrong users, and removes none of the environment', async () => {
+it('refuses identity provider settings that would admit the wrong users, and the removal of a provider that environment variables configure', async () => {
   const server = await start({
     MINIO_IDENTITY_OPENID_ENABLE_FIXED: 'off',
     MINIO_IDENTITY_OPENID_CLIENT_ID_FIXED: 'one',

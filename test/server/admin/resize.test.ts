@@ -11,7 +11,7 @@ import { resize } from '../../../src/server/admin/resize/resize.js';
 import { poolOf } from '../../support/drives/deployment.js';
 import { temporaryFolder } from '../../support/folders.js';
 
-describe('a new drive', () => {
+describe('the check of a new drive for a resize', () => {
   const uuid = (digit: number): string => `6a2b1c3d-0000-4000-8000-00000000000${digit}`;
   const format = (id: string, ...drives: string[]): Record<string, string> => ({
     'new/.minio.sys/format.json': JSON.stringify({
@@ -36,7 +36,7 @@ describe('a new drive', () => {
     ['is in use', format(OWN, CURRENT, uuid(2)), 'link', 'one of the current drives'],
     ['is of another layout', format(OWN, uuid(2)), 'new', 'formatted for another layout'],
     ['has a damaged format.json', { 'new/.minio.sys/format.json': '{' }, 'new', 'format.json'],
-  ])('that %s', async (_, files, name, outcome) => {
+  ])('decides whether a path that %s can be used', async (_, files, name, outcome) => {
     using folder = temporaryFolder('new-drives');
     const at = (...names: string[]): string => join(String(folder), ...names);
     for (const [file, text] of Object.entries(files)) {
@@ -60,7 +60,7 @@ describe('a new drive', () => {
   });
 });
 
-describe('a step', () => {
+describe('the plan and start calls of a resize', () => {
   const [SELF, PEER] = ['127.0.0.1:9000', '127.0.0.1:9001'];
   const DISK = { deviceId: 1, usedBytes: 0, freeBytes: 1000, isRootDevice: false };
 
@@ -148,7 +148,7 @@ describe('a step', () => {
   const containing = (texts: readonly string[]): unknown[] =>
     texts.map((text) => expect.stringContaining(text) as unknown);
 
-  it('has nothing to do for the current drives, and reports invalid ones with the hint', async () => {
+  it('report nothing to do for the current drives, and refuse invalid drive arguments with a hint', async () => {
     expect((await step('start', '/old')).status).toEqual({ stage: 'done' });
     await expect(step('plan', 'new')).rejects.toMatchObject({
       status: 400,
@@ -156,7 +156,7 @@ describe('a step', () => {
     });
   });
 
-  it('plans with the sets, the parity and the measured disks of the wanted layout', async () => {
+  it('use the erasure sets, the parity and the measured disks of the requested layout', async () => {
     const server = { layout: { setDriveCount: '4' }, environment: { MINIO_STORAGE_CLASS_STANDARD: 'EC:1' } };
     const { asked, queries, status } = await step('plan', '/new{1...8}', server);
     const setOf = (...numbers: number[]): object => ({
@@ -170,7 +170,7 @@ describe('a step', () => {
     expect(status).toMatchObject({ problems: [], warnings: [], to: { args: ['/new{1...8}'] } });
   });
 
-  it('examines each drive on its own node, and distinguishes the nodes', async () => {
+  it('examine each drive on its own node, and distinguish the nodes', async () => {
     const drives = [`http://${SELF}/new`, `http://${PEER}/new2`];
     const { asked, queries } = await step('plan', drives.join(' '), { query: 'allow-lower-tolerance=true' });
     expect(queries[0]!.drives.map(({ node }) => node)).toEqual([SELF, PEER]);
@@ -180,14 +180,17 @@ describe('a step', () => {
   it.each([
     ['/new', 'added'],
     ['/old', 'original'],
-  ])('with both layouts, moves to %s without examining its drives', async (wanted, target) => {
-    expect(await step('start', wanted, { args: '/old resize-to /new' })).toMatchObject({
-      asked: { target },
-      queries: [],
-    });
-  });
+  ])(
+    'start the move to %s without examining its drives if the server already runs with both layouts',
+    async (wanted, target) => {
+      expect(await step('start', wanted, { args: '/old resize-to /new' })).toMatchObject({
+        asked: { target },
+        queries: [],
+      });
+    },
+  );
 
-  it('reserves the new drives only in a start', async () => {
+  it('reserve the new drives when the resize is started, not when it is planned', async () => {
     expect([(await step('plan', '/new')).marks, (await step('start', '/new')).marks]).toEqual([
       [],
       ['/old resize-to /new'],
@@ -206,19 +209,19 @@ describe('a step', () => {
       { examined: () => ({ disk: { ...DISK, isRootDevice: true } }), reports: [{ drives: [{ space: DISK }, {}] }] },
     ],
     ['lower the threshold', { layout: { rootThresholdBytes: 1000 } }],
-  ])('reserves nothing with the problem "%s"', async (problem, server) => {
+  ])('reserve no drive if they find the problem "%s"', async (problem, server) => {
     expect(await step('start', '/new', server)).toMatchObject({
       status: { problems: containing([problem]) },
       marks: [],
     });
   });
 
-  it('names a silent node that has only some of the new drives', async () => {
+  it('name an unresponsive node even if it has only some of the new drives', async () => {
     const { status } = await step('plan', `http://${SELF}/new http://${PEER}/new2`, { silentNodes: [PEER] });
     expect(status).toMatchObject({ problems: containing([`Node ${PEER} did not examine`]) });
   });
 
-  it('refuses a layout that the configured parity does not suit', async () => {
+  it('refuse a layout that does not suit the configured parity', async () => {
     await expect(
       step('plan', '/new{1...4}', { environment: { MINIO_STORAGE_CLASS_STANDARD: 'EC:3' } }),
     ).rejects.toThrow('too high');
@@ -252,7 +255,7 @@ describe('a step', () => {
     ['/new', { quarantinedIn: [0], quarantineId: DROPPED_PREFIX }, ['restore any that you need']],
     ['/new', { losses: 3 }, ['lists 3 lost versions']],
     ['/old', { args: '/old resize-to /new', quarantinedIn: [0] }, []],
-  ])('to %s with %j warns of %j', async (wanted, server, warnings) => {
+  ])('for a resize to %s on the server %j give the warnings %j', async (wanted, server, warnings) => {
     expect((await step('plan', wanted, server)).status).toMatchObject({ warnings: containing(warnings) });
   });
 });

@@ -73,7 +73,7 @@ async function openNode(documents: FailingDocuments, peerWrites: () => RecentWri
   };
 }
 
-/** `here` has listed the drives, on which the user alice exists. */
+/** A cluster whose node `here` has loaded all identities from the drives, including the user alice. */
 async function openCluster() {
   const documents = new FailingDocuments();
   const peer: { writes?: RecentWrites | undefined } = {};
@@ -118,7 +118,7 @@ it.each<[string, (cluster: Cluster) => void, boolean]>([
     ({ there }) => there.writes.add(Array<string>(5000).fill('sts/x/identity.json')),
     true,
   ],
-])('lists the drives for a removal if a node %s', async (_, disturb, reloads) => {
+])('removes all credentials of a deleted user even if another node %s', async (_, disturb, reloads) => {
   const cluster = await openCluster();
   await grantEverywhere(cluster);
   disturb(cluster);

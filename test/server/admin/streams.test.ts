@@ -25,8 +25,8 @@ afterAll(async () => {
 });
 
 /**
- * Events of a trace until `isEnough`, while `work` is done again and again: a stream begins when the server says so.
- * Requests of an earlier trace's work may still end in it.
+ * Collects trace events until `isEnough`. `work` is repeated, because the client cannot tell when the server starts to
+ * trace. Requests from the `work` of an earlier trace may still appear.
  */
 async function traced(
   options: Parameters<Admin['trace']>[0],

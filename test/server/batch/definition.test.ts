@@ -40,14 +40,17 @@ describe('a job definition', () => {
     expect(() => read(`${expire('name: a')}  prefix: /`)).toThrow(/would match every key/);
   });
 
-  it.each([...TEMPLATES])('is read from its stored form as the %s template, unless that is damaged', (_, template) => {
-    const text = template.replaceAll(/[A-Z-]*BUCKET/g, 'bucket').replaceAll(/^( *)# ( *(?:- )?[a-z]\w*:)/gm, '$1$2');
-    const { definition } = read(text);
-    const decode = (value: object): unknown => definitionDocument.decode(Buffer.from(JSON.stringify(value)), 'job');
-    expect(decode(definition)).toEqual(definition);
-    expect(() => decode({ ...definition, prefixes: [] })).toThrow(/is corrupt/);
-    expect(() => decode({ ...definition, version: 2 })).toThrow(/has version 2/);
-  });
+  it.each([...TEMPLATES])(
+    'of the %s template is read back from its stored form, and refused if that form is damaged',
+    (_, template) => {
+      const text = template.replaceAll(/[A-Z-]*BUCKET/g, 'bucket').replaceAll(/^( *)# ( *(?:- )?[a-z]\w*:)/gm, '$1$2');
+      const { definition } = read(text);
+      const decode = (value: object): unknown => definitionDocument.decode(Buffer.from(JSON.stringify(value)), 'job');
+      expect(decode(definition)).toEqual(definition);
+      expect(() => decode({ ...definition, prefixes: [] })).toThrow(/is corrupt/);
+      expect(() => decode({ ...definition, version: 2 })).toThrow(/has version 2/);
+    },
+  );
 
   it('does not expire empty objects with greaterThan: 0', () => {
     const { definition } = read(`${expire('size: {greaterThan: 0}')}  prefix: ""`);
@@ -67,7 +70,7 @@ describe('a job definition', () => {
     });
   });
 
-  it('is described without secrets or comments, in a form that reads the same', () => {
+  it('is described as text without secrets or comments, which parses to the same definition', () => {
     const { definition, described } = read(`# hunter2\n${replicate(REMOTE, '')}`);
     expect(described).not.toContain('hunter2');
     expect(JSON.stringify(read(described).definition)).toBe(

@@ -72,7 +72,7 @@ async function algorithmsIn(s3: S3): Promise<Record<string, unknown>> {
 const JOBS = (['pull', 'push'] as const).flatMap((direction) => ['s3', 'minio'].map((type) => ({ direction, type })));
 
 it.each(JOBS)(
-  'a $direction of type $type keeps the encryption, or fails without a KMS',
+  'a $direction job for a service of type $type keeps objects encrypted, or fails if there is no KMS',
   async ({ direction, type }) => {
     const source = await openSource();
     for (const hasKms of [false, true]) {

@@ -17,7 +17,7 @@ const ROTATE = job('keyrotate', { encryption: { type: 'sse-s3' } });
 interface Scene {
   readonly server: AccessServer;
   readonly s3: S3;
-  /** Those of the user `ada`. */
+  /** The batch calls of the user `ada`. */
   readonly calls: BatchCalls;
   readonly run: (yaml: string) => Promise<BatchStatus>;
   readonly sizes: () => Promise<number[]>;
@@ -73,11 +73,14 @@ it.each<[string, (scene: Scene) => Promise<unknown>, number[], string]>([
   ['its starter is removed', ({ server }) => server.admin('DELETE', 'remove-user?accessKey=ada'), [1], 'failed'],
   ['its starter may no longer start jobs', (scene) => setPolicy(scene, ALL), [1], 'failed'],
   ['its starter may no longer delete', (scene) => setPolicy(scene, STARTS), [1], 'failed'],
-])('expire deletes only what is still due if %s after the listing', async (_, change, sizes, state) => {
-  const scene = await open();
-  afterListing(() => change(scene));
-  expect([(await scene.run(EXPIRE)).state, await scene.sizes()]).toEqual([state, sizes]);
-});
+])(
+  'an expire job deletes only the versions that are still due if %s after the job has listed them',
+  async (_, change, sizes, state) => {
+    const scene = await open();
+    afterListing(() => change(scene));
+    expect([(await scene.run(EXPIRE)).state, await scene.sizes()]).toEqual([state, sizes]);
+  },
+);
 
 it('starts no job for a request that looks like a dry run', async () => {
   const { server, calls, sizes } = await open();
@@ -86,7 +89,7 @@ it('starts no job for a request that looks like a dry run', async () => {
   expect(await sizes()).toEqual([1]);
 });
 
-it('names in a dry run the versions that the starter may not delete', async () => {
+it('a dry run names the versions that the user who started the job may not delete', async () => {
   const { calls } = await open({}, { Effect: 'Deny', Action: 's3:DeleteObject', Resource: 'arn:aws:s3:::data/key' });
   expect((await calls.dryRun(EXPIRE).next()).value).toMatchObject({
     key: 'key',

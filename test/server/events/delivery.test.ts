@@ -60,11 +60,14 @@ it.each(['outage', 'ambiguous'] as const)('backs off and loses nothing while all
   expect(delivery.state).toMatchObject({ fault: undefined, waiting: 0, sent: 201, deadLetters: 0 });
 });
 
-it.each(Object.entries(FAILURES))('failing events do not hold up other objects (%s)', async (_, failure) => {
-  const { seen, add } = await start((record) => (record.startsWith('bad') ? failure : undefined));
-  await add([...records(20, 'bad'), 'good:1'], 3 * MINUTE);
-  expect(seen.delivered).toEqual(['good:1']);
-});
+it.each(Object.entries(FAILURES))(
+  'events that keep failing do not delay the events of other objects (%s)',
+  async (_, failure) => {
+    const { seen, add } = await start((record) => (record.startsWith('bad') ? failure : undefined));
+    await add([...records(20, 'bad'), 'good:1'], 3 * MINUTE);
+    expect(seen.delivered).toEqual(['good:1']);
+  },
+);
 
 it('does not wait for an event that hangs right after an outage', async () => {
   const { seen, add } = await start((record) => (record === 'bad:1' ? FAILURES.outage : undefined));
@@ -73,7 +76,7 @@ it('does not wait for an event that hangs right after an outage', async () => {
   expect(seen.delivered).toHaveLength(20);
 });
 
-it('counts an ambiguous failure only while other events are accepted', async () => {
+it('gives up on an event whose error could also mean an outage only while the target accepts other events', async () => {
   const { delivery, seen, add } = await start((record) => (record === 'a:1' ? FAILURES.ambiguous : undefined));
   await add(['a:1', 'a:2', 'b:1'], MINUTE);
   expect(delivery.state).toMatchObject({ waiting: 2, deadLetters: 0 });

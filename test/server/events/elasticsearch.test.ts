@@ -22,7 +22,7 @@ describe.runIf(OpenSearch.isThere)('elasticsearch', { tags: ['long'] }, () => {
 
   it('names documents of objects as MinIO does', async () => {
     const names = (await server.documents('objects')).map(({ _id }) => _id);
-    // Of photos/replaced, by MinIO's own package.
+    // The document ID that MinIO's own Go package computes for photos/replaced.
     expect(names).toContain('vlbztSwSOiZMKHK7H0URW7Rdcqg4Wnzkh4v4K2oFVgI=');
   });
 

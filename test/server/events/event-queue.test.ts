@@ -36,7 +36,7 @@ it('continues a queue that MinIO left', async () => {
   expect(await allOf(await open(path))).toEqual(['put', 'deleted']);
 });
 
-it('writes a deferred event only if it is still undelivered after a moment', async () => {
+it('writes a deferred event to disk only if it is still undelivered after 200 ms', async () => {
   using folder = temporaryFolder('queue');
   const path = folder.toString();
   const queue = await open(path);

@@ -5,7 +5,7 @@ import { EventQueue } from '../../../src/server/events/event-queue.js';
 import { QueueHome } from '../../../src/server/events/queue-home.js';
 import { temporaryFolder } from '../../support/folders.js';
 
-it('accepts events while its disk hangs, and stores them when it responds', async () => {
+it('an event queue accepts events while its disk hangs, and stores them when the disk responds', async () => {
   using temporary = temporaryFolder('hung-queue');
   const [folder, home, onFailure] = [temporary.toString(), new QueueHome(), vi.fn()];
   const event = { path: 'a', record: '{}' };

@@ -43,15 +43,18 @@ describe.runIf(KafkaServer.isThere)('kafka', { tags: ['long'] }, () => {
     await testConnection('kafka', { ...settings, tls_skip_verify: 'on' });
   });
 
-  it.each(['none', 'gzip', 'snappy', 'lz4'])('compresses by %s, and has the path as key', async (compression_codec) => {
-    const targets = await openTargets('kafka', { ...server.settings, compression_codec });
-    // As MinIO’s client spreads them over three partitions.
-    for (const key of ['a b', 'é', 'c']) await targets.publish(targets.names, change(key, 1));
-    await expect.poll(() => server.received(), { timeout: 30_000 }).toHaveLength(3);
-    await targets.close();
-    const locations = server.messages.splice(0).map(({ key, partition }) => [key, partition]);
-    expect(Object.fromEntries(locations)).toEqual({ 'photos/a b': 1, 'photos/é': 2, 'photos/c': 2 });
-  });
+  it.each(['none', 'gzip', 'snappy', 'lz4'])(
+    "compresses messages with %s, and uses the object's path as the message key",
+    async (compression_codec) => {
+      const targets = await openTargets('kafka', { ...server.settings, compression_codec });
+      // The expected partitions are those that MinIO's Kafka client chooses among three.
+      for (const key of ['a b', 'é', 'c']) await targets.publish(targets.names, change(key, 1));
+      await expect.poll(() => server.received(), { timeout: 30_000 }).toHaveLength(3);
+      await targets.close();
+      const locations = server.messages.splice(0).map(({ key, partition }) => [key, partition]);
+      expect(Object.fromEntries(locations)).toEqual({ 'photos/a b': 1, 'photos/é': 2, 'photos/c': 2 });
+    },
+  );
 
   describeEventTarget('kafka', () => Promise.resolve(server));
 });

@@ -11,7 +11,7 @@ beforeAll(async () => {
 });
 afterAll(() => broker[Symbol.asyncDispose]());
 
-it('reports invalid settings', async () => {
+it('reports invalid MQTT target settings', async () => {
   const wrong: readonly (readonly [changes: Record<string, string>, reason: RegExp])[] = [
     [{ password: 'wrong' }, /refused the connection.*: check `username` and `password`/],
     [{ username: '', password: '' }, /refused the connection/],

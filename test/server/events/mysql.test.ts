@@ -1,7 +1,6 @@
 // @module-tag system
 /**
- * Databases take a while to make.
- *
+ * Slow, because creating a database takes a while.
  * @module-tag long
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -33,7 +32,7 @@ it('applies the TLS mode and variables in the DSN', async () => {
   await expect(tried({ dsn_string: `${server.address}?tls=true` })).rejects.toThrow(/certificate is not trusted/);
 });
 
-it('uses a table that MinIO created before 2022, whose key is the name', async () => {
+it('writes to a MySQL table that MinIO created before 2022, whose primary key is the object name', async () => {
   const table = 'old_objects';
   await server.query(`CREATE TABLE ${table} (key_name VARCHAR(768), value JSON, PRIMARY KEY (key_name))`);
   const settings = { ...server.settings, format: 'namespace', table };
@@ -44,7 +43,7 @@ it('uses a table that MinIO created before 2022, whose key is the name', async (
   expect([...(await server.objects(table)).keys()]).toEqual(['photos/stays']);
 });
 
-it('reports invalid settings', async () => {
+it('reports invalid MySQL target settings', async () => {
   await server.query('CREATE TABLE other (name TEXT)');
   await server.query('CREATE TABLE keyless (key_name VARCHAR(100), value JSON)');
   const wrong: readonly (readonly [change: Record<string, string>, sentence: string])[] = [

@@ -20,7 +20,7 @@ afterAll(() => server[Symbol.asyncDispose]());
 
 const eve = { username: 'eve', password: 'eve-secret' };
 
-it('reports invalid settings', async () => {
+it('reports invalid NATS target settings', async () => {
   const wrong: readonly (readonly [changes: Record<string, string>, reason: RegExp])[] = [
     [{ password: 'wrong' }, /authentication failed: check `username` and `password`/],
     [{ username: '', password: '', token: 'wrong' }, /authentication failed/],

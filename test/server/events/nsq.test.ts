@@ -63,7 +63,7 @@ describe.runIf(Nsqd.isThere)('nsq', () => {
     await expect(testConnection('nsq', settings)).rejects.toThrow(/certificate is not trusted/);
     await testConnection('nsq', settings, [one.cert]);
     await testConnection('nsq', { ...settings, tls_skip_verify: 'on' });
-    // Only who publishes hears that it wants TLS.
+    // nsqd reports that it requires TLS only when a client publishes.
     const targets = await openTargets('nsq', other.settings);
     await targets.publish(targets.names, change('a', 1));
     await expect.poll(() => targets.states().get('primary:nsq')?.fault).toMatch(/TLS required\): set `tls` to on/);

@@ -38,7 +38,7 @@ it('accepts a connection URL, and applies its TLS mode', async () => {
   );
 });
 
-it('reports invalid settings', async () => {
+it('reports invalid PostgreSQL target settings', async () => {
   await server.query('CREATE TABLE other (name TEXT)');
   await server.query('CREATE TABLE keyless (key VARCHAR, value JSONB)');
   const wrong: readonly (readonly [change: Record<string, string>, sentence: string])[] = [

@@ -17,7 +17,7 @@ describeNamespaceFormat(
   () => server.objects('objects'),
 );
 
-it('reports invalid settings', async () => {
+it('reports invalid Redis target settings', async () => {
   const { settings } = server;
   await server.query((client) => client.set('other', 'text'));
   const wrong: readonly (readonly [change: Record<string, string>, sentence: string])[] = [

@@ -90,7 +90,7 @@ it('reports a redirect loop', async () => {
 it.each<[string, Handler]>([
   ['a redirect loop', (_, response) => response.writeHead(307, { location: '/in' })],
   ['a response that is not HTTP', ({ socket }) => socket.end('oops\r\n\r\n')],
-])('treats %s as a failure that one event can cause', async (_, handle) => {
+])('treats %s as a failure that may be caused by the event, not only by an outage', async (_, handle) => {
   const { send } = await connect(handle);
   await expect(send()).rejects.toMatchObject({ name: 'RejectedError', isAmbiguous: true });
 });
@@ -118,7 +118,10 @@ it.each([
   [429, {}, true],
   [503, { 'Retry-After': '1' }, true],
   [503, {}, false],
-])('status %d with %j is overload: %s', async (status, headers, expected) => {
-  const { send } = await connect((_, response) => response.writeHead(status, headers));
-  expect(await send().catch(isOverload)).toBe(expected);
-});
+])(
+  'decides whether status %d with the headers %j means that the webhook is overloaded: %s',
+  async (status, headers, expected) => {
+    const { send } = await connect((_, response) => response.writeHead(status, headers));
+    expect(await send().catch(isOverload)).toBe(expected);
+  },
+);

@@ -33,7 +33,7 @@ const sealed = (policy: unknown): string => Buffer.from(JSON.stringify(policy)).
 const LDAP_USER = 'uid=ada,dc=example';
 const ADAS_TOKEN = token({ accessKey: 'temp', parent: 'ada' }, ROOT.secretKey);
 
-/** With a condition that nobody knows. */
+/** A policy with an unknown condition. */
 const riddle = (Effect: string): object => ({
   Version: '2012-10-17',
   Statement: [{ Effect, Action: ['s3:*'], Resource: ['arn:aws:s3:::*'], Condition: { StringGuess: { 'aws:x': 'y' } } }],
@@ -57,7 +57,7 @@ const DOCUMENTS: Readonly<Record<string, object | string>> = {
       'narrow-secret',
     ),
   }),
-  // As a real server keeps a key that its console made without a policy.
+  // MinIO stores an access key like this if its console created the key without a policy.
   'service-accounts/of-console/identity.json': account('of-console-secret', {
     parentUser: 'ada',
     sessionToken: token(
@@ -106,7 +106,8 @@ const DOCUMENTS: Readonly<Record<string, object | string>> = {
   'groups/closed/members.json': { version: 1, status: 'disabled', members: ['eve'] },
   'policies/reads/policy.json': { Version: 1, Policy: allow('s3:GetObject') },
   'policies/writes/policy.json': allow('s3:PutObject'),
-  // Stored by a release of 2022; since then `*` is of another family of actions, which knows no such condition.
+  // Stored by a MinIO release of 2022. Today `*` belongs to another family of actions, for which this condition is
+  // invalid.
   'policies/of-2022/policy.json': {
     Version: 1,
     Policy: {
@@ -153,7 +154,7 @@ async function authority(root: RootSettings = ROOT, sources = NO_SOURCES): Promi
   return new Authority(root, identities, clock, () => sources);
 }
 
-/** Whether a requester may read, write and list. */
+/** Tests whether the credentials may read, write and list. */
 async function rightsOf(accessKey: string, sessionToken = ''): Promise<string> {
   const known = await authority();
   const who = known.requester(accessKey, sessionToken, { isLocal: false });
@@ -173,7 +174,7 @@ describe('the identities of a deployment', () => {
     expect(await rightsOf('eve'), 'a member of a disabled group').toBe('');
   });
 
-  it('are denied what a policy of an older release denies, which could not be stored today', async () => {
+  it('are still denied by a policy that an older release stored and that would be refused as invalid today', async () => {
     const known = await authority();
     const decideFor = (isSecure: string): string =>
       known.decide(known.requester('kim', '', { isLocal: false }), {
@@ -186,7 +187,7 @@ describe('the identities of a deployment', () => {
     expect(decideFor('false')).toBe('denied');
   });
 
-  it('are granted nothing by an invalid Allow or beside an invalid Deny', async () => {
+  it('get no permission from an invalid Allow statement, or from a policy with an invalid Deny statement', async () => {
     expect(await rightsOf('lea')).toBe('r');
     expect(await rightsOf('max')).toBe('');
   });

@@ -1,4 +1,4 @@
-/** Two servers on the same drives, each with what it knows in memory. */
+/** Two servers on the same drives, each with its own in-memory copy of the identities. */
 import { describe, expect, it } from 'vitest';
 
 import { silentLog } from '../../../src/shared/base/index.js';
@@ -51,7 +51,7 @@ interface Server {
   readonly change: <T>(work: (draft: Draft) => Promise<T>) => Promise<T>;
 }
 
-/** Drives that take a moment for everything, and servers that share them. */
+/** Servers that share simulated drives, on which every call is asynchronous. */
 function openServers(
   count: number,
   onStep: () => void = () => undefined,
@@ -249,7 +249,7 @@ describe('a change of identities', () => {
   it('transfers the access keys of a previous root name to the root user', async () => {
     const { servers } = openServers(1);
     const server = servers[0]!;
-    // Made by a server whose root user was called so.
+    // Simulates an access key that was created while the root user had that name.
     await server.change((draft) =>
       addAccessKey(draft, { ...FOR_EVER, user: 'boss', accessKey: 'app', secretKey: 'app-secret' }),
     );
@@ -318,7 +318,7 @@ describe('a change of identities', () => {
       (name) => server.identities.directory().account(name)?.isEnabled === true && mayRead(server, name),
     );
 
-  it('lets no server grant what the archive denies, at any moment of an import', async () => {
+  it('never lets a server grant what the imported archive denies, even midway through the import', async () => {
     const readers = new Set<string>();
     let watched: readonly Server[] = [];
     const { servers } = openServers(2, () => watched.flatMap(readersOn).forEach((name) => readers.add(name)));
@@ -349,7 +349,7 @@ describe('a change of identities', () => {
     expect(server.authority.secretOf(name)).toBe('a-secret-key');
   });
 
-  it('imports an enabled user whose only attachment fails, because the user can do nothing', async () => {
+  it('imports a user as enabled if attaching their only policy fails, because that user has no permissions', async () => {
     const [server] = openServers(1).servers as [Server];
     const imported = await importAs(server, { users: { alice: user }, user_mappings: { alice: { policy: 'absent' } } });
     expect(imported.map(({ outcome }) => outcome === 'added')).toEqual([true, false]);

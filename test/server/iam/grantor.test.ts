@@ -41,7 +41,7 @@ it.each([
   ['a console session', { tokenRevokeType: 'console' }, true],
   ['an LDAP login', { ldapUser: 'ada' }, true],
   ['an OpenID login', { iss: 'https://id.example.org' }, true],
-])('decides whether %s may create a key that expires later', (_, claims, mayOutlive) => {
+])('decides whether %s may create an access key that outlives the creating credentials', (_, claims, mayOutlive) => {
   const grantor = grantorWith({ claims });
   expect(() => grantor.checkNewKey({ ...OWN, expires: { ms: END_MS } })).not.toThrow();
   for (const key of [OWN, { ...OWN, expires: { ms: END_MS + 1000 } }]) {
@@ -65,13 +65,13 @@ it('keeps a restricted key from creating a wider one, or from widening itself', 
   expect(() => grantor.checkKeyChange('key', { policy: null })).toThrow('could have permissions');
 });
 
-it('does not treat the same variable as the same permission for another user', () => {
+it('does not treat a policy with the aws:username variable as granting the same permissions to two different users', () => {
   const home = [[parsePolicy(documentOf(allow('s3:*', 'home/${aws:username}/*')))]];
   expect([true, false].map((isSameUser) => isWithin(home, home, { isSameUser, rules: 'aws' }))).toEqual([true, false]);
 });
 
 it(
-  'never treats generated policies as narrower than others if they allow a request that those deny',
+  'never judges a generated policy to be a subset of another if it allows a request that the other denies',
   () => {
     const isValid = (statement: object, bucket?: string): boolean => {
       try {

@@ -1,4 +1,4 @@
-/** The permissions of users whose policy, attachment or group has no remains on the drives any more. */
+/** The permissions of users whose policy, policy attachment or group document was lost from all drives. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
@@ -83,29 +83,35 @@ async function deployment() {
   };
 }
 
-it.each([POLICY, ATTACHMENT, GROUP])('keeps %s lost in every process until that is acknowledged', async (path) => {
-  await using site = await deployment();
-  const running = await site.start();
-  await site.lose(path);
-  await running.identities.learn([path]);
-  const processes = [running, await site.start()];
-  for (const { identities, lossOf } of processes) {
-    await identities.refresh();
-    // The members of a lost group are unknown.
-    expect([lossOf('ann'), lossOf('bob')]).toEqual([path, path === GROUP ? path : undefined]);
-  }
-  await site.scene.losses.acknowledge(site.scene.records('open'));
-  for (const { identities } of processes) await identities.learn([path]);
-  for (const { lossOf } of [...processes, await site.start()]) expect(lossOf('ann')).toBeUndefined();
-});
+it.each([POLICY, ATTACHMENT, GROUP])(
+  'every process treats the document %s as lost until an operator acknowledges the loss',
+  async (path) => {
+    await using site = await deployment();
+    const running = await site.start();
+    await site.lose(path);
+    await running.identities.learn([path]);
+    const processes = [running, await site.start()];
+    for (const { identities, lossOf } of processes) {
+      await identities.refresh();
+      // The members of a lost group are unknown.
+      expect([lossOf('ann'), lossOf('bob')]).toEqual([path, path === GROUP ? path : undefined]);
+    }
+    await site.scene.losses.acknowledge(site.scene.records('open'));
+    for (const { identities } of processes) await identities.learn([path]);
+    for (const { lossOf } of [...processes, await site.start()]) expect(lossOf('ann')).toBeUndefined();
+  },
+);
 
-it.each([POLICY, GROUP])('keeps denying for %s if MinIO cannot have deleted it, as it is in use', async (path) => {
-  await using site = await deployment();
-  site.scene.attributeToMinio(IDENTITIES + path, '.minio.sys');
-  await site.lose(path);
-  expect(site.scene.records('deleted')).toHaveLength(1);
-  expect((await site.start()).lossOf('ann')).toBe(path);
-});
+it.each([POLICY, GROUP])(
+  'keeps denying the affected users if the missing document %s is still in use, so that MinIO cannot have deleted it',
+  async (path) => {
+    await using site = await deployment();
+    site.scene.attributeToMinio(IDENTITIES + path, '.minio.sys');
+    await site.lose(path);
+    expect(site.scene.records('deleted')).toHaveLength(1);
+    expect((await site.start()).lossOf('ann')).toBe(path);
+  },
+);
 
 it('denies no user for a group that MinIO deleted while a drive was offline', async () => {
   await using site = await deployment();
@@ -116,7 +122,7 @@ it('denies no user for a group that MinIO deleted while a drive was offline', as
 });
 
 it.each(['remains', 'record'])(
-  'denies no user for the %s of a group that mts wrote and MinIO deleted',
+  'denies no user because of the %s of a group that mts created and MinIO deleted',
   async (left) => {
     await using site = await deployment();
     for (const path of [pathOf.attachedToGroup('staff'), GROUP])
@@ -127,7 +133,7 @@ it.each(['remains', 'record'])(
   },
 );
 
-it('denies all users for a group without a policy whose remains no deletion explains', async () => {
+it('denies all users if a group document is lost through damage, even if the group has no policy', async () => {
   await using site = await deployment();
   site.erase(pathOf.attachedToGroup('staff'));
   for (const drive of site.scene.testSet.paths.slice(1))
@@ -137,18 +143,21 @@ it('denies all users for a group without a policy whose remains no deletion expl
   expect((await site.start()).lossOf('bob')).toBe(GROUP);
 });
 
-it.each(['before', 'after'])('ends a loss for good by a restore in a process that started %s it', async (when) => {
-  await using site = await deployment();
-  const early = await site.start();
-  await site.lose(ATTACHMENT);
-  const { changes } = when === 'before' ? early : await site.start();
-  await changes.make((draft) => draft.write(ATTACHMENT, { policy: 'deny' }));
-  await changes.make((draft) => draft.remove(ATTACHMENT));
-  expect((await site.start()).lossOf('ann')).toBeUndefined();
-});
+it.each(['before', 'after'])(
+  'rewriting a lost policy attachment ends the loss permanently, in a process that started %s the loss',
+  async (when) => {
+    await using site = await deployment();
+    const early = await site.start();
+    await site.lose(ATTACHMENT);
+    const { changes } = when === 'before' ? early : await site.start();
+    await changes.make((draft) => draft.write(ATTACHMENT, { policy: 'deny' }));
+    await changes.make((draft) => draft.remove(ATTACHMENT));
+    expect((await site.start()).lossOf('ann')).toBeUndefined();
+  },
+);
 
 it.each(['before', 'after'])(
-  'denies no user for an attached policy that another server deleted %s a start',
+  'denies no user because of an attached policy that another server deleted %s this server started',
   async (when) => {
     await using site = await deployment();
     const early = await site.start();
@@ -159,7 +168,7 @@ it.each(['before', 'after'])(
   },
 );
 
-it('denies no user for an attached policy that is deleted, as by a peer site', async () => {
+it('denies no user because of an attached policy that was deleted on purpose, for example by a peer site', async () => {
   await using site = await deployment();
   const { lossOf, changes } = await site.start();
   await changes.make((draft) => draft.remove(POLICY));

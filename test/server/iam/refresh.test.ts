@@ -73,7 +73,7 @@ it('retries an announced deletion until it can be read', async () => {
   expect(identities.directory().attachedTo('alice', [])).toEqual([]);
 });
 
-it('shows an account that it looks up only together with its owner and their policies', async () => {
+it("an access key that is loaded on demand becomes visible only together with its parent user and that user's policies", async () => {
   const key = { credentials: { accessKey: 'key', secretKey: 'key-secret', parentUser: 'alice' } };
   documents.stored.set('service-accounts/key/identity.json', JSON.stringify(key));
   documents.stored.set(ALICE, JSON.stringify(alice('on')));

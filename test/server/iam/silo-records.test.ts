@@ -1,4 +1,6 @@
-/** IAM documents as Silo's design record "Durable IAM Revocations" describes them, after a cleanup that failed. */
+/**
+ * IAM documents of Silo, a successor of MinIO, after a failed cleanup. See its design record "Durable IAM Revocations".
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
@@ -172,7 +174,7 @@ describe("Silo's IAM deletion records", () => {
     });
   });
 
-  it('are replaced with their effect, wherever that is interrupted', async () => {
+  it('are applied and then removed, and revoked identities stay revoked wherever that cleanup is interrupted', async () => {
     const drives = siloDrives();
     let interruptions = 0;
     while (

@@ -29,7 +29,7 @@ const settled = (...sites: Member[]): Promise<void> =>
 
 const commandOf = (a: Member, b: Member) => (line: string) => runMts(line.split(' '), { ...a.alias, ...b.alias });
 
-it('shows the plan, needs its own confirmation, and restores what it has quarantined on all sites', async () => {
+it('rejoining a site shows a plan and needs a confirmation, and versions quarantined by the join can be restored on all sites', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   const mts = commandOf(a, b);
@@ -75,7 +75,7 @@ async function contentsOf(site: Member, key: string): Promise<string[]> {
   return (await Promise.all(read)).sort();
 }
 
-it("quarantines a null version that has the time of the members' one but other content, and restores it", async () => {
+it("quarantines a rejoining site's null version if the other sites have one with the same time but other content, and can restore it", async () => {
   await using a = await Member.start('a', { env: KMS });
   await using b = await Member.start('b', { env: KMS });
   const time = { 'x-minio-source-mtime': '2025-01-01T00:00:00Z' };
@@ -95,7 +95,7 @@ it("quarantines a null version that has the time of the members' one but other c
   for (const site of [a, b]) expect(await contentsOf(site, 'differs'), site.name).toEqual(['of a', 'of b']);
 });
 
-it("restores a null version without replacing the members' one that has not arrived yet", async () => {
+it("restores a quarantined null version without replacing the other sites' null version that has not been replicated yet", async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   for (const site of [a, b]) {
@@ -110,7 +110,7 @@ it("restores a null version without replacing the members' one that has not arri
   for (const site of [a, b]) expect(await contentsOf(site, 'key'), site.name).toEqual(['of a', 'of b']);
 });
 
-it('gives a returning site the identities of the members, whatever it has changed', async () => {
+it('gives a rejoining site the identities of the other sites, whatever it changed while it was removed', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   const denial = { Effect: 'Deny', Action: 's3:*', Resource: 'arn:aws:s3:::*' };
@@ -143,7 +143,7 @@ it('gives a returning site the identities of the members, whatever it has change
   }
 });
 
-it('shows the locks that a returning site adds, and drops the rule that emptied it', async () => {
+it('shows the object locks that a rejoining site adds, and drops the lifecycle rule that emptied that site', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   await a.makeBucket('vault', true);
@@ -161,7 +161,7 @@ it('shows the locks that a returning site adds, and drops the rule that emptied 
   expect(await b.setting('vault', 'lifecycle')).toBe('');
 });
 
-it("gives a member's user nothing of a new site's namesake, and replaces that only after a confirmation", async () => {
+it('if a new site has a user with the name of an existing user, replaces that user only after a confirmation and passes on none of their access', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   await a.putUser(keyOf('anna'));
@@ -171,7 +171,7 @@ it("gives a member's user nothing of a new site's namesake, and replaces that on
   await expect(a.join([b], true)).rejects.toThrow('The members have another user anna');
 });
 
-it('refuses a site that is restored from before its last join, also on a site that was away then', async () => {
+it('refuses a site that was restored from a backup older than its last join, even if the refusing site was offline during that join', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   await using c = await Member.start('c');
@@ -198,7 +198,7 @@ it('refuses a site that is restored from before its last join, also on a site th
   for (const site of [a, c, d]) expect(await site.keys('docs')).toEqual(['deed']);
 });
 
-it('refuses the changes of a copy and of a sender without a name', async () => {
+it('refuses replicated changes from a clone of a site, and from a sender that does not identify itself', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   await a.makeBucket('docs');

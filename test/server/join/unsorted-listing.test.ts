@@ -17,7 +17,7 @@ const unsorted: Reply = (asked, response) =>
       : `<ListVersionsResult>${ROWS}</ListVersionsResult>`,
   )(asked, response);
 
-it('a join rejects an unsorted listing of the members', () =>
+it('a site join rejects an unsorted listing from the other sites', () =>
   withServer([unsorted], async (s3) => {
     const store = { records: { list: () => Promise.resolve({ keys: [] }) } };
     const member = { s3, history: {} };

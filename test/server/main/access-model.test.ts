@@ -145,40 +145,44 @@ it(
   },
 );
 
-it('decides as the oracle does while user, group, session and bucket policies change', DEPTH, async () => {
-  const world = await World.open();
-  // Requests for objects have more ways to go wrong.
-  const routes = ROUTES.flatMap((route) =>
-    Array<Route>(/Bucket|Configuration|Block/.test(route[0]) ? 1 : 4).fill(route),
-  );
-  const faults: string[] = [];
-  let allowed = 0;
-  for (const seed of SEEDS) {
-    const next = generator(seed);
-    const below = (count: number): number => Math.floor(next() * count);
-    const chosen = Array.from({ length: REQUESTS_PER_SEED }, () => routes[below(routes.length)]!);
-    const [sample] = world.objects;
-    const actions = chosen.flatMap(([, build]) =>
-      build(sample!, sample!).needs.flatMap((need) => [need.action, ...need.awsActions]),
+it(
+  'allows the same requests as a reference model while user, group, session and bucket policies change',
+  DEPTH,
+  async () => {
+    const world = await World.open();
+    // Requests for objects have more ways to go wrong.
+    const routes = ROUTES.flatMap((route) =>
+      Array<Route>(/Bucket|Configuration|Block/.test(route[0]) ? 1 : 4).fill(route),
     );
-    const policies = generatePolicies(next, actions, isAccepted);
-    await world.store(policies);
-    for (const route of chosen) {
-      const requester = [USER, USER, ACCESS_KEY, TEMPORARY, ''][below(route[0] === 'PostObject' ? 4 : 5)]!;
-      // Most requests go to the bucket that has a policy.
-      const first = below(next() < 0.5 ? 4 : 8);
-      const result = await check(world, requester, route, [first, (first + 1 + below(7)) % 8]);
-      allowed += Number(result.isAllowed);
-      faults.push(...result.faults.map((fault) => `seed ${seed}: ${fault} with ${JSON.stringify(policies)}`));
+    const faults: string[] = [];
+    let allowed = 0;
+    for (const seed of SEEDS) {
+      const next = generator(seed);
+      const below = (count: number): number => Math.floor(next() * count);
+      const chosen = Array.from({ length: REQUESTS_PER_SEED }, () => routes[below(routes.length)]!);
+      const [sample] = world.objects;
+      const actions = chosen.flatMap(([, build]) =>
+        build(sample!, sample!).needs.flatMap((need) => [need.action, ...need.awsActions]),
+      );
+      const policies = generatePolicies(next, actions, isAccepted);
+      await world.store(policies);
+      for (const route of chosen) {
+        const requester = [USER, USER, ACCESS_KEY, TEMPORARY, ''][below(route[0] === 'PostObject' ? 4 : 5)]!;
+        // Most requests go to the bucket that has a policy.
+        const first = below(next() < 0.5 ? 4 : 8);
+        const result = await check(world, requester, route, [first, (first + 1 + below(7)) % 8]);
+        allowed += Number(result.isAllowed);
+        faults.push(...result.faults.map((fault) => `seed ${seed}: ${fault} with ${JSON.stringify(policies)}`));
+      }
     }
-  }
-  expect(faults.slice(0, 5)).toEqual([]);
-  const share = allowed / (SEEDS.length * REQUESTS_PER_SEED);
-  expect(share).toBeGreaterThan(0.2);
-  expect(share).toBeLessThan(0.8);
-});
+    expect(faults.slice(0, 5)).toEqual([]);
+    const share = allowed / (SEEDS.length * REQUESTS_PER_SEED);
+    expect(share).toBeGreaterThan(0.2);
+    expect(share).toBeLessThan(0.8);
+  },
+);
 
-it('decides SFTP operations and website requests as the oracle does', DEPTH, async () => {
+it('allows the same SFTP operations and website requests as a reference model', DEPTH, async () => {
   const world = await World.open();
   for (const [index, route] of SFTP_ROUTES.entries()) {
     const cases = casesOf(route[1](world.objects[0]!, world.objects[6]!), index % 2);

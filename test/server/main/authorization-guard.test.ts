@@ -21,7 +21,7 @@ it.each(['policy_plugin', 'policy_opa'])('denies users until the stored %s is re
   expect(check).not.toThrow();
 });
 
-it('refuses to store an authorization plugin, and serves only the root user with one', async () => {
+it('refuses to store the settings of an authorization plugin, and serves only the root user if a plugin is configured', async () => {
   const server = await AccessServer.start();
   const ada = await server.addUser('ada', { Effect: 'Allow', Action: 's3:*', Resource: 'arn:aws:s3:::*' });
   const answer = await server.admin('PUT', 'set-config-kv', 'policy_plugin url=http://127.0.0.1:1/');

@@ -108,7 +108,7 @@ function actionsOf(...names: readonly OperationName[]): string[] {
   return [...new Set(s3Actions(rows.flatMap(({ actions, deferred }) => actions ?? deferred)))];
 }
 
-it('refuses each S3 operation on each path if its action is denied', async () => {
+it('refuses each S3 operation whose action is denied, however the request is sent', async () => {
   const scene = await Scene.open();
   const before = await scene.state();
   const paths: Record<string, (sent: TableRequest) => Promise<{ status: number }>> = {
@@ -142,7 +142,7 @@ it('refuses each S3 operation on each path if its action is denied', async () =>
   expect(faults).toEqual([]);
 });
 
-it('refuses each admin route on each path if its action is denied, and always with a presigned URL', async () => {
+it('refuses each admin call whose action is denied, however it is sent, and every admin call with a presigned URL', async () => {
   const scene = await Scene.open();
   const faults: string[] = [];
   const routes = [
@@ -423,7 +423,7 @@ it('refuses the calls of a peer site that the owner of its service account is de
   expect(faults).toEqual([]);
 });
 
-it('records the identity that was authenticated on each path, and the reason for a denial', async () => {
+it('records the authenticated identity however a request is sent, and the reason for a denial', async () => {
   const records: { accessKey?: string; parentUser?: string; userAgent: string; error?: string }[] = [];
   const receiver = createServer((message, response) => {
     void text(message).then((lines) => {

@@ -52,7 +52,7 @@ async function startProcess(drives: Drives) {
   return { sync, state, change };
 }
 
-it('applies every change within 5 s of the return of a process', async () => {
+it('a process that was unreachable applies every missed change within 5 s of its return', async () => {
   for (let seed = 1; seed <= scaled(20, 500); seed++) {
     let word = seed;
     const below = (limit: number): number => ((word = (word * 48_271) % 2_147_483_647) >> 4) % limit;
@@ -89,22 +89,25 @@ it('holds the first request after an outage until the missed changes are loaded,
   expect(reader.state).toMatchObject({ cached: drives.values, fullReloads: 0 });
 });
 
-it('fails a change that cannot be logged', async () => {
+it('fails a change that cannot be written to the change log', async () => {
   const writer = await startProcess(new Drives());
   writer.state.isCutOff = true;
   await expect(writer.change('alice')).rejects.toThrow('too few drives');
 });
 
-it.each(['{"version":2}', 'not JSON'])('converges without overwriting the invalid log %s', async (text) => {
-  const drives = new Drives();
-  drives.files.set(LOG, Buffer.from(text));
-  const [writer, reader] = [await startProcess(drives), await startProcess(drives)];
-  await vi.advanceTimersByTimeAsync(10_000);
-  await writer.change('alice');
-  await vi.advanceTimersByTimeAsync(5000);
-  expect(reader.state.cached).toEqual(drives.values);
-  expect(String(drives.files.get(LOG))).toBe(text);
-});
+it.each(['{"version":2}', 'not JSON'])(
+  'caches converge without overwriting a change log with the invalid content %s',
+  async (text) => {
+    const drives = new Drives();
+    drives.files.set(LOG, Buffer.from(text));
+    const [writer, reader] = [await startProcess(drives), await startProcess(drives)];
+    await vi.advanceTimersByTimeAsync(10_000);
+    await writer.change('alice');
+    await vi.advanceTimersByTimeAsync(5000);
+    expect(reader.state.cached).toEqual(drives.values);
+    expect(String(drives.files.get(LOG))).toBe(text);
+  },
+);
 
 it('repeats a requested full reload until the drives are back', async () => {
   const drives = new Drives();

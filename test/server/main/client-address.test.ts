@@ -127,7 +127,7 @@ it.each([
   { proxies: ADDRESSES.proxy, consoleAddress: '', allowed: 'client' },
   { proxies: ADDRESSES.proxy, consoleAddress: '127.0.0.1:0', allowed: 'client' },
 ])(
-  'trusted proxies $proxies, console address $consoleAddress: allows $allowed',
+  'with the trusted proxies $proxies and the console address $consoleAddress, aws:SourceIp allows the address of: $allowed',
   async ({ proxies, consoleAddress, allowed }) => {
     const server = await AccessServer.start(
       { MTS_TRUSTED_PROXIES: proxies, MINIO_CONSOLE_ADDRESS: consoleAddress, MTS_WEBSITE_ADDRESS: '127.0.0.1:0' },
@@ -183,7 +183,7 @@ it.each([
   await expect.poll(addresses).toEqual([logged, logged]);
 });
 
-it('covers every listener', () => {
+it('the front ends in this test include every listener of the server', () => {
   expect(sourcesMatching('src/server', /\b(?:listen\(\{|bind\(server)/)).toEqual([
     'main/endpoints/console.ts',
     'main/endpoints/front-ends.ts',

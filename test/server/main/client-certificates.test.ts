@@ -117,7 +117,7 @@ describe('a client with a certificate', () => {
     ['without a policy', 'InvalidParameterValue', /has no policy .* nobody/],
     ['many', 'InvalidParameterValue', /has no policy/],
     ['none at all', 'MissingParameter', /did not send a certificate/],
-  ])('is refused with one that is %s', async (name, code, reason) => {
+  ])('is refused if the certificate is %s', async (name, code, reason) => {
     const { status, xml } = await signIn(name);
     expect([status, valueOf(xml, 'Code')], xml).toEqual([400, code]);
     expect(valueOf(xml, 'Message')).toMatch(reason);

@@ -38,7 +38,7 @@ describe('the file that MINIO_CONFIG_ENV_FILE names', () => {
     ['with line ends of Windows', 'MINIO_REGION=a\r\nMINIO_DOMAIN=b\r\n'],
     ['with a byte-order mark', '\uFEFFMINIO_REGION=a\nMINIO_DOMAIN=b'],
     ['in UTF-16', Buffer.from('\uFEFFMINIO_REGION=a\r\nMINIO_DOMAIN=b', 'utf16le')],
-  ])('%s is the same file', async (_, content) => {
+  ])('is read correctly as %s', async (_, content) => {
     expect(await withFiles({ MINIO_CONFIG_ENV_FILE: file('windows', content) })).toMatchObject({
       MINIO_REGION: 'a',
       MINIO_DOMAIN: 'b',
@@ -65,7 +65,7 @@ describe('the file that MINIO_CONFIG_ENV_FILE names', () => {
   });
 });
 
-describe('a missing file', () => {
+describe('a missing environment file', () => {
   it('is refused, whichever variable names it', async () => {
     for (const name of [
       'MINIO_CONFIG_ENV_FILE',
@@ -78,7 +78,7 @@ describe('a missing file', () => {
       await expect(withFiles({ [name]: join(folder, 'none') })).rejects.toThrow(name);
   });
 
-  it('that only MinIO’s image names is ignored if credentials are set, and never leads to the default ones', async () => {
+  it("is ignored if only MinIO's container image names it and credentials are set, and never causes the default credentials to be used", async () => {
     const image = {
       MINIO_ACCESS_KEY_FILE: 'access_key',
       MINIO_SECRET_KEY_FILE: 'secret_key',
@@ -93,7 +93,7 @@ describe('a missing file', () => {
   });
 });
 
-it('secrets of containers are found by their names', async () => {
+it('finds container secrets by their file names', async () => {
   file('access_key', 'contained\n');
   expect(await withFiles({ MINIO_ROOT_USER_FILE: 'access_key' }, folder)).toMatchObject({
     MINIO_ROOT_USER: 'contained',
@@ -106,7 +106,7 @@ it.each(['my admin', 'corp/admin'])('the user "%s" is accepted, as by MinIO', as
   });
 });
 
-describe('words of a variable', () => {
+describe('splitting an environment variable into words', () => {
   it.each([
     ['--address="127.0.0.1:0" --console-address=":9001"', ['--address=127.0.0.1:0', '--console-address=:9001']],
     ["--certs-dir='/my certs' -q", ['--certs-dir=/my certs', '-q']],
@@ -115,11 +115,11 @@ describe('words of a variable', () => {
     ['C:\\data it"s', ['C:\\data', 'it"s']],
   ])('%s', (text, words) => expect(splitWords(text)).toEqual(words));
 
-  it('that were meant as a comment are not drives', () => {
+  it('does not treat a trailing comment as drives', () => {
     expect(() => driveArguments([], { MINIO_VOLUMES: '/mnt/a # main disk' })).toThrow('"# main disk"');
   });
 
-  it("are the drives, in MinIO's order of precedence after the arguments", () => {
+  it("gives the drives if there are no arguments, in MinIO's order of precedence", () => {
     const environment = { MINIO_ENDPOINTS: '/e', MINIO_VOLUMES: '/v', MINIO_ARGS: '/a' };
     expect(driveArguments(['/typed'], environment)).toEqual(['/typed']);
     expect(driveArguments([], environment)).toEqual(['/a']);

@@ -32,7 +32,7 @@ it(
         log,
         environment,
       });
-    /** What the log says of sealed settings. */
+    /** The log messages about settings that cannot be decrypted. */
     const complaints = async (server: OpenServer): Promise<string[]> => {
       await server.logUnsupportedRules({ isWhole: false });
       return logged.splice(0).filter((message) => message.includes('encrypted with another key'));
@@ -85,7 +85,7 @@ it('leaves the access keys of a user who has the previous root name, and warns a
   expect(await server.status(keysOf('app'), 'PUT', '/bucket')).toBe(403);
 });
 
-it('keeps the access keys of a renamed root user valid for a node that has the previous name, and for no other', async () => {
+it('after the root user is renamed, its access keys stay valid on a node that still has the previous root name, but not on a node with any other name', async () => {
   const server = await AccessServer.start();
   const former = keysOf('first-root');
   await server.restart({}, former);

@@ -106,7 +106,7 @@ for (const { rounds, tags } of [
   { rounds: 20, tags: [] },
   { rounds: 400, tags: ['soak'] },
 ])
-  describe(`${rounds} mutations`, { tags }, () => {
+  describe(`the server neither crashes, hangs nor returns 500 for ${rounds} mutations`, { tags }, () => {
     /** The unchanged sample must be accepted, or the mutations would test nothing. */
     async function fuzz<T extends string | Buffer>(
       sample: T,

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 
-/** Serves like requests do: what one makes survives a while. Prints the largest young heap that was seen, in MiB. */
+/** Allocates as requests do: objects survive for a while. Prints the largest size of the young generation, in MiB. */
 const WORK = `
   const v8 = await import('node:v8');
   const { limitHeaps } = await import(process.argv[1]);

@@ -1,4 +1,4 @@
-/** A server whose keys a KES server has: with it, without it, and from the time on when it is there again. */
+/** A server whose keys are in KES: while KES is online, while it is offline, and after it returns. */
 import { join } from 'node:path';
 import {
   CreateBucketCommand,
@@ -82,7 +82,7 @@ it('encrypted requests depend on the KES server, and all others continue without
   await using kes = await KesServer.start();
   let server = await start(drive, kes);
   const sealed = { ServerSideEncryption: 'AES256' } as const;
-  // The default key is made where there is none.
+  // The server creates the default key if KES lacks it.
   await expect.poll(() => [...kes.keys.keys()], SOON).toEqual(['my-key']);
   await server.s3.send(new CreateBucketCommand({ Bucket }));
   const { ETag } = await server.s3.send(new PutObjectCommand({ Bucket, Key: 'sealed', Body: 'secret', ...sealed }));

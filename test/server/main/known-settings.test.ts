@@ -1,4 +1,4 @@
-/** What becomes of MinIO's settings. */
+/** Which of MinIO's environment variables are accepted, reported or refused. */
 import { describe, expect, it } from 'vitest';
 
 import { validateEnvironment } from '../../../src/server/main/settings/validate.js';
@@ -64,7 +64,7 @@ describe('settings of MinIO', () => {
     expect(validate(environment)).toEqual({ missed: [], idle: [] });
   });
 
-  it('are reported, without their value, if it includes literal quotes', () => {
+  it('are reported without their value if the value includes literal quotes', () => {
     const quoted = { MINIO_ROOT_PASSWORD: '"operator123"', MINIO_VOLUMES: '"/mnt/my disk"', MINIO_DOMAIN: "it's" };
     const { missed } = validate(quoted);
     expect(missed).toEqual([expect.stringMatching(/^the value of MINIO_ROOT_PASSWORD is enclosed in quotes/)]);

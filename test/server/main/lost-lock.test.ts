@@ -49,7 +49,7 @@ const USER = {
 const SITE_USER = { ...USER, given: ['admin replicate add t r', ...USER.given] };
 const disableUser = admin('PUT', 'set-user-status?accessKey=alice&status=disabled');
 
-/** The primary site holds it while it counts a change and makes it. */
+/** The primary site holds this lock while it numbers and applies a change. */
 const COUNTER_LOCK = 'config/site-replication/mts/locks/standing';
 const REPLICATED = ['mb --with-versioning t/docs r/docs', 'replicate add t/docs --remote-bucket r/docs'];
 
@@ -108,7 +108,7 @@ const WRITERS: Record<string, Writer> = {
   },
 };
 
-it.each(Object.entries(WRITERS))('%s needs its lock', async (_name, writer) => {
+it.each(Object.entries(WRITERS))('%s commits nothing after losing its lock', async (_name, writer) => {
   const [server, remote] = [await AccessServer.start(), await AccessServer.start()];
   const aliasOf = ({ url }: AccessServer): string => url.replace('//', `//${ROOT.accessKey}:${ROOT.secretKey}@`);
   for (const line of writer.given) {

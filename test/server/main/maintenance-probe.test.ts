@@ -10,19 +10,22 @@ it.each([
   ['&node=b:9000', 412],
   ['&node=a:443', 412],
   ['&node=balancer:9000', 412],
-])('the only node that can be stopped answers maintenance=true%s with %i', async (query, expected) => {
-  const names = ['a:9000', 'b:9000', 'c:9000', 'd:9000'];
-  const drives = names.map((node, slot) => ({ endpoint: node, node, isOnline: slot > 0 }));
-  const facts = () =>
-    Promise.resolve({
-      nodes: names.map((name) => ({ name, isOnline: true })),
-      sets: [{ pool: 0, set: 0, parity: 2, drives }],
+])(
+  'the health probe with maintenance=true%s returns %i on the only node that can be stopped',
+  async (query, expected) => {
+    const names = ['a:9000', 'b:9000', 'c:9000', 'd:9000'];
+    const drives = names.map((node, slot) => ({ endpoint: node, node, isOnline: slot > 0 }));
+    const facts = () =>
+      Promise.resolve({
+        nodes: names.map((name) => ({ name, isOnline: true })),
+        sets: [{ pool: 0, set: 0, parity: 2, drives }],
+      });
+    const node = { self: 'a:9000', ownView: facts, gather: facts } as unknown as NodeHealth;
+    const request = { method: 'GET', url: `/minio/health/cluster?maintenance=true${query}`, headers: {}, resume() {} };
+    const status = await new Promise((writeHead) => {
+      const response = { writeHead, setHeader() {}, end() {} } as unknown as ServerResponse;
+      handleHealth(request as unknown as IncomingMessage, response, { node, hasDefaultClasses: () => true });
     });
-  const node = { self: 'a:9000', ownView: facts, gather: facts } as unknown as NodeHealth;
-  const request = { method: 'GET', url: `/minio/health/cluster?maintenance=true${query}`, headers: {}, resume() {} };
-  const status = await new Promise((writeHead) => {
-    const response = { writeHead, setHeader() {}, end() {} } as unknown as ServerResponse;
-    handleHealth(request as unknown as IncomingMessage, response, { node, hasDefaultClasses: () => true });
-  });
-  expect(status).toBe(expected);
-});
+    expect(status).toBe(expected);
+  },
+);

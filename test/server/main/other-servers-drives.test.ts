@@ -44,7 +44,7 @@ async function store(drives: string[], files: Record<string, Uint8Array | object
   await opened.close();
 }
 
-describe('drives of Silo', () => {
+describe('drives written by Silo, a successor of MinIO,', () => {
   it('keep deleted bucket settings deleted, with the time of the deletion', async () => {
     using folder = temporaryFolder('silo');
     const drives = fourDrives(folder.toString());
@@ -76,7 +76,7 @@ describe('drives of Silo', () => {
     expect(deleted.map((name) => after.get(name)?.updatedNs)).toEqual(deleted.map(() => tombstone.updatedNs));
   });
 
-  it('lose the revoked documents at startup, so that MinIO cannot restore them either', async () => {
+  it('have their revoked IAM documents removed at startup, so that MinIO cannot restore them either', async () => {
     using folder = temporaryFolder('silo');
     const drives = fourDrives(folder.toString());
     await withBucket(drives);

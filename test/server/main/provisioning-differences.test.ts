@@ -1,4 +1,7 @@
-/** What a start leaves different from its file appears in the log, in `doctor` and in a metric until it is resolved. */
+/**
+ * Differences between the server and its provisioning file appear in the log, in `doctor` and in a metric until they
+ * are resolved.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
@@ -16,7 +19,7 @@ const fileOf = (id: string, policies: readonly string[]): string =>
     users: [{ accessKey: 'ann', secretKey: 'user-secret', policies }],
   });
 
-it('skips a rule that needs a confirmation, applies the rest, and reports each difference until it is resolved', async () => {
+it('a start skips a provisioned rule that needs a confirmation, applies the rest, and reports each difference until it is resolved', async () => {
   using folder = temporaryFolder('provisioning');
   const [drives, apply] = [[join(String(folder), 'drive')], join(String(folder), 'file.json')];
   writeFileSync(apply, fileOf('old', ['readwrite']));

@@ -229,8 +229,11 @@ class History implements AsyncDisposable {
   }
 }
 
-it.each(SEEDS)('a start does what mts apply does without a confirmation: seed %i', async (seed) => {
-  await using history = new History(new Random(String(seed)));
-  await history.begin();
-  for (let step = 0; step < STEPS; step++) await history.step();
-});
+it.each(SEEDS)(
+  'starting with a provisioning file makes the same changes as mts apply without --yes: seed %i',
+  async (seed) => {
+    await using history = new History(new Random(String(seed)));
+    await history.begin();
+    for (let step = 0; step < STEPS; step++) await history.step();
+  },
+);

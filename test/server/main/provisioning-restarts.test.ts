@@ -104,13 +104,13 @@ it.each<[string, object, string[], object, object]>([
     { buckets: [{ name: 'web', cors: cors('b', 'a') }] },
     { buckets: [{ cors: cors('b', 'a') }] },
   ],
-])('a changed file %s', async (_, first, commands, second, state) => {
+])('a start with a changed provisioning file %s', async (_, first, commands, second, state) => {
   using server = deployment();
   await server.start(first, commands);
   expect((await server.start(second)).state).toMatchObject(state);
 });
 
-it('logs what it changes on the server, and the end of a Deny', async () => {
+it('logs the changes that the provisioning file makes, including the removal of a Deny', async () => {
   using server = deployment();
   const file = { policies: [policy('deny', 'Deny')], users: [user('ann', { policies: [] })] };
   expect((await server.start(file)).logged).toEqual(['info: applied FILE: 2 changes']);
@@ -124,7 +124,7 @@ it('logs what it changes on the server, and the end of a Deny', async () => {
   ]);
 });
 
-it('applies what it has skipped once the cause is corrected, without an edit', async () => {
+it('applies skipped entries of an unchanged provisioning file once the cause is corrected', async () => {
   using server = deployment();
   await server.start(MORE);
   const path = join(server.folder, 'own.json');
@@ -134,7 +134,7 @@ it('applies what it has skipped once the cause is corrected, without an edit', a
   expect((await server.start(file)).state).toMatchObject({ users: [{ policies: ['own'] }] });
 });
 
-it('replaces a large Deny beside other changes, although both versions together exceed the size limit', async () => {
+it('replaces a large Deny policy along with other changes, although its old and new text together exceed the size limit', async () => {
   using server = deployment();
   const denying = (prefix: string): object => {
     const Resource = Array.from({ length: 400 }, (_, index) => `arn:aws:s3:::files/${prefix}/${index}`).sort();
@@ -150,7 +150,7 @@ it('replaces a large Deny beside other changes, although both versions together 
   expect(new Set(JSON.stringify(state).match(/\w+-prefix/g))).toEqual(new Set(['new-prefix']));
 });
 
-it('starts read-only with a file, and reports what it has not applied', async () => {
+it('a read-only server starts with a provisioning file, and reports what it has not applied', async () => {
   using server = deployment();
   await server.start({});
   expect((await server.start(MORE, [], { readOnly: true })).logged).toEqual([
@@ -159,7 +159,7 @@ it('starts read-only with a file, and reports what it has not applied', async ()
   ]);
 });
 
-it('only reports differences while the record of an earlier release is unreadable', async () => {
+it('reports differences but applies nothing while the provisioning record of an earlier release is unreadable', async () => {
   using server = deployment();
   await server.start(MORE);
   const system = join(server.drive, '.minio.sys');
@@ -169,7 +169,7 @@ it('only reports differences while the record of an earlier release is unreadabl
   expect((await server.start({ users: [user('ann')] })).state).toHaveProperty('users');
 });
 
-it('sets no secret key whose list of retired ones is unreadable, and still removes its user', async () => {
+it("does not set a user's secret key while the list of their retired secret keys is unreadable, but can still remove the user", async () => {
   using server = deployment();
   await server.start({ ...MORE, users: [user('ann')] }, ['admin user add srv ann second-secret']);
   const [system, shards] = ['', 'mts/retired-secrets'].map((path) => join(server.drive, '.minio.sys', path));

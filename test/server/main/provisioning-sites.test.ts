@@ -39,7 +39,7 @@ async function sites() {
   return { openPrimary, openFollower, apply, [Symbol.dispose]: () => folder[Symbol.dispose]() };
 }
 
-it('makes its changes on the primary, and restores no secret key that only the primary has seen', async () => {
+it('a follower site applies its provisioning file through the primary, and does not restore a secret key that was retired there', async () => {
   using pair = await sites();
   await using one = await pair.openPrimary();
   await mts({ one }, 'admin user add one bob user-secret');
@@ -55,7 +55,7 @@ it('makes its changes on the primary, and restores no secret key that only the p
   );
 });
 
-it('only disables accounts while the primary is offline, and applies the rest when it is back', async () => {
+it('a follower site only disables accounts while the primary is offline, and applies the rest of its provisioning file later', async () => {
   using pair = await sites();
   const key = { accessKey: 'KEY', user: 'bob', secretKey: 'key-secret' };
   {

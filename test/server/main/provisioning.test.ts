@@ -28,7 +28,7 @@ const restarting =
     return (await runMts(['export', '--json', 'srv'], alias)).objects[0]!;
   };
 
-it('undoes changes by hand, but restores no removed account until it has a new secret key', async () => {
+it('a start undoes manual changes, but restores a removed account only once the provisioning file gives it a new secret key', async () => {
   using folder = temporaryFolder('provisioning');
   const restart = restarting(String(folder));
   await restart(
@@ -50,7 +50,7 @@ it('undoes changes by hand, but restores no removed account until it has a new s
 });
 
 it.each(['info', 'remove'])(
-  'gives a renewed user their group after a group %s, and leaves a removed user out',
+  'after "group %s", restores the group membership of a removed user who has a new secret key, but not of another removed user',
   async (verb) => {
     using folder = temporaryFolder('provisioning');
     const restart = restarting(String(folder));
@@ -90,7 +90,7 @@ it('does not restore a removed user whom mts apply had created', async () => {
   expect((await restart({ ...FIRST, buckets: [{ name: 'more' }] }))['users']).toEqual(revoked['users']);
 });
 
-it('does not start with an invalid file, or on empty drives with one that is refused', async () => {
+it('does not start with an invalid provisioning file, or on empty drives with a file that cannot be applied', async () => {
   using folder = temporaryFolder('provisioning');
   await expect(start(String(folder), { bukets: [] })).rejects.toThrow('did you mean "buckets"');
   expect(existsSync(join(String(folder), 'drive'))).toBe(false);
@@ -98,7 +98,7 @@ it('does not start with an invalid file, or on empty drives with one that is ref
 });
 
 it(
-  'a cluster without root access applies the file once, and each node is ready only then',
+  'a cluster with root access disabled applies the provisioning file once, and no node is ready before that',
   { tags: ['long'] },
   async () => {
     using folder = temporaryFolder('provisioning');

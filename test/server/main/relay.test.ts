@@ -25,7 +25,7 @@ async function open(handler: RequestHandler, key?: Uint8Array): Promise<string> 
   return `http://127.0.0.1:${worker.port}/`;
 }
 
-it('passes the client of a request worker on to its node, whatever the client claims', async () => {
+it("a request worker passes the real client address on to the main process, whatever the client's headers claim", async () => {
   const url = await open((message, response) => response.end(JSON.stringify(clientOf(message))));
   const headers = {
     'x-forwarded-for': '203.0.113.9',
@@ -36,7 +36,7 @@ it('passes the client of a request worker on to its node, whatever the client cl
   expect(await answer.json()).toMatchObject({ address: '203.0.113.9', isSecure: true });
 });
 
-it('refuses a request without the key of the workers, and the worker responds with an S3 error', async () => {
+it("the main process refuses a relayed request without the workers' key, and the worker responds with an S3 error", async () => {
   const handler = vi.fn();
   const answer = await fetch(await open(handler, randomBytes(32)));
   expect([answer.status, await answer.text()]).toEqual([503, expect.stringContaining('<Code>ServiceUnavailable')]);
@@ -57,7 +57,7 @@ it.each([true, false])('delivers a response that precedes the end of the body (k
   }
 });
 
-it.each(PARSER_FAULTS)("gives the node no complete body if the worker's parser %s chunk", async (fault) => {
+it.each(PARSER_FAULTS)("the main process gets no complete body if the worker's HTTP parser %s chunk", async (fault) => {
   const onComplete = vi.fn();
   const url = await open((message, response) =>
     message

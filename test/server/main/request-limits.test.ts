@@ -43,7 +43,7 @@ it('starts waiting requests in order, and refuses those beyond the queue at once
   expect(queue.enter().refusal).toBeUndefined();
 });
 
-it('does not count a request while it waits for another one', async () => {
+it('a request that waits for another request does not count against the concurrency limit', async () => {
   const queue = new RequestQueue();
   queue.setLimits({ runningMax: 1, waitingMax: 2, waitMs: 600_000 });
   const [write, replica] = [queue.enter(), queue.enter()];

@@ -17,20 +17,23 @@ const CHANGES = { found: () => Promise.resolve(), make: () => Promise.resolve(0)
 it.each([
   ['config/iam/users/alice/identity.json', 'config/iam'],
   ['config/config.json', 'config'],
-])('does not bring back %s if it was removed meanwhile, and takes the lock of its writers', async (path, lockName) => {
-  await using drives = new FreshDeployment(4);
-  const context = contextOver(drives.deployment);
-  const store = createStore(context);
-  const sealed = Buffer.from(await sealPayload('old:old-secret', Buffer.from('{}')));
-  await store.put(SYSTEM_VOLUME, path, body(sealed), { metaUser: new Map(), finalize: finalizeWithMd5 });
-  const acquire = vi.spyOn(context.locker, 'acquire').mockImplementationOnce(async (...request) => {
-    await store.delete(SYSTEM_VOLUME, path, {});
-    return context.locker.acquire(...request);
-  });
+])(
+  're-encryption does not bring back %s if it was removed meanwhile, and takes the same lock as its other writers',
+  async (path, lockName) => {
+    await using drives = new FreshDeployment(4);
+    const context = contextOver(drives.deployment);
+    const store = createStore(context);
+    const sealed = Buffer.from(await sealPayload('old:old-secret', Buffer.from('{}')));
+    await store.put(SYSTEM_VOLUME, path, body(sealed), { metaUser: new Map(), finalize: finalizeWithMd5 });
+    const acquire = vi.spyOn(context.locker, 'acquire').mockImplementationOnce(async (...request) => {
+      await store.delete(SYSTEM_VOLUME, path, {});
+      return context.locker.acquire(...request);
+    });
 
-  const { documents } = await adoptRootOnce(FORMER, SETTINGS, CHANGES, { store, kms: undefined });
-  await store.idle();
-  await expect(store.stat(SYSTEM_VOLUME, path, {})).rejects.toMatchObject({ code: 'object-not-found' });
-  expect(documents).toBe(0);
-  expect(acquire.mock.calls[0]?.[0]).toEqual([`${SYSTEM_VOLUME}/${lockName}`]);
-});
+    const { documents } = await adoptRootOnce(FORMER, SETTINGS, CHANGES, { store, kms: undefined });
+    await store.idle();
+    await expect(store.stat(SYSTEM_VOLUME, path, {})).rejects.toMatchObject({ code: 'object-not-found' });
+    expect(documents).toBe(0);
+    expect(acquire.mock.calls[0]?.[0]).toEqual([`${SYSTEM_VOLUME}/${lockName}`]);
+  },
+);

@@ -97,7 +97,7 @@ describe('a request in progress', () => {
     }
   });
 
-  it('ends if it is a stream, without showing what happens after the revocation', async () => {
+  it('is ended by a revocation if it is a stream, and shows no later events', async () => {
     const server = await AccessServer.start();
     await server.status(ROOT, 'PUT', '/vault');
     await server.admin('GET', 'info');

@@ -1,4 +1,4 @@
-/** What a process serves by while settings come and go, right or wrong. */
+/** The settings that a process uses while valid and invalid settings are stored and removed. */
 import { expect, it, vi } from 'vitest';
 
 import { silentLog } from '../../../src/shared/base/index.js';
@@ -46,7 +46,7 @@ it.each([
   expect(logged).toEqual([expect.stringMatching(complaint)]);
 });
 
-it('does not count the settings as read after a refresh that precedes the load', async () => {
+it('does not report the settings as loaded if a refresh runs before the first load', async () => {
   const { served } = open();
   await served.refresh();
   expect(served.isRead).toBe(false);

@@ -89,7 +89,7 @@ describe('the root credentials', () => {
     expect(await rootKeys(replaced)).toMatchObject({ secretKey: 'a password' });
   });
 
-  it('come from the current variables before those of 2017', async () => {
+  it('come from the current environment variables in preference to the legacy ones', async () => {
     const old = { MINIO_ACCESS_KEY: 'older', MINIO_SECRET_KEY: 'older-secret' };
     expect(await rootKeys(old)).toMatchObject({ accessKey: 'older', secretKey: 'older-secret', areDefaults: false });
     expect(await rootKeys({ ...old, MINIO_ROOT_USER: 'newer', MINIO_ROOT_PASSWORD: 'newer-secret' })).toMatchObject({
@@ -153,7 +153,7 @@ describe('the web console', () => {
   });
 });
 
-describe('words of a variable', () => {
+describe('the words of an environment variable', () => {
   it('are split at spaces, except inside quotes', () => {
     expect(splitWords('  /a{1...4}  "/b c" \'d e\' ')).toEqual(['/a{1...4}', '/b c', 'd e']);
     expect(splitWords(undefined)).toEqual([]);

@@ -66,7 +66,7 @@ describe('startServer', () => {
   });
 
   it('needs no options: it uses a free port, temporary drives and generated credentials', async () => {
-    // A folder for temporary files of its own: other tests make such drives at the same time.
+    // Use a separate temporary folder, because other tests create temporary drives at the same time.
     const temporary = join(root, 'temporary');
     mkdirSync(temporary);
     vi.stubEnv('TMPDIR', temporary);
@@ -205,7 +205,7 @@ describe('health probes', () => {
     await expect(opening).rejects.toThrow('stopped');
   });
 
-  it('and S3 requests are refused while a server waits for others', async () => {
+  it('and S3 requests are refused while a server waits for other nodes', async () => {
     const port = await reservePort();
     const drives = [1, 2, 3].map((host) => `http://127.0.0.${host}:${port}${join(root, `alone${host}`)}`);
     let stop = (): void => {};

@@ -80,7 +80,7 @@ it('starts no worker from the files of another release', async () => {
   expect(node.logged.filter((message) => message.includes('installed files'))).toHaveLength(1);
 });
 
-it('starts workers for a sustained load that they can share, until it has been low for a while', () => {
+it('starts request workers under a sustained load that they can share, and retires them after the load has been low for a while', () => {
   const demand = new Demand();
   const after = (seconds: number, sample: Partial<LoadSample>): boolean | undefined =>
     Array.from({ length: seconds }, () =>

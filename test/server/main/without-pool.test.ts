@@ -6,7 +6,7 @@ import { openServer } from '../../../src/server/main/server.js';
 import { silentLog } from '../../../src/shared/base/index.js';
 import { temporaryFolder } from '../../support/folders.js';
 
-it('refuses to give up a pool until it has lost half of the drives of a set', async () => {
+it('--without-pool is refused unless the pool has lost half of the drives of an erasure set', async () => {
   using folder = temporaryFolder('without-pool');
   const [kept, other] = [`${folder.toString()}/a{1...4}`, `${folder.toString()}/b{1...4}`];
   const serve = async (drives: readonly string[], more: object = {}): Promise<void> => {

@@ -25,40 +25,50 @@ it.each([
   ['MinIO', 'unknown', 'denied', 'refused'],
   // mts compares the time of the deletion itself.
   ['mts', 'unknown', 'denied', 'deleted'],
-] as const)('on %s, a null version that is %s and whose listing is %s is %s', async (server, kind, shown, expected) => {
-  const reply: Reply = (asked, response) => {
-    const body = asked.method === 'GET' ? LISTINGS[shown] : '';
-    const status = body === undefined ? 403 : asked.url.includes('versionId') && asked.method === 'HEAD' ? 404 : 200;
-    answer(status, body, { server, 'last-modified': new Date(DELETED_MS).toUTCString() })(asked, response);
-  };
-  await withServer([reply], async (s3, asked) => {
-    const head = await s3.head('bkt', 'a/b');
-    const replica = { ...head, headers: { 'x-amz-replication-status': 'REPLICA' } };
-    const found = kind === 'original' ? head : kind === 'replica' ? replica : kind;
-    const destination = { s3, bucket: 'bkt', protocol: 'replica', signal: new AbortController().signal } as const;
-    const outcome = await deleteNullVersion({ destination, key: 'a/b', isSite: false }, found, msToNs(DELETED_MS)).then(
-      (isDeleted) => (isDeleted ? 'deleted' : 'kept'),
-      (error: Error) => (error.message.includes('may be later than this deletion') ? 'refused' : error),
-    );
-    expect([outcome, asked.some(({ method }) => method === 'DELETE')]).toEqual([expected, expected === 'deleted']);
-  });
-});
+] as const)(
+  'replicates a deletion to %s, whose null version is %s and whose version listing is %s: the version is %s',
+  async (server, kind, shown, expected) => {
+    const reply: Reply = (asked, response) => {
+      const body = asked.method === 'GET' ? LISTINGS[shown] : '';
+      const status = body === undefined ? 403 : asked.url.includes('versionId') && asked.method === 'HEAD' ? 404 : 200;
+      answer(status, body, { server, 'last-modified': new Date(DELETED_MS).toUTCString() })(asked, response);
+    };
+    await withServer([reply], async (s3, asked) => {
+      const head = await s3.head('bkt', 'a/b');
+      const replica = { ...head, headers: { 'x-amz-replication-status': 'REPLICA' } };
+      const found = kind === 'original' ? head : kind === 'replica' ? replica : kind;
+      const destination = { s3, bucket: 'bkt', protocol: 'replica', signal: new AbortController().signal } as const;
+      const outcome = await deleteNullVersion(
+        { destination, key: 'a/b', isSite: false },
+        found,
+        msToNs(DELETED_MS),
+      ).then(
+        (isDeleted) => (isDeleted ? 'deleted' : 'kept'),
+        (error: Error) => (error.message.includes('may be later than this deletion') ? 'refused' : error),
+      );
+      expect([outcome, asked.some(({ method }) => method === 'DELETE')]).toEqual([expected, expected === 'deleted']);
+    });
+  },
+);
 
 it.each([
   ['its own, written after the deleted one', {}, -5000, false],
   ['its own, written before the deleted one', {}, 0, true],
   ['a replica', { 'x-amz-replication-status': 'REPLICA' }, -5000, true],
-])("decides by time and origin if the target's null version is %s", async (_, headers, writtenMs, isDeleted) => {
-  const reply: Reply = (asked, response) => {
-    const status = asked.url.includes('versionId') && asked.method === 'HEAD' ? 404 : 200;
-    const shown = { server: 'MinIO', 'last-modified': new Date(DELETED_MS - 2000).toUTCString() };
-    answer(status, '', shown)(asked, response);
-  };
-  await withServer([reply], async (s3, asked) => {
-    const destination = { s3, bucket: 'bkt', protocol: 'replica', signal: new AbortController().signal } as const;
-    const found = { ...(await s3.head('bkt', 'a/b')), headers };
-    const subject = { destination, key: 'a/b', isSite: false };
-    await deleteNullVersion(subject, found, msToNs(DELETED_MS), msToNs(DELETED_MS + writtenMs));
-    expect(asked.some(({ method }) => method === 'DELETE')).toBe(isDeleted);
-  });
-});
+])(
+  "decides by time and origin whether to delete the target's null version if that version is %s",
+  async (_, headers, writtenMs, isDeleted) => {
+    const reply: Reply = (asked, response) => {
+      const status = asked.url.includes('versionId') && asked.method === 'HEAD' ? 404 : 200;
+      const shown = { server: 'MinIO', 'last-modified': new Date(DELETED_MS - 2000).toUTCString() };
+      answer(status, '', shown)(asked, response);
+    };
+    await withServer([reply], async (s3, asked) => {
+      const destination = { s3, bucket: 'bkt', protocol: 'replica', signal: new AbortController().signal } as const;
+      const found = { ...(await s3.head('bkt', 'a/b')), headers };
+      const subject = { destination, key: 'a/b', isSite: false };
+      await deleteNullVersion(subject, found, msToNs(DELETED_MS), msToNs(DELETED_MS + writtenMs));
+      expect(asked.some(({ method }) => method === 'DELETE')).toBe(isDeleted);
+    });
+  },
+);

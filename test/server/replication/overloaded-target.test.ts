@@ -48,14 +48,14 @@ it('a target that responds with SlowDown stays online, and gets its changes afte
   await expect.poll(() => b.keys('refusing'), WAIT).toEqual(['key']);
 });
 
-it('a target whose load balancer has no server is offline', async () => {
+it('a replication target is offline if its load balancer has no backend', async () => {
   const link = await replicated('down');
   link.disposition = () => 503;
   await a.put('down', 'key');
   await expect.poll(() => a.targets('down'), WAIT).toMatchObject([{ online: false }]);
 });
 
-it('a live target that keeps the health check in its queue stays online', async () => {
+it('a busy replication target stays online although the health check waits in its request queue', async () => {
   const link = await replicated('queued');
   let checks = 0;
   link.disposition = (message) => {

@@ -72,7 +72,7 @@ async function mts(...words: string[]): Promise<{ code: number | null; lines: re
   return { code, lines: objects };
 }
 
-describe('a rule', () => {
+describe('a replication rule', () => {
   it('is refused for a target that cannot take the replicas', async () => {
     await b.s3.createBucket('unversioned');
     await a.makeBucket('locked', true);
@@ -111,7 +111,7 @@ describe('a rule', () => {
     await a.call({ method: 'GET', bucket, query: { 'replication-check': '' } });
   });
 
-  it('records the versions and deletions of a long history together', async () => {
+  it('stores the replication status of many versions of one key, and their deletions, in batched transactions', async () => {
     const ids: string[] = [];
     for (let i = 0; i < 30; i++) ids.push(await (i % 10 === 5 ? a.mark(bucket, 'key') : a.put(bucket, 'key', `${i}`)));
     const stage = vi.spyOn(LocalDrive.prototype, 'stage');
@@ -169,7 +169,7 @@ describe('a rule', () => {
   });
 });
 
-describe('the backlog', () => {
+describe('the replication backlog', () => {
   it('is reported during an outage, hides nothing from clients, and drains afterwards', async () => {
     await a.replicate(bucket, link.address, { replicationSync: true });
     await a.put(bucket, 'note', 'old');
@@ -208,7 +208,7 @@ describe('the backlog', () => {
     ).toBeGreaterThan(0);
   });
 
-  it('passes an object that the target rejects, and sends it once it is accepted', async () => {
+  it('skips an object that the target rejects, and sends it once the target accepts it', async () => {
     await a.replicate(bucket, link.address);
     link.disposition = ({ method, url = '' }) => (method === 'PUT' && url.includes('/bad') ? 403 : 'pass');
     for (const key of ['bad', 'good']) await a.put(bucket, key);
@@ -243,7 +243,7 @@ describe('the backlog', () => {
     await converged();
   });
 
-  it('holds no lock while a transfer stalls, and keeps the order of the key', async () => {
+  it('holds no lock while a transfer stalls, and still sends the changes of one key in order', async () => {
     await a.replicate(bucket, link.address);
     let release = (): void => undefined;
     const stall = new Promise<void>((resolve) => (release = resolve));
@@ -389,7 +389,7 @@ it('a plain S3 service gets each version once, in order, with its changes', asyn
   );
 });
 
-it('a plain S3 service gets no version twice from a new rule, and only the last state of a folder object', async () => {
+it('a plain S3 target gets no version twice after a new rule is added, and only the latest state of a folder object', async () => {
   link.disposition = ({ url = '' }) => (url.startsWith('/minio/') ? 404 : url.includes('/deleteme') ? 204 : 'pass');
   const expectCopies = async (): Promise<void> => {
     await expect.poll(() => a.isDrained(bucket), WAIT).toBe(true);
@@ -413,7 +413,7 @@ it('a plain S3 service gets no version twice from a new rule, and only the last 
   await expectCopies();
 });
 
-it('finds a silent target offline although new writes keep starting transfers', async () => {
+it('marks an unresponsive target as offline although new writes keep starting transfers', async () => {
   await a.replicate(bucket, link.address);
   link.disposition = () => new Promise(() => undefined);
   let writes = 0;
@@ -423,7 +423,7 @@ it('finds a silent target offline although new writes keep starting transfers', 
   expect(writes).toBeLessThan(32);
 });
 
-it('repairs a second bucket without deleting, and only reports in a dry run', async () => {
+it('replicate verify --repair repairs a second bucket without deleting anything, and a dry run only reports', async () => {
   const tagged = await a.put(bucket, 'note', 'text', { 'x-amz-meta-by': 'a', 'x-amz-tagging': 'n=1' });
   await a.mark(bucket, 'note');
   await a.put(bucket, 'dir/', '');
@@ -440,7 +440,7 @@ it('repairs a second bucket without deleting, and only reports in a dry run', as
   expect(await b.contents(bucket)).toEqual([...(await a.contents(bucket)), ...own]);
 });
 
-it('repairs locks only where that protects more', async () => {
+it('replicate verify --repair copies retention and legal hold only where that strengthens the protection', async () => {
   const locked = `${bucket}-locked`;
   await Promise.all([a.makeBucket(locked, true), b.makeBucket(locked, true)]);
   const hourMs = (Math.floor(Date.now() / 1000) + 3600) * 1000;

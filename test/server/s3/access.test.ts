@@ -37,7 +37,7 @@ const POLICY = {
   ],
 };
 
-/** Who has it reads what is tagged, and with links that are new. */
+/** A policy that allows reading only tagged objects, and only with recently signed URLs. */
 const CAREFUL = {
   Version: '2012-10-17',
   Statement: [
@@ -152,7 +152,7 @@ describe('a user with limited permissions', () => {
     await refused(ada.send(new DeleteObjectCommand({ Bucket: 'photos', Key: 'cat', VersionId: 'null' })));
   });
 
-  it('can neither set the origin of a version nor force-delete a bucket', async () => {
+  it('can neither set the ID and time of a version through replication headers nor force-delete a bucket', async () => {
     const keys = { accessKey: 'ada', secretKey: 'ada-secret', timeMs: Date.now() };
     const asked = {
       method: 'PUT',

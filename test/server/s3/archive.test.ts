@@ -26,7 +26,7 @@ async function archiveOf(files: Readonly<Record<string, string>>, pax?: object):
   return Buffer.concat(pieces);
 }
 
-/** What is in a new bucket after an archive was sent to it. */
+/** Uploads an archive to a new bucket, and returns the bucket's keys. */
 async function keysAfter(bucket: string, Body: Buffer, more: Record<string, string> = {}): Promise<unknown> {
   const s3 = api.client();
   await s3.send(new CreateBucketCommand({ Bucket: bucket }));
@@ -66,7 +66,7 @@ it('a file keeps the headers in its PAX records', async () => {
   });
 });
 
-it('the first name of a plain archive may look like a compressed stream', async () => {
+it('an uncompressed tar archive is extracted even if its first file name looks like the start of a compressed stream', async () => {
   const archive = pack();
   archive.entry({ name: 'BZh9.csv' }, 'x');
   archive.finalize();
@@ -114,7 +114,7 @@ it.each(['storage-full', 'write-quorum'] as const)('reports %s even if errors ar
   await expect(upload).rejects.toMatchObject({ $metadata: { httpStatusCode: code === 'storage-full' ? 507 : 503 } });
 });
 
-it('a directory that states a size has no content', async () => {
+it('a tar directory entry that states a size is read as having no content', async () => {
   const archive = await archiveOf({ a: 'x' });
   // One digit of the size rises and one of the mode falls, so the header's checksum still holds.
   archive[130]!++;

@@ -37,7 +37,7 @@ function valuesOf(name: string, url: string, headers: Record<string, string>): u
   return values;
 }
 
-it('takes no condition key from a query parameter of its name, and only request keys from a header', () => {
+it('a client cannot set a condition key through a query parameter, and through a header only the keys that describe the request', () => {
   for (const key of CONDITION_KEYS) {
     const names = [keyName(key), `${keyName(key)}/team`];
     const query = [key, ...names].map((name) => `${encodeURIComponent(name)}=forged`).join('&');
@@ -55,12 +55,15 @@ it.each([
   ['/b/k?X-Amz-Credential=ada&AWSAccessKeyId=ada', {}, 'REST-QUERY-STRING', 'AWS4-HMAC-SHA256'],
   ['/b/k?AWSAccessKeyId=ada&X-Amz-Signature=1', {}, 'REST-QUERY-STRING', 'AWS'],
   ['/b/k', { authorization: 'AWS4-HMAC-SHA256' }, 'REST-HEADER', 'AWS4-HMAC-SHA256'],
-])('describes the signature of %s %j', (url, headers, authType, version) => {
-  expect([valuesOf('authType', url, headers), valuesOf('signatureversion', url, headers)]).toEqual([
-    [authType],
-    [version],
-  ]);
-});
+])(
+  'derives the authentication type and signature version of %s with the headers %j',
+  (url, headers, authType, version) => {
+    expect([valuesOf('authType', url, headers), valuesOf('signatureversion', url, headers)]).toEqual([
+      [authType],
+      [version],
+    ]);
+  },
+);
 
 describe('conditions on objects', () => {
   it('use the stored tags of the version that is read, and grant no deletion', async () => {
@@ -242,7 +245,7 @@ it('lists metadata and tags only of the objects for which the user may get them'
   expect(await shown(reader, '&prefix=%2Fdenied')).toEqual(['tag-denied']);
 });
 
-it('gives parts the keys of their upload, whether it has them from headers or from defaults', async () => {
+it('authorizes a part with the condition keys of its multipart upload, whether they came from headers or from bucket defaults', async () => {
   const server = await AccessServer.start({ MINIO_KMS_SECRET_KEY: `main:${Buffer.alloc(32, 1).toString('base64')}` });
   await server.status(ROOT, 'PUT', '/files', { headers: { 'x-amz-bucket-object-lock-enabled': 'true' } });
   const defaults = {

@@ -47,7 +47,7 @@ describe('errors', () => {
     expect(toS3Error(loop).code).toBe('InternalError');
   });
 
-  it("of a quorum log each drive's error once", () => {
+  it("about a missing quorum log each drive's error once", () => {
     const away = [1, 2].map(() => new StorageError('drive-not-found', 'The drive is offline'));
     const cause = new AggregateError([...away, new StorageError('metadata-corrupt', 'xl.meta of a is cut short')]);
     expect(reasonsOf(new StorageError('write-quorum', 'Writing a reached 1 of 4 drives', { cause }))).toBe(

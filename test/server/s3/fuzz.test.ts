@@ -161,7 +161,7 @@ for (const { rounds, tags } of [
         const target = parseTarget(isUrl ? `/${text.replace(/^\/+/, '')}` : '/b/k');
         const { identity } = authenticate({ message, method: 'GET', target }, context);
         expect(identity.accessKey).toBe(ACCESS_KEY);
-        // A mutation that is accepted asks for the very same thing.
+        // An accepted mutation must address the same bucket and key.
         expect([target.bucket, target.key]).toEqual(['b', 'k']);
       });
     });

@@ -68,7 +68,7 @@ it('treats a URL with a signature of a CDN as anonymous', async () => {
   expect((await follow('GET', `/public/cat${query}`)).body).toBe('meow');
 });
 
-it('accepts another region only for discovery', async () => {
+it('accepts a signature for the wrong region only in requests that discover the region', async () => {
   const inRegion = (target: string, region = 'eu-west-1'): Promise<RawResponse> =>
     request(api.port, { method: 'GET', target, region });
   expect((await inRegion('/photos?location')).body).toContain('>us-east-1<');
@@ -79,7 +79,7 @@ it('accepts another region only for discovery', async () => {
   expect((await inRegion('/photos/cat', 'US')).body).toBe('meow');
 });
 
-it('serves path-style requests to the service name', async () => {
+it('serves path-style requests to the host name minio.DOMAIN', async () => {
   const { headers } = sign({ method: 'GET', target: '/photos/cat', headers: { host: 'minio.example.test' } });
   expect((await follow('GET', '/photos/cat', headers)).body).toBe('meow');
 });

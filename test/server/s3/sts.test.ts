@@ -72,7 +72,7 @@ afterAll(async () => {
 
 const valueOf = (xml: string, name: string): string => new RegExp(`<${name}>([^<]*)<`).exec(xml)?.[1] ?? '';
 
-/** What the service answers to a form; its parameters can stand in the address too. */
+/** Sends an STS request, with its parameters in a form body or in the query. */
 async function ask(parameters: Record<string, string>, isForm = true): Promise<{ status: number; xml: string }> {
   const text = new URLSearchParams({ Version: '2011-06-15', ...parameters }).toString();
   const response = await fetch(`http://127.0.0.1:${api.port}/${isForm ? '' : `?${text}`}`, {
@@ -93,7 +93,7 @@ async function clientFor(parameters: Record<string, string>, isForm = true): Pro
   });
 }
 
-/** Which of reading, writing into a folder, and writing beside it somebody may do. */
+/** Tests whether the client may read, write inside `folder`, and write outside it. */
 async function rightsOf(client: S3Client, folder: string): Promise<string> {
   const may = (command: GetObjectCommand | PutObjectCommand): Promise<boolean> =>
     client.send(command).then(

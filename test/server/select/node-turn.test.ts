@@ -1,4 +1,7 @@
-/** Large queries in the processes of one node. Each queue stands for a process. */
+/**
+ * Only one process of a node at a time may run a query that needs much memory: that process has "the turn". Each queue
+ * stands for a process.
+ */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { charges } from '../../../src/shared/base/index.js';
 import type { Peer, PeerService } from '../../../src/shared/net/index.js';
@@ -17,7 +20,7 @@ let mainTurn: NodeTurn;
 beforeEach(() => {
   const handle = (name: string, handler: (call: object) => unknown): void => void handlers.set(name, handler);
   mainTurn = serveQueryTurns({ handle } as unknown as PeerService);
-  // Every query is large, and two fit into the charges, which the queues of this test share.
+  // Every query counts as large, and two fit into the memory budget that the queues of this test share.
   charges.buffers.max = 64 * MIB;
   charges.ownQueryBytes = 0;
   vi.spyOn(charges.buffers, 'fits').mockReturnValue(true);
@@ -57,7 +60,7 @@ async function expectWaiting({ results }: ReturnType<typeof start>): Promise<voi
   expect(charges.buffers.used).toBe(chargedBytes);
 }
 
-it('a large query waits for that of another process, and a canceled one leaves the queue', async () => {
+it('a large query waits for the large query of another process, and a canceled query leaves the queue', async () => {
   await mainTurn.take();
   const [cancelled, waiting] = [start(worker().turn), start(worker().turn)];
   await expectWaiting(cancelled);
@@ -69,7 +72,7 @@ it('a large query waits for that of another process, and a canceled one leaves t
   await until(() => mainTurn.take());
 });
 
-it('a worker that exits gives up the turn', async () => {
+it('a worker that exits lets another process run its large query', async () => {
   const { turn, connection } = worker();
   await turn.take();
   const waiting = start(mainTurn);
@@ -78,14 +81,14 @@ it('a worker that exits gives up the turn', async () => {
   expect(await finish(waiting)).toBe('1234567\n');
 });
 
-it('a client that does not read loses the turn to a query of another process', async () => {
+it('a large query whose client stops reading yields to a query of another process', async () => {
   const stalled = start(worker().turn, { rows: 500_000, stallMs: 200 });
   while ((await stalled.results.next()).value?.records.length === 0);
   expect(await finish(start(worker().turn))).toBe('1234567\n');
   await expect(finish(stalled)).rejects.toMatchObject({ code: 'RequestTimeout' });
 });
 
-it('a query that waits for the turn starts although another one has begun to wait for it', async () => {
+it('a waiting large query starts even if a running query has meanwhile begun to wait for more memory', async () => {
   charges.buffers.max = 100 * MIB;
   const queue = new QueryQueue();
   queue.turn = worker().turn;
@@ -104,7 +107,7 @@ it('a query that waits for the turn starts although another one has begun to wai
   expect(await mainTurn.take()).toBe(true);
 });
 
-it("a query within its process's own part needs no turn", async () => {
+it("a query that fits into its process's own memory share does not wait for other processes", async () => {
   charges.ownQueryBytes = 256 * MIB;
   await mainTurn.take();
   expect(await finish(start(worker().turn))).toBe('1234567\n');
@@ -113,7 +116,7 @@ it("a query within its process's own part needs no turn", async () => {
 it.each([
   [2048, 2],
   [65_536, 16],
-])('the limits of all processes add up to %i MiB with %i workers', (mib, count) => {
+])('the query memory limits of all processes add up to %i MiB with %i workers', (mib, count) => {
   const { residentBytesMax, ownQueryBytes } = queryMemoryLimits({ memoryBytes: mib * MIB }, count);
   expect((residentBytesMax + count * (250 * MIB + ownQueryBytes)) / MIB).toBeCloseTo(mib);
 });

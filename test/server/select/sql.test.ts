@@ -205,7 +205,7 @@ describe('large expressions', () => {
     expect(await count(`${'('.repeat(100)}a${' BETWEEN FALSE AND TRUE)'.repeat(100)}`)).toBe('1\n');
   });
 
-  it('does not count chains as nesting', async () => {
+  it('does not count a long chain of operators against the nesting limit', async () => {
     expect(await count(`${'a = 0 OR '.repeat(5000)}${'1 + '.repeat(5000)}a = 5001`)).toBe('1\n');
   });
 

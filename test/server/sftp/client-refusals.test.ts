@@ -110,7 +110,7 @@ async function expectRefusals(expectUpload: Expectation, port: number, loseQuoru
   await expectUpload(false, '/docs', 0);
 }
 
-it('on one node', { timeout: 300_000 }, async () => {
+it('an SFTP client reports success only if the object is stored: on one node', { timeout: 300_000 }, async () => {
   const folder = testFolder();
   await expectRefusals(...(await startOn(join(folder, 'd{1...4}'))), () => {
     for (const drive of [join(folder, 'd3'), join(folder, 'd4')]) {
@@ -120,29 +120,37 @@ it('on one node', { timeout: 300_000 }, async () => {
   });
 });
 
-it('on a drive that is nearly full, and then read-only', { tags: ['soak'], timeout: 300_000 }, async () => {
-  const drive = join(testFolder(), 'drive');
-  mkdirSync(drive);
-  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=64m', 'tmpfs', drive]);
-  onTestFinished(() => void execFileSync('umount', ['-l', drive]));
-  const [expectUpload] = await startOn(drive);
-  await expectUpload(true, '/docs', 8 * MIB);
-  const { bavail, bsize } = statfsSync(drive);
-  writeFileSync(join(drive, 'ballast'), Buffer.alloc(bavail * bsize - 400_000));
-  await expectUpload(false, '/docs', 600_000);
-  execFileSync('mount', ['-o', 'remount,ro', drive]);
-  await expectUpload(false, '/docs', 9);
-});
+it(
+  'an SFTP client reports success only if the object is stored: on a drive that is nearly full, and then read-only',
+  { tags: ['soak'], timeout: 300_000 },
+  async () => {
+    const drive = join(testFolder(), 'drive');
+    mkdirSync(drive);
+    execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=64m', 'tmpfs', drive]);
+    onTestFinished(() => void execFileSync('umount', ['-l', drive]));
+    const [expectUpload] = await startOn(drive);
+    await expectUpload(true, '/docs', 8 * MIB);
+    const { bavail, bsize } = statfsSync(drive);
+    writeFileSync(join(drive, 'ballast'), Buffer.alloc(bavail * bsize - 400_000));
+    await expectUpload(false, '/docs', 600_000);
+    execFileSync('mount', ['-o', 'remount,ro', drive]);
+    await expectUpload(false, '/docs', 9);
+  },
+);
 
-it('on a cluster with request workers', { tags: ['soak'], timeout: 600_000 }, async () => {
-  const cluster = await TestCluster.prepare({ nodes: 2, drivesPerNode: 2, env: { MTS_REQUEST_WORKERS: '2' } });
-  onTestFinished(() => cluster[Symbol.asyncDispose]());
-  const sftpPort = await reservePort();
-  cluster
-    .node(1)
-    .launch({ args: [`--sftp=${sftpOptions()[1]}`, `--sftp=address=127.0.0.1:${sftpPort}`, ...cluster.args] });
-  cluster.node(2).launch({ args: cluster.args });
-  for (const machine of [1, 2]) await cluster.node(machine).ready();
-  const port = Number(new URL(cluster.node(1).url).port);
-  await expectRefusals(await prepare(port, sftpPort), port, () => cluster.node(2).stop());
-});
+it(
+  'an SFTP client reports success only if the object is stored: on a cluster with request workers',
+  { tags: ['soak'], timeout: 600_000 },
+  async () => {
+    const cluster = await TestCluster.prepare({ nodes: 2, drivesPerNode: 2, env: { MTS_REQUEST_WORKERS: '2' } });
+    onTestFinished(() => cluster[Symbol.asyncDispose]());
+    const sftpPort = await reservePort();
+    cluster
+      .node(1)
+      .launch({ args: [`--sftp=${sftpOptions()[1]}`, `--sftp=address=127.0.0.1:${sftpPort}`, ...cluster.args] });
+    cluster.node(2).launch({ args: cluster.args });
+    for (const machine of [1, 2]) await cluster.node(machine).ready();
+    const port = Number(new URL(cluster.node(1).url).port);
+    await expectRefusals(await prepare(port, sftpPort), port, () => cluster.node(2).stop());
+  },
+);

@@ -182,7 +182,7 @@ it('a stopping node finishes an upload and disconnects idle clients', async () =
   expect(cluster.node(1).output).toContain(`SFTP: sftp://127.0.0.1:${ports[0]}`);
 });
 
-it('--ftp points to SFTP', async () => {
+it('the --ftp flag is refused with a hint to use SFTP', async () => {
   const { output } = await runClient(process.execPath, [MTS, 'server', '--ftp=address=:8021', local('unused')]);
   expect(output).toMatch(/FTP is not supported.*--sftp/s);
 });

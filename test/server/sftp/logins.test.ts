@@ -62,7 +62,7 @@ it('accepts the passwords of users and access keys, but not temporary credential
   ]);
 });
 
-it('throttles wrong passwords, also concurrent ones and those with a suffix', async () => {
+it('throttles wrong passwords, also in concurrent logins and for user names with a suffix such as =ldap', async () => {
   let nowMs = 0;
   const authority = {
     ready: () => {},

@@ -179,7 +179,7 @@ describe('a revocation', () => {
   });
 });
 
-it('refuses what objects cannot do, and leaves the file as it is', async () => {
+it('refuses file operations that objects cannot support, and leaves the file unchanged', async () => {
   const server = await startSftp();
   const session = await Session.open(server);
   await session.call('writeFile', 'docs/d/a', 'original');
@@ -234,7 +234,7 @@ it('ends the session after a failure that first appears at close, once the other
   expect([await next.text('docs/a'), await next.text('docs/b')]).toEqual(['original', 'x']);
 });
 
-it('refuses overlaps and excessive holes at the write, and a missing KMS at the open', async () => {
+it('refuses overlapping writes and huge gaps when they are written, and an upload that needs a missing KMS when it is opened', async () => {
   const server = await startSftp(KMS);
   const session = await Session.open(server);
   for (const offset of [9, 11, 2048 * MIB]) {
@@ -271,7 +271,7 @@ it('loses no file when a rename races with its reverse or with an upload', async
   expect(await one.text('docs/race/a')).toBe('new');
 });
 
-it('leads to a home directory without showing other names, and replaces a file that is also a prefix', async () => {
+it('lets a user navigate to their home directory without showing other names, and replaces a file whose key is also a prefix', async () => {
   const server = await startSftp();
   await server.status(ROOT, 'PUT', '/docs/eve/secret');
   const listing = { ...allow('s3:ListBucket', 'docs'), Condition: { StringLike: { 's3:prefix': 'ada/*' } } };
@@ -285,7 +285,7 @@ it('leads to a home directory without showing other names, and replaces a file t
   for (const name of ['a', 'a/b', 'a']) expect(await session.status('writeFile', `docs/ada/${name}`, name)).toBe('ok');
 });
 
-it('lists the same named folders as the console, beside the stored ones', async () => {
+it("lists the folders that the user's policies name, as the console does, in addition to the stored folders", async () => {
   const server = await startSftp();
   for (const key of ['home/eve/a', 'home/team/a']) await server.status(ROOT, 'PUT', `/docs/${key}`);
   const patterns = [

@@ -24,7 +24,7 @@ const logsIn = async (server: AccessServer): Promise<boolean> => (await statusOf
 const addKey = (server: AccessServer, user: string, publicKey = KEY.public, by = ROOT): Promise<number> =>
   server.status(by, 'PUT', `/minio/admin/v3/mts/ssh-keys?accessKey=${user}`, { body: JSON.stringify({ publicKey }) });
 
-it('logs in from its addition to its removal, is exported, and ends with its user', async () => {
+it('an SSH key logs in from when it is added until it is removed, is exported, and is removed with its user', async () => {
   const server = await startSftp();
   const [file, archive] = [join(testFolder(), 'key.pub'), join(testFolder(), 'iam.zip')];
   await server.addUser('ada', ALL);
@@ -60,7 +60,7 @@ it('logs in from its addition to its removal, is exported, and ends with its use
   expect(await logsIn(server), 'as a root user with the same name').toBe(false);
 });
 
-it('cannot be added to gain permissions, and must be a plain, strong key', async () => {
+it('an SSH key cannot be added to gain permissions, and must be a plain, strong key', async () => {
   const server = await startSftp();
   const creating = { Effect: 'Allow', Action: 'admin:CreateUser' };
   const reading = { ...ALL, Action: 's3:GetObject' };
@@ -96,7 +96,7 @@ it('cannot be added to gain permissions, and must be a plain, strong key', async
     expect(await addKey(server, 'bob', newSshKey().public, helpdesk)).toBe(count <= 32 ? 200 : 400);
 });
 
-it('is added and removed on all sites', async () => {
+it('an SSH key is added and removed on all replicated sites', async () => {
   const [one, other] = [await startSftp(), await startSftp()];
   await other.status(ROOT, 'DELETE', '/docs');
   await one.addUser('ada', ALL);

@@ -81,7 +81,7 @@ class Bucket {
 const versions = (keyOf: (index: number) => string): Listed[] =>
   Array.from({ length: 25 }, (_, index) => ({ key: keyOf(index), versionId: uuid(index + 1) }));
 
-it('compares twenty pages in a round, and continues at the first version that is missing', async () => {
+it("a catch-up compares twenty pages of the peer's listing per round, and resumes at the first missing version", async () => {
   const listed = versions((index) => `key-${10 + index}`);
   const bucket = new Bucket(listed);
   bucket.arrived.push(...listed.filter(({ key }) => key !== 'key-32'));
@@ -92,7 +92,7 @@ it('compares twenty pages in a round, and continues at the first version that is
   expect([await bucket.check(), bucket.pagesRead]).toEqual([undefined, 28]);
 });
 
-it('reaches the last version of a key that has more pages than a round', async () => {
+it('a catch-up reaches the last version of a key whose versions fill more pages than one round compares', async () => {
   const listed = versions(() => 'key');
   const bucket = new Bucket(listed);
   bucket.arrived.push(...listed.slice(0, -1));
@@ -110,7 +110,7 @@ it.each<[string, Partial<Listed>, RegExp | undefined]>([
   ['a key that is excluded from versioning', { key: 'tmp/key' }, undefined],
   ['a version from a fast clock', { key: 'new', modifiedAt: new Date(NOW_MS + SKEW_MS) }, /waiting for "new"/],
   ['a version from after the link', { key: 'new', modifiedAt: new Date(NOW_MS + SKEW_MS + 1) }, undefined],
-])('decides whether to wait for %s', async (_, listed, wait) => {
+])('decides whether a bucket that is catching up must wait for %s', async (_, listed, wait) => {
   const bucket = new Bucket([{ key: 'key', versionId: 'null', ...listed }]);
   bucket.arrived.push({ key: 'key', versionId: 'null' }, { key: 'dir/', versionId: 'null' });
   expect(await bucket.check()).toEqual(wait && expect.stringMatching(wait));

@@ -75,7 +75,7 @@ it('deletes a bucket on a returning site that had created it again by a faster c
   for (const { s3, name } of [a, b]) expect(await s3.listBuckets(), name).toEqual([]);
 });
 
-it("prefers tags that were changed and changed back to another site's earlier change", async () => {
+it("tags that were changed and then changed back win over another site's earlier change", async () => {
   shortenTimers();
   skipArgon2();
   await using a = await Member.start('a');

@@ -13,7 +13,7 @@ import { Member, ROOT, shortenTimers } from '../../support/models/sites/member.j
 import { promote } from '../../support/sites/promote.js';
 import { keyOf, WAIT } from '../../support/sites/site.js';
 
-it('exchanges deletions after a restore of either site, and after a rejoin', async () => {
+it('two clustered sites still replicate deletions after either is restored from a backup, and after a rejoin', async () => {
   shortenTimers();
   const env = { MINIO_ROOT_USER: ROOT.accessKey, MINIO_ROOT_PASSWORD: ROOT.secretKey, MTS_REQUEST_WORKERS: '2' };
   await using cluster = await TestCluster.start({ nodes: 2, drivesPerNode: 2, env });

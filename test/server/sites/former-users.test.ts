@@ -7,7 +7,7 @@ import { pendingWork } from '../../support/models/sites/progress.js';
 import { assumeRole, keyOf, WAIT } from '../../support/sites/site.js';
 
 it.each(['an outage', 'a restore'])(
-  'refuses the credentials that a site has issued to the former user of a name after %s',
+  'after %s, refuses credentials that a site issued to a removed user whose name now belongs to a new user',
   async (cause) => {
     shortenTimers();
     skipArgon2();

@@ -20,38 +20,42 @@ async function unseen(site: Member, next: Member, work: () => Promise<unknown>):
 const ids = async (site: Member, bucket: string): Promise<string[]> =>
   (await site.versions(bucket)).map(({ versionId }) => versionId);
 
-it('applies deletions to what arrives later, and refuses those that it cannot check', LONG, async () => {
-  await using a = await Member.start('a');
-  await using b = await Member.start('b');
-  await a.join([b]);
-  await a.makeBucket('docs');
-  await a.makeBucket('vault', true);
-  await expect.poll(() => pendingWork([a, b]), WAIT).toEqual([]);
-  expect(await a.mark('docs', 'never-written')).toBe('');
-  let [hidden, deleted, locked] = ['', '', ''];
-  await unseen(a, b, async () => {
-    [hidden, deleted] = [await a.put('docs', 'hidden'), await a.put('docs', 'deleted')];
-    locked = await a.put('vault', 'locked');
-    await a.put('docs', 'folder/', '');
-  });
-  const marker = await b.mark('docs', 'hidden');
-  await b.s3.delete('docs', 'deleted', { versionId: deleted });
-  await b.s3.delete('docs', 'folder/');
-  const refused = b.call({ method: 'DELETE', bucket: 'vault', key: 'locked', query: { versionId: locked } });
-  await expect(refused).rejects.toMatchObject({ code: 'ServiceUnavailable' });
+it(
+  'a site applies deletions to versions that are replicated to it later, and refuses deletions whose object lock it cannot check',
+  LONG,
+  async () => {
+    await using a = await Member.start('a');
+    await using b = await Member.start('b');
+    await a.join([b]);
+    await a.makeBucket('docs');
+    await a.makeBucket('vault', true);
+    await expect.poll(() => pendingWork([a, b]), WAIT).toEqual([]);
+    expect(await a.mark('docs', 'never-written')).toBe('');
+    let [hidden, deleted, locked] = ['', '', ''];
+    await unseen(a, b, async () => {
+      [hidden, deleted] = [await a.put('docs', 'hidden'), await a.put('docs', 'deleted')];
+      locked = await a.put('vault', 'locked');
+      await a.put('docs', 'folder/', '');
+    });
+    const marker = await b.mark('docs', 'hidden');
+    await b.s3.delete('docs', 'deleted', { versionId: deleted });
+    await b.s3.delete('docs', 'folder/');
+    const refused = b.call({ method: 'DELETE', bucket: 'vault', key: 'locked', query: { versionId: locked } });
+    await expect(refused).rejects.toMatchObject({ code: 'ServiceUnavailable' });
 
-  const alias = b.address.url.replace('//', `//${ROOT.accessKey}:${ROOT.secretKey}@`);
-  const status = await runMts(['admin', 'replicate', 'status', 'b'], { MC_HOST_b: alias });
-  expect(status).toMatchObject({ code: 1, stdout: expect.stringContaining('not compared with a') as string });
-  expect(status.stdout).not.toContain('in sync');
+    const alias = b.address.url.replace('//', `//${ROOT.accessKey}:${ROOT.secretKey}@`);
+    const status = await runMts(['admin', 'replicate', 'status', 'b'], { MC_HOST_b: alias });
+    expect(status).toMatchObject({ code: 1, stdout: expect.stringContaining('not compared with a') as string });
+    expect(status.stdout).not.toContain('in sync');
 
-  await a.start();
-  for (const site of [a, b]) {
-    await expect.poll(() => ids(site, 'docs'), WAIT).toEqual([marker, hidden]);
-  }
-});
+    await a.start();
+    for (const site of [a, b]) {
+      await expect.poll(() => ids(site, 'docs'), WAIT).toEqual([marker, hidden]);
+    }
+  },
+);
 
-it('gives neither a new bucket nor a new user anything of the deleted one', LONG, async () => {
+it('a re-created bucket or user inherits nothing from the deleted one of the same name', LONG, async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   await a.join([b]);

@@ -71,7 +71,7 @@ class Group {
   }
 }
 
-it('waits for a slow MinIO after a start, and after an outage of the other party', async () => {
+it("waits for a slow MinIO site's member list after a start, and after an outage of the peer that exchanges the change", async () => {
   const group = new Group();
   group.silenceThird();
   expect(await group.check()).toEqual([undefined, TIMEOUT_MS]);
@@ -81,7 +81,7 @@ it('waits for a slow MinIO after a start, and after an outage of the other party
   expect(await group.check(100)).toEqual([REMOVED, 8000]);
 });
 
-it('delays changes only once when MinIO stops responding', async () => {
+it('delays changes only once when a third site that runs MinIO stops responding', async () => {
   const group = new Group();
   await group.check();
   group.silenceThird();
@@ -91,7 +91,7 @@ it('delays changes only once when MinIO stops responding', async () => {
   expect(group.requests).toBeLessThan(10);
 });
 
-it('asks a silent MinIO again for the first change after a pause, while an earlier request still hangs', async () => {
+it('queries an unresponsive MinIO site again for the first change after a pause, although an earlier request still hangs', async () => {
   const group = new Group();
   group.silenceThird();
   await group.check();
@@ -101,7 +101,7 @@ it('asks a silent MinIO again for the first change after a pause, while an earli
   expect(await group.check(5000)).toEqual([REMOVED, 500]);
 });
 
-it('asks a third mts site once, and waits at most a second for it', async () => {
+it('queries a third mts site for its member list once, and waits at most a second', async () => {
   const group = new Group(true);
   group.silenceThird();
   expect(await group.check()).toEqual([undefined, 1000]);
@@ -109,7 +109,7 @@ it('asks a third mts site once, and waits at most a second for it', async () => 
   expect(group.requests).toBe(1);
 });
 
-it('notices a removal when MinIO returns, and keeps it while MinIO is offline again', async () => {
+it('learns from a returning MinIO site that this site was removed, and remembers that while MinIO is offline again', async () => {
   const group = new Group();
   group.list = undefined;
   expect(await group.check()).toEqual([undefined, 0]);
@@ -128,7 +128,7 @@ it.each([false, true])('accepts a site again once the third site lists it (mts: 
   expect(await group.check()).toEqual([undefined, 0]);
 });
 
-it('ignores a list from before the join, and one that it has read before it joins again', async () => {
+it("ignores a member list that is older than this site's join, and forgets a known removal when this site joins again", async () => {
   const group = new Group();
   group.removeSelf(JOINED_MS - 1);
   expect(await group.check()).toEqual([undefined, 0]);
@@ -139,7 +139,7 @@ it('ignores a list from before the join, and one that it has read before it join
   expect(await group.check()).toEqual([undefined, 0]);
 });
 
-it('keeps a removal after a later change of its own list', async () => {
+it('still treats this site as removed after its own member list has changed', async () => {
   const group = new Group();
   group.removeSelf(JOINED_MS + 1);
   group.state = stateOf(sites, 'self', JOINED_MS + 2)!;
@@ -148,7 +148,7 @@ it('keeps a removal after a later change of its own list', async () => {
   expect(await group.check()).toEqual([REMOVED, 0]);
 });
 
-it('counts the list of a removed site only against the site that has removed it', async () => {
+it("trusts a removed site's member list only as evidence against the site that removed it", async () => {
   const group = new Group();
   const removed = (): string[] => sites.flatMap((site) => group.removals.removalOf(group.state, site)?.site ?? []);
   group.list = { peers: [self, third], updatedAt: wireTime(0) };

@@ -34,7 +34,7 @@ async function addUser(site: Member, name: string): Promise<void> {
   await setPolicy(site.s3, name, 'readwrite');
 }
 
-it('refuses changes without the primary, but disables an account at once and for good', async () => {
+it('a follower refuses changes while the primary is offline, but disables an account immediately and permanently', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   await a.join([b]);
@@ -85,7 +85,7 @@ it('keeps concurrent changes of one group on both sites', async () => {
   for (const { iam } of [a, b]) expect((await iam.groups.info('team')).members?.toSorted()).toEqual(names);
 });
 
-it('fails over, lists what the former primary had, and fails back', async () => {
+it('fails over to a promoted site, lists the changes that only the former primary had, and fails back', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   const mts = commandOf(a, b);
@@ -140,7 +140,7 @@ it('fails over, lists what the former primary had, and fails back', async () => 
   expect(await mts('admin replicate status b')).toMatchObject({ code: 0 });
 });
 
-it('stops when a restored primary has counted past its follower, until a site is promoted', async () => {
+it('refuses changes after the primary was restored from a backup and then made more changes than its follower has, until a site is promoted', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   await a.join([b]);
@@ -163,7 +163,7 @@ it('stops when a restored primary has counted past its follower, until a site is
   expect([await usersOf(a), (await statusOf(b)).saved]).toMatchObject([[], [{ site: 'a' }]]);
 });
 
-it('stops when two sites claim one term', async () => {
+it('refuses changes when two sites both claim to be the primary of the same term', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   await using c = await Member.start('c');
@@ -179,7 +179,7 @@ it('stops when two sites claim one term', async () => {
   expect(await Promise.all([a, b, c].map(usersOf))).toEqual([['of-c'], ['of-c'], ['of-c']]);
 });
 
-it('reads nothing while nothing changes, and otherwise only what has changed', async () => {
+it('a follower reads nothing from the primary while nothing changes, and otherwise only what has changed', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   await forEachParallel(

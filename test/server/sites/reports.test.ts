@@ -7,7 +7,7 @@ import { Member, shortenTimers, skewClocks } from '../../support/models/sites/me
 import { WAIT } from '../../support/sites/site.js';
 
 it(
-  'dates the lag of a forwarded deletion by its arrival, and does not count compared versions',
+  'measures the lag of a forwarded deletion from its arrival, and does not count versions that were only compared as sent',
   { tags: ['soak', 'long'] },
   async () => {
     skewClocks();

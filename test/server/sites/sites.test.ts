@@ -113,7 +113,7 @@ describe('calls of peers', () => {
     for (const [item, message] of items) await expect(peerCall(a.root, 'iam-item', item)).rejects.toThrow(message);
   });
 
-  it('are only hints for identities and settings, on the primary and on a follower', async () => {
+  it('do not change identities or bucket settings directly, on the primary or on a follower', async () => {
     const tags = btoa('<Tagging><TagSet><Tag><Key>state</Key><Value>planted</Value></Tag></TagSet></Tagging>');
     for (const site of [a, b]) {
       await peerCall(site.root, 'iam-item', userItem('planted'), {}, site);
@@ -203,7 +203,7 @@ describe('over outages', () => {
       .toContain('Status: Completed');
   });
 
-  it('adds a third site, removes a dead one, and ends', { tags: ['soak'] }, async () => {
+  it('adds a third site, removes a dead site, and ends site replication', { tags: ['soak'] }, async () => {
     await using c = await TestSite.start('c');
     await c.s3.createBucket('own');
     const sites = [a, b, c].map(({ asNewSite }) => asNewSite);

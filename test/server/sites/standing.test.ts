@@ -1,4 +1,7 @@
-/** The decisions about terms and positions. */
+/**
+ * How sites decide who the primary is. Each promotion starts a numbered term, and a site's standing records its term
+ * and the changes that it has. A site is "in doubt" if the standings of two sites conflict.
+ */
 import { expect, it } from 'vitest';
 
 import {
@@ -20,7 +23,7 @@ const termOf = (number: number, leader: string, more: Partial<Term> = {}): Term 
   ...more,
 });
 
-/** What the site `self` makes of the standing of the site `id`. */
+/** The standing of the site `self` after it has seen the standing of the site `id`. */
 const seeing = (own: Standing, self: string, id: string, theirs: Standing): Standing =>
   observed(own, self, { id, product: 'mts', published: { ...theirs, position: theirs.runs.at(-1), heldAccounts: 0 } });
 
@@ -38,30 +41,33 @@ const copyOf = (leader: Standing): Standing => ({
 const backup = afterChanges(leading(NO_STANDING, termOf(1, 'a')), 'first', 2);
 const later = counted(backup, 'subject', undefined);
 
-it.each([0, 1, 5])('a restored leader is in doubt after %i further changes, and its follower then too', (count) => {
-  const restored = seeing(count === 0 ? backup : afterChanges(backup, 'second', count), 'a', 'b', copyOf(later));
-  expect([restored.doubt, seeing(copyOf(later), 'b', 'a', restored).doubt]).toEqual(['restored', 'restored']);
-});
+it.each([0, 1, 5])(
+  'a primary that was restored from a backup detects that after %i further changes, and so does its follower',
+  (count) => {
+    const restored = seeing(count === 0 ? backup : afterChanges(backup, 'second', count), 'a', 'b', copyOf(later));
+    expect([restored.doubt, seeing(copyOf(later), 'b', 'a', restored).doubt]).toEqual(['restored', 'restored']);
+  },
+);
 
-it('a leader that was only restarted is not in doubt, however far its follower is behind', () => {
+it('a primary that was only restarted reports no conflict, however far its follower is behind', () => {
   expect(seeing(afterChanges(later, 'second', 500), 'a', 'b', copyOf(backup)).doubt).toBeUndefined();
 });
 
-it('a site adopts a later term, and doubts one that it has begun itself or that has the number of its own', () => {
+it('a site adopts a later term, but reports a conflict if it led that term itself or if the term has the same number as its own', () => {
   const promoted = leading(copyOf(later), termOf(2, 'b'));
   expect(seeing(later, 'a', 'b', promoted)).toMatchObject({ term: { leader: 'b' }, doubt: undefined });
   expect(seeing(copyOf(later), 'b', 'a', promoted).doubt).toBe('restored');
   expect(seeing(leading(later, termOf(2, 'a')), 'a', 'b', promoted).doubt).toBe('two-primaries');
 });
 
-it('a promoted site vouches only for what it has copied completely, and for nothing that came from MinIO by force', () => {
+it('a promoted site claims only the changes that it has copied completely, and none after a forced takeover from MinIO', () => {
   const { runs } = leading(reaching(copyOf(backup), later.runs), termOf(2, 'b', { forced: 2 }));
   expect([backup, later].map((one) => contains(runs, one.runs.at(-1)))).toEqual([true, false]);
   const besideMinio = { ...later, term: termOf(1, 'a', { source: 'minio' }) };
   expect(contains(leading(besideMinio, termOf(2, 'a', { forced: 2 })).runs, backup.runs.at(-1))).toBe(false);
 });
 
-it('names the changes that a new primary lacks only if the former one has a complete record of them', () => {
+it('lists the changes that a new primary lacks only if the former primary has a complete record of them', () => {
   const shared = afterChanges(leading(NO_STANDING, termOf(1, 'a')), 'run', 2);
   const follower = { ...reaching({ ...NO_STANDING, term: shared.term }, shared.runs), copied: shared.copied };
   const { runs } = leading(follower, termOf(2, 'b', { forced: 2 }));

@@ -7,7 +7,7 @@ import { Member, shortenTimers } from '../../support/models/sites/member.js';
 import { TestSite, WAIT } from '../../support/sites/site.js';
 
 it(
-  'names what a catch-up waits for, and does not take an object that has yet to arrive for a missing one',
+  'a site that is catching up reports what it waits for, and does not report an object that has yet to arrive as missing',
   { tags: ['soak'] },
   async () => {
     shortenTimers();
@@ -40,7 +40,7 @@ it(
   },
 );
 
-it("lists a user of the primary who has the name of this site's root user, until it is gone", async () => {
+it("reports a user of the primary who has the name of this site's root user, until that user is removed", async () => {
   await using a = await TestSite.start('a');
   await using b = await TestSite.start('b');
   await a.join(b);
@@ -54,7 +54,7 @@ it("lists a user of the primary who has the name of this site's root user, until
   await expect.poll(waits, WAIT).toBe('');
 });
 
-it("replaces the marker of a lifecycle rule with a peer's, so that one undo restores the object", async () => {
+it("replaces a delete marker of a lifecycle rule with a peer's marker, so that removing one marker restores the object", async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b', { env: { MINIO_SCANNER_CYCLE: '1s' } });
   await a.join([b]);

@@ -21,7 +21,7 @@ let store: Store;
 let clock: ManualClock;
 let isStalled: boolean;
 let timeouts: number;
-/** By remote object, the key. */
+/** Maps the name of each remote object to its key. */
 let remote: Map<string, string>;
 
 function target(tier: string): TierTarget {

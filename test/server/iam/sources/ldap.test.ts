@@ -28,7 +28,7 @@ async function listening(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-describe('a directory', () => {
+describe('an LDAP directory', () => {
   it("authenticates a user with the correct password, and returns the user's groups", async () => {
     expect(await sourceWith().identify({ name: 'ada', password: 'ada-secret' })).toEqual({
       user: 'uid=ada,ou=People,dc=example,dc=org',
@@ -56,7 +56,7 @@ describe('a directory', () => {
     [String.raw`\61da`, 'ada-secret'],
     ['ada\0', 'ada-secret'],
     ['%d', 'ada-secret'],
-  ])('rejects %j with %j', async (name, password) => {
+  ])('rejects the user name %j with the password %j', async (name, password) => {
     expect(await refusal(sourceWith(), name, password)).toMatch(/^outsider-refused: (?:The user name or|A user name)/);
   });
 

@@ -49,7 +49,7 @@ async function announcing(changes: object): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-describe('a provider', () => {
+describe('an OpenID provider', () => {
   it('authenticates the subject of a token that it signed', async () => {
     const { user, claims, policies, groups, endsMs } = await sourceWith().identify(ada);
     expect(user).toBe(createHash('sha256').update(`openid:ada:${provider.url}`).digest('base64url'));
@@ -146,7 +146,7 @@ describe('a provider', () => {
   });
 });
 
-describe('a redirect from a provider', () => {
+describe('a redirect from an OpenID provider', () => {
   const visit = { state: 'a state', nonce: 'a nonce', verifier: 'v'.repeat(43), returnTo: CALLBACK };
   const comeBack = async (source: OpenIdSource): Promise<{ readonly code: string; readonly issuer: string }> => {
     const { searchParams: query } = await provider.visit(await source.signInUrl(visit), 'ada');
@@ -154,7 +154,7 @@ describe('a redirect from a provider', () => {
     return { code: query.get('code') ?? '', issuer: query.get('iss') ?? '' };
   };
 
-  it('is authenticated by its code, once', async () => {
+  it('logs the user in with its authorization code, which works only once', async () => {
     const source = sourceWith();
     const { code, issuer } = await comeBack(source);
     expect(issuer).toBe(provider.url);

@@ -1,5 +1,5 @@
 // @module-tag system
-/** People who leave a real directory, or change their groups, with access keys that would last for ever. */
+/** Users who leave a real LDAP directory or change their groups, while they have access keys that never expire. */
 import { Client, Attribute, Change } from 'ldapts';
 import { expect, it } from 'vitest';
 

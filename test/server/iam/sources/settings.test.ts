@@ -12,7 +12,7 @@ it.each<[string, Record<string, string>[], string[]]>([
   ['must be on or off', [{ ...VALID, enable: 'perhaps' }], []],
   ['the same client_id', [VALID, VALID], ['0']],
   ['only one provider may omit role_policy', [VALID, { ...VALID, client_id: 'two' }], ['0']],
-])('an OpenID provider admits no user if the log says "%s"', (reason, providers, open) => {
+])('an OpenID provider with invalid settings is disabled, with the log message "%s"', (reason, providers, open) => {
   const errors: string[] = [];
   const openId = new Map(providers.map((values, index) => [String(index), (name: string) => values[name] ?? '']));
   const sources = openSources(

@@ -66,10 +66,19 @@ it.each<[keyof typeof REQUEST_KEYS, OperationName | undefined, RequestDetails, s
   ['object-lock-remaining-retention-days', 'PutObjectRetention', { retention: 'none' }, '0'],
   ['object-lock-remaining-retention-days', 'GetObject', {}, undefined],
   ['object-lock-legal-hold', 'PutObject', {}, 'ON'],
-])('takes %s of %s with %j as %j', (key, operation, details, expected, url = '/b/k?versionId=null') => {
-  const values = REQUEST_KEYS[key]({ request: requestOf(url, HEADERS), operation, details, tagKey: 'team', nowMs: 0 });
-  expect(values?.join(' ')).toBe(expected);
-});
+])(
+  'the condition key %s of a %s request with the details %j has the value %j',
+  (key, operation, details, expected, url = '/b/k?versionId=null') => {
+    const values = REQUEST_KEYS[key]({
+      request: requestOf(url, HEADERS),
+      operation,
+      details,
+      tagKey: 'team',
+      nowMs: 0,
+    });
+    expect(values?.join(' ')).toBe(expected);
+  },
+);
 
 const contextOf = (who?: Requester, operation: OperationName = 'PutObject'): AuthorizationContext =>
   new AuthorizationContext(requestOf('/b/k', HEADERS), who, { now: () => 0 }, operation);
@@ -90,11 +99,11 @@ it.each<[string, Partial<Requester> | undefined, string[] | undefined]>([
   ['signatureAge', {}, undefined],
   ['versionid', {}, ['']],
   ['x-amz-storage-class', {}, undefined],
-])('takes %s of the requester %j as %j', (key, who, expected) => {
+])('the condition key %s for the requester %j has the value %j', (key, who, expected) => {
   expect(contextOf(who && requester(who)).commonValues(key)).toEqual(expected);
 });
 
-it('asks for stored values only for the tags of an object and for the upload keys of a part', () => {
+it('reads stored state only for conditions on existing object tags, and for conditions on the multipart upload of a part', () => {
   const read = (operation: OperationName, action: string, key: string, details: RequestDetails = {}): unknown => {
     const stored = { needed: new Set<string>(), tags: new Map([['team', 'stored']]) };
     let values: unknown;
@@ -117,20 +126,23 @@ it.each<[Decision, Decision, Decision]>([
   ['open', 'allowed', 'open'],
   ['open', 'denied', 'denied'],
   ['denied', 'open', 'denied'],
-])('decides the removal of a retention that is %s for no days and %s for many as %s', (short, long, expected) => {
-  const key = 'object-lock-remaining-retention-days';
-  const decide = (details: RequestDetails): Decision =>
-    contextOf(requester()).evaluate(
-      's3:PutObjectRetention',
-      (valuesOf) => ({ decision: Number(valuesOf(key)?.[0]) < 9 ? short : long }),
-      details,
-    ).decision;
-  expect(decide({ retention: 'none' })).toBe(expected);
-  expect([decide({ retention }), decide({ retention: 'none', given: new Map([[key, ['1']]]) })]).toEqual([
-    short,
-    short,
-  ]);
-});
+])(
+  'removing a retention gets the stricter of the decisions for a short and a long retention (%s and %s give %s)',
+  (short, long, expected) => {
+    const key = 'object-lock-remaining-retention-days';
+    const decide = (details: RequestDetails): Decision =>
+      contextOf(requester()).evaluate(
+        's3:PutObjectRetention',
+        (valuesOf) => ({ decision: Number(valuesOf(key)?.[0]) < 9 ? short : long }),
+        details,
+      ).decision;
+    expect(decide({ retention: 'none' })).toBe(expected);
+    expect([decide({ retention }), decide({ retention: 'none', given: new Map([[key, ['1']]]) })]).toEqual([
+      short,
+      short,
+    ]);
+  },
+);
 
 it.each<[OperationName, string, Record<string, string>, string]>([
   [
@@ -146,7 +158,7 @@ it.each<[OperationName, string, Record<string, string>, string]>([
   ['CreateMultipartUpload', '?versionId=1', {}, 'PutObject ReplicateObject'],
   ['DeleteObject', '', { 'x-minio-source-mtime': '2020-01-01T00:00:00Z' }, 'DeleteObject ReplicateDelete'],
   ['GetObjectAttributes', '?versionId=1', {}, 'GetObjectVersionAttributes GetObjectVersion'],
-])('needs the actions of %s%s with %j', (operation, query, headers, actions) => {
+])('derives the required policy actions of %s%s from the headers %j', (operation, query, headers, actions) => {
   expect(neededFor(requestOf(`/b/k${query}`, headers), operation).join(' ')).toBe(actions);
 });
 
@@ -158,14 +170,14 @@ function candidates(header: string, upload: object, documents: Record<string, st
   return [...new Set(all.map((headers) => headers[header]))];
 }
 
-it("takes an upload's retention for implied only if the bucket's default has its mode", () => {
+it("assumes that an upload's retention may come from the bucket's default only if the default has the same mode", () => {
   const modes = (ObjectLockConfigXML: string): unknown =>
     candidates('x-amz-object-lock-mode', { metaUser: withLock(new Map(), { retention }) }, { ObjectLockConfigXML });
   expect(modes(OBJECT_LOCK_DOCUMENT)).toEqual(['COMPLIANCE']);
   expect(modes(objectLockDocument({ mode: 'COMPLIANCE', unit: 'Days', count: 1 }))).toEqual(['COMPLIANCE', undefined]);
 });
 
-it("takes an upload's encryption for implied only if the defaults give the same kind and key", () => {
+it("assumes that an upload's encryption may come from a default only if the default has the same type and key", () => {
   const sealed = (kind: string, more = {}): object => ({
     metaSys: new Map([
       ...internal(more),

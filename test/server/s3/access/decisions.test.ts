@@ -45,7 +45,7 @@ describe('a bucket policy', () => {
       (error: Error) => error.message,
     );
 
-  it('applies whole to anonymous requests, and with its Deny statements to ordinary users', async () => {
+  it('applies in full to anonymous requests, and only with its Deny statements to ordinary users', async () => {
     const store = withPolicy();
     const counts = [
       count(store),
@@ -61,7 +61,7 @@ describe('a bucket policy', () => {
     expect(await Promise.all([...counts, ...exempt])).toEqual([2, 2, 1, 0, 0, 0, 0]);
   });
 
-  it('is empty if it is invalid or its bucket is missing, and is not guessed without a quorum', async () => {
+  it('counts as empty if it is invalid or its bucket is missing, but not if the drives lack a read quorum', async () => {
     for (const text of ['{', '{"Statement":1}']) expect(await count(withPolicy(text))).toBe(0);
     const failing = (code: StorageErrorCode, who?: object): unknown => count({ bucketSettings: fails(code) }, who);
     expect(await failing('bucket-not-found')).toBe(0);
@@ -84,13 +84,13 @@ describe('a bucket policy', () => {
   });
 });
 
-describe('a permission', () => {
+describe('the permission check of a request', () => {
   const tagged = (tags: string): never =>
     ({ key: 'k', metaUser: new Map([[TAGGING_KEY, tags]]), metaSys: new Map(), initiatedMs: 0 }) as never;
   const permissionOf = (authority: Authority, store: object, url: string, operation: OperationName = 'GetObject') =>
     new Access(authority, { ...withPolicy(), ...store } as never, clock).of(requestOf(url), operation, requester());
 
-  it('reads the tags of the named version, and checks the version that was opened again', async () => {
+  it('uses the tags of the requested version, and is repeated for the version that was actually opened', async () => {
     const stat = vi.fn(() => Promise.resolve(tagged('team=a')));
     const permission = permissionOf(
       authorityOf('ExistingObjectTag/team', 'a').authority,
@@ -113,7 +113,7 @@ describe('a permission', () => {
     ['GetObjectAcl', '/b/k', 'GetObject', { key: 'k', awsAction: undefined, aclKey: undefined }],
     ['ListenNotification', '/b', 'ListenNotification', { awsAction: 's3:ListenBucketNotification' }],
     ['ListenNotification', '/', 'ListenNotification', { awsAction: undefined }],
-  ])('for %s on %s asks about %s as AWS names it', async (operation, url, action, expected) => {
+  ])('for %s on %s evaluates the action %s together with its AWS name', async (operation, url, action, expected) => {
     const { authority, evaluate } = authorityOf('', undefined);
     await permissionOf(authority, {}, url, operation).may(action);
     expect(evaluate.mock.calls[0]![1]).toMatchObject(expected);
@@ -148,18 +148,21 @@ describe('a permission', () => {
     ['RequestObjectTagKeys', undefined, 'upload-not-found', true],
     ['RequestObjectTagKeys', undefined, 'read-quorum', 'read-quorum'],
     ['x-amz-storage-class', undefined, 'upload-not-found', 'upload-not-found'],
-  ])('that needs %s to be %s decides a part of an upload that is %s: %s', async (key, value, state, expected) => {
-    const found = (): Promise<never> => Promise.resolve(tagged('team=a'));
-    const store = {
-      uploadInfo: state === 'open' ? found : fails(state === 'completed' ? 'upload-not-found' : state),
-      completedUpload: state === 'completed' ? found : fails('upload-not-found'),
-    };
-    const permission = permissionOf(authorityOf(key, value).authority, store, '/b/k?uploadId=1', 'UploadPart');
-    expect(await permission.may('PutObject').catch((error: Error) => error.message)).toBe(expected);
-  });
+  ])(
+    'with the condition %s = %s uses the stored upload to authorize a part (upload: %s, result: %s)',
+    async (key, value, state, expected) => {
+      const found = (): Promise<never> => Promise.resolve(tagged('team=a'));
+      const store = {
+        uploadInfo: state === 'open' ? found : fails(state === 'completed' ? 'upload-not-found' : state),
+        completedUpload: state === 'completed' ? found : fails('upload-not-found'),
+      };
+      const permission = permissionOf(authorityOf(key, value).authority, store, '/b/k?uploadId=1', 'UploadPart');
+      expect(await permission.may('PutObject').catch((error: Error) => error.message)).toBe(expected);
+    },
+  );
 });
 
-describe('delegated work', () => {
+describe("a background job that runs with a user's permissions", () => {
   const ada = requester({ userCreatedAt: 'first' });
   const delegation = delegationOf(requestOf('/').message, ada);
   const delegateOf = (more: object, stored = delegation, key = 'ExistingObjectTag/team') => {
@@ -171,7 +174,7 @@ describe('delegated work', () => {
     return currentDelegate({ authority, clock: clock as never, store: withPolicy() }, stored, 'b');
   };
 
-  it('ends with its credentials or its user, and waits if they cannot be read', async () => {
+  it('ends when its credentials or its user are removed, and waits if they cannot be read', async () => {
     for (const more of [
       { findSecret: () => Promise.resolve(undefined) },
       { findSecret: fails('account-disabled') },
@@ -196,7 +199,7 @@ describe('delegated work', () => {
     expect(await temporary('account-disabled')).toBeUndefined();
   });
 
-  it('is decided on tags, the prefix and the bucket policy, except for the root user', async () => {
+  it('is authorized with tags, the prefix and the bucket policy, unless it belongs to the root user', async () => {
     const [user, root] = [
       (await delegateOf({}))!,
       (await delegateOf({ requester: () => ({ ...ada, isOwner: true }) }))!,
@@ -239,7 +242,7 @@ describe('a request in progress', () => {
     ['GetObject', undefined, [0], 0],
     ['ListenNotification', requester({ expiresMs: 1000 }), [999, 1000, 1001, 1002, 1003], 5],
   ])(
-    'of %s is checked every second and after a change of identities (%#)',
+    'of %s is authorized again every second and after each IAM change (case %#)',
     async (operation, who, checks, confirmed) => {
       const { state, pieces } = watchOf(operation, who);
       for (state.nowMs = 999; state.nowMs <= 1003; state.nowMs++) {
@@ -250,14 +253,14 @@ describe('a request in progress', () => {
     },
   );
 
-  it('withholds the piece and closes its source once it is revoked', async () => {
+  it('passes on no further data, and closes its source, once its permission is revoked', async () => {
     const { state, pieces, source } = watchOf('GetObject', requester());
     Object.assign(state, { isAllowed: false, revision: 2 });
     await expect(pieces.next()).rejects.toThrow('revoked');
     expect([source.return.mock.calls.length, await pieces.return?.()]).toEqual([1, { done: true }]);
   });
 
-  it('ends after a change of the session policy only if its handler decides by itself', async () => {
+  it('ends after a change of the session policy only if its handler authorizes items itself, as DeleteObjects does', async () => {
     const [deciding, plain] = [watchOf('DeleteObjects', requester()), watchOf('GetObject', requester())];
     await deciding.watch.confirm();
     for (const { state } of [deciding, plain])

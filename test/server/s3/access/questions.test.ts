@@ -1,4 +1,4 @@
-/** Which actions replicas, simulations, the console and admin calls ask about, and what they conclude. */
+/** The policy actions that replica writes, simulations, the console and admin calls evaluate, and their results. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { CallAuthorization } from '../../../../src/server/admin/authorization.js';
@@ -18,7 +18,7 @@ const denying = (action: string) => ({ bucket: 'b', key: 'k', permission: permis
 const outcome = (promise: Promise<unknown>): Promise<unknown> =>
   promise.catch((error: Error) => error.message.replace(/.*would /, ''));
 
-describe('a replica', () => {
+describe('the authorization of a replica write', () => {
   it.each<[string, Partial<Origin> | undefined, StorageErrorCode | 'exists', string | undefined, string?]>([
     ['DeleteObject', undefined, 'exists', undefined],
     ['DeleteObject', {}, 'exists', undefined],
@@ -33,7 +33,7 @@ describe('a replica', () => {
     ['ReplicateTags', { isReplica: true }, 'exists', 'store tags.'],
     ['ReplicateTags', {}, 'exists', undefined],
   ])(
-    'with %s denied and the origin %j, where its version is %s: %s',
+    'with %s denied, the source version %j and the local lookup result %s gives the error %s',
     async (action, origin, found, expected, status) => {
       const versioning = `<VersioningConfiguration><Status>${status ?? 'Enabled'}</Status></VersioningConfiguration>`;
       const store = {
@@ -65,7 +65,7 @@ describe('a replica', () => {
     ['DeleteObjectTagging', { tags: '' }, 'change its tags.'],
     ['PutObjectTagging', { tags: 'a=2' }, 'change its tags.'],
     ['PutObjectTagging', { tags: 'b=2&a=1' }, {}],
-  ])('with %s denied, changes %j: %j', async (action, update, expected) => {
+  ])('with %s denied reduces the metadata update %j to %j', async (action, update, expected) => {
     const result = authorizedUpdate(denying(action), current(), { lock: {}, ...update } as ReplicaUpdate);
     expect(await outcome(result)).toEqual(typeof expected === 'string' ? expected : { lock: {}, ...expected });
   });
@@ -74,14 +74,14 @@ describe('a replica', () => {
     [{ retention }, { retention: undefined }, { retention: 'none' }],
     [{}, { retention: undefined }, {}],
     [{ retention }, { legalHold: 'ON' }, { legalHold: 'ON' }],
-  ])('shows conditions the change from %j by %j as %j', async (before, lock, details) => {
+  ])('evaluates a change of the object lock %j by %j with the condition values %j', async (before, lock, details) => {
     const request = denying('');
     await authorizedUpdate(request, current(before), { lock } as ReplicaUpdate);
     expect(request.permission.asked[0]![3]).toEqual({ versionId: '1', tags: [], ...details });
   });
 });
 
-it('refuses the deletion of a version only if that is denied', async () => {
+it('refuses a replicated deletion of a version only if the deletion is denied', async () => {
   await expect(refuseVersionDeletion(denying('DeleteObjectVersion').permission, 'b', 'k', '1')).rejects.toThrow();
   await expect(refuseVersionDeletion(permissionOf({}), 'b', 'k', '1')).resolves.toBeUndefined();
 });
@@ -118,12 +118,15 @@ it.each<[string, Partial<S3Question>, Record<string, Decision>, string]>([
     { 'ListBucket two/': 'allowed' },
     'allowed ListAllMyBuckets ListBucket GetBucketLocation ListBucket',
   ],
-])('simulates %s with %j under %j', async (action, more, decisions, expected) => {
-  const permission = permissionOf(decisions);
-  const question = { action: `s3:${action}`, bucket: 'b', key: 'k', ...more };
-  const { decision } = await evaluateQuestion(permission, question, () => Promise.resolve(['one', 'two']));
-  expect([decision, ...permission.asked.map(([name]) => name)].join(' ')).toBe(expected);
-});
+])(
+  'the policy simulator evaluates the right actions for %s with the options %j and the policy decisions %j',
+  async (action, more, decisions, expected) => {
+    const permission = permissionOf(decisions);
+    const question = { action: `s3:${action}`, bucket: 'b', key: 'k', ...more };
+    const { decision } = await evaluateQuestion(permission, question, () => Promise.resolve(['one', 'two']));
+    expect([decision, ...permission.asked.map(([name]) => name)].join(' ')).toBe(expected);
+  },
+);
 
 it('suggests the keys and folders of a bucket that policies name and permit', async () => {
   const paths = [
@@ -180,13 +183,16 @@ describe('an admin call', () => {
     [[], false, 'The call'],
     [['Open'], true, 'allowed'],
     [['Allowed', 'Denied'], true, 'admin:Denied'],
-  ])('that demands one of %j (or only no Deny: %s) ends as %s', (actions, unlessDenied, expected) => {
-    const { call, signed } = callOf({ Allowed: 'allowed', Denied: 'denied' }, 'bucket');
-    expect(refusalOf(() => call.demand(actions, unlessDenied ? { unlessDenied } : undefined))).toBe(expected);
-    for (const [, wanted] of signed.evaluate.mock.calls) expect(wanted).toEqual({ bucket: 'bucket' });
-  });
+  ])(
+    'that needs one of the actions %j (absence of a Deny is enough: %s) has the result "%s"',
+    (actions, unlessDenied, expected) => {
+      const { call, signed } = callOf({ Allowed: 'allowed', Denied: 'denied' }, 'bucket');
+      expect(refusalOf(() => call.demand(actions, unlessDenied ? { unlessDenied } : undefined))).toBe(expected);
+      for (const [, wanted] of signed.evaluate.mock.calls) expect(wanted).toEqual({ bucket: 'bucket' });
+    },
+  );
 
-  it("needs a permission for another user's keys, and for its own only if it may not manage them", () => {
+  it("needs a permission for another user's access keys, and for the caller's own keys only if the caller may not manage them", () => {
     const { call } = callOf({});
     const demands = [
       ['ada', 'Own'],

@@ -23,7 +23,7 @@ export const requestOf = (url: string, headers: Record<string, string> = {}): Ra
 export const requester = (changes: Partial<Requester> = {}): Requester =>
   ({ accessKey: 'key', user: 'ada', groups: [], claims: {}, isOwner: false, isRoot: false, ...changes }) as Requester;
 
-/** `decisions`: by action, or by `ACTION BUCKET/KEY`. The others are open. */
+/** `decisions` is keyed by action, or by `ACTION BUCKET/KEY`. Any other action is neither allowed nor denied. */
 export function permissionOf(decisions: Readonly<Record<string, Decision>>) {
   const asked: Parameters<Permission['evaluate']>[] = [];
   const evaluate: Permission['evaluate'] = (...question) => {

@@ -29,7 +29,7 @@ function signed(document: unknown): Fields {
   return { ...VERSION_4, policy, 'x-amz-signature': hmac(key, policy).toString('hex') };
 }
 
-/** A form whose policy names what it holds, and `conditions`. */
+/** A signed form whose policy has `conditions`. By default they match the fields exactly. */
 function allowed(fields: Fields, conditions: readonly unknown[] = exactly(fields)): Fields {
   return {
     ...fields,

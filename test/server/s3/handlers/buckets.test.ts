@@ -244,7 +244,7 @@ onEachStore((backend) => {
       ['website', 'NoSuchWebsiteConfiguration'],
       ['ownershipControls', 'OwnershipControlsNotFoundError'],
       ['publicAccessBlock', 'NoSuchPublicAccessBlockConfiguration'],
-    ])('%s, unset, returns %s', async (name, code) => {
+    ])('reading the unset %s setting returns the error %s', async (name, code) => {
       expect(await request(api.port, { method: 'GET', target: `/one?${name}`, timeMs: Date.now() })).toMatchObject({
         status: 404,
         code,
@@ -257,7 +257,7 @@ onEachStore((backend) => {
       ['requestPayment', 'RequestPaymentConfiguration'],
       ['logging', 'BucketLoggingStatus'],
       ['policyStatus', 'PolicyStatus'],
-    ])('%s, unset, is an empty %s', async (name, root) => {
+    ])('reading the unset %s setting returns an empty %s element', async (name, root) => {
       const answer = await request(api.port, { method: 'GET', target: `/one?${name}`, timeMs: Date.now() });
       expect(answer.status).toBe(200);
       expect(answer.body).toContain(`<${root} `);

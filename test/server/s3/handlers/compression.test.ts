@@ -1,4 +1,4 @@
-/** New objects that are compressed: clients see what they sent, by whichever request it came. */
+/** Compression of new objects: clients read back what they sent, whichever operation wrote it. */
 import { createHash } from 'node:crypto';
 import {
   CompleteMultipartUploadCommand,
@@ -45,7 +45,7 @@ onEachStore((backend) => {
     return { how: transformations(info), size: info.size, indexes: info.parts.filter(({ index }) => index).length };
   };
 
-  /** As clients see it, whole and in part. */
+  /** Checks the object as clients see it, in full and in ranges. */
   async function expectObject(Key: string, bytes: Buffer, ETag = `"${md5(bytes)}"`): Promise<void> {
     const shown = { ContentLength: bytes.length, ETag };
     const got = await s3.send(new GetObjectCommand({ Bucket, Key }));
@@ -93,7 +93,7 @@ onEachStore((backend) => {
     const Key = 'parts.txt';
     const { UploadId } = await s3.send(new CreateMultipartUploadCommand({ Bucket, Key }));
     const upload = { Bucket, Key, UploadId };
-    // What the upload was begun with counts.
+    // The compression settings at the start of the upload apply to all its parts.
     const before = rules;
     rules = undefined;
     const bodies = [text(5 * MIB, 'first'), text(9 * MIB, 'second'), text(90_000).subarray(10, 60_010)];

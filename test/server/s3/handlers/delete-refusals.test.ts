@@ -67,16 +67,24 @@ describe('a replicated deletion', () => {
     [MARKER, 2201, ['delete-marker']],
     [{}, 2001, ['object']],
     [{}, 2201, []],
-  ])('with %j from the year %i leaves %j of a null version that replicates back', async (headers, year, left) => {
-    await api.store.makeBucket('bkt', {});
-    await send('PUT', 'key', {}, 'text');
-    await send('PUT', '?versioning', {}, '<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>');
-    await api.store.updateBucket('bkt', new Map([['ReplicationConfigXML', Buffer.from(RULE)]]));
-    expect(await send('DELETE', 'key?versionId=null', { ...from(year), ...headers })).toMatchObject({ status: 204 });
-    expect(await kinds()).toEqual(left);
-  });
+  ])(
+    'of a null version, with the headers %j and a time in the year %i, leaves %j in a bucket with two-way replication',
+    async (headers, year, left) => {
+      await api.store.makeBucket('bkt', {});
+      await send('PUT', 'key', {}, 'text');
+      await send(
+        'PUT',
+        '?versioning',
+        {},
+        '<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>',
+      );
+      await api.store.updateBucket('bkt', new Map([['ReplicationConfigXML', Buffer.from(RULE)]]));
+      expect(await send('DELETE', 'key?versionId=null', { ...from(year), ...headers })).toMatchObject({ status: 204 });
+      expect(await kinds()).toEqual(left);
+    },
+  );
 
-  it('is refused as a marker in a bucket without versioning, where it would delete the object', async () => {
+  it('cannot create a delete marker in an unversioned bucket, where that would delete the object', async () => {
     await api.store.makeBucket('bkt', {});
     await send('PUT', 'key', {}, 'text');
     expect(await send('DELETE', 'key?versionId=null', { ...from(2201), ...MARKER })).toMatchObject({ status: 400 });

@@ -84,40 +84,43 @@ it.each([
 });
 
 describe('a multipart upload', () => {
-  it.each(['AES256', 'aws:kms'] as const)('with %s is one object, whose parts may be copies', async (asked) => {
-    const Key = `parts/${asked}`;
-    const begun = await s3.send(new CreateMultipartUploadCommand({ Bucket, Key, ServerSideEncryption: asked }));
-    expect(begun.ServerSideEncryption).toBe(asked);
-    const { UploadId } = begun;
-    const upload = { Bucket, Key, UploadId };
-    const Body = Buffer.alloc(5 * 1024 * 1024, 'x');
-    const first = await s3.send(new UploadPartCommand({ ...upload, PartNumber: 1, Body }));
-    expect(first.ServerSideEncryption).toBe(asked);
-    await s3.send(new PutObjectCommand({ Bucket, Key: 'source', Body: 'hello', ServerSideEncryption: 'AES256' }));
-    const copy = await s3.send(
-      new UploadPartCopyCommand({
-        ...upload,
-        PartNumber: 4,
-        CopySource: `${Bucket}/source`,
-        CopySourceRange: 'bytes=1-3',
-      }),
-    );
-    expect(copy.ServerSideEncryption).toBe(asked);
-    const parts = [
-      { PartNumber: 1, ETag: first.ETag },
-      { PartNumber: 4, ETag: copy.CopyPartResult?.ETag },
-    ];
-    expect((await s3.send(new ListPartsCommand(upload))).Parts).toMatchObject([
-      { ...parts[0], Size: Body.length },
-      { ...parts[1], Size: 3 },
-    ]);
-    const completed = await s3.send(
-      new CompleteMultipartUploadCommand({ ...upload, MultipartUpload: { Parts: parts } }),
-    );
-    expect(completed.ServerSideEncryption).toBe(asked);
-    expect(await isStoredSealed(Key)).toBe(true);
-    expect(await text(Key)).toBe(`${Body.toString()}ell`);
-  });
+  it.each(['AES256', 'aws:kms'] as const)(
+    'encrypted with %s becomes one object, even if some parts are copied',
+    async (asked) => {
+      const Key = `parts/${asked}`;
+      const begun = await s3.send(new CreateMultipartUploadCommand({ Bucket, Key, ServerSideEncryption: asked }));
+      expect(begun.ServerSideEncryption).toBe(asked);
+      const { UploadId } = begun;
+      const upload = { Bucket, Key, UploadId };
+      const Body = Buffer.alloc(5 * 1024 * 1024, 'x');
+      const first = await s3.send(new UploadPartCommand({ ...upload, PartNumber: 1, Body }));
+      expect(first.ServerSideEncryption).toBe(asked);
+      await s3.send(new PutObjectCommand({ Bucket, Key: 'source', Body: 'hello', ServerSideEncryption: 'AES256' }));
+      const copy = await s3.send(
+        new UploadPartCopyCommand({
+          ...upload,
+          PartNumber: 4,
+          CopySource: `${Bucket}/source`,
+          CopySourceRange: 'bytes=1-3',
+        }),
+      );
+      expect(copy.ServerSideEncryption).toBe(asked);
+      const parts = [
+        { PartNumber: 1, ETag: first.ETag },
+        { PartNumber: 4, ETag: copy.CopyPartResult?.ETag },
+      ];
+      expect((await s3.send(new ListPartsCommand(upload))).Parts).toMatchObject([
+        { ...parts[0], Size: Body.length },
+        { ...parts[1], Size: 3 },
+      ]);
+      const completed = await s3.send(
+        new CompleteMultipartUploadCommand({ ...upload, MultipartUpload: { Parts: parts } }),
+      );
+      expect(completed.ServerSideEncryption).toBe(asked);
+      expect(await isStoredSealed(Key)).toBe(true);
+      expect(await text(Key)).toBe(`${Body.toString()}ell`);
+    },
+  );
 
   it('refuses an encrypted part if the upload is not encrypted', async () => {
     const { UploadId } = await s3.send(new CreateMultipartUploadCommand({ Bucket, Key: 'open' }));
@@ -189,7 +192,7 @@ it('a server without a KMS key refuses writes that require encryption', async ()
       'NotImplemented',
     );
     expect(await refusal(promise(client, Bucket, { SSEAlgorithm: 'AES256' }))).toBe('NotImplemented');
-    // As a MinIO left it that had one.
+    // Simulates the bucket setting that a MinIO server with a KMS has left.
     const document =
       '<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>AES256</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>';
     await poor.store.updateBucket(Bucket, new Map([['EncryptionConfigXML', Buffer.from(document)]]));

@@ -44,7 +44,7 @@ const setPolicy = (Bucket: string, ...Statement: object[]): Promise<unknown> =>
   s3.send(new PutBucketPolicyCommand({ Bucket, Policy: JSON.stringify({ Version: '2012-10-17', Statement }) }));
 const toLogs = (TargetBucket: string): LoggingEnabled => ({ TargetBucket, TargetPrefix: 'log/' });
 
-/** Lines by their fields, with what is in quotes or brackets as one. */
+/** Returns the fields of each log line. Text in quotes or brackets is one field. */
 async function linesIn(bucket: string): Promise<string[][]> {
   const { objects } = await api.store.list(bucket, { prefix: '', delimiter: '', after: '', limit: 100 });
   const lines: string[][] = [];
@@ -109,7 +109,7 @@ it('a bucket policy returns both its service statements and its anonymous statem
   const { Statement } = JSON.parse(Policy) as { Statement: object[] };
   expect(Statement[0]).toEqual(forAll);
   expect(Statement[1]).toMatchObject({ Principal: { Service: ['logging.s3.amazonaws.com'] } });
-  // A real server could not read the second.
+  // MinIO could not parse the service statement.
   const { documents } = await api.store.bucketSettings('both');
   expect(Buffer.from(documents.get('PolicyConfigJSON') ?? []).toString()).not.toContain('Service');
   await s3.send(new DeleteBucketPolicyCommand({ Bucket: 'both' }));

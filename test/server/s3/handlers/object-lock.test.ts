@@ -49,7 +49,7 @@ const answerOf = (sent: Promise<unknown>): Promise<string> =>
       `${error.$metadata?.httpStatusCode} ${error.name}`,
   );
 
-/** A document as no SDK would send it. */
+/** Sends a raw XML document that no SDK would produce. */
 const sent = async (target: string, body: string): Promise<string> => {
   const headers = { 'content-md5': createHash('md5').update(body).digest('base64') };
   const { status, code } = await request(api.port, { method: 'PUT', target, body, headers, timeMs: Date.now() });
@@ -82,7 +82,7 @@ it('a version is locked by headers, reports its lock, and can be released with a
   expect(Errors).toBeUndefined();
 });
 
-it('documents change the lock of a version, and the default of a bucket', async () => {
+it('XML requests change the lock of a version and the default retention of a bucket', async () => {
   const Key = 'by-documents';
   const Rule = { DefaultRetention: { Mode: 'COMPLIANCE', Days: 1 } } as const;
   const ObjectLockConfiguration = { ObjectLockEnabled: 'Enabled', Rule } as const;

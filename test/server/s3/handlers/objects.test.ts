@@ -144,7 +144,7 @@ onEachStore((backend) => {
       expect(got.$metadata.httpStatusCode).toBe(200);
     });
 
-    it('the end of an empty object is empty', async () => {
+    it('a suffix range of an empty object is empty', async () => {
       await put('nothing', '');
       const got = await s3.send(new GetObjectCommand({ Bucket, Key: 'nothing', Range: 'bytes=-100' }));
       expect(got).toMatchObject({ ContentLength: 0, $metadata: { httpStatusCode: 200 } });
@@ -500,7 +500,7 @@ onEachStore((backend) => {
       expect((await s3.send(new GetObjectCommand({ ...bucket, Key }))).VersionId).toBe(second);
     });
 
-    it('of a key that never existed get no delete marker', async () => {
+    it('are not created by deleting a key that never existed: there is no delete marker', async () => {
       for (const condition of [{ IfMatch: '*' }, {}])
         expect(
           (await s3.send(new DeleteObjectCommand({ ...bucket, Key: 'never', ...condition }))).DeleteMarker,

@@ -108,7 +108,7 @@ const onePart = (etag = ''): string =>
   `<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>${etag}</ETag></Part></CompleteMultipartUpload>`;
 
 describe('a replica', () => {
-  it('reports its status and tags, and a copy of it is no replica', async () => {
+  it('reports its replication status and tags, and a copy of it is not marked as a replica', async () => {
     const target = await Target.start();
     await target.put(ONE, 'words', { 'x-amz-tagging': 'state=new' });
     expect(await target.head(ONE)).toMatchObject({
@@ -268,7 +268,7 @@ describe('a metadata update', () => {
 });
 
 describe('a replicated deletion', () => {
-  it('creates a marker, ignores a repetition and removes the marker at another time', async () => {
+  it('creates a delete marker, ignores a repeated request, and removes the marker on a later request', async () => {
     const target = await Target.start();
     await target.put(ONE, 'words');
     const check = await target.send('HEAD', `key?versionId=${TWO}`, { 'x-minio-check-replication-ready': 'true' });
@@ -286,7 +286,7 @@ describe('a replicated deletion', () => {
     ['governance', retained('GOVERNANCE', 2200), 204],
     ['compliance', retained('COMPLIANCE', 2200), 403],
     ['a legal hold', { 'x-amz-object-lock-legal-hold': 'ON' }, 403],
-  ])('of a version under %s', async (_, lock, status) => {
+  ])('of a version under %s succeeds only for governance retention', async (_, lock, status) => {
     const target = await Target.start();
     await target.put(ONE, 'words', lock);
     expect((await target.remove(ONE)).status).toBe(status);

@@ -47,7 +47,7 @@ const WITHOUT_DATA: Routes = {
   UploadPartCopy: async (headers) => (await uploadPart({ ...headers, ...COPY }, '')).part,
 };
 
-describe.each(['MD5', 'SHA512'])('%s', (name) => {
+describe.each(['MD5', 'SHA512'])('a checksum of type %s, which the drive format cannot store,', (name) => {
   const header = `x-amz-checksum-${name.toLowerCase()}`;
   const value = createHash(name).update(EMPTY_TAR).digest('base64');
 
@@ -67,12 +67,15 @@ describe.each(['MD5', 'SHA512'])('%s', (name) => {
   });
 });
 
-it.each(Object.entries({ ...WITH_DATA, ...WITHOUT_DATA }))('%s refuses what it cannot verify', async (_, route) => {
-  for (const [name, value] of [
-    ['x-amz-checksum-xxhash64', 'AAAA'],
-    ['x-amz-checksum-algorithm', 'XXHASH64'],
-    ['x-amz-checksum-algorithm', 'SHA512'],
-    ['x-amz-sdk-checksum-algorithm', 'FUTURE'],
-  ] as const)
-    expect((await route({ [name]: value })).code, `${name}: ${value}`).toBe('InvalidArgument');
-});
+it.each(Object.entries({ ...WITH_DATA, ...WITHOUT_DATA }))(
+  '%s refuses a checksum that it cannot verify',
+  async (_, route) => {
+    for (const [name, value] of [
+      ['x-amz-checksum-xxhash64', 'AAAA'],
+      ['x-amz-checksum-algorithm', 'XXHASH64'],
+      ['x-amz-checksum-algorithm', 'SHA512'],
+      ['x-amz-sdk-checksum-algorithm', 'FUTURE'],
+    ] as const)
+      expect((await route({ [name]: value })).code, `${name}: ${value}`).toBe('InvalidArgument');
+  },
+);

@@ -25,7 +25,7 @@ afterAll(() => api.close());
 const head = (target: string) => request(api.port, { method: 'HEAD', target });
 const read = async (target: string) => (await request(api.port, { method: 'GET', target })).body;
 
-/** Something to wait for. */
+/** A promise with its resolve function. */
 function signal(): { promise: Promise<void>; resolve: () => void } {
   let resolve = () => {};
   const promise = new Promise<void>((done) => (resolve = done));

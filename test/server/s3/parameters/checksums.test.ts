@@ -76,8 +76,8 @@ describe('the checksum record', () => {
   });
 });
 
-describe('joined checksums', () => {
-  it('of whole objects equal those of the joined bytes', () => {
+describe('combined part checksums', () => {
+  it('of the full-object type equal the checksum of the concatenated bytes', () => {
     fc.assert(
       fc.property(
         fc.constantFrom('CRC32', 'CRC32C', 'CRC64NVME'),

@@ -13,7 +13,7 @@ afterAll(() => api.close());
 
 const MARKER = 'a[minio_cache:v2,id:0580f84a-098b-4f9f-82cf-8245e444e09e,p:0,s:0]';
 
-// A long listing goes on where a MinIO stopped and mts was started in its place.
+// A long listing must continue if mts replaces MinIO between two pages.
 it.each([
   ['ListObjects', `marker=${encodeURIComponent(MARKER)}`],
   ['ListObjectsV2', `list-type=2&continuation-token=${encodeURIComponent(Buffer.from(MARKER).toString('base64'))}`],

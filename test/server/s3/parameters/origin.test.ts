@@ -30,7 +30,7 @@ const OLD = {
   'x-minio-source-etag': '0123456789abcdef0123456789abcdef-3',
 };
 
-describe('a version with origin headers', () => {
+describe('a version that is uploaded with the ID and time of its source in headers', () => {
   it('keeps its ID, time and ETag, and is ordered below newer versions', async () => {
     const newer = await s3.put('kept', 'a', Buffer.from('newer'));
     const versionId = randomUUID();
@@ -50,7 +50,7 @@ describe('a version with origin headers', () => {
     expect(entries[1]!.modifiedAt.toISOString()).toBe('2017-06-13T19:01:01.123Z');
   });
 
-  it('never replaces one with the same id', async () => {
+  it('never replaces an existing version with the same ID', async () => {
     const { versionId } = await s3.put('kept', 'b', Buffer.from('first'));
     await expect(s3.put('kept', 'b', Buffer.from('second'), { headers: OLD, versionId })).rejects.toMatchObject({
       code: 'PreconditionFailed',

@@ -113,7 +113,7 @@ it('an archive is extracted only if every signature matches', async () => {
   expect((await send('HEAD', '/photos/extracted')).headers['etag']).toBe(ETAG);
 });
 
-it('a parser leaves only large chunks to a digest, and confirms nothing while a hash is missing', () => {
+it('the chunk parser hands only large chunks to the hashing thread, and confirms no signature while a hash is missing', () => {
   const seed = sign({ method: 'PUT', target: '/photos/key' });
   const parser = new ChunkParser({ seed, trailerNames: [], size: CONTENT.length });
   const signatures = parser.signatures!;

@@ -15,7 +15,7 @@ function decode(header: string): string {
   return pieces.join('');
 }
 
-it('leaves ASCII as it is', () => {
+it('leaves an ASCII header value unencoded', () => {
   for (const text of ['', 'a b', 'tab\there', '=?UTF-8?Q?a=C3=BC?=']) expect(encodeWords(text)).toBe(text);
 });
 

@@ -258,7 +258,7 @@ it('serves a listed domain from the bucket of that name, also after a restart', 
   expect(await outcome('/', { host: 'WWW.example.test.:8080' })).toBe('200 index.html');
 });
 
-it('validates redirect locations, and a copy has only its own', async () => {
+it('validates website redirect locations, and a copied object does not inherit that of its source', async () => {
   const { outcome, put } = await openSite([]);
   for (const location of ['page.html', 'javascript:alert(1)', '/'.repeat(2049)])
     expect(await put('a', { [REDIRECT]: location })).toBe(400);
