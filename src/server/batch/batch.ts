@@ -22,7 +22,7 @@ export { batchTypeOf, countsOf, jobMetric } from './report.js';
 const SEAL_PATH = 'mts/batch-job';
 
 interface BatchParams {
-  /** Base64 of the definition's JSON. It has secrets, and is encrypted if the server has a KMS. */
+  /** The definition's JSON in base64. It contains secrets, so it is encrypted if the server has a KMS. */
   readonly sealed: string;
   readonly described: string;
   readonly delegation: Delegation;
@@ -66,7 +66,7 @@ export async function dryRun(
 /** The job's YAML without its secrets. */
 export async function describeBatch({ store }: BatchTools, id: string): Promise<string> {
   const { described } = (await store.jobs.params(id)) as BatchParams;
-  // Earlier releases stored the path of the notification URL.
+  // A job that an earlier release stored still has the notification URL's path, which may be a secret.
   return described.replace(/(?<=^ *endpoint: ["']?)\w+:\/\/.*?(?=["']?$)/gm, redactedUrl);
 }
 
@@ -120,10 +120,10 @@ export function batchJob(tools: BatchRunTools): JobKind<BatchParams> {
           const copy = definition.direction === 'push' ? push : pull;
           await copy(new Run({ ...options, definition }), remote).finally(() => remote.close());
         }
-        // The walk of a bucket that was deleted meanwhile ends without an error.
+        // Fail the job if its bucket was deleted meanwhile: the walk of a deleted bucket ends without an error.
         await tools.store.bucketSettings(definition.bucket);
       } catch (error) {
-        // The job waits for users and the KMS, which may be unavailable just after a restart.
+        // Users and the KMS may be unavailable just after a restart. The job then waits instead of failing.
         throw isStorageError(error, 'not-initialized', 'kms-away')
           ? new StorageError('timed-out', error.message)
           : error;

@@ -1,6 +1,7 @@
 /**
- * Copies one version to the target of a replicate job, and checks that the target has it. Unlike a replica, the target
- * has a history of its own: its null version is not the source's, and nothing that it has is deleted or unlocked.
+ * Copies one version to the target of a replicate job, and checks that the target has it. Unlike in bucket replication,
+ * the target has a history of its own: its null version may be another object than the source's, and the job never
+ * deletes or unlocks a version there.
  */
 import { isLocked } from '../../shared/bucket/index.js';
 import {
@@ -20,13 +21,16 @@ import { ItemDenied } from './permissions.js';
 import type { Run } from './run.js';
 import type { Copy, Found, Target } from './target.js';
 
-/** These do not describe the content. The KMS key is the target's choice. */
+/** The fields in which a copy may differ without always being written again. The target chooses its own KMS key. */
 const PROPERTIES = ['etag', 'tags', 'storageClass', 'retention', 'legalHold', 'encryption', 'kmsKey'];
 
 interface CopierOptions {
   readonly run: Run<ReplicateDefinition>;
   readonly target: Target;
-  /** False if a null version always gets an ID in a versioned target. As on MinIO, for a push of an unversioned bucket. */
+  /**
+   * False if the copy of a null version always gets a version ID in a versioned target. As on MinIO, that is the case
+   * when an unversioned bucket is pushed.
+   */
   readonly keepsNullId: boolean;
   /** The source's key. */
   readonly key: string;
@@ -67,7 +71,7 @@ export class Copier {
         ...object,
         ...(await prepare?.()),
         version: { ...object.version, versionId: versionId ?? NULL_VERSION_ID },
-        // A server refuses a version whose ID and ETag it has.
+        // Omit the ETag to overwrite the copy: a server refuses a version whose ID and ETag it already has.
         ...(existing?.fields['etag'] === object.etag && { etag: '' }),
       },
     );
@@ -85,14 +89,15 @@ export class Copier {
     const hasCurrent = async (): Promise<boolean> => (await this.#target.find(this.#key, undefined)) !== 'absent';
     let { versionId } = marker;
     let found = await this.#target.find(this.#key, versionId);
-    // The target's null version may be an object, or a marker from an earlier deletion.
+    // The target's null version may not be this marker: it may be an object, or a marker from an earlier deletion. The
+    // copy then gets a version ID of its own.
     const isOther = async (): Promise<boolean> => (found === 'marker' ? isLatest && hasCurrent() : found !== 'absent');
     if (versionId === NULL_VERSION_ID && (await isOther())) {
       versionId = derivedId(this.#key, marker, '');
       found = await this.#target.find(this.#key, versionId);
     }
     if (found === 'marker') return;
-    // On MinIO the same request removes a marker that exists.
+    // Never send the marker without looking first: on MinIO, the same request removes a marker that exists.
     if (found === 'unknown')
       throw new ItemDenied('a delete marker cannot be copied without s3:GetObject on the target');
     if (found !== 'absent') throw new ItemDenied('the target has an object with the ID of this delete marker');
@@ -124,7 +129,10 @@ export class Copier {
     return at(derivedId(this.#key, version, etag));
   }
 
-  /** False if the copy must be written again. With an ID, its tags can be changed in place. */
+  /**
+   * False if the copy must be written again. Other tags do not require that if the copy has a known version ID, because
+   * they can then be changed in place.
+   */
   async #isUpToDate(
     copy: Copy,
     { version, etag, size, encryption }: OutgoingObject,
@@ -135,7 +143,7 @@ export class Copier {
     const isEncrypted = copy.fields['encryption'] !== '';
     if (copy.size !== size || fields.some((name) => !PROPERTIES.includes(name))) return false;
     if (encryption !== undefined && !isEncrypted) return false;
-    // An ID identifies the content, whose ETag can change with its encryption.
+    // The version ID identifies the content, so an encrypted copy may have another ETag.
     if (versionId !== undefined) return isEncrypted || !fields.includes('etag');
     const isSameTime = this.#destination.protocol === 'plain' || copy.hasTime(version.modTimeNs);
     return isSameTime && !fields.includes('etag') && !fields.includes('tags');

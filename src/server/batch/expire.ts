@@ -32,7 +32,10 @@ function retainedCount(
   return rule === undefined ? Infinity : (rule.purge?.retainVersions ?? 0);
 }
 
-/** Oldest first, so that an interrupted job finds the same latest version again. */
+/**
+ * The versions to delete, oldest first. The latest version decides which rule applies, so it goes last: a job that was
+ * interrupted then finds the same rule again.
+ */
 function doomed(definition: ExpireDefinition, versions: readonly VersionInfo[], startedMs: number): VersionInfo[] {
   const [latest] = versions;
   return versions.slice(retainedCount(definition, latest?.key ?? '', latest, startedMs)).reverse();
@@ -45,7 +48,8 @@ export function expire(run: Run<ExpireDefinition>): Promise<void> {
       run.attempt(itemOf(version), () => deleteVersion(run, version));
     const older = doomed(definition, versions, startedMs);
     const latest = older.at(-1) === versions[0] ? older.pop() : undefined;
-    // Concurrent deletions of a key share a transaction. The latest version may only go when no other is left.
+    // Older versions are deleted concurrently, so that they share a transaction. The latest version is deleted
+    // afterwards, because an older version would otherwise become the current one.
     await forEachParallel(older, SEVERAL_MAX, attempt);
     if (latest !== undefined) await attempt(latest);
   });
@@ -83,7 +87,7 @@ interface History {
   readonly positions: ReadonlyMap<string, number>;
 }
 
-/** The deletions of one transaction get the same list of versions. */
+/** Caches the history for the deletions of one transaction, which all receive the same `versions` array. */
 const histories = new WeakMap<readonly XlVersionEntry[], History>();
 
 function historyOf(versions: readonly XlVersionEntry[]): History {
@@ -93,7 +97,7 @@ function historyOf(versions: readonly XlVersionEntry[]): History {
   });
 }
 
-/** Decides again under the key's lock. The store itself refuses a locked version. */
+/** Checks again, under the key's lock, that the version is to be deleted. The store itself enforces Object Lock. */
 async function requireDoomed(
   run: Run<ExpireDefinition>,
   listed: VersionInfo,
@@ -107,12 +111,15 @@ async function requireDoomed(
   if (current?.modTimeNs !== listed.modTimeNs || index < retainedCount(definition, key, latest, startedMs))
     throw new StorageError('precondition-failed', `${key} no longer matches a rule`);
   await starter.require(definition, key, current);
-  // The next attempt may find it replicated.
+  // A plain Error makes the job retry, and by then the version may have been replicated.
   if (await isReplicating(tools, definition, current)) throw new Error(UNREPLICATED);
   if (index === 0 && entries.length > 1) throw new ItemDenied(WOULD_RESURFACE);
 }
 
-/** As for lifecycle expiration: a target lacks the version, or versions of its key may still arrive from another site. */
+/**
+ * True if a replication target lacks the version, or if versions of its key may still arrive from another site. Such a
+ * version is not deleted, as in lifecycle expiration.
+ */
 async function isReplicating(
   { store, clock }: Pick<BatchTools, 'store' | 'clock'>,
   { bucket }: ExpireDefinition,
@@ -122,7 +129,7 @@ async function isReplicating(
 }
 
 export interface PlannedDeletion extends Item {
-  /** Why the job would fail to delete it. */
+  /** Why the job would fail to delete this version; undefined if the deletion would succeed. */
   readonly reason: string | undefined;
 }
 

@@ -31,7 +31,7 @@ export function keyrotate(run: Run<KeyrotateDefinition>): Promise<void> {
   });
 }
 
-/** The server has no key to unencrypted and SSE-C objects. */
+/** Unencrypted and SSE-C objects are never selected, because the server holds no key for them that it could rotate. */
 function isSelected({ options: { definition, startedMs } }: Run<KeyrotateDefinition>, info: ObjectInfo): boolean {
   const kind = encryptionKind(info.metaSys);
   const { filter, currentKeyName } = definition;

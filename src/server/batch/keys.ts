@@ -40,7 +40,9 @@ export async function* byKey<V extends { readonly key: string }>(
   for await (const versions of groupByKey(listed)) yield { key: versions[0].key, versions };
 }
 
-/** Visits the keys of a listing, continuing at the task's checkpoint. The pass is the index of the prefix. */
+/**
+ * Visits the keys of a listing, continuing at the task's checkpoint. The checkpoint's `pass` is the index of a prefix.
+ */
 export async function walkListing<V extends { readonly key: string }>(
   task: Task,
   {

@@ -1,11 +1,11 @@
-/** The permissions of a job: those that its starter has at the moment of each action. */
+/** The permissions of a job. Each action is checked against the current permissions of the user who started the job. */
 import { datedVersion } from '../../shared/bucket/index.js';
 import { NULL_VERSION_ID, type Version } from '../../shared/format/index.js';
 import { currentDelegate, type Delegate, type Delegation } from '../s3/index.js';
 import type { Definition } from './definition/definition.js';
 import { BatchError, type BatchTools } from './types.js';
 
-/** One version that the starter may not touch. The job continues. */
+/** The user who started the job may not touch one version. The job continues with the others. */
 export class ItemDenied extends Error {
   override readonly name = 'ItemDenied';
 }
@@ -16,7 +16,9 @@ export class Starter {
     readonly delegation: Delegation,
   ) {}
 
-  /** Throws BatchError once the starter could no longer start the job. */
+  /**
+   * The current permissions of the user who started the job. Throws BatchError if that user could no longer start it.
+   */
   async current(bucket = ''): Promise<Delegate> {
     const { accessKey } = this.delegation;
     const delegate = await currentDelegate(this.tools, this.delegation, bucket);
@@ -40,14 +42,15 @@ export class Starter {
         refuse('s3:ListBucket', prefix);
       const key = (pull?.targetPrefix ?? '') + prefix;
       for (const action of actionsOf(definition)) {
-        // A prefix such as `logs` is usually meant for `logs/`. Each object is checked again.
+        // A user who gives the prefix `logs` may have permissions only for `logs/*`, so either form suffices here. Each
+        // object is checked again when the job reaches it.
         const decisions = [`${key}*`, `${key}/*`].map((one) => delegate.decide(action, { bucket, key: one }));
         if (!decisions.includes('allowed') && !decisions.includes('needs-tags')) refuse(action, key);
       }
     }
   }
 
-  /** As for a request that names the version. Throws ItemDenied, BatchError. */
+  /** Authorizes the job's actions on one version, like an S3 request with its ID. Throws ItemDenied, BatchError. */
   async require(definition: Definition, key: string, version: Version): Promise<void> {
     const delegate = await this.current(definition.bucket);
     const isUnversioned =
@@ -57,7 +60,7 @@ export class Starter {
     const wanted = { bucket: definition.bucket, key, versionId, tags: datedVersion(version).tags };
     const denied =
       actionsOf(definition).find((action) => delegate.decide(action, wanted) !== 'allowed') ??
-      // A copy takes the tags along.
+      // A copy includes the object's tags, so the user must not be denied reading them.
       (definition.type === 'replicate' && wanted.tags.size > 0 ? ['s3:GetObjectTagging'] : []).find(
         (action) => delegate.decide(action, wanted) === 'denied',
       );

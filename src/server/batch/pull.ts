@@ -31,7 +31,8 @@ export async function pull(run: Run<ReplicateDefinition>, remote: RemoteBucket):
     const copier = new Copier({ run, target: known.target, keepsNullId: true, key });
     let previousNs = 0n;
     for (const entry of versions.toReversed()) {
-      // A listing has times in milliseconds. Versions of the same millisecond keep their order.
+      // A listing has times in milliseconds only. Add a nanosecond to a version with the same time as the one before,
+      // so that the copies keep their order.
       const listedNs = msToNs(entry.modifiedAt.getTime());
       const modTimeNs = (previousNs = listedNs > previousNs ? listedNs : previousNs + 1n);
       if (!isInPeriod(filter, entry.modifiedAt.getTime(), startedMs)) continue;
@@ -93,7 +94,7 @@ async function copy(pulling: Pull, entry: VersionEntry, modTimeNs: bigint): Prom
 
 async function isListed({ run, remote }: Pull, { key, versionId }: VersionEntry): Promise<boolean> {
   for await (const entry of remoteLister(run, remote)(key, '')) {
-    // The key itself is the first with this prefix.
+    // A key is listed before all longer keys with the same prefix, so its versions end here.
     if (entry.key !== key) break;
     if (entry.versionId === versionId) return true;
   }

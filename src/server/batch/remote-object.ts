@@ -21,7 +21,7 @@ import type { Run } from './run.js';
 const KMS_KEY = 'x-minio-internal-server-side-encryption-s3-kms-key-id';
 
 interface RemoteObject {
-  /** Without its parts and checksum. */
+  /** The object without its part sizes and checksum, which `layout` requests. */
   readonly object: OutgoingObject;
   readonly layout: () => Promise<VersionLayout>;
 }
@@ -50,7 +50,7 @@ export async function openRemote(
   const { headers, etag } = head;
   const size = head.sizeBytes ?? (etag === entry.etag ? entry.sizeBytes : knownSize(head));
   const metaUser = new Map(Object.entries(headers).map(([name, value]) => [name, String(value)]));
-  // Only listings name the default class.
+  // A HEAD response omits the storage class if it is the default one; a listing names it.
   metaUser.set('x-amz-storage-class', head.storageClass || entry.storageClass);
   metaUser.set('x-amz-tagging', await tagsOf(definition, remote, head, source.versionId));
   const { encryption } = describeMetadata(metaUser);
@@ -85,7 +85,10 @@ async function encryptionOfCopy(
   return ['minio', 'mts'].includes(await s3.identify(task.signal)) ? kind : undefined;
 }
 
-/** Not every service reports the number of tags, or supports them. A filter cannot do without them. */
+/**
+ * The object's tags. Some services do not support tags, so a refusal counts as no tags, unless the job filters by tags
+ * or the HEAD response has reported some.
+ */
 async function tagsOf(
   { keepsVersions, filter }: ReplicateDefinition,
   { s3, bucket }: RemoteBucket,

@@ -7,7 +7,7 @@ import { BatchError, type BatchTools } from './types.js';
 const CHECK_MS = 20_000;
 
 interface RemoteState {
-  /** Versioning is enabled. It is requested only for a job that keeps versions. */
+  /** Whether versioning is enabled. Always false for a job that copies only latest versions, which does not ask. */
   readonly isVersioned: boolean;
   readonly excludedPrefixes: readonly string[];
 }
@@ -39,7 +39,7 @@ export class RemoteBucket {
         excludedPrefixes: childrenOf(root, 'ExcludedPrefixes').map((entry) => textOf(entry, 'Prefix')),
       };
     } catch (error) {
-      // Credentials that may only read or write objects are denied the location.
+      // Credentials that may only read or write objects are denied GetBucketLocation, but suffice for the job.
       if (!this.definition.keepsVersions && isS3Error(error, 'AccessDenied'))
         return { isVersioned: false, excludedPrefixes: [] };
       const reason = signal.aborted ? `no response within ${CHECK_MS / 1000} s` : errorMessage(error);

@@ -33,7 +33,7 @@ interface Counts {
   readonly objectsFailed: number;
 }
 
-/** Some types of job have further members. */
+/** The counts that all types of job report. */
 export function countsOf(status: JobStatus): Counts {
   const { done, failed, counters, tasks } = status;
   const { deleteMarkers = 0, deleteMarkersFailed = 0 } = counters;

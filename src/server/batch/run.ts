@@ -43,7 +43,8 @@ export class Run<D extends Definition> {
     const listing = { bucket, prefixes, list: localLister(tools.store, bucket) };
     if (!isBySet) return walkListing(task, listing, visit);
     const { pools } = tools.deployment;
-    // A pool was added since the start, and keys may have moved there. Each task keeps the keys that hash to its set.
+    // A pool was added since the job started, and keys may have moved there. Each task therefore lists the whole
+    // bucket, and visits only the keys that hash to its own erasure set.
     if (pools.length > 1)
       return walkListing(task, listing, async (listed) => {
         const { poolIndex, setIndex } = task.set;

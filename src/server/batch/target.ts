@@ -76,7 +76,10 @@ export async function remoteTarget(remote: RemoteBucket, signal: AbortSignal): P
   };
 }
 
-/** Looks at the store, so that the job's starter needs permissions only for what the job changes. */
+/**
+ * A target on this server. It finds versions in the store directly, so that the user who started the job needs only
+ * write permissions for it.
+ */
 export function localTarget({ store, kms }: BatchTools, bucket: string, s3: S3): Target {
   return {
     s3,

@@ -1,4 +1,4 @@
-/** The events that one target rejected: a directory with one file per event, limited in number. */
+/** The events that one target rejected ("dead letters"): a directory with a limited number of files, one per event. */
 import { randomBytes } from 'node:crypto';
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { createDurable, createQueueDirectory, QueueHome } from './queue-home.js'
 import { reasonOf } from './receiver.js';
 
 const FILE_NAME = /^(\d{15}-[0-9a-f]{8})\.json$/;
-/** The limit of a store without a directory. */
+/** The most events that are kept if the store has no directory and uses memory instead. */
 const IN_MEMORY_MAX = 1000;
 const BATCH_SIZE = 64;
 
@@ -23,7 +23,7 @@ export interface DeadLetter {
 }
 
 export class DeadLetterStore {
-  /** Sorted, which is the order of rejection. */
+  /** The IDs in sorted order, which is the order in which the events were rejected. */
   #ids: string[] = [];
   readonly #inMemory = new Map<string, DeadLetter>();
   /** IDs that are being removed, so that concurrent requests do not replay an event twice. */

@@ -1,4 +1,4 @@
-/** Lists, replays and removes the dead letters of the targets of one node. */
+/** Lists, replays and removes dead letters, the events that a target has rejected, for the targets of one node. */
 import type { Delivery } from './delivery.js';
 import type { DeadLetter } from './dead-letter-store.js';
 import type { QueueRecord } from './event-queue.js';

@@ -14,11 +14,17 @@ const RETRY_CONCURRENCY = 12;
 const BACKOFF = { firstMs: 250, maxMs: 3000 };
 /** The interval between retry rounds while the target is online. */
 const RETRY_MS = 500;
-/** A probe that takes longer no longer holds back the next event: the receiver may hang on this event alone. */
+/**
+ * How long a probe (a single event sent after a connection failure) holds back the next event. The wait is limited
+ * because the receiver may hang on this one event and accept the others.
+ */
 const PROBE_MS = 1000;
 const REJECTIONS_MAX = 5;
 const AMBIGUOUS_REJECTIONS_MAX = 10;
-/** Also keeps a failing log target from feeding on the messages about its own failures. */
+/**
+ * The least time between log messages on one topic. Without it, a failing log target would queue a message about each
+ * of its own failures, without end.
+ */
 const LOG_INTERVAL_MS = 60_000;
 const REASON_LENGTH_MAX = 500;
 const CLOSE_MS_MAX = 1000;
@@ -33,7 +39,7 @@ export interface DeliveryState {
   readonly endpoint?: string;
   /** Events in the dead-letter store. */
   readonly deadLetters: number;
-  /** Delivered. This and the following counters start with the server. */
+  /** Events delivered. This and the following counters start at 0 when the server starts. */
   readonly sent: number;
   /** Dropped because the queue or the dead-letter store was full. */
   readonly refused: number;
@@ -73,7 +79,7 @@ export class Delivery<E extends QueueRecord> {
   /** Set while the latest probe holds back other events. */
   #probeTimer: NodeJS.Timeout | undefined;
   #attempts = 0;
-  /** The number of the latest attempt that succeeded. */
+  /** The value of `#attempts` for the latest attempt that succeeded. */
   #acceptedAt = 0;
   #fault: string | undefined = 'not connected yet';
   #cannotConnect = true;
@@ -109,7 +115,7 @@ export class Delivery<E extends QueueRecord> {
   /**
    * Resolves when the event is in the queue or was dropped. Never rejects: the request has already succeeded.
    *
-   * @param mayDefer spares the disk an event that an online target accepts promptly
+   * @param mayDefer delays writing the event to disk, so that no file is written if the target accepts it promptly
    */
   async publish(event: E, mayDefer = false): Promise<void> {
     if (await this.#enqueue(event, mayDefer && this.#fault === undefined)) return;
@@ -239,7 +245,8 @@ export class Delivery<E extends QueueRecord> {
       this.#isProbing = true;
       this.#mustPause = rejection?.isAmbiguous ?? true;
     }
-    // During an outage nothing is accepted between two failures of an event, so no ambiguous failure counts.
+    // An ambiguous failure, such as HTTP 500, counts against the event only if the target has accepted another event
+    // since this one last failed. Otherwise it counts as an outage.
     const acceptsOthers = objectQueue.failedAt !== undefined && this.#acceptedAt > objectQueue.failedAt;
     if (rejection === undefined || (rejection.isAmbiguous && !acceptsOthers)) {
       this.#setOffline(error);
@@ -276,7 +283,7 @@ export class Delivery<E extends QueueRecord> {
     this.#scheduleRetries();
   }
 
-  /** An offline target gets a few retries per round, however many events are parked. */
+  /** Schedules the next retry round. An offline target gets a few retries per round, however many events wait. */
   #scheduleRetries(): void {
     if (this.#retryTimer !== undefined || !this.#objectQueues.hasParked || this.#closing.signal.aborted) return;
     const round = (): void => {
@@ -298,7 +305,9 @@ export class Delivery<E extends QueueRecord> {
     return this.queue.remove(queued);
   }
 
-  /** Overload, of this server or of the target, only delays events. */
+  /**
+   * Marks the target offline, unless the error is an overload of this server or the target, which only delays events.
+   */
   #setOffline(error: unknown): void {
     const reason = reasonOf(error);
     if (this.#fault === reason || isOverload(error)) return;

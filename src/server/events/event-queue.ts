@@ -12,11 +12,11 @@ import { promisify } from 'node:util';
 import { isErrno, mapParallel, shortageOf, withLimit } from '../../shared/base/index.js';
 import { createQueueDirectory, QueueHome } from './queue-home.js';
 
-/** These use a third less CPU time than those of fs/promises. */
+/** The promisified callback functions use a third less CPU time than those of fs/promises. */
 const [readFile, writeFile, unlink] = [promisify(readText), promisify(writeText), promisify(unlinkFile)];
 
 const ENDING = '.event';
-/** Events that are also cached in memory, so a target that keeps up causes no disk reads. */
+/** How many events are also cached in memory, so that a target that keeps up causes no disk reads. */
 const AT_HAND_MAX = 1000;
 const READ_AT_ONCE = 64;
 const TRANSIENT_RETRY_MS = 250;
@@ -35,7 +35,7 @@ export interface QueueRecord {
 
 export interface QueuedEvent<E extends QueueRecord> {
   readonly name: string;
-  /** undefined: on disk only. */
+  /** The cached event; undefined if it is on disk only. */
   event: E | undefined;
   /**
    * Resolves with true when the file is written, and with false if the event is in memory only. Undefined while the
@@ -52,7 +52,7 @@ export class EventQueue<E extends QueueRecord> {
   #lastMs = 0;
   #isFailing = false;
   #isHung = false;
-  /** Includes events that were taken but not removed. */
+  /** The number of queued events, including those that were taken but not yet removed. */
   #kept = 0;
   /** The events whose write is deferred, oldest first, each with the value of `#ticks` when it was added. */
   readonly #deferred = new Map<QueuedEvent<E>, number>();
@@ -147,7 +147,7 @@ export class EventQueue<E extends QueueRecord> {
     return (queued.written = written);
   }
 
-  /** One hung disk must not stop the requests that publish events. The writes continue when it responds. */
+  /** Waits for a write, but not for a hung disk, which must not stop the requests that publish events. */
   #unlessHung(written: Promise<boolean>): Promise<void> {
     return new Promise((resolve) => {
       const timer = setTimeout(() => {
@@ -170,7 +170,7 @@ export class EventQueue<E extends QueueRecord> {
       this.#isFailing = false;
       return true;
     } catch (error) {
-      // Reported once: the report itself may be queued here, for a log target.
+      // Report only the first failure: if this queue belongs to a log target, each report would fail in it again.
       if (!this.#isFailing) this.onStoreFailure(error);
       this.#isFailing = true;
       return false;

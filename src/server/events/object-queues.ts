@@ -4,7 +4,7 @@
  */
 import type { EventQueue, QueuedEvent, QueueRecord } from './event-queue.js';
 
-/** Further events of a queue are kept on disk only. */
+/** How many events of one object are cached in memory. Further ones are kept on disk only. */
 const CACHED_MAX = 16;
 
 export interface ObjectQueue<E extends QueueRecord> {

@@ -13,7 +13,7 @@ const FILE_CALLS_MAX = 4;
 
 export class QueueHome {
   readonly #calls = new Slots(FILE_CALLS_MAX);
-  /** Where files can be, in the order in which they move. New files go into the last. */
+  /** The directories that can hold files, oldest first. New files go into the last one. */
   #roots: readonly string[];
   readonly #writes = new Set<Promise<unknown>>();
   #moving: Promise<unknown> = Promise.resolve();
@@ -92,7 +92,7 @@ export async function moveQueueFiles(from: string, to: string): Promise<void> {
       if (isCopied === true) await syncPath(join(target, name)).catch(ifMissing);
     }
     for (const directory of [target, to, dirname(to)]) await syncPath(directory);
-    // An event that was delivered meanwhile must not come back.
+    // If the source file is gone, its event was delivered during the move. Delete the copy, or it would be sent again.
     for (const name of names)
       if ((await unlink(join(source, name)).then(() => true, ifMissing)) !== true)
         await unlink(join(target, name)).catch(ifMissing);

@@ -16,7 +16,10 @@ export interface Receiver<E> {
 }
 
 interface RejectionOptions {
-  /** An outage can cause the same failure, as with HTTP 500. It counts only while the target accepts other events. */
+  /**
+   * True if an outage can cause the same failure, as with HTTP 500. Such a rejection counts against the event only
+   * while the target accepts other events.
+   */
   readonly isAmbiguous?: boolean;
   /** The connection is unusable afterwards. */
   readonly closesConnection?: boolean;

@@ -43,7 +43,7 @@ interface OpenTarget {
   /** The serialized settings, for detecting changes. */
   readonly stamp: string;
   readonly endpoint: string;
-  /** Without `queue_dir`, only the records that the target does not take are written: most requests write no file. */
+  /** True without `queue_dir`: a record is written to disk only if the target does not accept it promptly. */
   readonly mayDefer: boolean;
   readonly delivery: Promise<Delivery<QueueRecord>>;
   /** Set once its queue is loaded. */
@@ -52,7 +52,9 @@ interface OpenTarget {
 
 export class LogTargets {
   readonly #targets = new Map<string, OpenTarget>();
-  /** Resolves when removed targets are closed: a queue has one reader. */
+  /**
+   * Resolves when removed targets are closed. A new target waits for that, because a queue may have only one reader.
+   */
   #closed: Promise<unknown> = Promise.resolve();
   #count = 0;
 
@@ -152,7 +154,9 @@ interface OwnSettings {
   isOn(key: string): boolean;
 }
 
-/** A setting that this subsystem lacks reads as empty: related subsystems have more settings. */
+/**
+ * Reads a target's settings. The subsystems differ in their settings, and one that this subsystem lacks reads as empty.
+ */
 function ownSettings(name: Subsystem, target: string, settings: Settings): OwnSettings {
   const subsystem = subsystemNamed(name);
   const text = (key: string): string =>

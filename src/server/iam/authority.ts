@@ -67,7 +67,7 @@ export interface Requester {
   readonly userCreatedAt?: string | undefined;
 }
 
-/** Marks the root user's credentials while a built-in user has the same name. */
+/** A claim that marks the root user's credentials, to tell them from those of a built-in user with the same name. */
 const OF_ROOT = 'mtsRootUser';
 
 /** The cached contents of a session token. */
@@ -85,7 +85,7 @@ export class Authority {
     private readonly root: RootSettings,
     private readonly identities: Pick<Identities, 'directory' | 'ready' | 'look' | 'learn' | 'keep'>,
     private readonly clock: Pick<Clock, 'now'>,
-    /** Throws not-initialized until their settings have been read. */
+    /** The external identity sources. Throws not-initialized until their settings have been read. */
     readonly sources: () => Sources,
   ) {
     this.#owner = { ...plainRequester(root.accessKey, []), isRoot: true, isOwner: true };
@@ -194,7 +194,7 @@ export class Authority {
     return this.identities.directory().account(accessKey)?.parent;
   }
 
-  /** The root user has none, even if a built-in user has the same name. */
+  /** A user's SSH public keys. The root user has none, even if a built-in user has the same name. */
   sshKeysOf(user: string): readonly string[] {
     return user === this.root.accessKey ? [] : (this.identities.directory().users.get(user)?.sshKeys ?? []);
   }
@@ -204,7 +204,7 @@ export class Authority {
     return this.#loadedDirectory()?.revision ?? -1;
   }
 
-  /** True if the root user was given the name of a built-in user, whose credentials must not become root's. */
+  /** True if a built-in user has the root user's name. That user's credentials must not gain root permissions. */
   #hasNamesake(): boolean {
     return this.#loadedDirectory()?.users.has(this.root.accessKey) === true;
   }
@@ -227,7 +227,8 @@ export class Authority {
     if (isExplicitDenial(ofSession)) return ofSession;
     const ofUser = this.#evaluateUser(requester, options);
     if (isExplicitDenial(ofUser)) return ofUser;
-    // Not `open`: self-service calls take that as permission, and a restricted key could create an unrestricted one.
+    // Return `denied`, not `open` (no statement matches). Self-service calls treat `open` as allowed, so a restricted
+    // access key could otherwise create an unrestricted one.
     if (ofSession.decision !== 'allowed') return { ...ofSession, decision: 'denied', cause: 'session' };
     return requester.isRoot ? ofSession : ofUser;
   }
@@ -248,8 +249,8 @@ export class Authority {
   }
 
   /**
-   * The policies of a user who is not suspended, without a session policy.
-   * A role has only its own policies. Otherwise attached policies apply or, if none, those named in the claims.
+   * The policies of a user who is not suspended, without a session policy. An OpenID role has only its own policies.
+   * Otherwise the attached policies apply or, if there are none, those named in the claims.
    */
   policiesOf(who: Pick<Requester, 'user' | 'groups' | 'claims'>): readonly Policy[] {
     return this.identities.directory().policies(this.#policyNamesOf(who));
@@ -295,7 +296,8 @@ export class Authority {
       throw refusedToken('service accounts and temporary credentials cannot request temporary credentials');
     const secretKey = this.secretOf(user);
     const credentials = await this.#issue({ user }, options);
-    // Issuing takes no lock. A removal of the user that did not find these credentials is on the drives by now.
+    // The user may have been removed while these credentials were being written, and that removal could not revoke
+    // them. Read the user again to detect this.
     await this.identities.learn([pathOf.user(user)]);
     if (this.secretOf(user) !== secretKey) throw revoked(user);
     return credentials;
@@ -311,7 +313,7 @@ export class Authority {
     const directory = this.identities.directory();
     if (user === this.root.accessKey || directory.account(user) !== undefined)
       refuseExternalUser(`The name ${JSON.stringify(user)} of this identity belongs to a built-in account`);
-    // Credentials that omitted a lost policy would keep the permissions that it denied.
+    // Refuse if one of the user's policies is lost: credentials issued without it would escape its Deny statements.
     const lost = directory.lossAffecting(user, who.groups, who.policies ?? this.#policyNamesOf(who));
     if (lost !== undefined) throw new StorageError('outsider-denied', lostDocumentMessage(lost));
     const names = who.policies?.filter((name) => directory.policies([name]).length > 0);
@@ -370,7 +372,8 @@ export class Authority {
     const known = this.#sessions.get(account);
     if (known !== undefined) return known;
     const { sessionToken, secretKey } = account;
-    // An access key signs its own token. The root user or the shared key of the sites signs those of temporary ones.
+    // The token of an access key is signed with that key's own secret. The token of temporary credentials is signed
+    // with the root user's secret, or with the key that replicated sites share.
     const signers = [
       secretKey,
       this.root.secretKey,

@@ -44,7 +44,7 @@ export interface IamDocuments {
   settled?(): Promise<void>;
 }
 
-/** Permissions cannot be evaluated without these. */
+/** The prefixes of the documents without which no permissions can be evaluated. */
 const RIGHTS = ['policies/', 'groups/', 'policydb/groups/'];
 /** An account is loaded after its dependencies: its policies and its parent user. */
 const ACCOUNTS = ['policydb/users/', 'policydb/sts-users/', 'users/', 'service-accounts/', 'sts/'];
@@ -53,17 +53,20 @@ const READ_AT_ONCE = 32;
 const RETRY_MS = 1000;
 /** How long a request waits for identities that are still being read. */
 const READY_MS = 10_000;
-/** How long an administrator waits for all of them. */
+/** How long an admin call waits for all identities to be read. */
 const WHOLE_MS = 60_000;
 /** Limits concurrent lookups, so that guessing access keys does not cause a drive read for every guess. */
 const LOOKS_MAX = 16;
-/** A placeholder. It matches no listed tag, so the next refresh reads the document or detects its deletion. */
+/**
+ * The tag of a document that was loaded without a listing. It matches no listed tag, so the next refresh reads the
+ * document or detects its deletion.
+ */
 const UNLISTED = 'unlisted';
 
 export class Identities {
   readonly #directory = new Directory();
   readonly #closing = new AbortController();
-  /** By path: reads of one document are serialized, so that the latest one wins. */
+  /** The read in progress for each path. Reads of one document are serialized, so that the latest one wins. */
   readonly #readings = new Map<string, Promise<boolean>>();
   readonly #tags = new Map<string, string>();
   #hasRights = false;
@@ -121,7 +124,7 @@ export class Identities {
    * or loading may not have reached it yet.
    */
   async look(accessKey: string): Promise<boolean> {
-    // Such a path segment would lead to another document.
+    // An access key with such a segment would resolve to the path of another document.
     if (accessKey.split('/').some((part) => part === '' || part === '.' || part === '..')) return false;
     if (this.#looks >= LOOKS_MAX && this.#isComplete) return false;
     this.#looks++;
@@ -130,7 +133,8 @@ export class Identities {
       const stored = await Promise.all(paths.map((path) => this.documents.read(path)));
       const found = stored.map((bytes) => bytes && parseDocumentOrTombstone(bytes)).filter((one) => one !== undefined);
       if (found.length === 0) return false;
-      // The account comes last: once it is in the directory, concurrent requests are decided, with or without its Deny.
+      // Load the policy attachments and the parent user before the account. Concurrent requests are authorized as soon
+      // as the account is in the directory, and would otherwise miss a Deny.
       for (const user of new Set(found.map((document) => accountOf(document, accessKey)?.parent || accessKey))) {
         await Promise.all(
           [pathOf.attachedToUser(user), pathOf.attachedToOutsider(user)].map((path) => this.#learn(path)),
@@ -143,7 +147,7 @@ export class Identities {
     }
   }
 
-  /** True only once all accounts are read. */
+  /** True if the account certainly does not exist, which is known only once all accounts are read. */
   lacks(accessKey: string): boolean {
     return this.#isComplete && this.#directory.account(accessKey) === undefined;
   }
@@ -214,7 +218,8 @@ export class Identities {
   async refresh(only?: readonly string[]): Promise<readonly string[]> {
     await this.whole();
     const folders = only ?? [...RIGHTS, ...ACCOUNTS];
-    // A partial refresh can precede each removal of a user, so it checks only the documents that this process knows.
+    // Only a full refresh scans the drives for losses. A partial one can run before every removal of a user, so it
+    // checks only the documents that this process knows.
     if (only === undefined) await this.documents.losses?.scan(canDeny);
     const listed = new Map<string, string>();
     const gone = new Set([...this.#tags.keys()].filter((path) => folders.some((folder) => path.startsWith(folder))));
@@ -276,7 +281,8 @@ export class Identities {
     const reading = before
       .catch(() => false)
       .then(async () => {
-        // A missing document may be lost if it was there before, or if no listing has shown its absence yet.
+        // A missing document may be lost, rather than absent, if it existed before or the first listing is not
+        // complete.
         const isSuspect = tag === '' || this.#tags.has(path) || !this.#isComplete;
         const { bytes, loss } = await readOrLoss(this.documents, path, isSuspect);
         const isUsable = this.#directory.learn(path, bytes === undefined ? undefined : parseDocumentOrTombstone(bytes));
@@ -297,7 +303,10 @@ export class Identities {
     return reading;
   }
 
-  /** A listed tag is kept, so that the next refresh also reports the change to the request workers. */
+  /**
+   * Tracks a document that was read without a listing. A tag from an earlier listing is kept, so that the next refresh
+   * still detects the change and reports it to the request workers.
+   */
   #trackUnlisted(path: string, exists: boolean): void {
     if ((this.#tags.get(path) ?? UNLISTED) !== UNLISTED) return;
     if (exists) this.#tags.set(path, UNLISTED);

@@ -8,7 +8,7 @@ export interface IamLosses {
   scan(matters: (path: string, isProbablyDeleted: boolean) => boolean): Promise<void>;
   /** Also lists the documents that are recorded as lost or on which the drives disagree, with an empty tag. */
   list(folder: string, isRefresh: boolean): Promise<readonly { readonly path: string; readonly tag: string }[]>;
-  /** For a document that is missing or unreadable. */
+  /** Whether a document that is missing or unreadable was lost or deleted. */
   of(path: string): Promise<DocumentLoss | undefined>;
   /** True if the latest read found the document, but the server lacks the key that decrypts it. */
   isUndecryptable(path: string): boolean;
@@ -19,16 +19,20 @@ interface Source {
   read(path: string): Promise<Uint8Array | undefined>;
 }
 
-/** Without one of these documents, its users could have more permissions than with it. */
+/** True for policies, attachments and groups. Losing one could remove a Deny, and so give users more permissions. */
 export const isRestricting = (path: string): boolean => /^(?:policies|policydb|groups)\//.test(path);
 
-/** A probable deletion denies only if the document is still in use, which the drives cannot show for an attachment. */
+/**
+ * True if the loss of this document can be a reason to deny requests. A document that was probably deleted denies only
+ * while another document refers to it, and no document refers to an attachment.
+ */
 export const canDeny = (path: string, isProbablyDeleted: boolean): boolean =>
   isRestricting(path) && !(isProbablyDeleted && path.startsWith('policydb/'));
 
 /**
- * A lost policy or attachment does not fail the read, so that it affects only its own users. An attachment does
- * not prove that its policy is lost, because deletions, imports and site replication can leave it without one.
+ * Reads a document, or reports its loss. A lost policy or attachment does not throw, so that it affects only its own
+ * users. A missing policy is not lost just because an attachment names it: deletions, imports and site replication can
+ * leave such attachments behind.
  *
  * @param isSuspect the document may be lost if it is missing
  */
@@ -43,7 +47,7 @@ export async function readOrLoss(
     bytes = await source.read(path);
   } catch (error) {
     const loss = isStorageError(error, 'read-quorum') ? await losses?.of(path) : undefined;
-    // A process that has a group cached still knows its members, so it keeps that.
+    // A lost group throws instead, so that a process that has the group cached keeps its members.
     if (loss === 'settled' || ((loss === 'lost' || loss === 'ambiguous') && !path.startsWith('groups/')))
       return { loss };
     throw error;

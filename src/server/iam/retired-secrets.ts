@@ -18,7 +18,7 @@ import type { IamDocuments } from './identities.js';
 
 const READ_AT_ONCE = 8;
 
-/** More digests at once would take the threads of libuv's pool that the drives need. */
+/** Limits concurrent digests, which would otherwise occupy the threads of libuv's pool that the drives need. */
 const digesting = new Slots(2);
 
 export const retiredAccountSchema: StoredSchema<RetiredAccount> = (v) =>
@@ -36,7 +36,9 @@ const pathOf = (name: string): string => `mts/retired-secrets/${hash('sha256', n
 const newSalt = (): string => randomBytes(16).toString('base64url');
 
 export class RetiredSecrets {
-  /** By path. One change can retire many secret keys at once, and two edits of a document would lose a record. */
+  /**
+   * Serializes the edits of each document. One change can retire many secret keys, and concurrent edits would lose one.
+   */
   readonly #editing = new Map<string, Slots>();
 
   constructor(private readonly documents: Documents) {}
@@ -72,7 +74,7 @@ export class RetiredSecrets {
       const before = await documents.read(path).then(secretIn, () => cached(name));
       if (before === undefined || before === secretIn(bytes)) return;
       await this.add(name, before, lock).catch((error: unknown) => {
-        // A revocation matters more than its record, and must work on full drives too.
+        // Continue without the record: replacing or removing a secret key must work on full drives too.
         if (!isStorageError(error, 'state-unreadable', 'drive-full', 'storage-full')) throw error;
         log.error(`the old secret key of ${name} cannot be recorded; delete it from every provisioning file`, {
           reason: errorMessage(error),
@@ -86,7 +88,7 @@ export class RetiredSecrets {
     };
   }
 
-  /** The lock is that of all identities. */
+  /** Records a former secret key of an account. The caller holds `lock`, the lock of all identities. */
   async add(name: string, secret: string, lock: Guard): Promise<void> {
     const path = pathOf(name);
     await getOrInsert(this.#editing, path, () => new Slots(1)).run(() => this.#addTo(path, name, secret, lock));

@@ -1,4 +1,7 @@
-/** What the steps of an alignment share. */
+/**
+ * The state that the steps of an alignment share. An alignment changes a site that is about to join a site replication,
+ * so that its data cannot delete or overwrite that of the sites that are already members.
+ */
 import type { Joiner, JoinPlan, Sides } from '../../shared/client/index.js';
 import type { SiteContext } from '../sites/index.js';
 import type { Guard } from '../../engine/cluster/index.js';
@@ -9,7 +12,7 @@ export interface Alignment {
   readonly joiner: Joiner;
   readonly members: Sides['members'];
   readonly replicatesExpiry: boolean;
-  /** A dry run makes the same decisions, and only notes them. */
+  /** A dry run makes the same decisions, but only records them in the plan. */
   readonly isDryRun: boolean;
   readonly lock: Guard;
   readonly plan: JoinPlan;

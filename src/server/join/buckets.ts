@@ -7,10 +7,10 @@ import { loadJoinParts, SiteError, type Setting, type SiteContext } from '../sit
 import type { Alignment } from './alignment.js';
 import { alignVersions } from './versions.js';
 
-/** If the join fails, lifecycle expiration continues after this time. */
+/** Lifecycle expiration is paused during a join. If the join fails, it resumes after this time. */
 const EXPIRY_PAUSE_MS = 24 * 3_600_000;
 
-/** For each bucket, the time from which a deletion applies to it. */
+/** For each bucket, the time since which it exists. A deletion of its name before that time does not apply to it. */
 export async function liveTimes({ store }: SiteContext): Promise<Record<string, number>> {
   const times = new Map<string, number>();
   for (const { name } of await store.listBuckets()) {
@@ -20,7 +20,7 @@ export async function liveTimes({ store }: SiteContext): Promise<Record<string, 
   return Object.fromEntries(times);
 }
 
-/** Gives the buckets that the members lack. */
+/** Aligns every bucket of this site, and returns the names of those that the members lack. */
 export async function alignBuckets(alignment: Alignment): Promise<string[]> {
   const { context, members, isDryRun, signal } = alignment;
   const { changeSiteState } = await loadJoinParts();
@@ -37,7 +37,8 @@ export async function alignBuckets(alignment: Alignment): Promise<string[]> {
       );
     const nowMs = context.clock.now();
     const theirs = live.map((times) => times.get(name) ?? 0);
-    // No earlier deletion of a bucket with this name applies to it any more. A later one on a member must apply here too.
+    // Set `liveMs` so that an earlier deletion of a bucket with this name cannot delete this bucket, while a later
+    // deletion on a member applies here too.
     if (!isDryRun)
       await changeSiteState(context, name, ({ liveMs }) => ({
         ...(originMs !== undefined && { originMs: Math.max(originMs, 1) }),
@@ -49,7 +50,9 @@ export async function alignBuckets(alignment: Alignment): Promise<string[]> {
   return (await context.store.listBuckets()).flatMap(({ name }) => (created[0]?.has(name) === true ? [] : name));
 }
 
-/** A setting that differs is removed. The site copies that of the primary after the join. */
+/**
+ * Aligns a bucket that the members have too. A setting that differs from theirs is removed, and copied after the join.
+ */
 async function alignSharedBucket(alignment: Alignment, bucket: string, originMs: number): Promise<void> {
   const {
     context,
@@ -68,7 +71,8 @@ async function alignSharedBucket(alignment: Alignment, bucket: string, originMs:
     if (canonicalSetting(setting, own) === canonicalSetting(setting, theirs)) continue;
     if (type === 'lc-config' && !alignment.replicatesExpiry) {
       if (canonicalSetting(setting, own) === '') continue;
-      // A rule from after the site lost its replication rules may have served to empty it.
+      // A returning site's lifecycle rule is not kept if it is newer than the site's last change of replication rules:
+      // it may have been added to empty the site after its removal.
       const { updatedMs } = settings;
       if (!joiner.isReturning || (updatedMs.get(document) ?? 0) <= (updatedMs.get('ReplicationConfigXML') ?? 0)) {
         plan.note(joiner.name, 'expiryKept', bucket);
@@ -112,7 +116,10 @@ async function readSetting(s3: S3, bucket: string, { type, resource }: Setting):
   }
 }
 
-/** The members may have deleted it, so a returning site brings it only for its new versions, and without its grants. */
+/**
+ * Aligns a bucket that only this site has. The members may have deleted it while a returning site was away, so such a
+ * site keeps the bucket only if it holds new versions, and drops the Allow statements of its policy.
+ */
 async function alignOwnBucket(alignment: Alignment, bucket: string): Promise<void> {
   const {
     context: { store },

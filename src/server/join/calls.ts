@@ -15,7 +15,7 @@ export interface AddOptions extends JoinOptions {
   /** Lets sites join that already have buckets. */
   readonly isForced: boolean;
   readonly allowsRemovals: boolean;
-  /** Those of the plan that was confirmed. */
+  /** The limits of the plan that the operator confirmed. */
   readonly limits: string | undefined;
 }
 
@@ -82,7 +82,7 @@ export async function* alignSite(
     const joiner = { ...self, isReturning: options.isReturning };
     const alignment: Alignment = { ...options, context, joiner, members: [member, ...others], plan, lock };
     const buckets = await alignBuckets(alignment);
-    // They come last, so that a revocation on the members during a long comparison is not missed.
+    // Identities are aligned last, so that a revocation on the members during the long bucket comparison is not missed.
     const identities = await alignIdentities(alignment);
     if (options.isDryRun) return { changes: plan.changes };
     await forgetDeletions(context, lock);
@@ -97,7 +97,10 @@ export async function* alignSite(
   }));
 }
 
-/** MinIO and earlier releases of mts align no site. They can add a former member that brings nothing along. */
+/**
+ * Admits this site when the `add` call comes from MinIO or an earlier release of mts, which do not align a joining
+ * site. A former member is admitted only if it has no buckets, and its identities are removed.
+ */
 export async function admitUnaligned(
   context: SiteContext,
   who: Requester,
@@ -117,7 +120,7 @@ export async function admitUnaligned(
   await forgetDeletions(context, lock);
 }
 
-/** Without these records, nothing that was deleted here can be deleted on the members. */
+/** Clears this site's records of deletions, which would otherwise be replicated to the members after the join. */
 async function forgetDeletions({ outbox, deletions }: SiteContext, lock: Guard): Promise<void> {
   await deletions.clear();
   await outbox.clearTombstones(lock);

@@ -1,11 +1,11 @@
-/** Leaves a joining site with only such identities as the members have too, or will get from it. */
+/** Removes the identities of a joining site, except those that the members have too or will receive from it. */
 import { loadJoin, type SiteHistory } from '../../shared/client/index.js';
 import { pathOf, SITE_ACCESS_KEY } from '../iam/index.js';
 import { loadJoinParts, SiteError, type SiteContext } from '../sites/index.js';
 import type { Alignment } from './alignment.js';
 import { liveTimes } from './buckets.js';
 
-/** By path, as `KIND NAME`. */
+/** The label `KIND NAME` of each identity, by the path of its document. */
 async function labelsOf({ changes }: SiteContext): Promise<Map<string, string>> {
   const { labelOf, sharedIdentities, subjectAt } = await loadJoinParts();
   const paths = [...sharedIdentities(await changes.latest(), changes.root).keys()];
@@ -21,7 +21,7 @@ export async function siteHistory(context: SiteContext): Promise<SiteHistory> {
   return { peers: Object.fromEntries(peers), changedMs, removedMs: {}, liveMs: await liveTimes(context) };
 }
 
-/** Gives the paths of the identities that the members lack. The site copies all others after the join. */
+/** Returns the paths of the remaining identities that the members lack. The site copies all others after the join. */
 export async function alignIdentities({ context, joiner, members, isDryRun }: Alignment): Promise<string[]> {
   const { JoinPlan, planIdentities } = await loadJoin();
   const { kept, common } = await planIdentities(members, joiner, new JoinPlan());
@@ -36,7 +36,10 @@ export async function alignIdentities({ context, joiner, members, isDryRun }: Al
   return [...(await labelsOf(context))].flatMap(([path, label]) => (common.has(label) ? [] : path));
 }
 
-/** Temporary credentials go too, because their users may be replaced. Whatever depends on an identity goes before it. */
+/**
+ * Removes the identities that are not in `kept`, each after the documents that depend on it. All temporary credentials
+ * are removed too, because their users may be replaced.
+ */
 export async function removeIdentities(context: SiteContext, kept: ReadonlySet<string>): Promise<void> {
   const { changes } = context;
   const removed = [...(await labelsOf(context))].flatMap(([path, label]) => (kept.has(label) ? [] : path));

@@ -16,7 +16,10 @@ import { isS3Error, parseResponse, readText, textOf, type XmlElement } from '../
 import type { ObjectVersion } from '../../shared/format/index.js';
 import type { Alignment } from './alignment.js';
 
-/** The members' tags replace those here. A lock that is dated like its version can no longer weaken theirs. */
+/**
+ * Replaces the version's tags with the members' tags. Its retention and legal hold, unless they are stronger than the
+ * members', are backdated to the version's own time, so that replication cannot weaken the members' lock.
+ */
 export async function alignProperties(
   alignment: Alignment,
   { bucket, key }: { readonly bucket: string; readonly key: string },
@@ -24,7 +27,7 @@ export async function alignProperties(
 ): Promise<void> {
   const { context, joiner, members, isDryRun, plan } = alignment;
   const isDated = REPLICATED_PROPERTIES.some((property) => wasChanged(version, property));
-  // Only a version with a replication status records its changes.
+  // A version with a replication status records when it is changed, so this one is unchanged.
   if (!isDated && replicationStatus(version) !== undefined) return;
   const tags = await members[0].s3.tagsOf(bucket, key, version.versionId);
   const differs = !isDeepStrictEqual({ ...tags }, Object.fromEntries(new URLSearchParams(tagsOf(version))));
@@ -43,7 +46,7 @@ export async function alignProperties(
   });
 }
 
-/** The locks here that protect more than the members' in every respect. Dropping them would bypass object lock. */
+/** The retention and legal hold here that protect more than the members'. Dropping them would bypass Object Lock. */
 async function strongerLocks(
   { context, members, signal }: Alignment,
   bucket: string,
@@ -52,7 +55,7 @@ async function strongerLocks(
 ): Promise<ReplicatedProperty[]> {
   const own = lockOf(metaUser);
   if (!isLocked(own, { nowMs: context.clock.now() })) return [];
-  // A HEAD would need the key of an SSE-C object.
+  // Read the lock with its own requests, because a HEAD would need the key of an SSE-C object.
   const read = async (resource: string): Promise<XmlElement | undefined> => {
     try {
       const query = { [resource]: '', versionId };

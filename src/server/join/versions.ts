@@ -1,4 +1,6 @@
-/** Leaves a joining site with only such versions as can be added to the members' without deleting or hiding one. */
+/**
+ * Removes those versions of a joining site that would delete or hide a version of the members if they were replicated.
+ */
 import { clientEtag, clientSize } from '../../engine/content/index.js';
 import type { VersionInfo } from '../../engine/store/index.js';
 import { mapInOrder, mergeByKey } from '../../shared/base/index.js';
@@ -35,7 +37,7 @@ const REASONS = {
   hidden: 'it was written and deleted here before a join, and would have overwritten an object of the members',
 };
 
-/** True if a version stays. @param member undefined if the members lack the bucket */
+/** True if this site keeps any version in the bucket. @param member undefined if the members lack the bucket */
 export async function alignVersions(
   alignment: Alignment,
   bucket: string,
@@ -81,7 +83,10 @@ function needsLookup(alignment: Alignment, { own, theirs }: ComparedKey): boolea
     .some((one) => one.kind !== 'object' || one.versionId === NULL_VERSION_ID || wasShared(alignment, one));
 }
 
-/** Adds the unlisted versions of this site that a member has, and the current one of an unlisted key. */
+/**
+ * The members' versions of a key, including those that the listing missed. Asks each member for this site's version IDs
+ * and, if none is found, for the key's current version.
+ */
 async function lookUp(alignment: Alignment, compared: ComparedKey): Promise<ListedVersion[]> {
   const found = new Map(compared.theirs.map((one) => [one.versionId, one]));
   for (const version of [...compared.own, undefined])
@@ -122,7 +127,7 @@ function wasShared({ joiner, members }: Alignment, version: Version): boolean {
   return joiner.isReturning && (wasSent || isReplica(version));
 }
 
-/** Two sites can give different null versions the same time, and replication would then exchange them. */
+/** True if two null versions have the same time but other content. Replication would swap them between the sites. */
 async function hasOtherContent(
   alignment: Alignment,
   { bucket, key }: ComparedKey,
@@ -135,7 +140,7 @@ async function hasOtherContent(
   return copy.size > 0 && copy.etag !== (await clientEtag(own, { bucket, key }, { kms: alignment.context.kms }));
 }
 
-/** True if a version stays. */
+/** True if this site keeps any version of the key. */
 async function alignKey(alignment: Alignment, compared: ComparedKey): Promise<boolean> {
   const {
     context: { store, clock },
@@ -170,7 +175,8 @@ async function alignKey(alignment: Alignment, compared: ComparedKey): Promise<bo
   const isUncovered = theirs.length > 0 && latest?.kind === 'delete-marker' && !isCommon(latest);
   const common = new Set<string>();
   let added: Version | undefined;
-  // The oldest goes first, so that a retry after an interruption still finds the marker above a hidden version.
+  // Remove the oldest version first, so that a retry after an interruption still finds the delete marker that hides a
+  // version.
   for (const version of own.toReversed()) {
     const isReplaced = listed.has(version.versionId);
     if (isCommon(version)) {
@@ -200,7 +206,7 @@ async function alignKey(alignment: Alignment, compared: ComparedKey): Promise<bo
       added = version;
     }
   }
-  // A deletion that was pending when this site left would be sent now.
+  // Drop the deletions that were still waiting for replication when this site left. They would be sent after the join.
   for (const { versionId, metaSys } of isDryRun ? [] : compared.own)
     if (isPurged(metaSys))
       await store.records.update(bucket, key, versionId, (current) =>

@@ -70,7 +70,9 @@ export class ReplicationConfiguration {
     return added.arn;
   }
 
-  /** The target is contacted only if its address or credentials change, so the others can be changed in an outage. */
+  /**
+   * The target is contacted only if its address or credentials change, so its other settings can change in an outage.
+   */
   async updateTarget(bucket: string, arn: string, change: Partial<NewTarget>): Promise<void> {
     const current = findTarget(bucket, (await this.read(bucket)).targets, arn);
     const isMoved = change.credentials !== undefined || change.endpoint !== undefined || change.path !== undefined;

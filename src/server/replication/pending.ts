@@ -1,4 +1,4 @@
-/** What a target lacks, read from the records of versions. */
+/** Finds the versions that a replication target lacks, from the replication status in each version's metadata. */
 import { pendingSinceMs, statusOf, type BucketSettings } from '../../shared/bucket/index.js';
 import { decodeVersion, isHidden, isPurged, type Version, type XlVersionEntry } from '../../shared/format/index.js';
 import type { Store } from '../../engine/store/index.js';
@@ -10,7 +10,9 @@ export interface PendingVersion {
   readonly sinceMs: number;
 }
 
-/** Oldest first. Records that the target has are recognized without decoding them. */
+/**
+ * The versions that the target `arn` lacks, oldest first. A text search skips replicated ones without decoding them.
+ */
 export function pendingVersions(
   settings: BucketSettings,
   { key, versions }: { readonly key: string; readonly versions: readonly XlVersionEntry[] },
@@ -22,7 +24,7 @@ export function pendingVersions(
     const { buffer, byteOffset, byteLength } = entry.record;
     if (entry.header.isFreeVersion) continue;
     const record = Buffer.from(buffer, byteOffset, byteLength);
-    // User metadata can contain the same text.
+    // User metadata can contain the text of `completed` too, so the other two statuses must be absent.
     if (record.includes(completed) && !record.includes(pending) && !record.includes(failed) && !isHidden(entry))
       continue;
     const version = decodeVersion(entry);

@@ -14,11 +14,11 @@ import type { Kms } from '../../engine/content/index.js';
 import type { TargetClients } from './target-clients.js';
 import { readTargets, type RemoteTarget } from './targets.js';
 
-/** For the headers of a response. */
+/** How long to wait for the headers of a target's response. */
 const RESPONSE_MS = 3000;
 /** A target that did not respond is not asked for this long, so that missing keys stay cheap in an outage. */
 const SKIP_MS = 5000;
-/** They show that the target has the object. */
+/** The statuses of a failed condition or range, which show that the target has the object. */
 const CONDITION_STATUSES = [304, 412, 416];
 
 /** A response, the status of a refusal, or undefined for a target that is offline. */
@@ -38,7 +38,7 @@ export interface ProxiedRequest {
   readonly query: Readonly<Record<string, string | undefined>>;
   readonly headers: Readonly<Record<string, string | undefined>>;
   readonly body?: Uint8Array | undefined;
-  /** Only the bucket policy has authorized it. */
+  /** True if only the bucket policy has authorized the request. */
   readonly isAnonymous?: boolean;
 }
 
@@ -47,11 +47,11 @@ export interface ProxyOptions {
   readonly kms: Kms | undefined;
   readonly clock: Clock;
   readonly onProxied: (bucket: string, operation: string, isFailed: boolean) => void;
-  /** False while this site may not send to that one, as after its removal. Never rejects. */
+  /** False while this site may not send to the given site, as after a removal from the replication. Never rejects. */
   readonly mayAskSite: (deploymentId: string) => Promise<boolean>;
 }
 
-/** A version on a target. Nothing is known of one that a site may have, but that it could not show. */
+/** A version on a target. Both fields are absent if the target may have the version but could not describe it. */
 export interface TargetCopy {
   readonly versionId?: string | undefined;
   readonly modifiedMs?: number;
@@ -125,7 +125,10 @@ export class TargetProxy {
     return responses.every((response) => response === 404);
   }
 
-  /** A site with another policy may have revoked the access, or recreated the bucket, without this one knowing yet. */
+  /**
+   * An anonymous request is passed to a peer site only if that site has the same bucket policy. Otherwise the peer may
+   * have revoked the access, or recreated the bucket, without this site knowing yet.
+   */
   async #mayServe(settings: BucketSettings, target: RemoteTarget, request: ProxiedRequest): Promise<boolean> {
     if (request.isAnonymous !== true || !siteArns(settings).includes(target.arn)) return true;
     const policyRead = {
@@ -159,7 +162,10 @@ export class TargetProxy {
     );
   }
 
-  /** MinIO would also serve a removed site or a copy of one. */
+  /**
+   * Whether the target may be asked now. This side must check, because a MinIO peer would also answer a site that was
+   * removed from the replication, or a copy of a site.
+   */
   async #mayAsk(settings: BucketSettings, { arn, endpoint }: RemoteTarget): Promise<boolean> {
     const { clock, mayAskSite } = this.options;
     if (clock.monotonicMs() < (this.#skipUntilMs.get(endpoint) ?? 0)) return false;
@@ -201,7 +207,7 @@ export class TargetProxy {
     } catch (error) {
       if (isOverload(error)) return 'overloaded';
       if (isS3Error(error) && error.status < 500) return error.status;
-      // The target may be unable to serve only this object.
+      // The target may be unable to serve only this object, so it is skipped only if a health check fails too.
       const { checkVersioning } = await import('./target-checks.js');
       await clients
         .of(target)

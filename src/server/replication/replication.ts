@@ -24,11 +24,11 @@ export interface ReplicationOptions
   readonly deploymentId: string;
   readonly instanceId: string;
   readonly authorities: readonly string[];
-  /** Frees the place of a request while it waits for a target, whose requests may need that place. */
+  /** Frees a request's concurrency slot while it waits for a target, because the target's own requests may need it. */
   readonly withoutPlace?: (wait: Promise<unknown>) => Promise<void>;
 }
 
-/** A version of which some target lacks something. */
+/** A version that at least one target lacks, or whose later changes it lacks. */
 export interface PendingVersion {
   readonly key: string;
   readonly version: Version;
@@ -46,9 +46,12 @@ export interface PendingFilter {
 /** What site replication adds to the replication of a bucket. */
 export interface SiteHooks {
   recorded(change: RecordedChange): void;
-  /** Throws while this site may not send to that one. A new change need not wait for that site's deletions. */
+  /**
+   * Throws while this site may not send to the peer site `deploymentId`, for example until it has received that site's
+   * deletions. A change that this process accepted (`isNew`) need not wait for them.
+   */
   requireCurrent(deploymentId: string, isNew: boolean, hasOldTags: boolean): Promise<void>;
-  /** Whether a client's request may be proxied to that site. Never rejects. */
+  /** Whether a client's request may be proxied to the peer site. Never rejects. */
   mayAsk(deploymentId: string): Promise<boolean>;
 }
 
@@ -137,7 +140,7 @@ export class Replication {
     await this.recorded({ bucket, key, targets });
   }
 
-  /** Whether a running node of this deployment has this name as a sender; undefined if one did not respond. */
+  /** Whether a running node of this deployment has this `sender` name; undefined if a node did not respond. */
   async hasSender(sender: string): Promise<boolean | undefined> {
     if (sender === this.sender) return true;
     const names = await Promise.all(
@@ -155,7 +158,7 @@ export class Replication {
     if (isFailed) counts.failed++;
   }
 
-  /** For settings that were stored without `configuration`, and for a bucket that was removed. Never rejects. */
+  /** Applies settings that were stored without `configuration`, or the removal of a bucket. Never rejects. */
   configured(bucket: string): Promise<void> {
     return this.#senders.configured(bucket);
   }
@@ -235,7 +238,7 @@ export class Replication {
       const all = await readTargets(bucket, await store.bucketSettings(bucket), kms);
       return all.some(({ arn, replicationSync }) => replicationSync === true && targets.some((one) => one.arn === arn));
     } catch {
-      // The sender has the same problem, and reports it.
+      // The bucket's sender will also fail to read the targets, and reports the error.
       return false;
     }
   }

@@ -34,7 +34,7 @@ const OFFLINE_PAUSE_MS = 1000;
 
 export interface ResyncOptions {
   readonly store: Pick<Store, 'jobs' | 'bucketSettings' | 'listBuckets'>;
-  /** Without keys, because MinIO reads the status as it is. */
+  /** Stores documents unencrypted, because MinIO reads `resync.bin` without decrypting it. */
   readonly documents: Documents;
   readonly clock: Clock;
   readonly random: Random;
@@ -60,7 +60,7 @@ interface Params {
   readonly arn: string;
   readonly id: string;
   readonly beforeMs: number;
-  /** No age was given, so later versions count too: a faster clock may have dated them ahead. */
+  /** True if no age was given. Versions after `beforeMs` are then included too: a fast clock may have dated them. */
   readonly isWhole?: boolean | undefined;
 }
 
@@ -75,7 +75,7 @@ const STATES = {
 export class Resync {
   constructor(private readonly options: ResyncOptions) {
     const kind: JobKind<Params> = {
-      // A key that moves to another pool could escape the walk.
+      // A key that moves to another pool during the resync could be missed.
       waitsFor: ['decommission', 'rebalance'],
       restartsOnResume: true,
       paramsSchema: (v) =>
@@ -218,7 +218,7 @@ export class Resync {
     const beforeMs = params.isWhole === true ? undefined : params.beforeMs;
     for (let failures = 0; ; await pause(OFFLINE_PAUSE_MS, signal)) {
       const result = await this.sendKey({ bucket, arn, beforeMs }, key, signal);
-      // The first failures of an outage come before the target is known to be offline.
+      // Retry a few times: the first failures of an outage come before the target is known to be offline.
       if (result !== undefined && (!result.failure || result.failure.isRejection || ++failures > 3)) return result;
       if (!replicationRules(await store.bucketSettings(bucket)).some((rule) => rule.isEnabled && rule.arn === arn))
         throw new Error(`no enabled rule of the bucket ${bucket} replicates to ${arn} any more`);
@@ -249,7 +249,7 @@ export class Resync {
 
 const isActive = ({ state }: ResyncRecord): boolean => state === 'Ongoing' || state === 'Pending';
 
-/** One job for each target. */
+/** The same bucket and target always give the same ID, so that each target has at most one resync job. */
 function jobId({ bucket, arn }: Pick<Params, 'bucket' | 'arn'>): string {
   return `resync-${createHash('sha256').update(`${bucket}/${arn}`).digest('hex').slice(0, 12)}`;
 }
@@ -267,7 +267,7 @@ function withProgress(record: ResyncRecord, { state, done, failed, updatedMs, ta
   };
 }
 
-/** A transfer may take long, and continues without the job. Throws aborted. */
+/** Stops waiting when the job is canceled; the transfer, which may take long, continues. Throws aborted. */
 function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const stop = (): void => reject(new StorageError('aborted', 'The resync was stopped'));

@@ -1,11 +1,14 @@
-/** The scanner's part: it finds changes that no sender was notified of, and removes tombstones that no target waits for. */
+/**
+ * The scanner's part in replication. It finds changes that no sender was notified of, and removes the records of
+ * deleted versions (tombstones) once every target has received the deletion.
+ */
 import { awaitsDeletion, replicationRules } from '../../shared/bucket/index.js';
 import { decodeVersion, isHidden, isPurged } from '../../shared/format/index.js';
 import type { ScanHook, Store } from '../../engine/store/index.js';
 import { pendingVersions, totalOf } from './pending.js';
 import type { Senders } from './senders.js';
 
-/** Younger changes are most likely being sent. */
+/** The scanner leaves younger changes alone, because they are most likely being sent. */
 const AGE_MIN_MS = 60_000;
 
 export function replicationScanHook(store: Pick<Store, 'records' | 'bucketSettings'>, senders: Senders): ScanHook {

@@ -18,12 +18,12 @@ import type { TargetClients } from './target-clients.js';
 import { readTargets } from './targets.js';
 
 const ROUND_MS = 2000;
-/** Between readings of all buckets' settings. Changes are announced; this finds those whose announcement was lost. */
+/** How often all buckets' settings are read, to find changes whose announcement was lost. */
 const DISCOVERY_MS = 60_000;
 const RECHECKED_PER_ROUND = 20;
 const LOCK_WAIT_MS = 200;
 const CALL_MS = 5000;
-/** For a message whose sender waits for a transfer. */
+/** The deadline of a message whose response waits for a transfer. */
 export const TRANSFER_WAIT_MS = 110_000;
 
 export type Message = { readonly bucket: string } & (
@@ -74,7 +74,7 @@ export class Senders {
     for (const peer of cluster?.peers ?? []) {
       let wasConnected = peer.state.kind === 'connected';
       peer.onChange(({ kind }) => {
-        // A node that stops may take changes with it that it has acknowledged but not yet passed on.
+        // A node that stops may have acknowledged changes without passing them on, so list the buckets again.
         if (wasConnected && kind !== 'connected') this.#rescanAll();
         if (kind === 'connected') this.#discoveredMs = -Infinity;
         wasConnected = kind === 'connected';
@@ -150,7 +150,7 @@ export class Senders {
     if (sender === undefined) return null;
     switch (message.kind) {
       case 'change': {
-        // A target without a sender yet lists the bucket when it gets one.
+        // A target that has no sender yet is skipped. Its sender will list the bucket when it starts.
         await Promise.all(
           message.targets.map(async (pending) => sender.targets.get(pending.arn)?.add(message.key, pending)),
         );
@@ -193,7 +193,9 @@ export class Senders {
     }
   }
 
-  /** A few of this node's buckets in turn, which may have been removed or changed without an announcement. */
+  /**
+   * The next few of this node's buckets to read again, in case they were removed or changed without an announcement.
+   */
   #nextToRecheck(): string[] {
     if (this.#recheckFrom >= this.#own.size) this.#recheckFrom = 0;
     return [...this.#own.keys()].slice(this.#recheckFrom, (this.#recheckFrom += RECHECKED_PER_ROUND));

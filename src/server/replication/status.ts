@@ -17,7 +17,7 @@ export interface Load {
   readonly backlogCount: Level;
   readonly backlogBytes: Level;
   readonly bytesPerSecond: Level;
-  /** The same for objects below 128 MiB, and for the others. */
+  /** The rates for objects below 128 MiB, and for larger ones. */
   readonly smallBytesPerSecond: Level;
   readonly largeBytesPerSecond: Level;
 }
@@ -58,12 +58,12 @@ export interface TargetStatus {
   readonly activeTransfers: number;
   /** Bytes per second: the configured limit, 0 for none, and the rate over periods of ten seconds. */
   readonly bandwidth: Level & { readonly limit: number };
-  /** Of health checks. */
+  /** The latency of health checks. */
   readonly latencyMs: Level;
   readonly lastOnline?: string;
-  /** Of the current outage; 0 while the target is online. */
+  /** The duration of the current outage; 0 while the target is online. */
   readonly offlineSeconds: number;
-  /** Of all outages. */
+  /** The total duration of all outages. */
   readonly downtimeSeconds: number;
   readonly offlineCount: number;
 }
@@ -80,6 +80,6 @@ export interface BucketCounts {
 export interface ReplicationStatus {
   readonly targets: readonly TargetStatus[];
   readonly buckets: readonly BucketCounts[];
-  /** Of each node; in the status of one bucket, only that bucket's load on the node that sends for it. */
+  /** The load of each node. The status of one bucket has only that bucket's load, on the node that sends for it. */
   readonly loads: readonly NodeLoad[];
 }

@@ -80,7 +80,7 @@ function unusable(target: RemoteTarget, error: unknown): ReplicationError {
       'RemoteDestinationNotFoundError',
       `The remote target ${targetName(target)} does not exist. Create the bucket with versioning enabled.`,
     );
-  // Some services repeat the request in their message; the code is enough.
+  // Show only the error code, because some services repeat the whole request in their message.
   const problem = isS3Error(error)
     ? `rejected the request (${error.code})${error.status === 403 ? ': check its credentials and permissions' : ''}`
     : error instanceof UsageError
@@ -98,7 +98,8 @@ export async function isPlainS3(s3: S3, target: RemoteTarget): Promise<boolean> 
   const signal = AbortSignal.timeout(CHECK_MS);
   const outcome = await permissionCheck(s3, target, 'DELETE', signal);
   if (outcome === 'ReplicationPermissionCheck') return false;
-  // MinIO before 2023-08 takes replicas without knowing the check. A request that fails may not have reached the check.
+  // The target did not recognize the check. MinIO before 2023-08 takes replicas all the same, and a failed request may
+  // not have reached the check on MinIO or mts, so identify the server's software instead.
   return !(await s3.runs(outcome === '' ? ['minio'] : ['minio', 'mts'], signal).catch((error: unknown) => {
     throw unusable(target, error);
   }));
@@ -120,13 +121,16 @@ export async function checkPermissions(
     );
   };
   if (deletes && deletion === 'AccessDenied') refuse('s3:DeleteObject and s3:ReplicateDelete');
-  // A release that does not know the check would store the object.
+  // The DELETE succeeded, so the target does not know permission checks. It would really store the test PUT.
   if (deletion === '') return;
   if ((await permissionCheck(s3, target, 'PUT', signal, prefix)) === 'AccessDenied')
     refuse('s3:PutObject and s3:ReplicateObject');
 }
 
-/** The error code of a write that MinIO and mts only authorize; empty for success. It names a version that nobody has. */
+/**
+ * Sends a write that MinIO and mts authorize but do not execute, and returns its error code (empty for success). It
+ * names a random version ID, so that a DELETE removes nothing on a server that does execute it.
+ */
 async function permissionCheck(
   s3: S3,
   target: RemoteTarget,

@@ -25,18 +25,23 @@ export interface RemoteTarget {
   readonly disableProxy?: boolean;
   readonly resetBeforeDate?: string;
   readonly resetID?: string;
-  /** Of the peer, in site replication. */
+  /** The peer's deployment ID, in site replication. */
   readonly deploymentID?: string;
-  /** Not MinIO's. The target is an S3 service without MinIO's extensions: it assigns its own version IDs and times. */
+  /**
+   * True for an S3 service without MinIO's extensions, which assigns its own version IDs and times. Only mts has this
+   * field.
+   */
   readonly plainS3?: boolean;
 }
 
 const FILE = 'bucket-targets.json';
 
-/** Keyed by the document, which stays the same bytes until the bucket's settings change. */
+/** Caches the parsed targets by their stored document, which is the same array until the bucket's settings change. */
 const opened = new WeakMap<Uint8Array, readonly RemoteTarget[]>();
 
-/** With their secrets. Members that are not known here are kept. Throws what `openBucketDocument` throws. */
+/**
+ * The targets with their secrets, including JSON fields that mts does not know. Throws as `openBucketDocument` does.
+ */
 export async function readTargets(
   bucket: string,
   { documents }: Pick<BucketSettings, 'documents'>,

@@ -40,7 +40,10 @@ import { keyPages, sizeOf } from './pending.js';
 import type { RemoteTarget } from './targets.js';
 import { describeStored, openOutgoing } from './transfer/outgoing.js';
 
-/** A target replaces a replica with another ETag, and updates these properties in place. */
+/**
+ * The differences that sending again repairs: a target replaces a replica whose ETag differs, and updates the other
+ * properties in place.
+ */
 const REPAIRABLE: readonly string[] = ['etag', ...REPLICATED_PROPERTIES];
 
 export interface VerifyContext {

@@ -10,7 +10,7 @@ export const LIMITS = {
   loginMs: 120_000,
   /** Per connection. An agent offers each of its keys. */
   loginAttempts: 20,
-  /** Of a user name and of a password. */
+  /** The longest user name or password. */
   loginBytes: 1024,
   /** Per connection, as in OpenSSH. */
   sessions: 10,
@@ -18,19 +18,19 @@ export const LIMITS = {
   handlesPerNode: 2048,
   /** As in OpenSSH. */
   packetBytes: 256 * 1024,
-  /** Of one read or write, which leaves space for its header. */
+  /** The data of one read or write, which leaves space in the packet for its header. */
   dataBytes: 255 * 1024,
   pathBytes: 4096,
-  /** Writes that wait for earlier ones. */
+  /** The bytes of writes that arrived out of order and wait for earlier ones. */
   reorderBytesPerFile: 32 * MIB,
   reorderBytesPerNode: 256 * MIB,
-  /** Of one sparse file. They are stored as zeros. */
+  /** The unwritten bytes of one sparse file. They are stored as zeros. */
   holeBytes: 1024 * MIB,
   /** An upload that gets no write for this long is discarded. */
   uploadIdleMs: 15 * 60_000,
   /** Objects in a directory that is renamed. */
   renamedObjects: 10_000,
-  /** Queued in one direction, which only a client that ignores SSH flow control reaches. */
+  /** The bytes queued in one direction. Only a client that ignores SSH flow control reaches this limit. */
   backlogBytes: 8 * MIB,
 } as const;
 

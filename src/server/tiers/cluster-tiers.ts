@@ -9,7 +9,7 @@ const DEADLINE_MS = 5000;
 
 export interface ClusterTiers {
   readonly admin: TierAdmin;
-  /** Of the nodes that answer. */
+  /** The recent transitions of all nodes that respond. */
   recentTransitions(): Promise<readonly TransitionCount[]>;
 }
 

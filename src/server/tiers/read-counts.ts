@@ -4,11 +4,11 @@ import { getOrInsert } from '../../shared/base/index.js';
 /** The upper bounds of MinIO's histogram. */
 export const TIER_READ_BOUNDS_SECONDS: readonly number[] = [0.01, 0.1, 1, 2, 5, 10, 60, 300, 900, 1800, Infinity];
 
-/** Of one process, since it started. */
+/** The reads of one process since it started. */
 export interface TierReadCounts {
   readonly tier: string;
   failed: number;
-  /** Successful reads whose last byte arrived within each bound. The last is their total. */
+  /** For each time limit, the successful reads that completed within it. The last entry counts all successful reads. */
   readonly within: number[];
 }
 

@@ -32,11 +32,11 @@ export function recallJob(store: RecallStore): JobKind<RecallParams, RecallState
           },
         });
       await walk(0);
-      // Verifies the result: a rule that existed only for a while may have transitioned objects behind the first pass.
+      // A second pass finds objects that a temporary lifecycle rule transitioned after the first pass had visited them.
       if (task.state?.hasFailed !== true) await walk(1);
     },
     async finish({ params }, { state }) {
-      // A rule that was added meanwhile has transitioned objects behind the walk.
+      // Fail if a transition rule was added meanwhile: it may have moved objects that the job had already visited.
       if (state === 'completed') await refuseRules(store, params.tier);
     },
   };
@@ -56,7 +56,7 @@ async function recallKey(
     const onMoved = (bytes: number): void => task.done({ objects: 1, bytes });
     await store.tiering.recall({ bucket, key, tier, signal: task.signal, onMoved });
   } catch (error) {
-    // The job waits for these, and continues at this key.
+    // After these errors the job waits, and continues at this key.
     if (!isStorageError(error) || ['aborted', 'write-quorum', 'timed-out'].includes(error.code)) throw error;
     if (error.code === 'tier-away') throw new StorageError('timed-out', error.message);
     if (error.code === 'bucket-not-found') return;

@@ -19,7 +19,10 @@ export interface TierOptions {
 
 export const TIERS_PATH = 'config/tier-config.bin';
 export const TIERS = { encode: encodeTierConfig, decode: parseTierConfig };
-/** Other processes change the configuration. It is also read again when a tier is unknown or rejects its keys. */
+/**
+ * How long the configuration is cached, since other processes can change it. It is also read again when a tier is
+ * unknown or rejects its credentials.
+ */
 const CACHE_MS = 60_000;
 /** How services reject a deletion because of object lock or a policy. */
 const REFUSAL_STATUSES = [400, 403, 405, 409];
@@ -75,11 +78,11 @@ export class RemoteTiers implements Tiers {
       for await (const chunk of body) {
         count += chunk.length;
         if (count > range.length) break;
-        // The caller may stop at the last byte.
+        // Count the read before the last chunk is yielded, because the caller may not resume this generator.
         if (count === range.length) this.reads.succeeded(remote.tier, clock.monotonicMs() - startedMs);
         yield chunk;
       }
-      // A broken connection throws, so this response was complete.
+      // A broken connection would have thrown, so the response was complete and the tier's object is too short.
       if (count < range.length)
         throw new StorageError('tier-data-lost', `The object's data in tier ${remote.tier} is truncated`);
       if (count > range.length) throw new Error(`it returned more than the requested range of ${remote.object}`);
@@ -155,7 +158,10 @@ export class RemoteTiers implements Tiers {
   }
 }
 
-/** A tier that rejects one deletion but can be listed is not offline, so its other deletions must not wait. */
+/**
+ * Reports a refused deletion as object-locked if the tier can still be listed. The tier then does not count as offline,
+ * so its other deletions continue.
+ */
 async function ifRefused(name: string, bucket: TierBucket, cause: unknown, signal: AbortSignal): Promise<never> {
   const { status = 0, message } = cause as Error & { status?: number };
   if (!REFUSAL_STATUSES.includes(status)) throw cause;

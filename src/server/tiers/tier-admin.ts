@@ -16,7 +16,7 @@ const RESERVED_NAMES = ['STANDARD', 'REDUCED_REDUNDANCY'];
 const ARCHIVE_CLASSES = ['GLACIER', 'DEEP_ARCHIVE'];
 const PREFIX_BYTES_MAX = 512;
 const REQUEST_MS = 20_000;
-/** Checks of one location share the name of their probe object. */
+/** Serializes the checks of tiers, because all checks of one location write the same probe object. */
 const PROBE_LOCK = `${TIER_CONFIG_LOCK}.probe`;
 
 export class TierAdmin {
@@ -91,7 +91,7 @@ export class TierAdmin {
 
   /** @param force remove it even if it holds data, which becomes unreadable */
   async remove(name: string, force: boolean): Promise<void> {
-    // Transitions commit under this lock, after their upload: none can complete once the tier was seen empty.
+    // A transition commits under the lock that `#change` holds, so none can complete after the tier was found empty.
     await this.#change(async (tiers) => {
       const tier = existing(tiers, name);
       if (!force && !(await this.#isEmpty(name, supported(name, tier), tiers)))

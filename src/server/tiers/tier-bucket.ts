@@ -160,7 +160,7 @@ export class TierBucket {
     }
   }
 
-  /** @param others the prefixes of other tiers in this bucket; objects of those nested in this one do not count */
+  /** @param others the prefixes of other tiers in this bucket, whose objects do not count even if below this prefix */
   async isEmpty(signal: AbortSignal, others: readonly string[] = []): Promise<boolean> {
     const prefix = this.#prefix;
     const nested = others.filter((other) => other.length > prefix.length && other.startsWith(prefix));

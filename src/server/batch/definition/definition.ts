@@ -21,7 +21,7 @@ export type ExpireRule = Omit<FileRule, 'purge'> & Partial<Pick<FileRule, 'purge
 interface Common {
   /** The bucket on this server. */
   readonly bucket: string;
-  /** Of the source. Sorted, without overlaps, and never empty. */
+  /** The prefixes of the source keys: sorted, without overlaps, and at least one. */
   readonly prefixes: readonly string[];
   readonly notify?: { readonly endpoint: string; readonly token?: string | undefined } | undefined;
   readonly retry: { readonly attempts: number; readonly delayMs: number };

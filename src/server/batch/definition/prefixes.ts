@@ -1,4 +1,4 @@
-/** The prefixes of a job. One that no key can have is refused, because the job would complete without doing anything. */
+/** Validates a job's prefixes. A prefix that no key can have is refused, because the job would silently do nothing. */
 import { checkKey, trimKey } from '../../s3/index.js';
 import { SchemaError } from '../../../shared/encoding/index.js';
 
@@ -19,7 +19,7 @@ export function targetPrefix(given = ''): string {
 function usable(given: string): string {
   const prefix = trimKey(given);
   try {
-    // The last segment can be the beginning of a name, such as the dot of `.cache`.
+    // A prefix may end in `.` although a key may not: `logs/.` matches `logs/.cache`. Append a character to check it.
     checkKey(prefix.endsWith('.') || prefix === '' ? `${prefix}x` : prefix);
     return prefix;
   } catch {

@@ -64,7 +64,7 @@ function replicateSchema(v: SchemaBuilders, values: Values, { head, prefix, filt
 
 function keyrotateSchema(v: SchemaBuilders, values: Values, { head, prefix, filter, reporting }: Common) {
   const { text, name, unset, kmsContext } = values;
-  // MinIO's server reads the first name, and its template has the second.
+  // Both spellings are accepted: MinIO's server reads `kmskeyid`, and its job template has `kmskey`.
   const keyFilter = v.fields({ ...filter, kmskeyid: unset(text), kmskey: unset(text) });
   return v.fields({
     ...head,
@@ -75,7 +75,10 @@ function keyrotateSchema(v: SchemaBuilders, values: Values, { head, prefix, filt
   });
 }
 
-/** MinIO ignores empty conditions. They are refused here, because one that was left empty by mistake deletes more. */
+/**
+ * MinIO ignores empty conditions. mts refuses them, because a condition that was left empty by mistake would make the
+ * job delete more than intended.
+ */
 function expireSchema(v: SchemaBuilders, values: Values, { head, pairs, reporting }: Common) {
   const { text, name, unset, duration, time, size, count } = values;
   const empty = 'an empty condition would match every key; give it a value or remove it';

@@ -1,4 +1,7 @@
-/** The form in which a running job keeps its definition. A filter that is misread could select more than intended. */
+/**
+ * The schema of the definition that a running job stores. It is validated when it is read back, because a misread
+ * filter could select more objects than intended.
+ */
 import { storedDocument, type StoredSchema } from '../../../shared/encoding/index.js';
 import type { Definition } from './definition.js';
 

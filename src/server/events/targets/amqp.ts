@@ -35,7 +35,7 @@ export const amqp = targetKind('notify_amqp', 'amqp', async (settings, authoriti
   let fault: Error | undefined;
   const note = (error: Error): void => void (fault ??= error);
   connection.on('error', note);
-  // If an operator closes the connection, the client emits no error, but this is why delivery fails.
+  // If an operator closes the connection at the broker, the reason arrives with `close`, not with `error`.
   connection.on('close', (error) => error && note(error));
   const close = (): Promise<void> =>
     withLimit(
@@ -102,7 +102,10 @@ function tlsOf(url: URL, authorities: readonly string[]): Promise<object> {
   }));
 }
 
-/** RabbitMQ closes the channel, which also fails the smaller messages in flight. */
+/**
+ * A rejection if this message exceeds the broker's size limit. RabbitMQ then closes the channel, so smaller messages in
+ * flight fail with the same error and must not be rejected.
+ */
 function tooLarge(fault: Error | undefined, size: number): Error | undefined {
   const limit = Number(/is larger than (?:configured )?max size (\d+)/.exec(fault?.message ?? '')?.[1]);
   return size > limit

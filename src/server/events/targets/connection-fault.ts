@@ -12,7 +12,7 @@ const REASONS: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'the TLS certificate has expired: renew it',
   ERR_TLS_CERT_ALTNAME_INVALID: 'the TLS certificate is for another host: use a name that it lists',
 };
-/** For clients that use their own codes, or none. */
+/** Reasons by error message, for client libraries whose errors have their own codes or none. */
 const BY_MESSAGE: readonly (readonly [message: RegExp, reason: string | undefined])[] = [
   [
     /self.signed certificate|unable to (?:get|verify)/,

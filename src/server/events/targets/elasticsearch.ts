@@ -71,7 +71,7 @@ export const elasticsearch = targetKind('notify_elasticsearch', 'elasticsearch',
       const { type = '', reason = `HTTP ${refused.status}` } = refused.error ?? {};
       const message = `Elasticsearch error (${reason})`;
       if (refused.status !== 400) throw new Error(message);
-      // A closed index, for example, also gives status 400.
+      // Only a parsing or mapping error is surely caused by the event. A closed index, for example, also gives 400.
       throw new RejectedError(message, { isAmbiguous: !/parsing|mapping/.test(type) });
     }),
     close: () => dispatcher.destroy(),
@@ -92,7 +92,7 @@ const idOf = (text: string): string =>
     .replaceAll('+', '-')
     .replaceAll('/', '_');
 
-/** A user with write permission may lack read permission. */
+/** True if the user may not read this information. Such a user may still be allowed to write events. */
 const isHidden = ({ status }: Answer): boolean => status === 403 || status === 405;
 
 async function checkVersion(ask: Ask): Promise<void> {
@@ -111,7 +111,7 @@ async function openIndex(ask: Ask, index: string): Promise<void> {
   if (isHidden(answer)) return;
   if (answer.status === 404) {
     const made = await ask('PUT', `/${index}`);
-    // Another node may have been first.
+    // Another node may have created the index first.
     if (!made.text.includes('resource_already_exists_exception')) demand(made);
     return;
   }

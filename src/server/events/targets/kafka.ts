@@ -14,7 +14,7 @@ import { serviceTls, type ServiceTls } from './service-tls.js';
 const PORT = 9092;
 const RESPONSE_MS_MAX = 4000;
 const OPEN_MS_MAX = 12_000;
-/** All brokers are asked within this time, at even intervals. */
+/** Connection attempts to the brokers start at even intervals, so that all have started within this time. */
 const STAGGER_MS_MAX = 6000;
 const CLOSE_MS_MAX = 1000;
 /** A topic that the brokers create on first use takes a moment to appear. */
@@ -65,7 +65,7 @@ export async function openTopic(settings: KafkaSettings, authorities: readonly s
   try {
     return await limited(open(), OPEN_MS_MAX);
   } catch (error) {
-    // A broker's response explains more than the silence of another.
+    // Prefer the error that a broker returned: it explains more than the timeout of another broker.
     throw errors[0] ?? error;
   } finally {
     cancel.abort();
@@ -94,7 +94,7 @@ async function openProducer(
     bootstrapBrokers: brokers,
     connectTimeout: RESPONSE_MS_MAX,
     timeout: RESPONSE_MS_MAX,
-    // Delivery retries, with a new producer.
+    // The client must not retry, because the caller retries failed events with a new producer.
     retries: 0,
     repeatOnStaleMetadata: false,
     autocreateTopics: true,
@@ -102,7 +102,8 @@ async function openProducer(
     ...(tls !== undefined && { tls, tlsServerName: brokers.every(({ host }) => isIP(host) === 0) }),
     ...(settings.isOn('sasl') && { sasl: saslOf(settings) }),
   });
-  // The client throws from socket callbacks if a connection fails twice or a response arrives after `close`.
+  // The client throws from socket callbacks if a connection fails twice or a response arrives after `close`. To prevent
+  // that, its sockets are tracked and destroyed here.
   const connections = new Set<Connection>();
   const track = ({ connection }: { readonly connection: Connection }): void => {
     connections.add(connection);

@@ -5,7 +5,7 @@ import type { SentEvent } from '../record.js';
 export const recordsOf = ({ record }: SentEvent): string => `{"Records":[${record}]}`;
 
 const GONE: readonly string[] = ['s3:ObjectRemoved:Delete', 's3:ObjectRemoved:DeleteAllVersions'];
-/** There was nothing to remove. */
+/** The event of a deletion that found nothing to remove. */
 const NOTHING = 's3:ObjectRemoved:NoOP';
 
 interface Kept {
@@ -14,7 +14,10 @@ interface Kept {
   readonly gone: readonly SentEvent[];
 }
 
-/** @param isByObject format `namespace`: a delete marker is kept like any other version */
+/**
+ * @param isByObject true for format `namespace`, where a deletion removes the object's entry but a delete marker does
+ * not
+ */
 export function sortEvents(events: readonly SentEvent[], isByObject: boolean): Kept {
   if (!isByObject) return { kept: events, gone: [] };
   const gone = events.filter(({ name }) => GONE.includes(name));

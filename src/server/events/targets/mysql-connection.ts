@@ -45,14 +45,14 @@ async function open(address: MysqlAddress, ssl: { readonly ssl?: SslOptions }): 
   const { createConnection } = await import('mysql2');
   const socket = port === 0 ? connect(host) : connect(port, host);
   socket.setNoDelay(true).setKeepAlive(true);
-  // mysql2 names no host if the server is specified by IP address.
+  // mysql2 passes no host to TLS for an IP address, so the certificate would be checked against the wrong name.
   setTlsHost(socket, host);
   const connection = createConnection({
     ...{ host, user, password, database, compress, enableCleartextPlugin, ...ssl },
     stream: () => socket,
     charset: 'utf8mb4_bin',
     connectTimeout: CONNECT_MS_MAX,
-    // As Go's client does without TLS.
+    // MinIO's Go client also requests the server's public key when the connection has no TLS.
     allowPublicKeyRetrieval: true,
   });
   // The next query reports the error.

@@ -22,7 +22,8 @@ interface Format {
 }
 
 const OBJECTS: Format = {
-  // MariaDB allows no such primary key; it reads the second comment, and MySQL the first.
+  // MariaDB allows no generated column as a primary key. Only MySQL executes the SQL comment `!50700`, and only MariaDB
+  // the comment `M!`.
   create:
     '(key_name VARCHAR(3072) NOT NULL, key_hash CHAR(64) GENERATED ALWAYS AS (SHA2(key_name, 256)) STORED ' +
     '/*!50700 NOT NULL PRIMARY KEY */ /*M! UNIQUE */, value JSON) ' +
@@ -63,7 +64,7 @@ export const mysql = targetKind('notify_mysql', 'mysql', async (settings, author
       throw new Error(
         `${table} has an incompatible schema (its columns are ${found.map(({ Field }) => Field).join(', ')}): set \`table\` to another name, or change \`format\``,
       );
-    // Tables of 2021 and before have the name itself as their key.
+    // Tables that MinIO created in 2021 or before have `key_name` as their key instead of `key_hash`.
     key = found.find(({ Field, Key }) => /^key_(hash|name)$/.test(Field) && /^(PRI|UNI)$/.test(Key))?.Field;
     if (isByObject && key === undefined)
       throw new Error(`${table} has no unique key on the object name: set \`table\` to another name`);
@@ -107,7 +108,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
   ER_BAD_DB_ERROR: 'create the database, or correct its name in `dsn_string`',
 };
 
-/** The client's own errors contain the statement. */
+/** Replaces an SQL error with a new one, because the client's error object contains the whole statement. */
 function refusal(error: Error & { readonly sqlState?: string }): Error {
   if (error.sqlState === undefined) return error;
   const remedy = REMEDIES[errorCode(error)] ?? 'check `dsn_string` and the privileges of its user';

@@ -108,7 +108,7 @@ async function authenticatorOf(settings: TargetSettings<'notify_nats'>): Promise
       seed === ''
         ? credsAuthenticator(Buffer.from(`${text}\n`))
         : nkeyAuthenticator(Buffer.from(/^\s*(SU[A-Z2-7]+)\s*$/m.exec(text)?.[1] ?? 'invalid'));
-    // The file is parsed on first use.
+    // The client parses the file on first use. Use it now, so that an invalid file is reported here.
     authenticator('test');
     return authenticator;
   } catch {

@@ -18,7 +18,7 @@ export async function openTable<T>({ look, isMissing, create }: Attempts<T>): Pr
     () => undefined,
     (error: unknown) => error,
   );
-  // Another node may have been first.
+  // Another node may have created the table first.
   return look().catch((error: unknown) => {
     throw refusal ?? error;
   });

@@ -76,7 +76,9 @@ const REFUSALS: Readonly<Record<string, string>> = {
   'ERR AUTH ': 'Redis has no password configured: clear `password`',
 };
 
-/** The client's own errors hold the command, and so the password. */
+/**
+ * Replaces a Redis error with a new one, because the client's error object holds the command, including the password.
+ */
 function refusal({ message }: Error): Error {
   const known = Object.keys(REFUSALS).find((start) => message.startsWith(start));
   return new Error(REFUSALS[known ?? ''] ?? message);

@@ -10,7 +10,7 @@ import { targetKind, type TargetSettings } from '../target.js';
 import { readIdentity } from './service-tls.js';
 
 const CONNECT_MS_MAX = 10_000;
-/** The same as MinIO's. */
+/** The response timeout, which is the same as MinIO's. */
 const RESPONSE_MS_MAX = 60_000;
 const BODY_MS_MAX = 5000;
 const CONNECTIONS = 16;
@@ -138,8 +138,9 @@ function requester(dispatcher: Dispatcher, headers: Readonly<Record<string, stri
 }
 
 /**
- * Follows redirects and returns the last response. A 301 or 302 either moves the endpoint or points to a result page. The
- * event is posted again so that the first case does not lose it; a location that does not support POST is the second.
+ * Posts the event, follows redirects and returns the last response. A 301 or 302 may mean that the endpoint has moved,
+ * so the event is posted again at the new location. If that location does not support POST, it is a result page for an
+ * event that was already accepted, and is fetched with GET.
  */
 async function post(request: Request, endpoint: URL, credentials: string | undefined, json: string): Promise<Response> {
   let [url, authorization, mayBeResultPage] = [endpoint, credentials, false];

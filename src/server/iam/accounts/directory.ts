@@ -125,11 +125,14 @@ export class Directory {
     members: (name, group) => this.#groups.set(name, group),
   });
 
-  /** By path: the policies, attachments and groups that are lost, or whose remains may be a loss. */
+  /**
+   * By path: the policies, attachments and groups that the drives have lost. `doubtful`: the drives hold remains of the
+   * document that either a loss or a deletion could explain.
+   */
   readonly #losses = new Map<string, 'lost' | 'doubtful'>();
   readonly losses: ReadonlyMap<string, 'lost' | 'doubtful'> = this.#losses;
 
-  /** By name: the groups among `losses`, and whether a deletion is ruled out. */
+  /** The groups among `losses`, by name. The value is true if the group is certainly lost, and not just deleted. */
   readonly #lostGroups = new Map<string, boolean>();
 
   /** Increases with every change. */
@@ -169,7 +172,7 @@ export class Directory {
     return this.#groupsOf.of(user);
   }
 
-  /** Access keys and temporary credentials with a user's permissions. */
+  /** The access keys and temporary credentials that inherit a user's permissions. */
   derivedFrom(user: string): readonly string[] {
     return this.#derivedFrom.of(user);
   }
@@ -198,10 +201,10 @@ export class Directory {
   }
 
   /**
-   * The path of a lost document on which a user's permissions depend. Neither server deletes a policy that is attached
-   * to a built-in user or a group, so doubtful remains of such a policy count as lost.
+   * The path of a lost document on which a user's permissions depend. Neither mts nor MinIO deletes a policy that is
+   * attached to a built-in user or a group, so such a policy counts as lost even if its loss is `doubtful`.
    *
-   * @param names of the policies that apply to the user
+   * @param names the names of the policies that apply to the user
    */
   lossAffecting(user: string, others: readonly string[], names: readonly string[]): string | undefined {
     if (this.losses.size === 0) return undefined;
@@ -222,8 +225,9 @@ export class Directory {
   }
 
   /**
-   * Any built-in user may be a member of a lost group. Both servers delete a group's attachment with the group, so
-   * remains that a deletion could explain deny only if the group still has one.
+   * The path of a lost group that may contain the user. Its members are unknown, so any built-in user may be one. A
+   * group that may instead have been deleted counts as lost only if its policy attachment still exists, because mts and
+   * MinIO delete the attachment with the group.
    */
   #lostGroupOf(user: string, groups: readonly string[]): string | undefined {
     for (const [group, isCertain] of this.#lostGroups) {

@@ -17,7 +17,10 @@ export interface Account {
   readonly parent: string;
   /** Groups attached to the credentials, such as those from LDAP. */
   readonly groups: readonly string[];
-  /** These replace the LDAP login names in the token, which a client may hold. Only mts stores them. */
+  /**
+   * The user's current LDAP login names. They override those in the session token, which cannot be changed because a
+   * client may hold it. Only mts stores them.
+   */
   readonly ldapNames?: readonly string[];
   /** The display name and description of an access key. */
   readonly name: string;
@@ -32,7 +35,7 @@ export interface Account {
 export interface Group {
   readonly isEnabled: boolean;
   readonly members: readonly string[];
-  /** When each member was added. Only Silo stores it. */
+  /** When each member was added. Only Silo, a fork of MinIO, stores it. */
   readonly grants?: ReadonlyMap<string, unknown> | undefined;
   readonly updatedAt: string;
 }
@@ -75,7 +78,7 @@ export const SITE_ACCESS_KEY = 'site-replicator-0';
 /** The default for a document without a timestamp: the zero time of the servers that write them. */
 const NO_TIME = '0001-01-01T00:00:00Z';
 
-/** Returns undefined for a tombstone, and unless the bytes are a JSON object. */
+/** Returns undefined unless the bytes are a JSON object, and for a tombstone (a document that marks a deletion). */
 export function parseDocument(bytes: Uint8Array): Document | undefined {
   const document = parseDocumentOrTombstone(bytes);
   return document === undefined || isTombstone(document) ? undefined : document;
@@ -106,7 +109,7 @@ export function accountOf(document: Document, name: string): Account | undefined
     accessKey: textOf(credentials['accessKey']) || name,
     secretKey,
     isEnabled: !isOff(credentials['status']),
-    // 1970 and the year 1 stand for never.
+    // An expiration in 1970 or in the year 1 means that the credentials never expire.
     expiresMs: expiresMs > 0 ? expiresMs : undefined,
     sessionToken: textOf(credentials['sessionToken']),
     parent: textOf(credentials['parentUser']),

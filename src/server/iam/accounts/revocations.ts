@@ -1,4 +1,7 @@
-/** Keeps what Silo's records revoke out of a directory, in whatever order the documents are loaded. */
+/**
+ * Silo, a fork of MinIO, records when a user or group was deleted, which revokes its older access keys, memberships and
+ * policy attachments. This file keeps those out of the in-memory directory, in whatever order documents are loaded.
+ */
 import { identityAt, pathOf, type Account, type Attachment, type Document, type Group } from './documents.js';
 import { isGrantedAfter, isIssuedAfter, revokedUntil } from './silo-records.js';
 
@@ -21,7 +24,7 @@ interface Evictions {
 }
 
 export class Revocations {
-  /** By the path of a user or group. */
+  /** By the path of a user or group: the time up to which everything derived from it is revoked. */
   readonly #untilNs = new Map<string, bigint>();
   /** The paths of stored documents that are revoked, and of groups that list revoked members. */
   readonly revoked = new Set<string>();

@@ -36,14 +36,17 @@ export function memberGrantsOf(group: Fields): ReadonlyMap<string, unknown> | un
   return typeof grants === 'object' && grants !== null ? new Map(Object.entries(grants)) : undefined;
 }
 
-/** True if a membership or attachment with this time was made after the revocation. An unknown time was not. */
+/** True if a membership or attachment with this time was made after the revocation. False if its time is unknown. */
 export const isGrantedAfter = (time: unknown, revokedNs: bigint | undefined): boolean =>
   revokedNs === undefined || (timeOf(time) ?? ZERO_TIME_NS) > revokedNs;
 
-/** True if credentials were issued after their user's revocation. Only the token proves it: edits change the document. */
+/**
+ * True if credentials were issued after their user's revocation. This is read from the session token, because the time
+ * of the document changes with every edit.
+ */
 export const isIssuedAfter = (sessionToken: string, revokedNs: bigint | undefined): boolean =>
   revokedNs === undefined || (timeOf(tokenClaims(sessionToken)['siloParentRevocation']) ?? ZERO_TIME_NS) >= revokedNs;
 
-/** A live document as MinIO writes it. */
+/** The document without Silo's revocation fields, as MinIO would write it. */
 export const withoutRecords = (document: Fields): Fields =>
   Object.fromEntries(Object.entries(document).filter(([name]) => !RECORD_FIELDS.has(name.toLowerCase())));

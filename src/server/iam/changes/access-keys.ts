@@ -109,7 +109,9 @@ async function write(draft: Draft, accessKey: string, credentials: Document): Pr
   return accessKeyOf(draft, accessKey);
 }
 
-/** An access key signs its own token, which has its policy. */
+/**
+ * The document with changed attributes. The session token holds the key's policy, and is signed again with its secret.
+ */
 function changed(before: Document, claims: Claims, attributes: AccessKeyInfo): Document {
   const { name, description, expires, isEnabled } = attributes;
   const secretKey = attributes.secretKey ?? String(before['secretKey']);
@@ -127,7 +129,7 @@ function changed(before: Document, claims: Claims, attributes: AccessKeyInfo): D
 
 function narrowed(before: Claims, { policy }: AccessKeyInfo): Claims {
   const { sessionPolicy: _, ...claims } = before;
-  // Validated first: a document whose only field is misspelt would pass for an empty one.
+  // Validate first: a policy whose only field is misspelt would otherwise count as empty, and restrict nothing.
   const text = JSON.stringify(validatePolicy(policy ?? {}));
   if (isNoPolicy(policy)) return { ...claims, 'sa-policy': 'inherited-policy' };
   if (Math.min(text.length, JSON.stringify(policy).length) > KEY_POLICY_LENGTH_MAX)

@@ -92,7 +92,7 @@ const mappings = byName((v) =>
   v.fields({ version: v.optional(version()), policy: v.string(), updatedAt: v.optional(time()) }, ANY_CASE),
 );
 
-/** Each is a file of this name. */
+/** The schema of each file in the archive, by the file's name. */
 const SCHEMAS = {
   policies: byName(() => policySchema()()),
   users: byName(user),

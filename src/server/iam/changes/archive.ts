@@ -15,7 +15,7 @@ import { putUser } from './users.js';
 
 const MAPPINGS = ['user_mappings', 'group_mappings', 'stsuser_mappings'] as const;
 const isMapping = (kind: ArchiveKind): kind is (typeof MAPPINGS)[number] => kind.endsWith('_mappings');
-/** Another process must be able to load this many documents within the second that a notification may take. */
+/** Documents per notification to the other processes, which must be able to load them within one second. */
 const PUBLISHED_AT_ONCE = 256;
 
 export interface Imported {
@@ -50,8 +50,8 @@ export function exportIdentities(directory: Directory): Readonly<Record<ArchiveK
 }
 
 /**
- * Imports a validated archive and reports the outcome of each entry. An entry replaces an existing one; one that conflicts
- * with this deployment, or that the grantor may not give, fails without changing it.
+ * Imports a validated archive and reports the outcome of each entry. An entry replaces an existing one. If it conflicts
+ * with this deployment or would grant more than the requester may, it fails and the existing entry stays.
  *
  * A user who is new or disabled is enabled only after all groups and attachments, and access keys come last. Otherwise
  * an account could be used with the Allow of one document before the Deny of another has been written.
@@ -91,7 +91,8 @@ export async function importIdentities(
     const problem = `${missing} was not imported and may restrict the user; correct it and import again`;
     throw new StorageError('identity-refused', `The user ${name} is stored but disabled, because ${problem}`);
   });
-  // An access key cannot own another one. That check needs the supposed owner to be imported first.
+  // An access key cannot own another access key. Keys that name one as their owner are imported last, so that the check
+  // finds that owner and refuses them.
   const keys = [...(archive.svcaccts ?? [])];
   const isOfKey = ([, { parent }]: (typeof keys)[number]): boolean => archive.svcaccts?.has(parent) === true;
   for (const some of [keys.filter((key) => !isOfKey(key)), ...keys.filter(isOfKey).map((key) => [key])])
@@ -137,7 +138,10 @@ class Entries {
   }
 }
 
-/** The returned function names a failed entry whose Deny a user would lack. A user without any policy needs none. */
+/**
+ * Returns a function that names, for a user, an entry whose import failed and which might have restricted that user. It
+ * names none for a user without any policy, who is denied everything anyway.
+ */
 function missingRestrictions(
   directory: Directory,
   archive: IdentityArchive,
@@ -182,7 +186,8 @@ function outcomesOf(archive: IdentityArchive, entries: Entries): Imported[] {
 
 function holderOf(draft: Draft, kind: ArchiveKind, name: string): PolicyHolder {
   if (kind !== 'group_mappings') return kind === 'user_mappings' ? { user: name } : { externalUser: name };
-  // Treated as an external group, so that a disabled group gets its policies too. Only the directory knows LDAP groups.
+  // Every group is treated as external, so that a disabled group gets its policies too. A built-in group must exist; an
+  // LDAP group cannot be checked here.
   if (!isExternalGroup(name)) knownGroup(draft, name);
   return { externalGroup: name };
 }

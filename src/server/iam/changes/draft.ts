@@ -8,7 +8,7 @@ import type { Held } from '../../../engine/cluster/index.js';
 
 /** Concurrent writes share their messages to the drives and their syncs. Many more would delay other requests. */
 const WRITES_AT_ONCE = 32;
-/** What ends with a user: memberships, access keys and temporary credentials. */
+/** The prefixes of the documents that change when a user is removed: groups, access keys and temporary credentials. */
 const DEPENDENTS = ['groups/', 'service-accounts/', 'sts/'];
 
 /** The operations available to a change while it holds the exclusive lock. */
@@ -24,9 +24,9 @@ export interface Draft {
   write(path: string, document: Document): Promise<void>;
   /** Does nothing if the document does not exist. */
   remove(path: string): Promise<void>;
-  /** Runs steps that change different documents, in any order. After a failure, it awaits only those that have begun. */
+  /** Runs steps concurrently; each must change other documents. After a failure, no further step is started. */
   each<T>(items: Iterable<T>, step: (item: T) => Promise<void>): Promise<void>;
-  /** Has the other processes load the documents that are written so far. Without it, they load all in any order. */
+  /** Makes the other processes load the documents written so far. Otherwise they load all at the end, in any order. */
   publish(): Promise<void>;
 }
 
@@ -43,7 +43,7 @@ interface ChangesOptions {
   readonly catchUp?: () => Promise<boolean>;
   /**
    * Resolves when all other serving processes have reloaded these documents.
-   * @param logged what the change log gets, for processes that miss the notification; by default the same
+   * @param logged the paths for the change log, which processes read if they miss the notification; by default `paths`
    */
   readonly announce: (paths: readonly string[], logged?: readonly string[]) => Promise<void>;
   /** Throws if the requester of a change may no longer make it. */
@@ -58,12 +58,15 @@ export class Changes {
     return this.options.root;
   }
 
-  /** The same identities, changed through other documents. */
+  /** A copy of this object that reads and writes through another `IamDocuments`. */
   through(documents: IamDocuments): Changes {
     return new Changes({ ...this.options, documents });
   }
 
-  /** The same identities, for one requester. `authorize` runs under the lock, where no revocation can overtake it. */
+  /**
+   * A copy of this object for one requester. `authorize` runs under the lock of each change, so the requester's
+   * permissions cannot be revoked between the check and the change.
+   */
   authorizedBy(authorize: () => void): Changes {
     return new Changes({ ...this.options, authorize });
   }
@@ -90,7 +93,7 @@ export class Changes {
     return this.directory();
   }
 
-  /** Lists the prefixes, by default all, only if another process cannot name the documents that it has written. */
+  /** Loads the changes of other processes. If those cannot name what they wrote, lists `folders` (by default all). */
   async #update(folders: readonly string[] | undefined): Promise<void> {
     await this.directory();
     if ((await this.options.catchUp?.()) !== true) await this.options.refresh(folders);
@@ -103,7 +106,10 @@ export class Changes {
     return directory;
   }
 
-  /** Loads what ends with a user, and the user too if this node has missed their creation. Throws store errors. */
+  /**
+   * Loads the memberships and credentials that a user's removal must delete, and the user too if this node has missed
+   * their creation. Throws store errors.
+   */
   async prepareRemoval(user: string): Promise<void> {
     await this.#update((await this.directory()).users.has(user) ? DEPENDENTS : undefined);
   }

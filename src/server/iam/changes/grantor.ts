@@ -29,7 +29,7 @@ const KEY_CLAIMS = ['accessKey', 'parent', 'sa-policy', 'sessionPolicy', 'exp'];
 
 type Owner = Pick<NewAccessKey, 'user' | 'groups' | 'claims'>;
 
-/** The checks throw escalation-refused. It takes the requester's permissions as they are before the change. */
+/** Compares a change with the permissions that its requester had before it. The checks throw escalation-refused. */
 export class Grantor {
   readonly #isUnlimited: boolean;
   readonly #permissions: Permissions;
@@ -56,7 +56,10 @@ export class Grantor {
     this.#checkLifetime(subject, key.expires?.ms);
   }
 
-  /** Anyone who may change access keys may rename, disable or expire any of them. */
+  /**
+   * Checks a change that could give an access key more power: a new secret or policy, a later expiration, or enabling
+   * it. Renaming or disabling a key, or shortening its lifetime, needs no check.
+   */
   checkKeyChange(accessKey: string, change: AccessKeyInfo): void {
     if (this.#isUnlimited) return;
     const account = accessKeyOf(this.draft, accessKey);
@@ -71,7 +74,10 @@ export class Grantor {
     this.#checkLifetime(subject, ms);
   }
 
-  /** An archive can make up the owner of a key, and claims that policies take for those of an identity provider. */
+  /**
+   * An archive can invent a key's owner, groups and claims, which policies would trust as if an identity provider had
+   * supplied them. Such a key is refused.
+   */
   checkImportedKey(key: NewAccessKey): void {
     if (this.#isUnlimited) return;
     const isKnown = key.user === this.draft.root || this.draft.directory.users.has(key.user);
@@ -80,7 +86,9 @@ export class Grantor {
     this.checkNewKey(key);
   }
 
-  /** For a user's secret key or SSH key. A new user can inherit policies that are still attached to the name. */
+  /**
+   * For setting a user's secret key or SSH key. A new user can inherit policies that are still attached to the name.
+   */
   checkUser(name: string): void {
     if (this.#isUnlimited || name === this.who.accessKey || name === this.draft.root) return;
     const permissions = this.#permissionsOf({ user: name, groups: [], claims: {} }, undefined);
@@ -156,8 +164,8 @@ export class Grantor {
 }
 
 /**
- * True for a session that stands for its user, who has no other way to create access keys: a console login, or an
- * unrestricted LDAP or OpenID login.
+ * True for a console login, or an unrestricted LDAP or OpenID login. Such a session is treated as the user itself,
+ * because the user has no other way to create access keys.
  */
 function isLogin({ user, claims, session }: Requester): boolean {
   if ('sa-policy' in claims || session !== undefined) return false;

@@ -6,7 +6,7 @@ import { attachmentOf, namesIn, pathOf, type Attachment } from '../accounts/docu
 import type { Draft } from './draft.js';
 import { knownGroup, policyOf, userOf } from './known.js';
 
-/** A user or group that policies are attached to; an outsider is a user of an external identity provider. */
+/** A user or group that policies are attached to. External ones belong to an identity provider such as LDAP. */
 export type PolicyHolder =
   | { readonly user: string }
   | { readonly group: string }
@@ -36,7 +36,8 @@ export async function writePolicy(draft: Draft, name: string, document: object):
 /** Does nothing if the policy does not exist. Throws policy-in-use. */
 export async function removePolicy(draft: Draft, name: string): Promise<void> {
   const { users: holders, groups } = holdersOf(draft, name);
-  // OpenID and certificate logins also record their policies, but those cannot be detached.
+  // OpenID and certificate logins also record their policies as attachments. Those cannot be detached, so they must not
+  // block the removal.
   const users = holders.filter((user) => draft.directory.users.has(user) || isLdapUser(user));
   if (users.length + groups.length > 0)
     throw new StorageError(
@@ -46,7 +47,7 @@ export async function removePolicy(draft: Draft, name: string): Promise<void> {
   await draft.remove(pathOf.policy(name));
 }
 
-/** The common name in a certificate user's name may look like a DN. */
+/** True for a DN. Certificate users (`tls:…`, `tls/…`) are excluded, because their common name may look like a DN. */
 export const isLdapUser = (name: string): boolean => !/^tls[:/]/.test(name) && normalName(name) !== undefined;
 
 /** Users and groups that a policy is attached to. */

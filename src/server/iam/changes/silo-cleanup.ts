@@ -1,6 +1,7 @@
 /**
- * Replaces Silo's revocation records with their effect. A change would otherwise overwrite a record and restore what it
- * revoked, and so would MinIO, which does not know the records.
+ * Silo, a fork of MinIO, marks access keys, memberships and attachments as revoked instead of deleting them. This file
+ * deletes them, and then the revocation records. Otherwise a change by mts or MinIO could overwrite a record, which
+ * would restore what the record revoked.
  */
 import { StorageError } from '../../../shared/base/index.js';
 import type { Directory } from '../accounts/directory.js';
@@ -8,7 +9,7 @@ import { identityAt, type Document } from '../accounts/documents.js';
 import { withoutRecords } from '../accounts/silo-records.js';
 import type { Identities } from '../identities.js';
 
-/** The part of a change's draft that is needed. */
+/** The methods of a `Draft` that this file needs. */
 interface Documents {
   readonly directory: Directory;
   read(path: string): Promise<Document | undefined>;
@@ -23,7 +24,7 @@ export async function completeRevocations(
 ): Promise<void> {
   const { revocations, groups } = draft.directory;
   if (revocations.records.length === 0) return;
-  // Another node may have completed them and used the names again.
+  // Read the documents again: another node may have done this cleanup, and created new identities with these names.
   await identities.learn(revocations.records);
   await identities.learn([...revocations.revoked]);
   const [unreadable] = identities.unreadable('');
@@ -34,7 +35,8 @@ export async function completeRevocations(
     if (group === undefined) await draft.remove(path);
     else await draft.write(path, { ...(await draft.read(path)), members: groups.get(group)?.members ?? [] });
   }
-  // Groups are last: their record proves the memberships of users who still have one.
+  // Groups are cleaned last. A group's record holds the time at which each member was added, which is needed as long as
+  // a member still has a revocation record.
   const { records } = revocations;
   for (const path of [...records.filter((one) => !groupAt(one)), ...records.filter(groupAt)]) {
     const document = await draft.read(path);

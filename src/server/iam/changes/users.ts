@@ -11,7 +11,7 @@ import { checkSshKeys } from './ssh-keys.js';
 interface UserFields {
   readonly secretKey: string;
   readonly isEnabled: boolean;
-  /** Undefined keeps those of an existing user. */
+  /** The user's SSH public keys. Undefined keeps those of an existing user. */
   readonly sshKeys?: readonly string[] | undefined;
 }
 
@@ -35,7 +35,8 @@ export async function putUser(
   await draft.write(pathOf.user(name), {
     version: 1,
     credentials: { accessKey: name, secretKey, expiration: '1970-01-01T00:00:00Z', status: statusOf(isEnabled) },
-    // An empty list is exported, so that an import revokes the last key too. Release 0.4 cannot import the field.
+    // After a user's last SSH key is removed, an empty list stays, so that importing an export removes that key on
+    // another server too. A user who never had a key gets no field.
     sshKeys: sshKeys?.length === 0 ? existing?.sshKeys && [] : (sshKeys ?? existing?.sshKeys),
     createdAt: existing === undefined ? draft.updatedAt : existing.createdAt,
     updatedAt: draft.updatedAt,

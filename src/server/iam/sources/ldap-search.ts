@@ -22,10 +22,12 @@ export interface Search {
 /** Asks for no attributes (RFC 4511, 4.5.1.8). */
 const NO_ATTRIBUTES = ['1.1'];
 
-/** Of one attribute. Each costs a search at every login, and space in the session token. */
+/**
+ * The most login names taken from one attribute. Each costs a search at every login, and space in the session token.
+ */
 const LOGIN_NAMES_MAX = 8;
 
-/** After a disconnect, the client would reconnect automatically: without TLS, or anonymously. */
+/** Throws after a disconnect. The client would otherwise reconnect by itself, without TLS or anonymously. */
 export function stillThere(client: Client): Client {
   if (!client.isConnected) throw new Error('the LDAP server closed the connection');
   return client;
@@ -88,7 +90,7 @@ export async function search(
  * The names with which a user can log in, as the directory spells them. The first is the canonical one. A name that
  * also finds another entry is omitted, so no two users share one.
  *
- * @param typed a name that has found the user. It is used only if the lookup account cannot read any.
+ * @param typed the name that the user typed. It is used only if the lookup account cannot read any login name.
  */
 export async function loginNames(
   client: Client,
@@ -108,11 +110,11 @@ export async function loginNames(
   };
   const isInDn = (name: string): number => Number(name.toLowerCase() === inDn.toLowerCase());
   const stored: string[] = [];
-  // Each is read by itself, because the response can have another name for the attribute.
+  // Each attribute is requested separately, because the response can use another name (an alias) for it.
   for (const { attribute, nameIn } of loginAttributes(users.filter)) {
     const entry = await entryAt(client, written, { attributes: [attribute] });
     const values = entry?.attributes.flatMap(([, list]) => list.flatMap((value) => nameIn(value) ?? [])) ?? [];
-    // The values of an attribute have no order in the directory.
+    // The directory returns values in no fixed order. Sort them, the one in the DN first, for a stable canonical name.
     values.sort((one, other) => isInDn(other) - isInDn(one) || (one < other ? -1 : 1));
     stored.push(...values.slice(0, LOGIN_NAMES_MAX));
   }

@@ -22,14 +22,14 @@ import {
 export interface Login {
   readonly name: string;
   readonly password: string;
-  /** Of the client. Failed logins from an address delay its next ones. */
+  /** The client's address. Failed logins from an address delay its next ones. */
   readonly address?: string;
 }
 
-/** Each login opens a connection to the directory, and anyone can request one. */
+/** Limits concurrent logins: each opens a connection to the directory, and anyone can request one. */
 const LOGINS_AT_ONCE = 8;
 const LOGINS_WAITING_MAX = 256;
-/** Of a user name and of a password. */
+/** The longest user name or password. */
 const LOGIN_BYTES_MAX = 1024;
 
 /** Directories ignore case, spaces and invisible characters in names, so such spellings count as one user. */
@@ -91,7 +91,7 @@ export class LdapSource implements IdentitySource<Login> {
     return this.#logins.run(async () => {
       if (clock.now() - startedMs > SOURCE_MS) throw tooManyLogins();
       if (address === undefined) return this.#logIn(name, password);
-      // Checked in the slot, so that waiting attempts see the failures of those before them.
+      // Check after waiting for a free slot, so that an attempt sees the failures of those that ran before it.
       this.#attempts.check(user, address, clock.now());
       try {
         const who = await this.#logIn(name, password);
@@ -109,7 +109,7 @@ export class LdapSource implements IdentitySource<Login> {
       const user = await this.#userCalled(client, name);
       if (typeof user === 'string') throw new WrongLogin(user);
       await logIn(client, user, password);
-      // The user may lack permission to search for groups.
+      // Bind as the lookup account again, because the user may lack permission to search for groups.
       await stillThere(client).bind(...this.#lookupBind);
       return this.#vouch(client, name, user);
     });
@@ -141,7 +141,7 @@ export class LdapSource implements IdentitySource<Login> {
     });
   }
 
-  /** The same for a group, by DN. */
+  /** The normalized DN of a group; undefined if the group is not found. */
   async groupNamed(name: string): Promise<string | undefined> {
     return this.isGroup(name) ? (await this.#ask((client) => entryAt(client, name)))?.name : undefined;
   }
@@ -158,7 +158,11 @@ export class LdapSource implements IdentitySource<Login> {
     );
   }
 
-  /** The login names of a user, the canonical one first; none if they have left. @param typed as stored */
+  /**
+   * The login names of a user, the canonical one first; none if the user is no longer in the directory.
+   *
+   * @param typed the login name that is stored with the user's credentials
+   */
   namesOf(typed: string | undefined, written: string): Promise<readonly string[]> {
     return this.#ask(async (client) =>
       (await entryAt(client, written)) ? loginNames(client, this.#users, written, typed) : [],

@@ -5,7 +5,7 @@ import { backoffMs, StorageError } from '../../../shared/base/index.js';
 interface Failures {
   readonly count: number;
   readonly lastMs: number;
-  /** Until then, attempts are rejected without being checked. */
+  /** Attempts before this time are rejected without being checked. */
   readonly untilMs: number;
 }
 

@@ -56,7 +56,7 @@ interface Provider {
 const ANSWER_BYTES_MAX = 1024 * 1024;
 /** A token with an unknown key triggers a refetch of the keys, at most once per this interval. */
 const KEYS_PAUSE_MS = 1000;
-/** For a provider that announces none. */
+/** The accepted signature algorithms if the provider announces none. */
 const PUBLIC_KEY_ALGORITHMS = ['RS', 'PS', 'ES']
   .flatMap((kind) => [256, 384, 512].map((bits) => kind + bits))
   .concat('EdDSA', 'Ed25519');
@@ -78,7 +78,7 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
   /** Browsers return to the host that they came from, whatever URL is configured. */
   readonly hasDynamicRedirect: boolean;
   readonly #scopes: string;
-  /** Empty: the server's own address. */
+  /** The configured redirect URI; if it is empty, the server's own address is used. */
   readonly #returnTo: string;
   readonly #clientSecret: string;
   readonly #url: string;
@@ -280,7 +280,10 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
   }
 }
 
-/** Every application that has the client secret can sign with it, so only a provider's own list permits that. */
+/**
+ * The accepted signature algorithms. HMAC is accepted only if the provider lists it, because every application that has
+ * the client secret could sign such a token.
+ */
 function algorithmsOf({ id_token_signing_alg_values_supported: announced }: Claims): string[] {
   return Array.isArray(announced) && announced.length > 0 ? announced.map(String) : PUBLIC_KEY_ALGORITHMS;
 }

@@ -13,7 +13,7 @@ export function sourceSettings(settings: Settings): SourceSettings {
   return {
     openId: new Map(settings.targets('identity_openid').map((target) => [target, values('identity_openid', target)])),
     ldap: values('identity_ldap'),
-    // This setting is needed before the drives can be read.
+    // `enable` is read from the environment only, because it is needed before the drives can be read.
     certificates: (key) =>
       key === 'enable' ? (settings.environment['MINIO_IDENTITY_TLS_ENABLE'] ?? '') : certificates(key),
   };

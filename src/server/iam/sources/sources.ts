@@ -65,7 +65,7 @@ export function openSources(settings: SourceSettings, { log, ...tools }: SourceT
     isLdapOff = !isWanted(settings.ldap, 'server_addr');
     return isLdapOff ? undefined : new LdapSource(settings.ldap, tools.authorities, tools.clock);
   });
-  // Parsing a DN for every request would be slow; the claims of a session are one object for its lifetime.
+  // Caches the result, because parsing a DN for every request is slow. A session always has the same claims object.
   const covered = new WeakSet<Claims>();
   const certificates = open('identity_tls', () =>
     isOn(settings.certificates, 'enable')
@@ -76,7 +76,7 @@ export function openSources(settings: SourceSettings, { log, ...tools }: SourceT
     providers,
     ldap,
     certificates,
-    // Clients that must specify a role send an arbitrary one if there is none.
+    // Some clients must specify a role, and send an arbitrary one. An unknown role selects the provider without a role.
     providerOf: (roleArn) => byRole.get(roleArn) ?? byRole.get(''),
     covers: (user, claims) => {
       if (isLdapOff || !('ldapUser' in claims) || covered.has(claims)) return true;

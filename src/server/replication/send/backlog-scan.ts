@@ -23,7 +23,7 @@ export interface ScanOptions {
  */
 export async function scanBacklog(options: ScanOptions): Promise<void> {
   const { backlog, signal } = options;
-  // The earlier counts stay visible until the new one replaces them.
+  // Keep the earlier counts in the status until this scan has replaced them.
   backlog.unlisted.add(backlog.dropped).add(backlog.parked);
   backlog.dropped = new Tally();
   backlog.hasDropped = false;

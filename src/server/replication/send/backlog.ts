@@ -7,16 +7,16 @@ import type { Amount } from '../status.js';
 import type { ReplacedTags } from '../transfer/send-metadata-minio.js';
 import type { KeyResult } from './key-sync.js';
 
-/** Keys that wait for their first attempt. */
+/** The most keys that wait for their first attempt. */
 const WAITING_MAX = 10_000;
 /** A listing fills only this many entries, so that new changes do not wait behind all existing objects. */
 const LISTED_MAX = 2000;
-/** Keys that wait for a retry. */
+/** The most keys that wait for a retry. */
 const FAILED_MAX = 1000;
-/** In one call. */
+/** The most keys that one call of `recount` reads. */
 const RECOUNTED_MAX = 200;
 const LARGE_BYTES = 32 * 1024 * 1024;
-/** Large objects never take all transfers. */
+/** Limits the transfers of large objects, so that small ones always have a free slot. */
 const LARGE_ACTIVE_MAX = 8;
 const BACKOFF = { firstMs: 500, maxMs: 60_000 };
 
@@ -51,7 +51,7 @@ export class Entry extends Tally {
   resyncBeforeMs: number | undefined;
   /** Earlier changes of tags that are read again. */
   tagChecks: ReplacedTags[] | undefined;
-  /** Called after the next attempt, or with undefined if there is none soon. */
+  /** Called with the result of the next attempt, or with undefined if no attempt will be made soon. */
   waiters: ((result: KeyResult | undefined) => void)[] | undefined;
 
   constructor(readonly key: string) {
@@ -68,20 +68,22 @@ export class Entry extends Tally {
 type Queue = Map<string, Entry>;
 
 export class Backlog {
-  /** Changes whose keys did not fit since the current listing began. */
+  /** The changes that did not fit in the queue since the current listing began. */
   dropped = new Tally();
-  /** True after such a change, which need not have added to the count. */
+  /** True once a change did not fit. `dropped` may still be zero, because some changes add nothing to the count. */
   hasDropped = false;
   /** What the current listing has counted but not yet queued. */
   unlisted = new Tally();
-  /** Failed keys beyond the bound. */
+  /** The failed keys that exceeded FAILED_MAX. */
   parked = new Tally();
-  /** Clients wait for these. */
+  /** The keys for which a client is waiting, as in synchronous replication. */
   readonly #urgent: Queue = new Map();
   readonly #small: Queue = new Map();
   readonly #large: Queue = new Map();
   readonly #failed: Queue = new Map();
-  /** A key is never sent twice at a time, which keeps its changes in order. It may also be waiting again. */
+  /**
+   * The keys being sent. A key is never sent twice at once, which keeps its changes in order, but may be queued again.
+   */
   readonly #active: Queue = new Map();
   /** Keys whose amounts were added up from several reports, which may overlap or leave something out. */
   readonly #estimated = new Set<string>();

@@ -6,7 +6,7 @@ import type { TargetClients } from '../target-clients.js';
 import { TargetSender, type TargetSenderOptions } from './target-sender.js';
 
 export class BucketSender {
-  /** By ARN. A target whose rules are all disabled has none; its backlog stays on the drives. */
+  /** The senders by ARN. A target whose rules are all disabled has no sender; its backlog stays on the drives. */
   readonly targets = new Map<string, TargetSender>();
   #rules = '';
 

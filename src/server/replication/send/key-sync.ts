@@ -59,11 +59,12 @@ import { syncPlainCopy } from './plain-sync.js';
 import type { TransferCounts } from './transfer-counts.js';
 import { syncReplica, type SyncOutcome } from './version-sync.js';
 
-/** A change that has waited this long may have been overtaken by one on the target. */
+/** If a change has waited this long, a client may have made a later change on the target meanwhile. */
 const LATE_MS = 2000;
 /**
- * Versions that were sent are recorded together, because each transaction rewrites the key's whole history. That
- * happens before the next transfer once the first of them has waited this long, or if the next one has this size.
+ * Sent versions are marked as replicated in batches, because each transaction rewrites the key's whole history. A batch
+ * is written before the next transfer once its first version has waited UNRECORDED_MS_MAX, or if the next version has
+ * at least LONG_TRANSFER_BYTES.
  */
 const UNRECORDED_MS_MAX = 2000;
 const LONG_TRANSFER_BYTES = 16 * 1024 * 1024;
@@ -144,10 +145,10 @@ export class KeySync {
   readonly #done = { count: 0, bytes: 0 };
   readonly #remaining = { count: 0, bytes: 0, sinceMs: Infinity };
   #failure: KeyFailure | undefined;
-  /** For a plain target: the IDs of its copies, and whether one was added in this pass. */
+  /** For a plain S3 target, which assigns its own version IDs: the IDs of its copies of this key's versions. */
   readonly #claimed = new Set<string>();
   #hasAppended = false;
-  /** The target lacked the previous version. */
+  /** True if the previous version had to be sent, because the target lacked it. */
   #wasSent = false;
   readonly #unrecorded: Sent[] = [];
 
@@ -170,7 +171,10 @@ export class KeySync {
     }
   }
 
-  /** It runs with the key's transfers, so that it cannot overtake a later change. Never rejects. */
+  /**
+   * Repeats a change of tags that MinIO has reverted. It runs in turn with the key's transfers, so that it cannot
+   * overwrite a later change. Never rejects.
+   */
   async #checkTags(replaced: ReplacedTags): Promise<void> {
     const { store, bucket, destination, onTagsReplaced } = this.options;
     const reload = async (): Promise<ObjectVersion | undefined> => {
@@ -201,7 +205,8 @@ export class KeySync {
       : [...pending.values()].map((one) => one.version);
     if (this.#isPlain) for (const version of all) this.#claimed.add(remoteVersionOf(version, arn) ?? '');
     const site = siteOfArn(settings, arn);
-    // After a restore from a backup, the backlog has versions that were sent and deleted long ago.
+    // Only changes that this process accepted count as new. After a restore from a backup, the backlog has versions
+    // that were sent and deleted long ago.
     const isNew = all.every((version) => this.#isFirstAttempt(version));
     const hasOldTags = [...pending.values()].some(
       ({ version }) => unsentChanges(version).includes('tags') && nsToMs(changeTimeNs(version, 'tags')) < startedMs,
@@ -209,13 +214,15 @@ export class KeySync {
     const postpone = (reason: unknown): void => {
       this.#failure = { message: errorMessage(reason), isRejection: false, isPostponed: true };
     };
-    // A sender outlives its rule for a moment, and only the rule shows that the target is a site.
+    // A sender runs for a moment after its rule is removed. It must not send then, because only the rule shows whether
+    // the target is a peer site, which needs the check below.
     if (!replicationRules(settings).some((rule) => rule.arn === arn)) postpone('The target has no replication rule');
     else if (site !== undefined && all.length > 0)
       await this.options.requireCurrent(site, isNew, hasOldTags).catch(postpone);
     let isStopped = this.#failure !== undefined;
     for (const version of all) {
-      // A site that holds the hidden version applies its own lifecycle rules to it.
+      // A lifecycle rule's delete marker is not sent to a site that already had the version below it, because that site
+      // applies its own lifecycle rules.
       const isLocal = site !== undefined && isExpiryMarker(version) && !this.#wasSent;
       const isResynced =
         !isLocal && nsToMs(version.modTimeNs) <= (resyncBeforeMs ?? 0) && isExistingFor(settings, key, version, arn);
@@ -226,14 +233,18 @@ export class KeySync {
       const failure: KeyFailure | undefined = isStopped ? undefined : await this.#sendOne(settings, work);
       if (isStopped) this.#keep(work);
       this.#failure ??= failure;
-      // A replica takes its place by its time, so later versions may pass a rejected one. A plain copy may not.
+      // MinIO and mts order replicas by their time, so later versions may be sent after a rejected one. A plain S3
+      // target orders versions by arrival, so the later ones must wait.
       const holdsOrder = this.#isPlain && remoteVersionOf(version, arn) === undefined;
       isStopped ||= failure !== undefined && (!failure.isRejection || holdsOrder);
     }
     await this.#recordSent(settings);
   }
 
-  /** A plain target would get a second copy of a version whose remote ID a crash has lost, so those never wait. */
+  /**
+   * True if the sent versions must be recorded before `next` is sent. For a plain S3 target that is always so: if a
+   * crash lost the ID that the target assigned, the version would be copied a second time.
+   */
   #isRecordDue(next: PendingVersion): boolean {
     const [oldest] = this.#unrecorded;
     if (oldest === undefined) return false;
@@ -271,7 +282,7 @@ export class KeySync {
       this.#wasSent = outcome.wasSent;
       if (object !== undefined && outcome.wasSent) counts.uploaded(object.size, clock.monotonicMs() - startedMs);
     } catch (error) {
-      // It was deleted or replaced while it was read, and that change has queued the key again.
+      // The version was deleted or replaced while it was read, and that change has queued the key again.
       if (isStorageError(error, 'object-not-found', 'version-not-found', 'delete-marker', 'precondition-failed'))
         return undefined;
       await this.#recordSent(settings);
@@ -353,7 +364,7 @@ export class KeySync {
       isLate: (changedNs: bigint) =>
         statusOf(version, arn) === 'FAILED' ||
         nsToMs(changedNs) <= Math.max(startedMs, this.options.clock.now() - LATE_MS),
-      // The source of a one-way rule stays as it is.
+      // Only a peer site's changes are adopted here. A one-way rule never changes its source.
       adopt: async (sent: ObjectVersion, metaUser: ObjectVersion['metaUser']) => {
         const nowNs = msToNs(this.options.clock.now());
         if (isSite)
@@ -405,7 +416,8 @@ export class KeySync {
     const { arn, clock, destination } = this.options;
     const repeated = outcome.mayHaveSpread === true ? siteArns(settings).filter((one) => one !== arn) : [];
     if (found === undefined) {
-      // The target's own deletion may have overtaken this copy, which must not survive there alone.
+      // The version was deleted here while it was sent. If that deletion reached the target before the copy, the copy
+      // would survive there, so the deletion is recorded again.
       const mayBeOvertaken = outcome.wasSent && !this.#isPlain && (isPendingFor(sent, arn) || isReplica(sent));
       const next = mayBeOvertaken ? afterDeletion(settings, this.request.key, sent, msToNs(clock.now())) : undefined;
       return { next, isComplete: next === undefined, needed: repeated };

@@ -12,7 +12,7 @@ import { changedProperties, KEPT, type VersionTask } from './version-sync.js';
 export interface PlainContext {
   /** The IDs of the target's copies of this key's versions. */
   readonly claimed: ReadonlySet<string>;
-  /** An older version has just been sent, so this one is sent again to stay on top. */
+  /** An older version has just been sent and is now the target's latest, so this newer version must be sent again. */
   readonly isSuperseded: boolean;
   /** The rule replicates permanent deletions. */
   readonly mayDelete: boolean;
@@ -39,7 +39,7 @@ export async function syncPlainCopy(
   let outcome = KEPT;
   if (object !== undefined) outcome = await sendObject(destination, object);
   else if (version.kind === 'delete-marker') outcome = await sendDeleteMarker(destination, key, version);
-  // A locked copy cannot be removed, and stays as an extra version.
+  // Delete the earlier copy. If Object Lock prevents that, it stays as an extra version.
   if (isSuperseded && known !== undefined) await deleteVersion(destination, key, known).catch(() => undefined);
   if (!isFolder(task)) return outcome;
   const copyId = outcome.versionId ?? NULL_VERSION_ID;
@@ -55,26 +55,26 @@ async function removeFolderCopies({ destination, key }: VersionTask, kept: Reado
       outdated.push(one.versionId);
   for (const versionId of outdated)
     await deleteVersion(destination, key, versionId).catch((error: unknown) => {
-      // A locked copy stays.
+      // A copy that Object Lock protects stays.
       if (!isS3Error(error) || !isRejectionStatus(error.status, error.code)) throw error;
     });
 }
 
-/** Finds the copy also if a removed rule has sent it, or if the response to an earlier attempt was lost. */
+/** The ID of the target's copy, even if a removed rule sent it or the response to an earlier attempt was lost. */
 async function existingCopy(
   task: VersionTask,
   known: string | undefined,
   claimed: ReadonlySet<string>,
 ): Promise<string | undefined> {
   const { destination, key, version, object, isFirstAttempt } = task;
-  // Each write of a folder object has the same ETag, and on some services the same ID.
+  // A listing cannot identify a folder object's copy: every write has the same ETag, and on some services the same ID.
   if (isFolder(task) && known === undefined) return undefined;
   if (known !== undefined) return (await inspectVersion(destination, key, known)) === 'absent' ? undefined : known;
   if (isFirstAttempt) return undefined;
   const former = allRemoteVersions(version).filter((id) => id !== NULL_VERSION_ID);
   let latest: string | undefined;
   for await (const one of listedVersions(destination, key)) {
-    // Sending the version again can only add a second copy.
+    // The credentials may not list versions. Send the version again, which at worst adds a second copy.
     if (one === 'unknown') break;
     const { versionId, isLatest, isDeleteMarker, etag, sizeBytes } = one;
     const fits = !claimed.has(versionId) && isDeleteMarker === (object === undefined);

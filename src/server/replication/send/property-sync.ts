@@ -21,15 +21,18 @@ export interface PropertyTask extends Pick<MinioUpdate, 'clock' | 'isSite' | 'is
   readonly arn: string;
   readonly object: OutgoingObject;
   /**
-   * Throws version-not-found if the version is gone here. A target lacks a version also after deleting it, and by then it
-   * has replicated that deletion; so the version is looked up again before it is sent. Reading its data does the same.
+   * Reads the version again before it is sent, and throws version-not-found if it is gone here. A target may lack a
+   * version because it has deleted it and replicated that deletion here, and sending would then restore it.
    */
   readonly confirm: () => Promise<Version>;
   /** Removes the tags here too, because a client has removed them on the target. */
   readonly adoptTagRemoval: () => Promise<void>;
 }
 
-/** `keepsOtherTags`: MinIO has received these tags before and now has others, which may be a client's change. */
+/**
+ * Returns `keepsOtherTags` if a MinIO target has received these tags before and now has other tags. Those are left in
+ * place, because a client may have set them there.
+ */
 export async function syncProperties(task: PropertyTask, found: Lookup): Promise<{ readonly keepsOtherTags: boolean }> {
   const { destination, arn, object } = task;
   if ((typeof found === 'object' || found === 'sealed') && isMts(destination))
@@ -52,7 +55,8 @@ async function checkAndSend(task: PropertyTask, found: Lookup): Promise<boolean>
   const unsent = unsentChanges(version);
   const isCheck = unsent.every((property) => property === 'tags' && delivery !== undefined);
   const hasOtherTags = typeof found !== 'object' || differences(version, found).includes('tags');
-  // A difference may be a change that MinIO has yet to send, or that has arrived since the version was read.
+  // Leave the target alone if the difference may be a change that MinIO has yet to send, or that has arrived here since
+  // the version was read.
   if (isCheck && (typeof found !== 'object' || hasUnsent(found) || !isUnchanged(version, await task.confirm())))
     return hasOtherTags;
   const repeatsTags = unsent.length === 0 && delivery?.isConfirmed === false && !isRemoved;
@@ -80,7 +84,7 @@ async function send(task: PropertyTask, found: Lookup, skipsTags: boolean): Prom
   if (typeof found === 'object') return updateOnMinio({ ...task, reload, skipsTags }, found);
   const unsent = unsentChanges(version).filter((property) => property !== 'tags' || !skipsTags);
   if (found === 'sealed') return putProperties(destination, object, version.versionId, unsent);
-  // Credentials that may only write.
+  // The credentials may write but not read, so the change is sent without comparing.
   if (found === 'absent' || found === 'unknown')
     await (object.encryption === undefined
       ? copyOntoItself(destination, object)

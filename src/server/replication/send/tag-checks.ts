@@ -1,9 +1,12 @@
-/** The changes of tags on one target that are read again later, because MinIO may revert them. */
+/** Schedules a second look at tags that were changed on a MinIO target, because MinIO may revert such a change. */
 import type { ReplacedTags } from '../transfer/send-metadata-minio.js';
 
-/** MinIO's attempt to reach an offline site ends well within this time. */
+/**
+ * The delay before that check. MinIO reverts tags when its own attempt to replicate the version ends, and even an
+ * attempt to reach an offline site ends well within this time.
+ */
 const DELAY_MS = 30_000;
-/** Further changes are not read again. */
+/** The most checks that wait. Further changes are not checked. */
 const WAITING_MAX = 10_000;
 
 export class TagChecks {

@@ -3,7 +3,7 @@ import type { Clock } from '../../../shared/base/index.js';
 import type { TargetStatus } from '../status.js';
 
 export class TargetHealth {
-  /** Assumed until a check fails. */
+  /** True until a health check fails. */
   isOnline = true;
   checkedMs = -Infinity;
   #lastOnlineMs: number | undefined;

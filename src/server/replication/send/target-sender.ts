@@ -21,7 +21,10 @@ const CONCURRENCY = 32;
 const NODE_CONCURRENCY = 128;
 const TICK_MS = 500;
 const CHECK_TIMEOUT_MS = 5000;
-/** For a target that is live: under load, it queues a request for 10 s by default before it refuses it. */
+/**
+ * The health check timeout for a target that answers its liveness probe. A busy target queues a request for 10 s by
+ * default before refusing it.
+ */
 const QUEUED_CHECK_TIMEOUT_MS = 30_000;
 /** Between health checks while the target is offline, or transfers fail or stall. */
 const CHECK_SOON_MS = 1000;
@@ -73,7 +76,9 @@ export class TargetSender {
   #loggedMs = -Infinity;
   readonly #counts: TransferCounts;
   readonly #load: LoadMeter;
-  /** A peer site gets a new bucket just after its rules exist here, so it is not checked at once. */
+  /**
+   * When the first health check is due. It is delayed because a peer site creates a new bucket just after this site.
+   */
   readonly #firstCheckMs: number;
 
   constructor(
@@ -229,7 +234,7 @@ export class TargetSender {
       signal,
       isThrottled: this.#limit !== undefined,
       onBytes: (bytes: number) => {
-        // The first bytes only fill buffers, also if the target drops all packets.
+        // Early bytes do not count as progress: they fill local socket buffers even if the target drops all packets.
         if (clock.monotonicMs() - startedMs > CHECK_SOON_MS) this.#progressMs = clock.monotonicMs();
         this.#counts.sent(bytes, entry.bytes);
         return this.#limit?.take(bytes, signal);
@@ -250,7 +255,7 @@ export class TargetSender {
     if (result.failure === undefined) {
       this.#progressMs = clock.monotonicMs();
       this.#failuresLeft = CONCURRENCY;
-      // A key that failed for a while has been accepted, so the others may be too.
+      // The target has accepted a key that failed repeatedly, so retry the other failed keys now.
       if (entry.failures > 2) this.#retryAll();
     } else if (result.failure.isPostponed === true) {
       this.#failuresLeft--;
@@ -275,7 +280,7 @@ export class TargetSender {
   }
 
   #setError(text: string, key?: string): void {
-    // A target could repeat anything in its error message.
+    // The target's error message could echo the credentials, so they are masked.
     const { secretKey, sessionToken } = this.target.credentials;
     const message = [secretKey, sessionToken].reduce<string>(
       (safe, one) => (one ? safe.replaceAll(one, '***') : safe),

@@ -36,7 +36,7 @@ export class TransferCounts {
     return { smallBytesPerSecond: rate(this.#sentSmall), largeBytesPerSecond: rate(this.#sentLarge) };
   }
 
-  /** @param totalBytes of what these bytes belong to */
+  /** @param totalBytes the size of the whole transfer, which decides whether these bytes count as small or large */
   sent(bytes: number, totalBytes: number): void {
     (totalBytes < LARGE_BYTES ? this.#sentSmall : this.#sentLarge).add(bytes, this.clock.monotonicMs());
   }

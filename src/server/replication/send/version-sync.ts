@@ -37,7 +37,7 @@ export interface VersionTask extends Omit<PropertyTask, 'object'> {
   readonly object: OutgoingObject | undefined;
   /** No earlier attempt can have reached the target. */
   readonly isFirstAttempt: boolean;
-  /** Another site has received this deletion already, and this target may have sent it the version since. */
+  /** Another site has received this deletion already, but this target may since have sent the version to that site. */
   readonly isDeletedElsewhere: boolean;
 }
 
@@ -53,7 +53,7 @@ export interface SyncOutcome extends Outcome {
 export const changedProperties = (version: Version): ReplicatedProperty[] =>
   REPLICATED_PROPERTIES.filter((property) => wasChanged(version, property));
 
-/** To MinIO or mts. */
+/** Brings one version up to date on a target that runs MinIO or mts. */
 export async function syncReplica(task: VersionTask): Promise<SyncOutcome> {
   const { destination, key, version, object, isFirstAttempt } = task;
   const confirm = async (): Promise<void> => void (await task.confirm());
@@ -67,14 +67,15 @@ export async function syncReplica(task: VersionTask): Promise<SyncOutcome> {
   }
   const hasChanges = changedProperties(version).length > 0;
   const found = isFirstAttempt && !hasChanges && !isNull ? 'absent' : await inspectIfAllowed(task);
-  // The version was deleted there, and that deletion is on its way here.
+  // The version was deleted on the target, which will replicate that deletion here.
   if (found === 'marker' && !isNull) return KEPT;
   const head = typeof found === 'object' ? found : undefined;
   const isThere =
     head === undefined
       ? found === 'sealed' && object.encryption === 'SSE-C' && !isNull
       : isSame(destination, head, object);
-  // A null version can be written again with the same content within a second.
+  // A HEAD shows whole seconds only, so it misses a null version that was rewritten with the same content within a
+  // second. Compare exact times in that case.
   const mayDiffer = isNull && (!isThere || isPendingFor(version, task.arn) || key.endsWith('/'));
   const order = mayDiffer ? await compareNullVersion(task, found, timeMs) : undefined;
   if (order === 'later') {
@@ -82,7 +83,8 @@ export async function syncReplica(task: VersionTask): Promise<SyncOutcome> {
       await putProperties(destination, object, version.versionId, ['tags'], head);
     return KEPT;
   }
-  // The HEAD has made MinIO retry its deletion, which ends by removing whichever null version it has by then.
+  // The HEAD request has made MinIO retry the replication of its own deletion. When that ends, MinIO removes whichever
+  // null version it has, so a folder object that is sent now would be lost.
   if (found === 'marker' && order === 'unknown' && key.endsWith('/') && !isMts(destination))
     throw new TransferRefusal('the target has yet to replicate its deletion of the earlier folder object');
   if (!isThere || order === 'earlier') {
@@ -91,7 +93,7 @@ export async function syncReplica(task: VersionTask): Promise<SyncOutcome> {
     const outcome = await sendObject(destination, object);
     if (outcome.wasSent) return outcome;
   }
-  // mts orders the next change by the time of the last one, so it needs that time even if the values are equal.
+  // An mts target orders changes by their times, so it needs the time of a change even if the values are equal.
   const needsTimes = hasChanges && (head === undefined || isMts(destination));
   if (!needsTimes && (head === undefined || differences(object.version, head).length === 0)) return KEPT;
   const current = found === 'absent' || found === 'unknown' ? await inspectIfAllowed(task) : found;
@@ -109,7 +111,9 @@ async function syncDeletion(task: VersionTask): Promise<SyncOutcome> {
   return { ...KEPT, mayHaveSpread: isDeletedElsewhere && wasThere && !isMts(destination) };
 }
 
-/** Credentials that may only write still work: the target refuses a version that it has. */
+/**
+ * Returns `unknown` if the credentials may only write. Sending is still safe: a target refuses a version that it has.
+ */
 async function inspectIfAllowed({ destination, key, version }: VersionTask): Promise<Lookup> {
   const found = await inspectVersion(destination, key, version.versionId).catch((error: unknown): Lookup => {
     if (isS3Error(error) && error.status === 403) return 'unknown';
@@ -121,7 +125,10 @@ async function inspectIfAllowed({ destination, key, version }: VersionTask): Pro
 
 const seconds = (ms: number): number => Math.floor(ms / 1000);
 
-/** MinIO may never send a folder object that it has written again, so the later tags of this one apply to its own. */
+/**
+ * True if the tags here were set after the target rewrote the same folder object. MinIO may never replicate such a
+ * rewrite, so the tags are applied to the target's newer object.
+ */
 function isTaggedAfterRewrite({ key, size, version }: OutgoingObject, head: ObjectHead): boolean {
   const isSameFolder = key.endsWith('/') && size === 0 && head.sizeBytes === 0;
   const isLater = seconds(nsToMs(changeTimeNs(version, 'tags'))) > seconds(knownTime(head).getTime());

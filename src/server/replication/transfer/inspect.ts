@@ -26,9 +26,10 @@ export const isMts = ({ s3 }: Destination): boolean => s3.product === 'mts';
 export async function inspectVersion(destination: Destination, key: string, versionId: string): Promise<Found> {
   const { found, error } = await head(destination, key, versionId);
   if (error === undefined || destination.protocol === 'plain') return found;
-  // A proxy or an expired token causes the same statuses, but also for a version that does not exist.
+  // The status suggests a delete marker or an SSE-C object, but a proxy or an expired token can cause it too. Trust it
+  // only if a random version ID is reported as absent.
   if ((await head(destination, key, randomUUID())).found !== 'absent') throw error;
-  // 400 is also the response to a request that was signed before the client knew the region.
+  // Ask again: 400 is also the response to a request that was signed before the client knew the region.
   return found === 'marker' ? found : (await head(destination, key, versionId)).found;
 }
 
@@ -45,7 +46,7 @@ export async function* listedVersions(
   }
 }
 
-/** With the error whose status suggests that the version exists. */
+/** Sends a HEAD. `error` is set if `found` was only inferred from an error status, such as 405 for a delete marker. */
 async function head(
   destination: Destination,
   ownKey: string,

@@ -1,4 +1,7 @@
-/** The null version is the only one that can be replaced, so its ID and a status of 204 or 412 prove nothing. */
+/**
+ * Replicates the null version, the one that unversioned writes create. Only this version can be overwritten, so an
+ * equal ID or a status of 204 or 412 does not prove that the destination has the same object.
+ */
 import { PLACEHOLDER_TIME_NS } from '../../../shared/bucket/index.js';
 import {
   exchange,
@@ -18,7 +21,7 @@ import { sendObject } from './send-object.js';
 interface NullVersion {
   readonly destination: Destination;
   readonly key: string;
-  /** The destination is a peer site, where a later replica can come from a third one. */
+  /** The destination is a peer site, which may have received a later null version from a third site. */
   readonly isSite: boolean;
 }
 
@@ -26,7 +29,10 @@ const seconds = (ms: number): number => Math.floor(ms / 1000);
 
 type Order = 'absent' | 'earlier' | 'same' | 'later' | 'unknown';
 
-/** Outside site replication, a replica has come from this server, and a marker holds no data. Their times do not count. */
+/**
+ * True if the destination's null version may be replaced whatever its time. Outside site replication, that holds for a
+ * replica, which came from this server, and for a delete marker, which has no data.
+ */
 const isReplaceable = ({ isSite }: NullVersion, found: Lookup): boolean =>
   !isSite && (typeof found === 'object' ? found.headers['x-amz-replication-status'] === 'REPLICA' : found === 'marker');
 
@@ -41,14 +47,20 @@ export async function compareNullVersion(subject: NullVersion, found: Lookup, th
   return thereMs > thanMs && !isReplaceable(subject, found) ? 'later' : 'earlier';
 }
 
-/** Only a listing has milliseconds, and the times of markers and SSE-C objects. MinIO's omits `a/b` beside `a`. */
+/**
+ * The time of the destination's null version. Only a listing has milliseconds, and the times of delete markers and
+ * SSE-C objects. The time can be unknown, because MinIO does not list `a/b` if `a` is an object.
+ */
 async function listedTimeMs({ destination, key }: NullVersion): Promise<number | 'unknown'> {
   for await (const one of listedVersions(destination, key))
     if (one !== 'unknown' && one.versionId === NULL_VERSION_ID) return one.modifiedAt.getTime();
   return 'unknown';
 }
 
-/** False if the null version was written after the deletion. Throws if that is unknown, unless mts decides it there. */
+/**
+ * False if the destination's null version was written after the deletion. Throws if that is unknown, unless the
+ * destination runs mts, which compares the times itself.
+ */
 export async function mayDeleteNullVersion(subject: NullVersion, found: Lookup, deletedMs: number): Promise<boolean> {
   const order = await compareNullVersion(subject, found, deletedMs);
   if (order !== 'unknown' || isReplaceable(subject, found) || isMts(subject.destination)) return order !== 'later';
@@ -65,7 +77,7 @@ export async function replaceNullVersion(
   before: ObjectHead,
 ): Promise<Outcome> {
   const { key, etag, version } = object;
-  // MinIO refuses a replica that names the ETag which it has, whatever its time and metadata.
+  // Omit the ETag: MinIO refuses a replica with the ETag that it already has, even if time and metadata differ.
   const omitsEtag = !isMts(destination) && (before.etag === etag || object.size === 0);
   const outcome = await sendObject(destination, omitsEtag ? { ...object, etag: '' } : object);
   if (outcome.wasSent && !omitsEtag) return outcome;
@@ -87,10 +99,12 @@ export async function deleteNullVersion(
   writtenNs?: bigint,
 ): Promise<boolean> {
   const { destination, key, isSite } = subject;
-  // Sites order all changes by time. Any other target may have its own later version, of which this server has no copy.
+  // A peer site compares its version with the time of the deletion. Any other target must keep a version of its own
+  // that is newer than the deleted one, because this server has no copy of it.
   const deletedNs = isSite || writtenNs === undefined || isReplaceable(subject, found) ? atNs : writtenNs + 1_000_000n;
   if (!(await mayDeleteNullVersion(subject, found, nsToMs(deletedNs)))) return false;
-  // MinIO writes a null marker again instead of deleting it. It does delete an object that has replaced the marker.
+  // Asked to delete a null delete marker, MinIO writes the marker again. So overwrite the marker with an empty object
+  // first, which MinIO does delete.
   if (
     found === 'marker' &&
     !isMts(destination) &&

@@ -64,7 +64,7 @@ export async function openOutgoing(
   const length = content?.size ?? version.size;
   const own = content?.parts ?? version.parts;
   const isMultipart = own.length > 1 || (own.length === 1 && /-\d+$/.test(etag));
-  // Amazon S3 and mts 0.5 take no more in one request.
+  // Amazon S3 accepts at most PUT_SIZE_MAX in one request, so a larger object is sent in parts.
   const isSplit = !isMultipart && !isSealed && length > PUT_SIZE_MAX;
   return {
     key,
@@ -84,7 +84,7 @@ function laidOut(parts: readonly { readonly number: number; readonly size: numbe
   return parts.map(({ number, size }) => ({ number, start: (end += size) - size, length: size }));
 }
 
-/** A record that cannot be read is left out, as in responses to clients. */
+/** The object's checksum. A stored checksum that cannot be read is left out, as in responses to clients. */
 export function checksumOf(version: ObjectVersion, content: Content | undefined): ChecksumRecord | undefined {
   try {
     const bytes = content === undefined ? findName(version.metaSys, CHECKSUM_RECORD_KEY) : content.checksumRecord();

@@ -10,7 +10,10 @@ import {
 import { nsToRfc3339, type DeleteMarker } from '../../../shared/format/index.js';
 import { inspectVersion } from './inspect.js';
 
-/** Throws S3Error, ConnectionError. @param confirm called after the destination was found to lack it; throws to stop */
+/**
+ * Throws S3Error, ConnectionError.
+ * @param confirm called once the destination is known to lack the marker; throws to cancel the sending
+ */
 export async function sendDeleteMarker(
   destination: Destination,
   key: string,

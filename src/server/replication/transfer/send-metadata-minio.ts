@@ -1,6 +1,7 @@
 /**
- * Changes tags, retention and legal hold of a replica on MinIO. For a copy onto itself MinIO clears all three, and
- * restores only what the request dates later than its own record. So ordinary S3 requests set each property by itself.
+ * Changes the tags, retention and legal hold of a replica on MinIO. When an object is copied onto itself, MinIO clears
+ * all three, and restores only those that the request dates later than MinIO's own record. So where possible, each
+ * property is set with its own ordinary S3 request.
  */
 import { pause, type Clock } from '../../../shared/base/index.js';
 import {
@@ -21,7 +22,10 @@ import { inspectVersion } from './inspect.js';
 import type { OutgoingObject } from './outgoing.js';
 import { copyOntoItself, differences, putProperties } from './send-metadata.js';
 
-/** MinIO notices within 5 seconds that a target is back, and then sends a version as soon as it is read. */
+/**
+ * How long to wait for MinIO to send a change of its own. It notices within 5 seconds that its target is back, and then
+ * sends a version as soon as that version is read.
+ */
 const CONFLICT_WAIT_MS = 15_000;
 const CONFLICT_POLL_MS = 500;
 
@@ -31,13 +35,13 @@ export interface MinioUpdate {
   readonly clock: Clock;
   /** The target is a peer site, whose own changes replicate to this server. */
   readonly isSite: boolean;
-  /** The target has received these tags before, so a difference is its own change. */
+  /** The target has received these tags before, so different tags there are a change that was made on the target. */
   readonly skipsTags: boolean;
   /** The version as it is here now. */
   readonly reload: () => Promise<ObjectVersion>;
-  /** Whether a change here has waited long enough for a client to make a later one there. */
+  /** Whether a change here has waited long enough for a client to have made a later one on the target. */
   readonly isLate: (changedNs: bigint) => boolean;
-  /** Takes over the metadata that has prevailed there. */
+  /** Applies the target's metadata here, after the target's change has turned out to be the later one. */
   readonly adopt: (sent: ObjectVersion, metaUser: ObjectVersion['metaUser']) => Promise<void>;
   /** Schedules `repeatRevertedTags`. */
   readonly onTagsReplaced: (replaced: ReplacedTags) => void;
@@ -50,20 +54,23 @@ export interface ReplacedTags {
   readonly shown: string;
 }
 
-/** A null version that was written again differs in its ETag or time. */
+/** Identifies the target's version and its tags. The ETag and time reveal a null version that was written again. */
 const shownTags = ({ etag, headers }: ObjectHead): string =>
   JSON.stringify([etag, headers['last-modified'], [...new URLSearchParams(String(headers['x-amz-tagging']))].sort()]);
 
-/** MinIO reverts only to tags that are not empty, and only if it sends the version to a target of its own. */
+/**
+ * Schedules a later check if MinIO could revert the change of tags. It can only if the earlier tags were not empty, and
+ * if it replicates the version to a target of its own.
+ */
 function noteReplacedTags({ object, isSite, onTagsReplaced }: MinioUpdate, before: ObjectHead): void {
   if (before.headers['x-amz-tagging'] && (isSite || isReplica(object.version)))
     onTagsReplaced({ key: object.key, versionId: object.version.versionId, shown: shownTags(before) });
 }
 
 /**
- * When MinIO ends an attempt to send a version, it stores the tags that it read before that attempt, and reports that to
- * no one. A change that it has reverted in this way is made again. True if the version needs another check.
- * @param reload the version as it is here now; a client's change that MinIO has sent is part of it
+ * Repeats a change of tags that MinIO has reverted. When MinIO ends an attempt to replicate a version, it silently
+ * stores the tags that it read before that attempt. Returns true if the version needs another check.
+ * @param reload reads the version here again, including any change that MinIO has sent meanwhile
  */
 export async function repeatRevertedTags(
   destination: Destination,
@@ -74,7 +81,7 @@ export async function repeatRevertedTags(
   if (typeof head !== 'object' || shownTags(head) !== shown) return false;
   const version = await reload();
   if (version === undefined || !differences(version, head).includes('tags')) return false;
-  // Until MinIO has sent the version, a client there may have set these tags again.
+  // While MinIO has an unsent change, a client there may have set the old tags on purpose, so leave them for now.
   if (!hasUnsent(head)) await putProperties(destination, { key, version }, versionId, ['tags']);
   return true;
 }
@@ -88,7 +95,8 @@ export async function updateOnMinio(update: MinioUpdate, found: ObjectHead): Pro
     return typeof now === 'object' ? now : undefined;
   };
   let [head, version]: [ObjectHead | undefined, ObjectVersion] = [found, object.version];
-  // MinIO does not show when it changed a property. It sends that time with its own change, and the later one wins here.
+  // A HEAD does not show when MinIO changed a property. If MinIO has an unsent change, wait for it: it arrives with its
+  // time, and the later change then wins here.
   const waitMs = isReplica(version) ? CONFLICT_WAIT_MS : 0;
   for (let waitedMs = 0; head && hasUnsent(head) && waitedMs < waitMs; waitedMs += CONFLICT_POLL_MS) {
     if (outdated(update, version, head).length === 0) return;
@@ -124,7 +132,10 @@ export async function updateOnMinio(update: MinioUpdate, found: ObjectHead): Pro
   if (changed.includes('tags')) noteReplacedTags(update, before);
 }
 
-/** MinIO does not retry the change of a replica. A legal hold that was set here is applied whatever is later. */
+/**
+ * True if the target's value may be later than the change here, so that MinIO must compare the times. That is possible
+ * only for tags and for lifting a legal hold; a legal hold that was set here is always applied.
+ */
 function isContested(
   { object, isLate, isSite }: MinioUpdate,
   version: ObjectVersion,
@@ -139,7 +150,10 @@ function isContested(
   return isComparable && mayBeEarlier && object.encryption === undefined;
 }
 
-/** An encrypted version cannot be copied onto itself, so only MinIO's own request can show whose tags are later. */
+/**
+ * True if the tags must wait until MinIO has sent its own change. An encrypted version cannot be copied onto itself, so
+ * only that request of MinIO can show which side's tags are later.
+ */
 function awaitsTargetTags({ object, isLate, isSite }: MinioUpdate, version: ObjectVersion, head: ObjectHead): boolean {
   const sendsBack = isSite || isReplica(version);
   return object.encryption !== undefined && sendsBack && hasUnsent(head) && isLate(changeTimeNs(version, 'tags'));
@@ -152,7 +166,7 @@ interface Conflict {
   readonly contested: readonly ReplicatedProperty[];
 }
 
-/** Makes the change whatever is later. */
+/** Applies the changed properties on the target, without comparing times. */
 async function setProperties(
   { destination, object, clock }: MinioUpdate,
   conflict: Conflict,
@@ -163,7 +177,7 @@ async function setProperties(
   try {
     return await putProperties(destination, copy, version.versionId, changed, head);
   } catch (error) {
-    // The policy that MinIO documents for replication does not allow PutObjectTagging.
+    // The policy that MinIO documents for replication does not allow PutObjectTagging, so use a copy instead.
     if (!isS3Error(error, 'AccessDenied') || object.encryption !== undefined) throw error;
   }
   const timeOf = changeTimes(conflict, clock.now());
@@ -173,12 +187,15 @@ async function setProperties(
     await copyOntoItself(destination, copy, () => timeOf('retention') + 1n);
     after = await inspect();
   }
-  // A copy clears a lock that an earlier copy has dated as late.
+  // The copy clears a retention or legal hold to which an earlier copy gave an equal or later time. Set it again.
   if (after !== undefined)
     await putProperties(destination, copy, version.versionId, differences(copy.version, after), after);
 }
 
-/** Only a copy onto itself makes MinIO compare the times. A property that it clears was changed there later. */
+/**
+ * Lets MinIO decide which side's change is later, by copying the version onto itself with the times of the changes. If
+ * MinIO does not apply a property, its own change was later and is adopted here.
+ */
 async function settleByTime(
   update: MinioUpdate,
   conflict: Conflict,
@@ -186,7 +203,7 @@ async function settleByTime(
 ): Promise<void> {
   const { destination, object, adopt, clock } = update;
   const { version, head, changed, contested } = conflict;
-  // MinIO compares no times for empty tags, so a removal sends the tags that it would remove.
+  // MinIO compares no times for empty tags. To test a removal, send the target's own tags with the removal's time.
   const isRemoval = contested.includes('tags') && tagsOf(version) === '';
   const sent = merged(
     version,
@@ -217,7 +234,7 @@ async function settleByTime(
 export const hasUnsent = ({ headers }: ObjectHead): boolean =>
   /^(PENDING|FAILED)$/.test(String(headers['x-amz-replication-status']));
 
-/** What the replica must take over: the changes that were made here, and whatever protects it more. */
+/** The properties to send: those that were changed here, and any lock that is stronger here than on the replica. */
 function outdated({ isSite, skipsTags }: MinioUpdate, version: ObjectVersion, head: ObjectHead): ReplicatedProperty[] {
   const unsent = unsentChanges(version);
   const hasEnded = (lockOf(version.metaUser).retention?.untilMs ?? Infinity) <= Date.now();
@@ -225,7 +242,8 @@ function outdated({ isSite, skipsTags }: MinioUpdate, version: ObjectVersion, he
     if (property === 'retention' && hasEnded) return false;
     if (property === 'tags' && skipsTags) return false;
     if (unsent.includes(property)) return true;
-    // A resync, which has no unsent changes, also repairs tags. A site's are later than those that never changed here.
+    // A resync, which has no unsent changes, also repairs tags. But if the tags never changed here, a peer site's
+    // different tags are the later ones.
     if (property === 'tags') return unsent.length === 0 && (!isSite || wasChanged(version, property));
     return !weakens(version, head, property);
   });
@@ -238,7 +256,7 @@ function weakens(version: ObjectVersion, head: ObjectHead, property: ReplicatedP
   return property !== 'tags' && weakensLock(lockOn(head), lockOf(version.metaUser), property);
 }
 
-/** The replica as it must be: its own state with the changed properties of the version. */
+/** The wanted state of the replica: its current state, with the `changed` properties taken from `version`. */
 function merged(version: ObjectVersion, head: ObjectHead, changed: readonly ReplicatedProperty[]): ObjectVersion {
   const [own, remote] = [lockOf(version.metaUser), lockOn(head)];
   const metaUser = withLock(new Map([...version.metaUser].filter(([name]) => !/^x-amz-tagging$/i.test(name))), {
@@ -250,19 +268,20 @@ function merged(version: ObjectVersion, head: ObjectHead, changed: readonly Repl
 }
 
 /**
- * By the target's clock: the true time of a contested lock, and for what must stay a time later than all it has. But this
- * site's tags get no later time than they have here, because MinIO keeps it for tags that it reverts, and sends it with them.
+ * The time to send with each property in a copy. A contested lock gets the time of its change, and any other lock the
+ * current time, so that MinIO keeps it; both are adjusted to the target's clock. Tags never get a later time than they
+ * have here: if MinIO reverts them, it replicates the old tags with that time, and they would win.
  */
 function changeTimes(
   { version, head, changed, contested }: Conflict,
   nowMs: number,
 ): (property: ReplicatedProperty) => bigint {
   const targetMs = Date.parse(head.headers.date ?? '') || nowMs;
-  // The header has whole seconds.
+  // The Date header has whole seconds, so the target's clock may be up to a second further ahead.
   const aheadMs = targetMs > nowMs ? targetMs + 1000 - nowMs : 0;
   return (property) => {
     const ownNs = changeTimeNs(version, property);
-    // The other sites would accept reverted tags with an equal time.
+    // One nanosecond earlier, because other sites would accept reverted tags that have an equal time.
     if (property === 'tags' && changed.includes('tags')) return ownNs - 1n;
     if (property === 'tags' && !differences(version, head).includes('tags')) return ownNs;
     return (contested.includes(property) ? ownNs : msToNs(nowMs)) + msToNs(aheadMs);

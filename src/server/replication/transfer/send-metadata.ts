@@ -46,7 +46,10 @@ export function differences(version: ObjectVersion, { headers }: ObjectHead): Re
   return (Object.keys(differs) as ReplicatedProperty[]).filter((property) => differs[property]);
 }
 
-/** Updates a replica in place; for each property the later change wins there. @param timeOf replaces their times */
+/**
+ * Updates a replica in place. For each property, the destination keeps whichever change is later.
+ * @param timeOf overrides the time that is sent with each property
+ */
 export async function copyOntoItself(
   destination: Destination,
   object: OutgoingObject,
@@ -93,7 +96,7 @@ export async function putProperties(
   if (changed.includes('tags')) await put('tagging', taggingDocument([...new URLSearchParams(tagsOf(version))]));
   if (changed.includes('legalHold')) await put('legal-hold', legalHoldDocument(legalHold));
   if (!changed.includes('retention') || (retention !== undefined && retention.untilMs <= Date.now())) return;
-  // Only a client that bypassed governance can have shortened it here.
+  // If the retention is shorter here, a client has bypassed governance mode, and the request must do so too.
   const found = head ?? (await inspectVersion(destination, key, versionId));
   const until = typeof found === 'object' ? found.headers['x-amz-object-lock-retain-until-date'] : undefined;
   const untilMs = retentionTime(until?.toString() ?? '') ?? 0;

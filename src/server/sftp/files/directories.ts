@@ -82,12 +82,14 @@ function isInPolicy(s3: S3Calls, path: Path): boolean {
 const isDirectory = async (s3: S3Calls, path: Path): Promise<boolean> => isInPolicy(s3, path) || hasObjects(s3, path);
 
 /**
- * Gives a directory a marker if it is in this state. Without one it vanishes with its last file, and `put FILE DIRECTORY`
- * then stores each file under the directory's name. Never rejects, because the request itself has succeeded.
+ * Stores a marker (the empty object `DIRECTORY/`) if the directory is in `state`. Without a marker, a directory
+ * vanishes with its last file, and `put FILE DIRECTORY` then stores each file under the directory's name. Never
+ * rejects, because the client's request itself has succeeded.
  */
 export async function keepDirectory(s3: S3Calls, path: Path, state: 'absent' | 'prefix'): Promise<void> {
   try {
-    // The policy keeps it for a user who uploads, but one who empties it may share it with others.
+    // A directory that the user's policy names always exists for that user, so an upload needs no marker. Emptying the
+    // directory still does, because other users may share it.
     if (path.key === '' || (state === 'prefix' && isInPolicy(s3, path))) return;
     if ((await s3.storedFolder(path)) !== state) return;
     await s3.call('PUT', { bucket: path.bucket, key: prefixOf(path) });
@@ -120,7 +122,9 @@ export async function stat(s3: S3Calls, path: Path): Promise<Attributes> {
 const noSuchFile = ({ text }: Path): SftpError => new SftpError('missing', `${text} does not exist.`);
 const isADirectory = ({ text }: Path): SftpError => new SftpError('failure', `${text} is a directory.`);
 
-/** S3 allows an object and a prefix with one name. That counts as a file, which can be replaced. */
+/**
+ * Throws if the path is a directory. A name that is both an object and a prefix counts as a file, and may be replaced.
+ */
 export async function refuseDirectory(s3: S3Calls, path: Path): Promise<void> {
   if ((await isDirectory(s3, path)) && (await stat(s3, path)).isDirectory) throw isADirectory(path);
 }
@@ -137,7 +141,10 @@ export async function makeDirectory(s3: S3Calls, path: Path): Promise<void> {
   await s3.call('PUT', { bucket: path.bucket, key: prefixOf(path) });
 }
 
-/** It deletes only the marker. A prefix without one vanishes with its last file, so a missing one counts as removed. */
+/**
+ * Deletes the directory's marker. A directory without a marker vanishes with its last file, so a missing one counts as
+ * removed.
+ */
 export async function removeDirectory(s3: S3Calls, path: Path): Promise<void> {
   const { bucket, text } = path;
   if (bucket === '') throw new SftpError('failure', 'The root directory cannot be removed.');
@@ -172,7 +179,8 @@ export class Listing {
   static async open(s3: S3Calls, path: Path): Promise<Listing> {
     const listed = path.bucket === '' ? listBuckets(s3) : listPage(s3, path.bucket, prefixOf(path));
     const named = new Set(namedIn(s3, path));
-    // The names lead a user to a home directory through those that they may not list.
+    // If the user may not list this directory, still show the subdirectories that their policies name, so that they can
+    // reach their home directory.
     const page = await (named.size > 0 ? unlessStatus(listed, 'denied') : listed);
     if (path.bucket === '' && page !== undefined) named.clear();
     if (path.key !== '' && page?.entries.length === 0 && page.token === '' && !isInPolicy(s3, path))

@@ -50,7 +50,7 @@ export class Download {
     if (identityRevision !== this.revision || nowMs - this.#lastReadMs > PAUSE_MS) await this.#authorize();
     [this.revision, this.#lastReadMs] = [identityRevision, nowMs];
     const isNear = offset >= this.#start && offset <= this.#end + WINDOW_BYTES;
-    // A stream that broke has no status; a new request gets the reason.
+    // A stream that broke reports no reason, so request the object again, which either works or gives the error.
     if (!isNear || !(await this.#fill(end))) {
       await this.#seek(offset);
       if (!(await this.#fill(end)))
@@ -65,7 +65,7 @@ export class Download {
     this.#closeStream();
   }
 
-  /** As in S3, a download survives the deletion of its object. */
+  /** Checks that the user may still read the object. As in S3, a download continues if its object was deleted. */
   async #authorize(): Promise<void> {
     await this.s3.call('HEAD', this.path).catch((error: unknown) => {
       if (!hasStatus(error, 'missing')) throw error;

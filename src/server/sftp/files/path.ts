@@ -26,7 +26,7 @@ export const parentOf = ({ text }: Path): Path => parsePath(posix.dirname(text))
 /** The prefix of a directory's objects, which is also the key of its marker. */
 export const prefixOf = ({ key }: Path): string => key && `${key}/`;
 
-/** Without a key, the S3 request would be one for the bucket. */
+/** Throws unless the path can name a file. Without a key, the S3 request would act on the bucket itself. */
 export function requireFileName({ text, key, hasTrailingSlash }: Path): void {
   if (key === '' || hasTrailingSlash)
     throw new SftpError('failure', `${text} is not a file name; files are in buckets, as /BUCKET/NAME.`);

@@ -17,9 +17,9 @@ interface RenameTools {
 
 const OBJECTS_AT_ONCE = 8;
 const LOCK_WAIT_MS = 60_000;
-/** CopyObject does not take these from its source. */
+/** The headers that CopyObject does not take from its source. */
 const NOT_COPIED = /^x-amz-(?:server-side-encryption(?:-aws-kms-key-id|-context)?|website-redirect-location)$/;
-/** With the directive REPLACE, it would not take these either. */
+/** The headers that CopyObject does not take from its source either if the metadata directive is REPLACE. */
 const METADATA =
   /^(?:x-(?:amz|minio)-meta-.+|x-amz-storage-class|content-(?:disposition|encoding|language)|cache-control|expires)$/;
 
@@ -68,7 +68,7 @@ async function renameDirectory(tools: RenameTools, from: Path, to: Path): Promis
   await forEachParallel(names, OBJECTS_AT_ONCE, (name) => move(tools, inside(from, name), inside(to, name), false));
 }
 
-/** Asks with a condition that no object meets, so that a user who may not delete the source changes nothing. */
+/** Checks the permission to delete the source before anything is copied, with a DELETE whose condition always fails. */
 async function requireMovable(s3: S3Calls, source: ObjectName): Promise<void> {
   await s3.call('DELETE', source, { 'if-match': '"sftp-rename-check"' }).catch((error: unknown) => {
     if (!hasS3Code(error, 'PreconditionFailed')) throw error;
@@ -94,7 +94,7 @@ function move({ s3, locker }: RenameTools, from: ObjectName, to: ObjectName, rep
     });
     await lock.check();
     await s3.call('DELETE', from, { 'if-match': source.etag }).catch((error: unknown) => {
-      // The name has a new file, as if that had been uploaded after the rename.
+      // A new file was uploaded to the source name. It stays, as if it had been uploaded after the rename.
       if (!hasS3Code(error, 'PreconditionFailed')) throw error;
     });
   });

@@ -50,7 +50,7 @@ const maxHeaderSize = 64 * 1024;
 export class S3Calls {
   readonly #server: Server;
   readonly #running = new Set<ClientRequest>();
-  /** By the server's end of their connection. */
+  /** The transfers in progress, by the server's end of their in-memory connection. */
   readonly #transfers = new WeakMap<object, FileTransfer>();
   #isAborted = false;
 
@@ -82,7 +82,7 @@ export class S3Calls {
     return this.#permission().grantedPaths();
   }
 
-  /** Undefined unless the user may upload there. */
+  /** Whether the folder exists on the drives; undefined unless the user may upload to it. */
   storedFolder({ bucket, key }: ObjectName): ReturnType<typeof storedFolder> {
     return storedFolder(this.tools.store, this.#permission(), bucket, `${key}/`);
   }

@@ -1,7 +1,7 @@
 /**
- * A file that is open for writing. Its writes are put in order and streamed into one PutObject. After any failure it can
- * no longer be committed, because clients close a file even if a write has failed. Many ignore the status of that close, so
- * each request fails for everything that is known by then.
+ * A file that is open for writing. Its writes are put in order and streamed into one PutObject. After any failure it
+ * can no longer be committed, because clients close a file even if a write has failed. Many clients ignore the status
+ * of the close, so each problem is reported by the earliest request that can detect it.
  */
 import { LIMITS, type NodeUsage } from '../limits.js';
 import { hasS3Code, SftpError, unlessStatus } from '../status.js';
@@ -30,7 +30,7 @@ export class Upload {
   /** Writes that wait for earlier ones, in the order of their offsets. */
   readonly #waiting: { readonly offset: number; readonly data: Buffer }[] = [];
   #waitingBytes = 0;
-  /** Sent to the PutObject. */
+  /** The number of bytes sent to the PutObject. */
   #written = 0;
   /** The bytes of all writes, and the end of the farthest one. */
   #received = 0;
@@ -45,7 +45,10 @@ export class Upload {
     LIMITS.uploadIdleMs,
   );
 
-  /** @param keptSize of an existing file that was not truncated, all of which must be overwritten; Infinity if unknown */
+  /**
+   * @param keptSize the size of an existing file that was not truncated and must be overwritten fully; Infinity if
+   * unknown
+   */
   private constructor(
     readonly path: Path,
     private readonly put: StreamedPut,
@@ -66,7 +69,7 @@ export class Upload {
       if (!hasS3Code(error, 'PreconditionFailed')) throw error;
     }
     if (mode.isExclusive) throw new SftpError('failure', `${path.text} already exists.`);
-    // scp overwrites a file in place, and truncates it afterwards.
+    // The file exists and is not truncated. That is allowed because scp overwrites a file, and truncates it afterwards.
     const size = (await unlessStatus(stat(s3, path), 'denied'))?.size ?? Infinity;
     if (size > 0 && (mode.appends || !mode.creates)) throw partialWrite();
     return start(size, false);

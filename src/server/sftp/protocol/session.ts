@@ -51,7 +51,9 @@ interface SessionTools {
 
 type Handle = Download | Upload | Listing;
 
-/** Some requests need no I/O, so nothing else would let other clients run. */
+/**
+ * The session yields to the event loop after this many requests, because those without I/O would block other clients.
+ */
 const REQUESTS_PER_TURN = 32;
 
 export class SftpSession {
@@ -73,7 +75,7 @@ export class SftpSession {
     return !this.#isWorking && this.#handles.size === 0;
   }
 
-  /** Refuses new handles. If `isLate`, it also ends work that outlasts a connection, such as a long rename. */
+  /** Refuses new handles. `isLate` (the shutdown's time is up) also ends work in progress, such as a long rename. */
   stop(isLate: boolean): void {
     this.#isStopping = true;
     if (isLate) this.tools.s3.abort();
@@ -108,7 +110,7 @@ export class SftpSession {
     try {
       return encodeReply(id, (await this.#execute(type, request)) ?? OK);
     } catch (error) {
-      // OpenSSH shows only "Failure".
+      // Log the reason, because OpenSSH's client shows only "Failure".
       if (error instanceof SftpError && error.status === 'failure')
         this.tools.log.warn('an SFTP request was refused', { reason: escapeControls(error.message) });
       if (error instanceof SftpError) return encodeReply(id, statusReply(error));
@@ -184,7 +186,10 @@ export class SftpSession {
     return rename(this.tools, this.#closedPath(request), this.#closedPath(request), replaces);
   }
 
-  /** An upload cannot follow a rename or a removal, and would bring the name back. */
+  /**
+   * Reads a path, and refuses it if it is being uploaded: after a rename or removal, the upload would recreate the
+   * file.
+   */
   #closedPath(request: WireReader): Path {
     const path = parsePath(request.text());
     if (this.#uploadOf(path)) throw new SftpError('failure', `${path.text} is open for writing; close it first.`);
@@ -253,7 +258,7 @@ export class SftpSession {
   }
 
   async #setAttributes(path: Path, size: number | undefined): Promise<void> {
-    // Clients set the time after each upload, also for users who may only write.
+    // Ignore a denied stat: clients set the file's time after each upload, even for users who may only write.
     if (size === undefined) await unlessStatus(this.#stat(path), 'denied');
     else await resize(this.#uploadOf(path) ?? { attributes: await this.#stat(path) }, size);
   }

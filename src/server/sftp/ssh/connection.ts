@@ -22,7 +22,7 @@ interface ConnectionTools extends SftpTools {
   readonly usage: NodeUsage;
 }
 
-/** For the client to receive the last responses. */
+/** The time that the client gets to receive the last responses before the socket is closed. */
 const DISCONNECT_MS = 1000;
 
 export class SshConnection {
@@ -63,7 +63,7 @@ export class SshConnection {
     ssh.on('session', (accept, reject) =>
       this.#channels < LIMITS.sessions ? this.#serveChannel(ssh, accept()) : reject(),
     );
-    // Each session listens too.
+    // Each session adds listeners, which would exceed Node's default limit and cause a warning.
     for (const emitter of [socket, ssh]) emitter.setMaxListeners(2 * LIMITS.sessions);
     socket.on('data', () => socket.writableLength > LIMITS.backlogBytes && socket.destroy());
   }
@@ -124,7 +124,8 @@ export class SshConnection {
   }
 
   #serveChannel(ssh: Connection, session: Session): void {
-    // ssh2 frees a channel only if it was started, so any other counts until the connection ends.
+    // ssh2 frees a channel only if a subsystem or command was started on it. An unused one counts until the connection
+    // ends.
     this.#channels++;
     const start = (channel: ServerChannel | undefined, isSftp: boolean): void => {
       if (channel === undefined) return;

@@ -8,10 +8,13 @@ import type { SftpSettings } from '../settings.js';
 import { SshConnection, type SftpTools } from './connection.js';
 import { Logins } from './logins.js';
 
-/** Idle connections are checked too. Each request is checked when it arrives. */
+/** How often every connection is checked for revoked credentials, even if idle. Each request is checked as well. */
 const REVOCATION_CHECK_MS = 1000;
 const CLOSING_CHECK_MS = 50;
-/** ssh2 disconnects after three unanswered pings, and many clients read nothing while they are idle. */
+/**
+ * The keep-alive interval. It is long because ssh2 disconnects after three unanswered pings, and many clients read
+ * nothing while they are idle.
+ */
 const PING_MS = 20 * 60_000;
 const SOCKET_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000, highWaterMark: 512 * 1024 };
 

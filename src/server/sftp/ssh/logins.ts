@@ -1,6 +1,6 @@
 /**
- * SFTP logins, by MinIO's rules: `NAME=ldap` is an LDAP user, `NAME=svc` a built-in user or access key, and a name without
- * a suffix is tried in that order.
+ * SFTP logins, by MinIO's rules: `NAME=ldap` is an LDAP user, and `NAME=svc` a built-in user or access key. A name
+ * without a suffix is tried with LDAP first.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { PublicKeyAuthContext } from 'ssh2';
@@ -69,7 +69,8 @@ export class Logins {
     await authority.ready();
     this.#attempts.check(name, address, clock.now());
     const [result] = await Promise.allSettled([this.#checkPassword(user, password, client)]);
-    // Concurrent guesses see each other's failures here, and a client's concurrent valid logins do not delay each other.
+    // Check the limit again, so that concurrent guesses see each other's failures. Counting each attempt in advance
+    // would instead delay a client's concurrent valid logins.
     this.#attempts.check(name, address, clock.now());
     if (result.status === 'rejected') {
       this.#attempts.failed(name, address, clock.now());

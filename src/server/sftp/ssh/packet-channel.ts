@@ -52,7 +52,7 @@ export class PacketChannel {
     const { channel, socket } = this;
     while (!this.#isClosed && (socket.writableNeedDrain || isExchangingKeys(this.ssh))) await this.#changed();
     if (this.#isClosed) return;
-    // ssh2 writes each packet in up to three parts.
+    // ssh2 writes each packet in up to three parts. Corking combines them into one system call.
     if (socket.writableCorked === 0) {
       socket.cork();
       setImmediate(() => socket.uncork());
@@ -108,7 +108,7 @@ export class PacketChannel {
     this.#notify();
   };
 
-  /** ssh2 does not enforce the window that it grants. */
+  /** Disconnects a client that ignores SSH flow control, because ssh2 does not enforce the window that it grants. */
   readonly #checkBacklog = (): void => {
     if (this.channel.readableLength > LIMITS.backlogBytes) this.socket.destroy();
   };

@@ -3,7 +3,7 @@ import { verify, type KeyObject } from 'node:crypto';
 import { curveBits, readSshKey } from '../../iam/index.js';
 import { WireReader } from '../data-types.js';
 
-/** With the type of key that makes the signature, and its hash. */
+/** For each signature algorithm, the type of key that makes the signature, and its hash function. */
 export const SIGNATURE_ALGORITHMS: ReadonlyMap<string, { readonly type: string; readonly hash: string | null }> =
   new Map([
     ['ssh-ed25519', { type: 'ssh-ed25519', hash: null }],
@@ -23,7 +23,7 @@ export interface PublicKey {
 export interface Signature {
   readonly algorithm: string;
   readonly bytes: Buffer;
-  /** Of ECDSA's two numbers. */
+  /** How the two numbers of an ECDSA signature are encoded. */
   readonly dsaEncoding: 'der' | 'ieee-p1363';
 }
 

@@ -21,14 +21,17 @@ export function allowRepeatedServiceRequests(ssh: Connection): void {
   });
 }
 
-/** Meanwhile, ssh2 queues outgoing packets without a limit. */
+/** True during a key exchange. Callers must not send then, because ssh2 queues outgoing packets without a limit. */
 export function isExchangingKeys(ssh: Connection): boolean {
   const protocol = protocolOf(ssh);
   assert('_kexinit' in protocol, 'ssh2 records a key exchange in _kexinit');
   return protocol._kexinit !== undefined;
 }
 
-/** Returns the algorithm that the client named. For RSA, ssh2 replaces it, but its reply must repeat it (RFC 4252, 7). */
+/**
+ * Restores and returns the algorithm that the client named. ssh2 replaces `rsa-sha2-*` with the key type, but the
+ * server's reply must repeat the client's name (RFC 4252, 7).
+ */
 export function restoreKeyAlgorithm({ key, hashAlgo }: PublicKeyAuthContext): string {
   if (hashAlgo !== undefined) key.algo = hashAlgo.replace('sha', 'rsa-sha2-');
   return key.algo;
