@@ -6,7 +6,7 @@ import type { DriveInfo } from '../../../src/engine/drive/index.js';
 
 const ID = '7d3f4c63-373a-4d1b-a89c-e7e930f93cfc';
 
-describe('the set of a key', () => {
+describe('the erasure set', () => {
   it.each([
     ['docs.txt', 1, 2, 0, 0],
     ['edge-1m', 0, 1, 0, 0],
@@ -17,7 +17,7 @@ describe('the set of a key', () => {
     ['v/three', 0, 2, 1, 3],
     ['config/config.json', 1, 0, 1, 1],
     ['dir__XLDIR__', 0, 2, 1, 1],
-  ])('of %s is the one that MinIO chooses', (key, crc2, crc3, sip2, sip4) => {
+  ])('of the key %s is the one that MinIO chooses', (key, crc2, crc3, sip2, sip4) => {
     expect(setChooser('CRCMOD', ID, 2)(key)).toBe(crc2);
     expect(setChooser('CRCMOD', ID, 3)(key)).toBe(crc3);
     expect(setChooser('SIPMOD', ID, 2)(key)).toBe(sip2);
@@ -87,7 +87,7 @@ describe('the pool of a new object', () => {
     for (const lost of [undefined, { ...roomy, refusesWrites: 'read-only' as const }])
       expect(choosePool([pool(0, [roomy, roomy, lost, lost]), pool(1, four(tight))], 1, 0)).toBe(1);
   });
-  it('can be one whose offline drives raise the parity, if no pool has all the drives that it should', () => {
+  it('may be a pool with more offline drives than its parity, if no pool is healthier', () => {
     const lacking = (index: number, count: number) =>
       pool(
         index,
@@ -103,14 +103,14 @@ describe('the pool of a new object', () => {
     ['a drive would be more than 99 % full', pool(0, four(drive(1 * GiB))), GiB],
     ['fewer than half of the drives are known', pool(0, [drive(50 * GiB), undefined, undefined, undefined]), 1],
   ])('is undefined if %s', (_, candidate, size) => expect(choosePool([candidate], size, 0.5)).toBeUndefined());
-  it('can have a full drive, unless another pool has none or the object is only moved', () => {
+  it('may have one full drive, unless another pool has no full drive or the object is being moved between pools', () => {
     const drives = four(drive(5 * GiB)).with(0, drive(0));
     expect(choosePool([pool(0, drives)], 1, 0)).toBe(0);
     expect(choosePool([pool(0, drives), pool(1, four(drive(2 * GiB)))], 1, 0)).toBe(1);
     expect(choosePool([pool(0, drives, { needsEveryDrive: true })], 1, 0)).toBeUndefined();
     expect(choosePool([pool(0, drives.with(1, drive(0)))], 1, 0)).toBeUndefined();
   });
-  it('can be a small one if the size is unknown', () => {
+  it('may be a small pool if the size of the object is unknown', () => {
     expect(choosePool([pool(0, four(drive(GiB / 8, GiB / 4)))], undefined, 0)).toBe(0);
   });
   it('may be on file systems without an inode table', () => {

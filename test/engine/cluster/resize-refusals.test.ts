@@ -46,7 +46,7 @@ it.each([
   expect(await stepsOf(current, wanted)).toMatchObject(steps);
 });
 
-it('the same drives are another layout if they form other pools', async () => {
+it('a resize treats the same drives as a different layout if they are grouped into other pools', async () => {
   expect(await stepsOf('/a{1...2}', '/a1 /a2')).toBeUndefined();
   await expect(stepsOf('/a{1...2} /b{1...2}', '/a1 /a2 /b1 /b2')).rejects.toThrow('in both');
 });
@@ -86,11 +86,11 @@ it.each<[string, Pool[], List[], string?]>([
   ['one marked layout whose own list decides', [pool('/new', MARKED)], [MINIOS_LIST, OWN_LIST]],
   ['a marked layout and empty marked drives', [old(MARKED), added({ ...EMPTY, ...MARKED })], [], 'unfinished resize'],
   ['both layouts as ordinary pools', [old(MARKED), pool('/new', MARKED)], [OWN_LIST], 'unfinished resize'],
-])('a start with %s', (_, pools, lists, refusal) => {
+])('decides whether a server may start with %s', (_, pools, lists, refusal) => {
   expect(resizeRefusal(pools, lists)?.message).toEqual(refusal && expect.stringContaining(refusal));
 });
 
-it('a mark holds the arguments with both layouts, and one drive that has it is enough', async () => {
+it('the resize marker stores the drive arguments of both layouts, and is found even if only one drive has it', async () => {
   await using fresh = new FreshDeployment(2);
   const { drives } = fresh;
   await Promise.all(markDrives(drives.slice(1), [old(), added(), pool('/more', { isAdded: true })]));

@@ -24,12 +24,12 @@ it.each([
   expect([steps?.both.args.join(' '), steps?.to.args.join(' ')]).toEqual([both, last]);
 });
 
-it('a set size applies to each layout that can have it', async () => {
+it('during a resize, a configured set size applies only to the layouts whose drive count it fits', async () => {
   const steps = await resizeArguments(['/a{1...8}'], ['/b{1...6}'], { ...OPTIONS, setDriveCount: '4' });
   expect(steps?.layout.pools).toMatchObject([{ setSize: 4 }, { setSize: 6 }]);
 });
 
-it('each layout has its own parity, and a setting must suit one of them', () => {
+it('during a resize each layout has its own parity, and a configured parity must suit at least one layout', () => {
   const pools = [{ setSize: 1 }, { setSize: 16, isAdded: true }];
   const parities = (standard?: string): number[] =>
     pools.map((pool) => poolClasses(pools, { standard }, pool).standard);

@@ -30,7 +30,7 @@ function mixed(size: number, seed: number): Buffer {
   return bytes;
 }
 
-/** What the store would have of it. */
+/** Returns the content as the store would keep it. */
 async function store(
   content: NewContent,
   bytes: Buffer,
@@ -49,7 +49,7 @@ async function store(
   };
 }
 
-/** Gives what was read, and how many stored bytes that took. */
+/** Returns the bytes that were read, and the number of stored bytes that this needed. */
 async function read(content: Content, stored: Buffer, range?: { start: number; length: number }) {
   let asked = 0;
   const chunks: Buffer[] = [];
@@ -95,7 +95,7 @@ describe.each(ENCRYPTIONS)('a compressed object, encrypted by %o,', (encryption)
     for (const start of [0, MIB - 1, MIB, 5 * MIB + 7, 9 * MIB, 9 * MIB + 4]) {
       const { bytes: got, asked } = await read(kept, stored, { start, length: 1 });
       expect(got.equals(bytes.subarray(start, start + 1)), String(start)).toBe(true);
-      // As far as the index shortens it: a package of encryption may begin before the entry.
+      // The index skips most stored bytes, but the encrypted package may begin before the index entry.
       expect(asked).toBeLessThan(stored.length * (1 - start / bytes.length) + MIB + 70_000);
     }
   });
@@ -108,7 +108,7 @@ it('stores incompressible data uncompressed, and text in less than half its size
   expect((await store(content, mixed(250_000, 299_999))).stored.length).toBeLessThan(125_000);
 });
 
-it('pads an encrypted object, so that its length reveals no single byte', async () => {
+it('pads an encrypted, compressed object, so that its stored length does not reveal its exact compressed size', async () => {
   const content = await NewContent.ofObject({ encryption: { kind: 'SSE-S3' }, isCompressed: true }, NAME, kms);
   for (const size of [5000, 5001, 5127])
     expect(((await store(content, randomBytes(size))).stored.length - 32) % 256).toBe(0);

@@ -40,7 +40,7 @@ const upload = fc.record({
   ending: fc.constantFrom('complete', 'complete', 'complete', 'fails', 'abandoned'),
 });
 
-/** More than there are large blocks, so that some use small ones to their end. */
+/** More uploads than there are large blocks, so that some uploads use small blocks throughout. */
 const LONG_UPLOADS = Array.from({ length: 20 }, (_, i) => ({
   size: 4 * MIB + i * 20_000,
   isDeclared: i % 2 === 0,
@@ -53,7 +53,7 @@ it.each([
   { name: 'few', count: 8, long: [], runs: 8 },
   { name: 'many', count: 30, long: LONG_UPLOADS, runs: 2 },
 ])(
-  '$name waiting uploads hold at most 16 slabs and no pooled memory, and store the right bytes',
+  '$name paused encrypted uploads hold at most 16 buffers (slabs) and no pooled memory, and store the right bytes',
   async ({ count, long, runs }) => {
     using _scribbler = scribbleOnFreeMemory();
     using _budget = withBudget(130);

@@ -82,7 +82,7 @@ const KINDS = [
   { isEncrypted: true, isCompressed: true },
 ];
 
-describe.each(KINDS)('an object stored with $isEncrypted encryption and $isCompressed compression', (kind) => {
+describe.each(KINDS)('an object (encrypted: $isEncrypted, compressed: $isCompressed)', (kind) => {
   it('returns any range of its parts with one read of the stored bytes', async () => {
     const parts = [
       { number: 1, bytes: randomBytes(200_000) },
@@ -141,7 +141,7 @@ describe.each(KINDS)('an object stored with $isEncrypted encryption and $isCompr
   });
 });
 
-it('a key for an unencrypted object is refused', async () => {
+it('a read with an encryption key is refused for an unencrypted object', async () => {
   const made = make([{ number: 1, bytes: randomBytes(10) }], {
     isEncrypted: false,
     isCompressed: true,

@@ -20,7 +20,7 @@ async function openRange(sealed: Uint8Array, from: number, to: number, piece = 1
   return Buffer.concat(chunks).subarray(range.skip, range.skip + to - from);
 }
 
-/** As the store gives what it keeps. */
+/** Yields the bytes in shared memory, as the store does. */
 async function* inSharedMemory(bytes: Uint8Array, piece: number): AsyncGenerator<Uint8Array, void> {
   const memory = new Uint8Array(new SharedArrayBuffer(piece));
   for (let at = 0; at < bytes.length; at += piece) {

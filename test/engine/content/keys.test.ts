@@ -137,7 +137,7 @@ describe('the KMS key', () => {
     expect(() => parseKmsKeys({ master: 'k:short' })).toThrow(/MINIO_KMS_MASTER_KEY/);
   });
 
-  it('is written as Go writes it, names in order', () => {
+  it('has an encryption context that is serialized as Go does it, with sorted names', () => {
     expect(contextText({ b: '1', a: 'q"\\\n\t\u0001é\u2028', A: '' })).toBe(
       '{"A":"","a":"q\\"\\\\\\n\\t\\u0001é\\u2028","b":"1"}',
     );

@@ -26,7 +26,7 @@ const finalize = (digests: ReadonlyMap<string, Uint8Array>, size: number) => ({
   metaSys: new Map([[CHECKSUM_RECORD_KEY, Buffer.from('record')]]),
 });
 
-/** What the store would have of a body. */
+/** Returns a body as the store would keep it. */
 async function store(
   content: NewContent,
   bytes: Buffer,
@@ -59,7 +59,7 @@ const KINDS: readonly Encryption[] = [
   { kind: 'SSE-KMS', keyName: 'a-key', context: { b: 'x<y>', a: '"' } },
   { kind: 'SSE-C', key: customer },
 ];
-/** Around packages, and around the four that are sealed in one go. */
+/** Sizes near the boundaries of encrypted packages, and of the batches of four packages. */
 const SIZES = fc.oneof(
   fc.constantFrom(0, 1, 65_535, 65_536, 65_537, 262_143, 262_144, 262_145, 524_288),
   fc.nat(700_000),
@@ -110,7 +110,7 @@ it('parts of an upload, each encrypted with its own key, are read back as one ob
   ];
   const kept = [];
   for (const { number, bytes } of parts) {
-    // As another request would, which knows no more than what is stored.
+    // Like a separate request, use only the stored metadata of the upload.
     const { stored, bodyMetadata } = await store(await NewContent.resumeUpload(metaSys, NAME, keys), bytes, {
       partNumber: number,
     });

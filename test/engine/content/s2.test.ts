@@ -123,7 +123,7 @@ describe('a compressed stream', () => {
     for (let bit = 10 * 8; bit < stream.length * 8; bit++) {
       const flipped = Buffer.from(stream);
       flipped[bit >> 3]! ^= 1 << (bit & 7);
-      // A chunk's type may become that of one that is passed over; its bytes are then missing, which their number tells.
+      // A flipped bit can turn a chunk into a skippable one. The output is then too short, which reveals the damage.
       const got = await frames(flipped).catch(
         (error: unknown) => (expect(error).toMatchObject({ code: 'content-corrupt' }), undefined),
       );

@@ -68,7 +68,7 @@ export function uvarint(value: number): Buffer {
   }
 }
 
-/** What an element says, and the element: see the table of `s2/block.ts`. */
+/** One element of an S2 block. See the table in `s2/block.ts`. */
 export type Element =
   | { readonly kind: 'literal'; readonly bytes: Uint8Array; readonly extra: 0 | 1 | 2 | 3 | 4 }
   | { readonly kind: 'copy'; readonly form: 1 | 2 | 3; readonly offset: number; readonly length: number }

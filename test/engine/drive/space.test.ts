@@ -61,7 +61,7 @@ describe('a sweep', () => {
     ['mts/quarantine/entry/about.json', 'quarantine', false],
     ['buckets/bucket/.metadata.bin/xl.meta', 'system', false],
     ['config/tmp-old/file', 'system', false],
-  ])('counts %s as %s, and removes it: %s', async (path, kind, isRemoved) => {
+  ])('counts the system file %s in the category %s (removable: %s)', async (path, kind, isRemoved) => {
     create(`.minio.sys/${path}`);
     const withFile = await sweep({ kind: 'measure', except: [] });
     age([at('.minio.sys')]);
@@ -75,12 +75,12 @@ describe('a sweep', () => {
     expect(withFile[kind as keyof SpaceTally]?.bytes).toBeGreaterThanOrEqual(5000);
   });
 
-  it('does not take a nested drive for foreign files', async () => {
+  it('does not count a nested drive as foreign files', async () => {
     create('.mts/.minio.sys/format.json');
     expect(await measure()).not.toHaveProperty('foreign');
   });
 
-  it('does not take an object named .minio.sys/format.json for a nested drive', async () => {
+  it('does not mistake an object named .minio.sys/format.json for a nested drive', async () => {
     create('other/.minio.sys/format.json/xl.meta');
     expect(await measure()).toHaveProperty('foreign');
   });
@@ -159,7 +159,7 @@ describe('a sweep', () => {
     }
   });
 
-  it('passes a large directory in several steps, and reports the file system in the last', async () => {
+  it("processes a large directory in several steps, and reports the file system's totals in the last step", async () => {
     for (let index = 0; index < 3000; index++) plant(fresh.paths, `.minio.sys/tmp-old/${randomUUID()}`, 0);
     const steps = [];
     for await (const step of drive.sweep({ kind: 'measure', except: [] })) steps.push(step);
@@ -332,7 +332,7 @@ describe('an orphaned data dir', () => {
     ['it is not a directory of part files', [`${DATA}/part.1`, `${DATA}/notes.txt`]],
     ['it is not a directory of part files', [`${DATA}/part.1/xl.meta`]],
     ['it is not a directory of part files', [DATA]],
-  ])('stays, and leaves no entry, if %s: %j', async (obstacle, files) => {
+  ])('is not quarantined if %s: %j', async (obstacle, files) => {
     create(...files);
     for (const action of [{ kind: 'check' } as const, QUARANTINE])
       expect(await handle(action)).toMatchObject({ obstacle });

@@ -178,7 +178,7 @@ describe("another node's drive in a request worker", () => {
     expect(relay.calls).toContain('drive.writePart');
   });
 
-  it('does not stage over another route the part files that were lost with a connection', async () => {
+  it('does not stage a write over another connection if its part files were lost with the first connection', async () => {
     const { drive, direct } = await peerDrive();
     const [transaction, dataDir] = [randomUUID(), randomUUID()];
     await writePart(drive, transaction, dataDir);

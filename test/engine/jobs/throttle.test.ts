@@ -50,7 +50,7 @@ async function simulated<T>(work: Promise<T>): Promise<T> {
 }
 
 it.each([[[40]], [[30, 40, 70, 110]], [[900, 40]]])(
-  'works for about a quarter of the time with items of %j ms',
+  'a throttled job works for about a quarter of the time if its items take %j ms',
   async (items) => {
     const share = await simulated(workingShare(items, true));
     expect(share).toBeGreaterThan(0.2);

@@ -40,7 +40,7 @@ describe('concurrent requests for one key', () => {
     expect(Math.min(...counts)).toBeGreaterThan(3);
     expect(numberOf(await testSet.get('k'))).toBe(bodies.length - 1);
 
-    // Writers and removers against each other: what is left is one of them, the same on all drives.
+    // Writes race with deletions. One of them must win, and the same one on all drives.
     await Promise.all(
       bodies.map(async (bytes, i) =>
         i % 5 === 4
@@ -68,7 +68,7 @@ describe('concurrent requests for one key', () => {
     }
     expect(leftovers(testSet)).toEqual([]);
 
-    // With versioning every one of them stays.
+    // With versioning, every concurrent write is kept.
     const versions = await Promise.all(
       bodies.map((bytes) => testSet.put('versions', bytes, { versioning: 'enabled' })),
     );
@@ -145,7 +145,7 @@ describe('concurrent requests for one key', () => {
     expect(leftovers(testSet)).toEqual([]);
   });
 
-  it('give different times to the versions that sites with late clocks write after the same one', async () => {
+  it('give distinct times to versions that several sites with slow clocks write on top of the same version', async () => {
     await using testSet = await TestSet.begin(4);
     const options = { versioning: 'enabled' } as const;
     const first = await testSet.put('clock', content(10, 1), options);

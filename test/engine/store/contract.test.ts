@@ -25,7 +25,7 @@ describeStore('The store in memory', () =>
 
 describeReads('A drive without erasure coding', () => {
   const root = mkdtempSync(join(tmpdir(), 'mts-test-fs-'));
-  // As files that somebody put there by hand.
+  // As if an operator had copied the files onto the drive.
   for (const [key, bytes] of Object.entries(OBJECTS)) {
     mkdirSync(dirname(join(root, 'photos', key)), { recursive: true });
     writeFileSync(join(root, 'photos', key), bytes);

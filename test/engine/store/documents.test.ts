@@ -28,7 +28,7 @@ function open() {
   return { documents: documentsOf(context), drives: deployment.drives };
 }
 
-it('does not compile a write without a token, or with an imitation of one', () => {
+it('a write without a lock token, or with an imitation of one, does not compile', () => {
   expectTypeOf<Omit<TransactionRequest, 'lock'>>().not.toExtend<TransactionRequest>();
   expectTypeOf<[string, Uint8Array]>().not.toExtend<Parameters<Documents['write']>>();
   expectTypeOf<[string]>().not.toExtend<Parameters<Documents['remove']>>();
@@ -60,7 +60,7 @@ describe('update', () => {
   });
 });
 
-it('refuses a token that is used after its release', async () => {
+it('refuses a lock token that is used after its lock was released', async () => {
   const { documents } = open();
   await documents.write(PATH, COUNTER.encode(1), SETUP);
   const released = await new LocalLocker().acquire(['name'], 'write', { timeoutMs: 1000 });
@@ -103,7 +103,7 @@ const DIRECT_CHANGES: Record<string, [calls: number, reason: string]> = {
   'space/reclaim.ts': [1, 'only checks an orphan'],
 };
 
-it('changes drives only through a token, except where the reason is known', () => {
+it('the store changes drives only through a lock token, apart from the listed exceptions', () => {
   const call =
     /(?:[dD]rive|target|other|drives\[\w+\])\??\.(?:makeVolume|deleteVolume|writeFile|moveData|commit|commitPart|handleOrphan|remove(?=\((?:SYSTEM_VOLUME|volume|[\w.]*bucket)))\(/;
   const found = sourcesMatching('src/engine/store', call).map((file) => [

@@ -148,10 +148,10 @@ describe('a version that is inline on some drives and in part files on others', 
 describe.each([
   ['inline', 1000],
   ['in part files', 420_000],
-])('records that name their slot on some drives and their shard on others, %s', (_, size) => {
+])("metadata that holds the drive's slot number on some drives and the shard number on others, %s,", (_, size) => {
   const bytes = content(size);
 
-  it('are read and corrected without a spare shard', async () => {
+  it('is read and corrected without a spare shard', async () => {
     await using testSet = await TestSet.begin(4);
     for (const key of KEYS) {
       const files = await put(testSet, key, bytes);
@@ -166,24 +166,28 @@ describe.each([
     }
   });
 
-  it('are distinguished from swapped drives if the parity holds in any order', { tags: ['soak'] }, async () => {
-    await using testSet = await TestSet.begin(4);
-    for (const key of KEYS) {
-      const files = await put(testSet, key, bytes, 'REDUCED_REDUNDANCY');
-      for (const [a, b] of choices(4, 2) as [number, number][]) {
-        for (const mishap of [() => numberBySlot(testSet, key, [a, b]), () => files.swap(a, b)]) {
-          const label = `${key} ${a} ${b} ${mishap.toString()}`;
-          mishap();
-          await expectReadable(testSet, key, bytes, label);
-          expect(await heal(testSet, key), label).toMatch(/^(healed|ok)$/);
-          expect((await testSet.get(key)).equals(bytes), label).toBe(true);
-          files.restore();
+  it(
+    'is distinguished from swapped drives even if the parity check passes for any order of shards',
+    { tags: ['soak'] },
+    async () => {
+      await using testSet = await TestSet.begin(4);
+      for (const key of KEYS) {
+        const files = await put(testSet, key, bytes, 'REDUCED_REDUNDANCY');
+        for (const [a, b] of choices(4, 2) as [number, number][]) {
+          for (const mishap of [() => numberBySlot(testSet, key, [a, b]), () => files.swap(a, b)]) {
+            const label = `${key} ${a} ${b} ${mishap.toString()}`;
+            mishap();
+            await expectReadable(testSet, key, bytes, label);
+            expect(await heal(testSet, key), label).toMatch(/^(healed|ok)$/);
+            expect((await testSet.get(key)).equals(bytes), label).toBe(true);
+            files.restore();
+          }
         }
       }
-    }
-  });
+    },
+  );
 
-  it("never accept a copy of another drive's shard", async () => {
+  it("never lets a copy of another drive's shard pass as valid", async () => {
     await using testSet = await TestSet.begin(4);
     for (const key of KEYS) {
       const files = await put(testSet, key, bytes);
@@ -228,7 +232,7 @@ it('heals shards that are all corrupt, each in another stripe', async () => {
   expect(files.changed()).toEqual([]);
 });
 
-it('does not call a version dangling whose data is left under the record from before a copy in place', async () => {
+it('does not treat a version as dangling if a drive still has its data under the metadata from before a copy onto itself', async () => {
   await using testSet = await TestSet.begin(4);
   const files = await put(testSet, 'key', content(1000));
   rewrite(testSet, 'key', [0], ({ version }) => ({ version: { ...version, modTimeNs: version.modTimeNs + 1n } }));

@@ -1,5 +1,5 @@
 // @module-tag long
-/** The patterns in which drives of a set can be away, as far as the parity goes and one drive further, in sets of every usual size. */
+/** Every pattern of offline drives up to the parity, and one drive beyond it, in sets of every usual size. */
 import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -79,7 +79,7 @@ async function sha256Of(store: Store, { key, versionId }: Stored): Promise<strin
   return hash.digest('hex');
 }
 
-/** What is wrong with what is given out of these objects; empty where all is right. */
+/** Reads the objects, and returns a description of each wrong result. */
 async function violations(store: Store, stored: readonly Stored[], withLists: boolean): Promise<string[]> {
   const found = await Promise.all(
     stored.map(async (one) => {
@@ -99,7 +99,7 @@ async function listing(store: Store): Promise<string> {
   return `${objects.map(({ key }) => key).join()} and ${versions.map(({ kind }) => kind).join()}`;
 }
 
-/** What is not refused as temporarily unavailable; empty where all is. */
+/** Returns the operations that do not fail as temporarily unavailable. */
 async function unclear(store: Store, stored: readonly Stored[], withLists: boolean): Promise<string[]> {
   const found = await Promise.all(
     stored.map((one) =>
@@ -110,7 +110,7 @@ async function unclear(store: Store, stored: readonly Stored[], withLists: boole
     ),
   );
   if (!withLists) return found.flat();
-  // In large sets, those that are left still know all names: a list is whole or refused.
+  // In large sets the remaining drives still know all keys, so a listing may be complete instead of refused.
   const listed = await listing(store).catch((error: unknown) =>
     isStorageError(error, 'read-quorum') ? WHOLE : String(error),
   );
@@ -167,7 +167,7 @@ for (const { size, step, tags } of [
       }
     };
 
-    /** With the nth of the many patterns of a large set, in which neighbours differ in one drive, some objects are looked at in turn. */
+    /** The objects to check for the nth pattern. A large set has many similar patterns, so the objects take turns. */
     const turn = (nth: number): { readonly stored: readonly Stored[]; readonly withLists: boolean } => {
       const { small, large } = set;
       if (size <= 8) return { stored: [...small, ...large], withLists: true };
@@ -175,7 +175,7 @@ for (const { size, step, tags } of [
       return { stored: [...some, ...(nth % 20 === 0 ? large : [])], withLists: nth % 3 === 0 };
     };
 
-    it(`returns all data correctly without any ${parity} or fewer of them`, async () => {
+    it(`returns all data correctly with up to ${parity} drives offline`, async () => {
       let count = 0;
       for (let away = 0; away <= parity; away++) {
         for (const slots of choices(size, away)) {
@@ -190,7 +190,7 @@ for (const { size, step, tags } of [
       expect(count).toBe({ 4: 11, 6: 42, 8: 163, 12: 794, 16: 2517 }[size]);
     });
 
-    it(`returns quorum errors without one more, and recovers when one returns`, async () => {
+    it('returns quorum errors with one more drive offline than the parity, and recovers when a drive returns', async () => {
       let count = 0;
       for (const slots of choices(size, parity + 1)) {
         if (count++ % step !== 0) continue;

@@ -51,7 +51,7 @@ describe('a write during which drives fail', () => {
   const steps: readonly FaultyCall[] = ['writePart', 'closePart', 'stage'];
 
   it.each(steps.flatMap((step) => codes.map((code) => [step, code] as const)))(
-    'succeeds with one such drive, and changes nothing with two: %s %s',
+    'succeeds if one drive fails, and changes nothing if two do: %s %s',
     async (step, code) => {
       const key = `${step}-${code}`;
       await testSet.put(key, OLD);
@@ -131,7 +131,7 @@ describe('a write during which drives fail', () => {
       misbehave([2], 'stage', { hang: true });
       if (change === 'a put') await testSet.put(key, content(901, 5));
       else await deleteObject(testSet.context, BUCKET, key, { versioning: 'unversioned' });
-      // Another server knows nothing of the first one's queue at the drive, which goes on only now.
+      // The second server does not know of the first server's queued call, which reaches the drive only now.
       const elsewhere = contextOver({
         ...testSet.context.deployment,
         pools: [poolOf([testSet.drives], testSet.context.deployment.id)],
@@ -300,7 +300,7 @@ describe('a read', () => {
   it('finds intact shards if each drive is damaged in a different block', async () => {
     const bytes = content(4_000_000, 7);
     await testSet.put('r/scattered', bytes);
-    // The calls on each drive: a look at the opening, then one for each block.
+    // Each drive gets one call to open the part, and then one for each block.
     for (const [slot, drive] of testSet.faulty.entries()) drive.misbehave('readData', { flipByte: 99 }, slot + 2);
     expect((await testSet.get('r/scattered')).equals(bytes)).toBe(true);
   });
@@ -385,7 +385,7 @@ describe('an offline drive', () => {
     [[3], 'is acknowledged'],
     [[1, 2, 3], 'fails'],
   ] as const)(
-    'is sent a request to discard its part files, even if it may not arrive: drives %j, the put %s',
+    'is asked to discard its part files, although the request may not arrive (drives: %j, the PUT %s)',
     async (slots, outcome) => {
       await using own = await TestSet.begin(4);
       async function* chunks(): AsyncGenerator<Uint8Array, void> {
@@ -420,7 +420,7 @@ describe('an offline drive', () => {
     expect((await testSet.get('upgraded')).equals(NEW)).toBe(true);
   });
 
-  it('does not affect requests; two of four stop writes immediately', async () => {
+  it('does not affect requests, but two offline drives of four stop writes immediately', async () => {
     testSet.faulty[1]!.pretend('offline');
     await testSet.put('three', NEW);
     testSet.faulty[2]!.pretend('faulty');

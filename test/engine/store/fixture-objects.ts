@@ -6,7 +6,7 @@ import { statObject } from '../../../src/engine/store/get.js';
 import type { Fixture } from '../../support/fixtures/fixture.js';
 import { readAll } from '../../support/drives/test-set.js';
 
-/** Every object version of the manifest: the bytes, the etag, and what else clients see. Gives how many there were. */
+/** Checks the bytes, ETag and metadata of every version in the manifest. Returns the number of versions. */
 export async function checkAll(context: StoreContext, { manifest }: Fixture): Promise<number> {
   let count = 0;
   for (const [bucket, { objects, versioning }] of Object.entries(manifest.buckets)) {

@@ -151,7 +151,7 @@ describe.each(SHORTAGES)('without free %s', (shortage) => {
     expect((await store.bucketSettings('vault')).objectLockEnabled).toBe(true);
   });
 
-  it('in one pool, a pool that is added takes new buckets and the objects of a decommission', async () => {
+  it('in one pool, an added pool still accepts new buckets and the objects of a decommission', async () => {
     const fresh = mounted(4);
     const alone = storeOf({ deployment: fresh.deployment, drives: fresh.drives.slice(0, 2) });
     await alone.makeBucket('old', {});

@@ -175,7 +175,11 @@ for (const states of [...combinations(4), ...combinations(5)].filter((states) =>
   for (const hasFullPool of [false, true]) {
     const name = `${states.join(' ')}${hasFullPool ? ', and a full pool' : ''}`;
     const tags = IN_CI.includes(name) ? [] : ['soak'];
-    it.concurrent(`serves what the health model promises with the drives ${name}`, { tags }, async ({ expect }) => {
-      expect(await failuresWith(states, hasFullPool)).toEqual([]);
-    });
+    it.concurrent(
+      `every operation that the health model reports as possible succeeds with the drives ${name}`,
+      { tags },
+      async ({ expect }) => {
+        expect(await failuresWith(states, hasFullPool)).toEqual([]);
+      },
+    );
   }

@@ -121,7 +121,7 @@ async function acrossNodes({ faulty, paths, context }: TestSet): Promise<StoreCo
 const BATCHES = batchesOf(scaled(4, 100), 10);
 
 it.each(BATCHES)(
-  'every transfer ends with the right bytes, intact shards and freed memory (seed $seed)',
+  'concurrent large transfers end with the right bytes, intact shards and freed memory (seed $seed)',
   async (batch) => {
     await using testSet = await TestSet.begin(4);
     testSet.faulty.forEach(scribbleWhileReading);

@@ -440,13 +440,13 @@ const WRITERS: Record<string, Record<string, Writer>> = {
 /** These only read under a lock, or wait for its holder. */
 const READERS = ['losses/lost-documents.ts', 'repair/diagnosis.ts', 'multipart/list-parts.ts'];
 
-it('covers every file that takes a lock', () => {
+it('the writers in this test include every source file that takes a lock', () => {
   const files = sourcesMatching('src/engine/store', /\bwith(?:Work)?Lock\(\s*(?:[\w.]*context|underLock|locking|\{)/);
   expect(files).toEqual([...Object.keys(WRITERS), ...READERS].sort());
 });
 
-describe.each(Object.entries(WRITERS))('%s', (_file, writers) => {
-  it.each(Object.entries(writers))('%s needs its lock', async (_name, writer) => {
+describe.each(Object.entries(WRITERS))('in %s', (_file, writers) => {
+  it.each(Object.entries(writers))('%s commits nothing after losing its lock', async (_name, writer) => {
     const { bucket = {}, given = [put], write, isLost = onceStaged(''), files = /./ } = writer;
     await using scene = new Scene(writer.hasTwoPools);
     await scene.store.makeBucket(BUCKET, bucket);

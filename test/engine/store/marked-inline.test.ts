@@ -18,8 +18,8 @@ import { BUCKET, TestSet, content } from '../../support/drives/test-set.js';
 const bytes = content(400_000);
 
 /**
- * As MinIO leaves a copy of an object from before the bucket had versions: it takes over the mark of inline data, and has its
- * own in part files, as less is inline where there are versions.
+ * Writes an object as MinIO does when it copies one from before versioning was enabled: the copy inherits the inline
+ * flag, but has its data in part files, because the inline limit is lower in a versioned bucket.
  */
 async function putMarked(testSet: TestSet, key: string): Promise<void> {
   await testSet.put(key, bytes);

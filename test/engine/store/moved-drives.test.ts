@@ -13,13 +13,13 @@ import { BUCKET, TestSet, content, finalizeWithMd5 } from '../../support/drives/
 
 const BYTES = content(1_500_000);
 
-/** Each drive takes the place of its neighbour, as a server finds them whose disks were swapped. */
+/** Rotates the drives by one slot, as if their disks had been swapped. */
 function swap(testSet: TestSet): void {
   const slots = testSet.context.deployment.pools[0]!.sets[0]!.drives as (Drive | undefined)[];
   [slots[0], slots[1], slots[2], slots[3]] = [slots[1], slots[0], slots[3], slots[2]];
 }
 
-/** Swaps them once all drives were asked for their records, before any has answered. */
+/** Swaps the drives after all metadata requests were sent, and before any response. */
 function swapWhileAsked(testSet: TestSet): void {
   let isSwapped = false;
   for (const drive of testSet.drives) {
@@ -43,7 +43,7 @@ function formatted(path: string): string {
   return id;
 }
 
-/** Acts once, when all drives that were asked for their records have read them, and before anybody hears of it. */
+/** Calls `act` once, after all queried drives have read their metadata and before the caller gets any response. */
 function onceAnswered(testSet: TestSet, act: () => void): void {
   const calls: Promise<unknown>[] = [];
   let isDone = false;

@@ -9,7 +9,7 @@ import { body, contextOver, finalizeWithMd5 } from '../../support/drives/test-se
 import { TwoPools } from './pools/two-pools.js';
 import { SETUP } from '../../support/doubles/held-lock.js';
 
-/** What MinIO keeps of a pool that it is emptying, with one more member that is true. */
+/** MinIO's record of a pool that it is decommissioning. `member` names a further field that is set to true. */
 function decommission(member: string | undefined): Uint8Array {
   const writer = new MsgpackWriter(64);
   writer.mapLength(member === undefined ? 1 : 2);
@@ -84,7 +84,7 @@ it('an upload in a pool that MinIO has decommissioned is not found, because its 
   const page = { prefix: '', delimiter: '', after: '', limit: 10 };
   expect((await store.listUploads('bucket', page)).uploads).toEqual([]);
 
-  // What was left there by accident does not draw writes to it, but can be deleted.
+  // An object that was left in that pool does not attract writes to it, but can be deleted.
   const again = await store.createUpload('bucket', 'left', { metaUser: new Map() });
   expect(await store.uploadInfo('bucket', 'left', again.uploadId)).toMatchObject({ key: 'left' });
   await store.put('bucket', 'left', body(Buffer.from('new')), { metaUser: new Map(), finalize: finalizeWithMd5 });

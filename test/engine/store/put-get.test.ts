@@ -298,7 +298,7 @@ describe.each([1, 4, 6])('objects on a set of %i drives', (driveCount) => {
     await expect(testSet.put(key, content(1))).rejects.toMatchObject({ code: 'object-name-invalid' });
   });
 
-  it('accept every name that a drive can store, and no other', async () => {
+  it('may have any name that a drive can store, and no other', async () => {
     await expect(testSet.put('x'.repeat(1025), content(1))).rejects.toMatchObject({ code: 'object-name-too-long' });
     await expect(testSet.put('x'.repeat(256), content(1))).rejects.toMatchObject({ code: 'object-name-too-long' });
     for (const key of ['dir/', 'dir', 'dir/file', 'ünï/文件 %+&"<>', `${'y'.repeat(255)}/${'z'.repeat(255)}`]) {

@@ -61,7 +61,7 @@ it.each([
   ['an empty object', objectEntry(1, { ...WIDE, size: 0 }), 4],
   ['a delete marker', markerEntry(1), 4],
   ['an object with data', objectEntry(1, WIDE), 6],
-])('needs a read quorum of 8 drives for %s', (_, entry, quorum) => {
+])('on 8 drives, requires the right read quorum for %s', (_, entry, quorum) => {
   const kindWith = (count: number): string =>
     decideVersion(drives([entry], count, 'unknown', 8 - count), undefined).kind;
   expect([kindWith(quorum), kindWith(quorum - 1)]).toEqual(['found', 'unknown']);
@@ -98,7 +98,7 @@ it.each<[string, DriveVersions[], string]>([
     ),
     '1 on 0123',
   ],
-])('decides a key if %s', (_, responses, expected) => {
+])('decides whether a key exists if %s', (_, responses, expected) => {
   expect(decided(responses)).toBe(expected);
 });
 
@@ -133,7 +133,7 @@ it.each<[DriveVersions[], boolean, boolean]>([
   expect(skipsListedVersion(responses, undefined, decision)).toBe(isListed);
 });
 
-it('describes a split only if a write quorum of drives responds and disagrees', () => {
+it('reports that drives are split between versions only if a write quorum of them responds and disagrees', () => {
   const split = (...responses: DriveVersions[]): unknown => splitOf(responses, undefined);
   expect(split([old], [old], [old], 'unknown')).toBeUndefined();
   expect(split([old], [young], 'unknown', 'unknown')).toBeUndefined();
@@ -148,7 +148,7 @@ it('lists every version on any drive for salvage, the most complete copy first',
   expect(heldVersions(responses).map(textOf)).toEqual(['2 on 0', '1 on 12', '1 on 0']);
 });
 
-it('takes only a missing file or bucket as proof of absence', () => {
+it('accepts only a missing file or bucket as proof that a drive lacks an object', () => {
   const codes = ['file-not-found', 'volume-not-found', 'drive-unformatted'] as const;
   expect(codes.map((code) => versionsOfError(new StorageError(code, '')))).toEqual(['absent', 'absent', 'unknown']);
 });
@@ -173,7 +173,7 @@ it('lists neither free versions nor a deleted one that few drives have', () => {
   expect(mergeVersions(drives([purged], 1, [objectEntry(2, { modTimeNs: 1n })], 3))).toEqual([]);
 });
 
-describe('records that no revision orders', () => {
+describe('conflicting metadata records of a version whose order is unknown', () => {
   const latest = (...entries: XlVersionEntry[]): [unknown, unknown] => {
     const chosen = latestRecord(entries, 4);
     return [(chosen?.version as ObjectVersion | undefined)?.metaUser.get('tag'), chosen?.isDisputed];
@@ -182,7 +182,7 @@ describe('records that no revision orders', () => {
     encodeVersion(withRevision(decodeVersion(tagged(tag)), { number: 1, replaced: [] }), { shardIndex: 1 });
   const [a, b] = [tagged('a'), tagged('b')];
 
-  it('are disputed unless one is on a majority, or all come from the same failed change', () => {
+  it('are marked as disputed unless a majority of drives has one of them, or all come from the same failed change', () => {
     expect(latest(b, a, a, a)).toEqual(['a', undefined]);
     expect(latest(b, a, a)).toEqual(['a', true]);
     expect(latest(numbered('b'), numbered('a'), numbered('a'))).toEqual(['a', undefined]);

@@ -63,7 +63,7 @@ function chosen(...groups: readonly [ObjectVersion, number][]): ReadonlyMap<stri
   return results[0]!;
 }
 
-describe('the record that drives agree on', () => {
+describe('the metadata record that is chosen when drives disagree', () => {
   const first = numbered(locked(original, { legalHold: 'ON' }), 1, original);
   const second = numbered(locked(first, { legalHold: 'OFF' }), 2, original);
   const byOther = locked(first, { legalHold: 'OFF' });
@@ -75,7 +75,7 @@ describe('the record that drives agree on', () => {
     ['a change by another server after a revision', first, byOther],
     ['a change by another server after a revision that was missed', original, byOther],
     ['a revision after a change by another server', byOther, numbered(tagged(byOther, 'a'), 2, byOther, original)],
-  ])('is %s, whatever the counts', (_, earlier, later) => {
+  ])('is %s, however many drives have the earlier record', (_, earlier, later) => {
     for (const [stale, current] of [
       [2, 2],
       [2, 1],
@@ -85,7 +85,7 @@ describe('the record that drives agree on', () => {
       expect(chosen([earlier, stale], [later, current])).toEqual(later.metaUser);
   });
 
-  it('is the most frequent one if another server passed over a revision', () => {
+  it('is the most frequent one if another server changed the record without having seen the revision', () => {
     const revision = numbered(tagged(original, 'mts'), 1, original);
     expect(chosen([revision, 2], [tagged(original, 'other'), 4]).get('tag')).toBe('other');
   });
@@ -110,7 +110,7 @@ describe('the record that drives agree on', () => {
   });
 });
 
-describe('changes in place during successive outages', () => {
+describe('metadata changes during successive outages', () => {
   const offline = (testSet: TestSet, ...slots: number[]): void =>
     testSet.faulty.forEach((drive, slot) => (slots.includes(slot) ? drive.pretend('offline') : drive.behave()));
 

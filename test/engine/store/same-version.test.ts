@@ -17,7 +17,10 @@ import { BUCKET, TestSet, content } from '../../support/drives/test-set.js';
 const indexOf = (testSet: TestSet, key: string, slot: number): number =>
   entryShardIndex(parseXlMeta(readFileSync(join(testSet.paths[slot]!, BUCKET, key, 'xl.meta'))).versions[0]!);
 
-/** As MinIO leaves an object that was copied onto itself for new metadata: each record has the number of its slot for that of the shard. */
+/**
+ * Simulates a copy onto itself by MinIO, after which each drive's record holds its slot number instead of its shard
+ * number.
+ */
 function numberBySlot(testSet: TestSet, key: string, slots: readonly number[]): void {
   for (const slot of slots) {
     const path = join(testSet.paths[slot]!, BUCKET, key, 'xl.meta');
@@ -94,10 +97,13 @@ it('is read and healed with low parity after drives with slot numbers were repla
   }
 });
 
-/** RELEASE.2025-10-15: a version that it wrote has the whole file in the form of today. */
+/** The time of RELEASE.2025-10-15. If it wrote any version, the whole xl.meta has the current format. */
 const OF_TODAY = 1_760_547_955;
 
-/** As MinIO leaves an object of an older release, or of mts, when it changes something beside it: its header has no numbers of shards. */
+/**
+ * Simulates MinIO rewriting the xl.meta of an object from an older release or from mts: the version's header has no
+ * shard counts.
+ */
 function takeOver(testSet: TestSet, key: string): void {
   for (const path of testSet.paths) {
     const file = join(path, BUCKET, key, 'xl.meta');

@@ -81,8 +81,8 @@ async function setUp() {
   return { testSet, job, start, stop, damage, interruptedJob, isLogged };
 }
 
-describe.each(DAMAGE)('a document that is %s', (_, change, message) => {
-  it('stops all jobs if it is the index', async () => {
+describe.each(DAMAGE)('a stored document that is %s', (_, change, message) => {
+  it('stops all jobs if it is the job index', async () => {
     const { job, start, damage, interruptedJob, isLogged } = await setUp();
     const { id } = await interruptedJob();
     const repair = await damage('mts/jobs/index.json', change);

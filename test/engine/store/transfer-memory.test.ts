@@ -173,7 +173,7 @@ it.each(sampled([0], [100]))('100 slow downloads, %i ms apart, read at most 1.3 
   expect(counts.read / counts.sent).toBeLessThanOrEqual(1.3);
 });
 
-it('paused downloads lose their parked blocks, and continue with the right bytes', async () => {
+it('paused downloads give up their buffered blocks, and resume with the right bytes', async () => {
   using _budget = withBudget(85);
   const downloads = Array.from({ length: 100 }, (_, id) =>
     download(id, { set: 'healthy', size: MIB, client: 'stalls' }),
@@ -191,24 +191,27 @@ it.each([
   { state: 'reads ahead from a fast client', isWaiting: true, bytesPerMs: 65_536, ms: 25, expected: 22 },
   { state: 'reads ahead from a slow client', isWaiting: true, bytesPerMs: 1000, ms: 25, expected: 40 },
   { state: 'compresses a fast client to nothing', isWaiting: true, bytesPerMs: 65_536, ms: 100, expected: 40 },
-])('if each encoder $state, $expected of 40 bodies are read', async ({ isWaiting, bytesPerMs, ms, expected }) => {
-  using _budget = withBudget(128);
-  let startedCount = 0;
-  async function* stream(): AsyncGenerator<Uint8Array> {
-    startedCount++;
-    await sleep(500);
-    yield source.subarray(0, MIB);
-  }
-  const uploads = Array.from({ length: 40 }, async () => {
-    const input = () => ({ isWaiting, receivedBytes: 4 * MIB + performance.now() * bytesPerMs });
-    const reader = new BodyReader(
-      { size: MIB, stream: stream(), digests: [], input },
-      { bucket: 'b', key: 'k' },
-      undefined,
-    );
-    (await receive(reader, 'write')).slab.release();
-  });
-  await vi.advanceTimersByTimeAsync(ms);
-  expect(startedCount).toBe(expected);
-  await Promise.all([...uploads, vi.runAllTimersAsync()]);
-});
+])(
+  "if each upload's encoder $state, the memory budget lets $expected of 40 uploads start reading",
+  async ({ isWaiting, bytesPerMs, ms, expected }) => {
+    using _budget = withBudget(128);
+    let startedCount = 0;
+    async function* stream(): AsyncGenerator<Uint8Array> {
+      startedCount++;
+      await sleep(500);
+      yield source.subarray(0, MIB);
+    }
+    const uploads = Array.from({ length: 40 }, async () => {
+      const input = () => ({ isWaiting, receivedBytes: 4 * MIB + performance.now() * bytesPerMs });
+      const reader = new BodyReader(
+        { size: MIB, stream: stream(), digests: [], input },
+        { bucket: 'b', key: 'k' },
+        undefined,
+      );
+      (await receive(reader, 'write')).slab.release();
+    });
+    await vi.advanceTimersByTimeAsync(ms);
+    expect(startedCount).toBe(expected);
+    await Promise.all([...uploads, vi.runAllTimersAsync()]);
+  },
+);

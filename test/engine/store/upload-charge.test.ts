@@ -24,27 +24,30 @@ beforeEach(() => {
 it.each([
   ['out-of-files', partFiles],
   ['out-of-memory', buffers],
-] as const)('makes an upload wait, and refuses it with %s at the deadline', async (code, allowance) => {
-  const release = await chargeUpload(NEEDS, NAMED, undefined);
-  const used = (allowance.max = allowance.used);
-  charges.waitMs = 1;
-  await expect(chargeUpload(NEEDS, NAMED, undefined)).rejects.toMatchObject({ code });
-  // The server's own documents never wait.
-  (await chargeUpload(NEEDS, { bucket: '.minio.sys', key: 'config' }, undefined))();
+] as const)(
+  'an exhausted memory budget makes an upload wait, and refuses it with %s at the deadline',
+  async (code, allowance) => {
+    const release = await chargeUpload(NEEDS, NAMED, undefined);
+    const used = (allowance.max = allowance.used);
+    charges.waitMs = 1;
+    await expect(chargeUpload(NEEDS, NAMED, undefined)).rejects.toMatchObject({ code });
+    // The server's own documents never wait.
+    (await chargeUpload(NEEDS, { bucket: '.minio.sys', key: 'config' }, undefined))();
 
-  charges.waitMs = 600_000;
-  const client = new AbortController();
-  const [abandoned, patient] = [chargeUpload(NEEDS, NAMED, client.signal), chargeUpload(NEEDS, NAMED, undefined)];
-  expect(charges.waitingCount).toBe(2);
-  client.abort();
-  await expect(abandoned).rejects.toMatchObject({ code: 'aborted' });
-  release();
-  release();
-  expect([allowance.used, charges.waitingCount]).toEqual([used, 0]);
-  (await patient)();
-});
+    charges.waitMs = 600_000;
+    const client = new AbortController();
+    const [abandoned, patient] = [chargeUpload(NEEDS, NAMED, client.signal), chargeUpload(NEEDS, NAMED, undefined)];
+    expect(charges.waitingCount).toBe(2);
+    client.abort();
+    await expect(abandoned).rejects.toMatchObject({ code: 'aborted' });
+    release();
+    release();
+    expect([allowance.used, charges.waitingCount]).toEqual([used, 0]);
+    (await patient)();
+  },
+);
 
-it('leaves room for the files of archives, however many archives arrive', async () => {
+it('the memory budget leaves room for the files inside archives, however many archives are uploaded at once', async () => {
   partFiles.max = 2 * NEEDS.files;
   const extract = async (): Promise<void> => {
     const release = await chargeUpload({ ...NEEDS, startsOthers: true }, NAMED, undefined);

@@ -7,7 +7,7 @@ import { PeerError, type Peer } from '../../../../src/shared/net/index.js';
 it.each([
   ['offline', new PeerError('unreachable', 'the connection was lost')],
   ['missing', new StorageError('drive-not-found', 'its root directory does not exist')],
-])('calls the drive of another node %s after %s', async (kind, error) => {
+])('reports a drive of another node as %s if the request for its format fails with %s', async (kind, error) => {
   const peer = { state: { kind: 'connected' }, onChange: () => () => {}, call: () => Promise.reject(error) };
   const drive = new RemoteDrive({ peer: peer as unknown as Peer, endpoint: 'http://node/drive', path: '/drive' });
   expect(await requestFormat(drive)).toMatchObject({ kind });

@@ -74,7 +74,8 @@ describe('drives without any format', () => {
 });
 
 describe('drives with a format', () => {
-  it('are served in their slots', () => expect(slots(all(format(2, 4)), 4)).toEqual([0, 1, 2, 3, 4, 5, 6, 7]));
+  it('are served in the slots (positions in the erasure sets) that their format.json names', () =>
+    expect(slots(all(format(2, 4)), 4)).toEqual([0, 1, 2, 3, 4, 5, 6, 7]));
 
   it('given in any order are served by their identity and named as misplaced', () => {
     fc.assert(
@@ -125,7 +126,7 @@ describe('drives with a format', () => {
     const answers = order.map((slot, position) => (emptied.includes(position) ? unformatted : member(twelve, slot)));
     expect(slots(answers)).toEqual(order);
     expect(started(answers).drives.filter(({ isToFormat }) => isToFormat)).toHaveLength(4);
-    // Not where one of the others stands elsewhere.
+    // Name order is not trusted if one of the formatted drives is out of place.
     const disordered = [...answers];
     [disordered[1], disordered[4]] = [answers[4]!, answers[1]!];
     expect(started(disordered).drives.some(({ isToFormat }) => isToFormat)).toBe(false);
@@ -190,8 +191,9 @@ describe('drives with a format', () => {
       /pool of 1 drive,.*specifies 2/,
     ],
     ['one of four', [member(four, 0)], 1, /pool of 4 drives.*specifies 1/],
-  ])('%s than the format says are refused with both numbers', (_, answers, setSize, words) =>
-    expect(() => plan(answers, setSize)).toThrow(words),
+  ])(
+    'are refused if the arguments name %s drives than format.json, and the error has both counts',
+    (_, answers, setSize, words) => expect(() => plan(answers, setSize)).toThrow(words),
   );
 
   it('with another set size are refused, with the setting to change', () => {
@@ -264,7 +266,7 @@ describe('any combination of drives', () => {
   });
 });
 
-describe('a missing mount', () => {
+describe('a directory that looks like an unmounted mount point', () => {
   const pool = format(2, 4);
   const toFormat = (answers: FormatResponse[]): number[] =>
     started(answers, 4, true).drives.flatMap(({ isToFormat }, index) => (isToFormat ? index : []));
@@ -284,7 +286,7 @@ describe('a missing mount', () => {
     expect(toFormat(second(member(pool, 4), member(pool, 5), unformatted, unformatted))).toEqual([6, 7]);
   });
 
-  it('is not assumed for a set that the first formatting did not reach', () => {
+  it('is not suspected in an erasure set that an interrupted first formatting did not reach', () => {
     const first = [0, 1, 2, 3].map((index) => member(pool, index, { isEmpty: true }));
     expect(toFormat([...first, unformatted, unformatted, unformatted, unformatted])).toEqual([4, 5, 6, 7]);
   });

@@ -81,7 +81,7 @@ describe('startup continues', () => {
   });
 });
 
-it('does not take a decommissioned pool at the path of a missing one for that pool', () => {
+it('still reports a missing pool if a decommissioned pool is now given at its path', () => {
   const pools = decommissioned(both, 'a').pools.map((one) => ({ ...one, id: `${one.commandLine}1` }));
   expect(() => checkPools([pool('b', 'a')], [{ pools, writtenNs: 1n }])).toThrow('one is missing: "b"');
   expect(() => checkPools([pool('a', 'b')], [{ pools, writtenNs: 1n }])).not.toThrow();

@@ -41,7 +41,7 @@ const layoutOf = (args: readonly string[], { listen, setDriveCount }: More = {})
   });
 const parse = async (args: readonly string[], more?: More) => (await layoutOf(args, more)).pools;
 const paths = async (args: readonly string[]) => (await parse(args))[0]!.drives.map(({ path }) => path);
-/** Names of the nodes, this one in brackets. */
+/** Returns the names of the nodes, with the local node in brackets. */
 const nodes = async (args: readonly string[], listen?: string) =>
   (await layoutOf(args, listen === undefined ? {} : { listen })).nodes.map(({ name, isThisNode }) =>
     isThisNode ? `[${name}]` : name,
@@ -165,7 +165,7 @@ describe('drive arguments', () => {
 });
 
 describe('drive URLs of several nodes', () => {
-  it('keep the leftmost range fastest, so that neighbours are on different hosts', async () => {
+  it('expand with the leftmost range varying fastest, so that neighbouring drives are on different hosts', async () => {
     const [pool] = await parse(['http://h{1...3}/e{1...2}']);
     expect(pool!.drives.map(({ name }) => name)).toEqual([
       'http://h1/e1',

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { layoutDifference, layoutInfo, type ClusterLayout } from '../../../../src/engine/cluster/index.js';
 
-/** What a node makes of its arguments. */
+/** The layout that a node derives from its arguments. */
 function layoutOf(node: string, drives: readonly string[], setSize = drives.length): ClusterLayout {
   const nodes = ['a:9000', 'b:9000'].map((name) => ({
     name,
@@ -23,7 +23,10 @@ it.each([
   ['fewer drives', ['/1'], 1, 'node b:9000 was started with 1 drive, node a:9000 with 2 drives'],
   ['another drive', ['/1', '/3'], 2, 'node b:9000 has a:9000/3 as drive 2, node a:9000 has a:9000/2'],
   ['other sets', ['/1', '/2'], 1, 'node b:9000 uses erasure sets of 1 drives, node a:9000 uses 2'],
-])('names both nodes, because both log the message: %s', (_, drives, setSize, sentence) => {
-  const theirs = layoutInfo(layoutOf('b:9000', drives, setSize));
-  expect(layoutDifference(layoutOf('a:9000', ['/1', '/2']), 'b:9000', theirs)).toContain(sentence);
-});
+])(
+  'a difference between the layouts of two nodes names both nodes, because both log the message: %s',
+  (_, drives, setSize, sentence) => {
+    const theirs = layoutInfo(layoutOf('b:9000', drives, setSize));
+    expect(layoutDifference(layoutOf('a:9000', ['/1', '/2']), 'b:9000', theirs)).toContain(sentence);
+  },
+);

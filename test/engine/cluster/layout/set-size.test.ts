@@ -27,7 +27,9 @@ describe('the size of erasure sets', () => {
   it.each([17, 19, 23, 289])('%i drives cannot be divided', (count) =>
     expect(() => size(count, count)).toThrow('cannot be divided'),
   );
-  it('17 hosts of 2 drives have no symmetric size', () => expect(() => size(34, 17)).toThrow('spreads evenly'));
-  it('a configured size overrides symmetry', () => expect(size(34, 17, 2)).toBe(2));
+  it('17 hosts of 2 drives are refused, because no set size spreads evenly over them', () =>
+    expect(() => size(34, 17)).toThrow('spreads evenly'));
+  it('a configured set size is accepted even if it does not spread evenly over the hosts', () =>
+    expect(size(34, 17, 2)).toBe(2));
   it('a configured size must divide the drive count', () => expect(() => size(8, 8, 5)).toThrow('[2 4 8]'));
 });

@@ -61,7 +61,7 @@ describe('the quorum of nodes', () => {
     [5, 3, 3],
     [6, 3, 4],
     [16, 8, 9],
-  ])('of %i is %i to read and %i to write', (count, read, write) => {
+  ])('in a cluster of %i is %i for a read lock and %i for a write lock', (count, read, write) => {
     expect([lockQuorum(count, 'read'), lockQuorum(count, 'write')]).toEqual([read, write]);
   });
 });

@@ -37,7 +37,7 @@ async function node(): Promise<{
 const NAMES = ['bucket/key'];
 
 describe('the locks that request workers acquire from their node', () => {
-  it('are held by one of them, or by the node itself', async () => {
+  it('are exclusive among the workers and the node itself', async () => {
     const {
       locker,
       workers: [one, other],

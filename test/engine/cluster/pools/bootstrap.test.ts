@@ -306,12 +306,15 @@ describe('a later start', () => {
   it.each([
     ['{"version":"1","format":"fs","fs":{"version":"2"}}', 'FS format version 2'],
     ['{"version":"2","format":"xl"}', 'corrupted'],
-  ])('on the format %s is refused by generation', async (text, words) => {
-    mkdirSync(path('d/.minio.sys'), { recursive: true });
-    writeFileSync(path('d/.minio.sys/format.json'), text);
-    await expect(open(['d'])).rejects.toThrow(words);
-    expect(readFileSync(path('d/.minio.sys/format.json'), 'utf8')).toBe(text);
-  });
+  ])(
+    'on a drive with the unsupported format.json %s is refused, and leaves the file unchanged',
+    async (text, words) => {
+      mkdirSync(path('d/.minio.sys'), { recursive: true });
+      writeFileSync(path('d/.minio.sys/format.json'), text);
+      await expect(open(['d'])).rejects.toThrow(words);
+      expect(readFileSync(path('d/.minio.sys/format.json'), 'utf8')).toBe(text);
+    },
+  );
 
   it('is refused if no drive is writable', async () => {
     await formatted(['d']);

@@ -3,7 +3,7 @@ import { silentLog } from '../../../../src/shared/base/index.js';
 import { DriveMonitor } from '../../../../src/engine/cluster/pools/drive-monitor.js';
 import type { PoolDrives } from '../../../../src/engine/cluster/pools/pool-drives.js';
 
-it('a drive check requested during another one sees the changes made since that one began', async () => {
+it('a drive check that is requested while another check runs sees the changes made since the running check began', async () => {
   let [state, goOn] = ['before', (): void => {}];
   const seen: string[] = [];
   const reconsider = async (): Promise<void> => {

@@ -41,7 +41,7 @@ async function openDegraded() {
 const INTACT = { condition: 'ok', isOnline: true, isHealing: false };
 
 it.each(['out-of-files', 'out-of-memory', 'drive-timeout'] as const)(
-  'a drive whose tracker cannot be read (%s) is not reported as healing, and proves no absence until it can',
+  'a drive whose healing tracker cannot be read (%s) is not reported as healing, and is not trusted as proof that an object is absent',
   async (code) => {
     const { opened, set, drive } = await openDegraded();
     const read = vi.spyOn(drive, 'readFile').mockRejectedValue(new StorageError(code, 'overloaded'));
@@ -62,7 +62,7 @@ it('a healing drive stays healing while its tracker cannot be read', async () =>
   expect(opened.statuses()[0]).toMatchObject({ isHealing: true });
 });
 
-it('a drive in use stays online if its claim cannot be checked again', async () => {
+it('a drive in use stays online if the server cannot check again that no other server uses it', async () => {
   const { opened, claims } = await openDegraded();
   vi.spyOn(claims, 'acquire').mockRejectedValue(new StorageError('out-of-files', 'overloaded'));
   await opened.checkDrives();

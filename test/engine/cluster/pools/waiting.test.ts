@@ -71,7 +71,7 @@ async function start(
   return one;
 }
 
-/** All nodes on new folders, the first one last. */
+/** Formats new directories for all nodes. The first node starts last. */
 async function formatted(): Promise<void> {
   const others = HOSTS.slice(1).map((host) => start(host, () => new Promise((resolve) => setTimeout(resolve, 20))));
   await Promise.all([...others, start(HOSTS[0]!, () => new Promise((resolve) => setTimeout(resolve, 20)))]);

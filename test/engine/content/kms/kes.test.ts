@@ -1,4 +1,4 @@
-/** Keys of a KES server: what is asked of it, how often, and what is said where it does not do it. */
+/** The KES client: its requests, its cache, and its errors. */
 import { execFileSync } from 'node:child_process';
 import { createHash, X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -88,7 +88,7 @@ it('keys are created, listed and tested, and each error has a hint', async () =>
   kes.denied.clear();
   kes.keys.delete('photos');
   expect(await kms.check('photos')).toMatchObject({ sealing: { code: 'kms-key-unknown' } });
-  // What is known already opens; another server that never saw it says what is missing.
+  // A cached data key still opens. A server without that cache reports the missing key.
   expect(await kms.openDataKey('photos', sealed.sealed, context)).toEqual(sealed.plain);
   const fresh = await client();
   await expect(fresh.openDataKey('photos', sealed.sealed, context)).rejects.toMatchObject({ code: 'kms-key-missing' });
@@ -110,7 +110,7 @@ it('fails over between servers, and fails immediately while all are offline', as
   await kms.status();
   expect(kms.uptimeSeconds).toBeUndefined();
   await expect(kms.newDataKey(context)).rejects.toMatchObject({ code: 'kms-away', message: refused });
-  // What was opened lately needs nobody.
+  // A recently opened data key is cached, and needs no KES server.
   expect(await kms.openDataKey('my-key', made.sealed, context)).toEqual(made.plain);
   await Promise.all([kes.start(), other.start()]);
   await expect

@@ -19,7 +19,7 @@ describeDrive('LocalDrive in a shared thread', async () => {
     close: async () => {
       expect((await neighbour.listVolumes()).map(({ name }) => name)).toEqual(['neighbour']);
       await drive.close();
-      // Who stays is answered still.
+      // The remaining drive still responds.
       expect((await neighbour.listVolumes()).map(({ name }) => name)).toEqual(['neighbour']);
       await neighbour.close();
       rmSync(root, { recursive: true, force: true });

@@ -167,7 +167,8 @@ describe('LocalDrive', () => {
       mkdirSync(join(root, SYSTEM_VOLUME, 'multipart/upload'), { recursive: true });
       await change(drive, 'bucket', 'key', putOf({}, 'x'));
       format(root, randomUUID());
-      // Its own part file of the same name would be another shard, which nothing in it tells.
+      // The other drive's part file of the same name holds another shard, and nothing in the file would reveal a
+      // mix-up.
       await refusal(drive.createPart(randomUUID(), randomUUID(), 1).write([bytesOf('x')]), 'drive-foreign');
       const back = async (): Promise<void> => {
         format(root, ID);
@@ -293,7 +294,7 @@ describe('LocalDrive', () => {
         }).toThrow('ENOSPC');
         const remove = async (path: string, versionId = 'null'): Promise<void> => {
           await change(mounted, 'bucket', path, { kind: 'remove', versionId });
-          // What a removal frees goes to somebody else at once.
+          // Another program immediately takes the space that a removal frees.
           expect(() => {
             for (let i = 0; i < 200; i++) writeFileSync(join(folder, `after ${path} ${versionId} ${i}`), '');
           }).toThrow('ENOSPC');

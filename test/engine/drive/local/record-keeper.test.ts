@@ -1,4 +1,4 @@
-/** A drive's record across restarts, replacements and failures of its disk. */
+/** A drive's error record across restarts, replacements and failures of its disk. */
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -49,14 +49,14 @@ async function scene() {
 
 const corrupt = (isRepaired: boolean) => ({ kind: 'corrupt', object: 'b/key', shard: '1', isRepaired }) as const;
 
-it('writes nothing without an event, or on a read-only server', async () => {
+it('writes no error record if nothing has happened, or on a read-only server', async () => {
   await using drives = await scene();
   expect(await drives.run()).toMatchObject({ corruptShards: 0, ioErrors: 0, timeouts: 0 });
   expect(await drives.run((drive) => drive.note({ kind: 'timeout' }), true)).toMatchObject({ timeouts: 1 });
   expect(existsSync(drives.file)).toBe(false);
 });
 
-it('counts a shard once until it is repaired, also across restarts', async () => {
+it('counts a corrupt shard once until it is repaired, also across restarts', async () => {
   await using drives = await scene();
   const counts: unknown[] = [];
   for (const isRepaired of [false, false, true, true])
@@ -97,7 +97,7 @@ it('does not save the errors of a failed disk on its replacement', async () => {
   expect(await drives.run()).toMatchObject({ timeouts: 0 });
 });
 
-it('keeps counting, and keeps the drive writable, if the file cannot be used', async () => {
+it("keeps counting errors, and keeps the drive writable, if the record's file cannot be used", async () => {
   await using drives = await scene();
   mkdirSync(drives.file, { recursive: true });
   const work = async (drive: LocalDrive): Promise<void> => {

@@ -36,7 +36,7 @@ it('sends deferred calls in order, with the next other call or within 100 ms', (
   );
 });
 
-it('does not wake the thread for a deferred call that another one follows', () => {
+it('does not wake the drive thread separately for a deferred call if another call follows', () => {
   const { link, batches } = openLink();
   link.notifyLater('closeData', [1]);
   vi.advanceTimersByTime(50);
@@ -45,7 +45,7 @@ it('does not wake the thread for a deferred call that another one follows', () =
   expect(batches).toEqual([[1, 2]]);
 });
 
-it('does not defer a call while another one is running, which could remove the data that it opens', () => {
+it('does not defer a call that opens data while another call is running, because the running call could remove that data', () => {
   const { link, batches } = openLink();
   void link.call('settle', ['transaction']);
   vi.advanceTimersByTime(1);

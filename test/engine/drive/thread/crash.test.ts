@@ -1,7 +1,7 @@
 // @module-tag long
 /**
- * What a kill leaves: each scenario is cut short before each of its changing file calls in turn, and a new process then
- * finds the object as it was or as it was to be, keeps its promises, and leaves nothing behind.
+ * Each scenario is killed before each of its modifying file calls in turn. A new process must then find the object in
+ * its old or its new state, keep acknowledged changes, and leave no orphaned files.
  */
 import { randomUUID } from 'node:crypto';
 import fs, { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -39,7 +39,9 @@ const CHANGING = [
 ] as const;
 const originals = { ...fs };
 
-/** Lets this many changing file calls through, then none: the process is dead. Gives what ends at its death. */
+/**
+ * Lets `count` modifying file calls through, and then simulates a kill. The result includes a promise for that moment.
+ */
 function killAfter(count: number): { readonly death: Promise<never>; readonly isDead: () => boolean } {
   let left = count;
   let die: (error: Error) => void = () => undefined;
@@ -70,7 +72,7 @@ function live(): void {
   syncBuiltinESMExports();
 }
 
-/** One process's hold of the drive, without its thread. */
+/** One process's access to the drive, without the drive's thread. */
 class Process {
   readonly #calls: ThreadCalls;
   constructor(root: string) {
@@ -113,7 +115,7 @@ class Process {
   }
 }
 
-/** The object as somebody reads it: its versions' data, newest first; undefined where there is none. */
+/** Returns the data of the object's versions, newest first, as a reader sees it. Undefined if there is no object. */
 async function contents(drive: Process, path = 'a/key'): Promise<string[] | undefined> {
   let bytes: Uint8Array;
   try {
@@ -136,10 +138,10 @@ async function contents(drive: Process, path = 'a/key'): Promise<string[] | unde
 interface Scenario {
   readonly name: string;
   readonly before: (drive: Process) => Promise<void>;
-  /** Must tell when the stage and the commit were acknowledged. */
+  /** Must report when the stage and the commit were acknowledged. */
   readonly act: (drive: Process, acknowledged: (step: 'staged' | 'committed') => void) => Promise<void>;
   readonly after: readonly string[] | undefined;
-  /** What may be seen besides, between a crash and the recovery. */
+  /** Further states that a reader may see between the crash and the recovery. */
   readonly between?: readonly string[];
 }
 
@@ -311,7 +313,7 @@ async function leftovers(drive: Process): Promise<string[]> {
   return bytes === undefined ? found : found.filter((path) => !known.has(path));
 }
 
-/** Runs a scenario up to a kill; false where it came to its end. */
+/** Runs a scenario until it is killed. Returns false if it finished first. */
 async function runUntilKilled(
   scenario: Scenario,
   calls: number,

@@ -1,4 +1,7 @@
-/** A drive on a file system that takes different names for one, simulated by folding the paths of all file calls. */
+/**
+ * A drive on a file system that treats different names as equal, such as a case-insensitive one. The test simulates
+ * that by folding the paths of all file calls.
+ */
 import { randomUUID } from 'node:crypto';
 import fs, { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';

@@ -74,7 +74,7 @@ describe('creating a bucket', () => {
     ['commit', { loseAnswer: 'drive-timeout' }],
     ['makeVolume', { fail: 'drive-full' }],
     ['makeVolume', { loseAnswer: 'drive-timeout' }],
-  ] as const)('leaves no bucket or a complete one if %s ends with %j', async (call, fault) => {
+  ] as const)('leaves either no bucket or a complete one if the drive call %s fails with %j', async (call, fault) => {
     await using fresh = new FreshDeployment(4);
     const { id } = fresh.deployment;
     const drives = fresh.drives.map((drive) => new FaultyDrive(drive));
@@ -93,25 +93,28 @@ describe('creating a bucket', () => {
     await store.idle();
   });
 
-  it.each(['complete', 'interrupted'])('inherits nothing after a deletion that was %s', async (deletion) => {
-    await using fresh = new FreshDeployment(4);
-    const store = storeOver(fresh);
-    const begin = async (bucket: string): Promise<string> => {
-      await store.makeBucket(bucket, { versioning: 'enabled' });
-      return (await store.createUpload(bucket, 'key', { metaUser: new Map() })).uploadId;
-    };
-    const [uploadId, otherId] = [await begin('tenant'), await begin('tenant-two')];
-    await store.idle();
-    if (deletion === 'complete') {
-      await store.deleteBucket('tenant', { force: false });
-      expect(readdirSync(join(fresh.paths[0]!, '.minio.sys/multipart'))).toHaveLength(1);
-    } else for (const path of fresh.paths.slice(1)) rmSync(join(path, 'tenant'), { recursive: true });
-    await store.makeBucket('tenant', {});
-    expect((await store.bucketSettings('tenant')).versioning).toBe('unversioned');
-    await expect(store.listParts('tenant', 'key', uploadId)).rejects.toMatchObject({ code: 'upload-not-found' });
-    expect((await store.listParts('tenant-two', 'key', otherId)).parts).toEqual([]);
-    await store.idle();
-  });
+  it.each(['complete', 'interrupted'])(
+    'inherits nothing from a bucket of the same name whose deletion was %s',
+    async (deletion) => {
+      await using fresh = new FreshDeployment(4);
+      const store = storeOver(fresh);
+      const begin = async (bucket: string): Promise<string> => {
+        await store.makeBucket(bucket, { versioning: 'enabled' });
+        return (await store.createUpload(bucket, 'key', { metaUser: new Map() })).uploadId;
+      };
+      const [uploadId, otherId] = [await begin('tenant'), await begin('tenant-two')];
+      await store.idle();
+      if (deletion === 'complete') {
+        await store.deleteBucket('tenant', { force: false });
+        expect(readdirSync(join(fresh.paths[0]!, '.minio.sys/multipart'))).toHaveLength(1);
+      } else for (const path of fresh.paths.slice(1)) rmSync(join(path, 'tenant'), { recursive: true });
+      await store.makeBucket('tenant', {});
+      expect((await store.bucketSettings('tenant')).versioning).toBe('unversioned');
+      await expect(store.listParts('tenant', 'key', uploadId)).rejects.toMatchObject({ code: 'upload-not-found' });
+      expect((await store.listParts('tenant-two', 'key', otherId)).parts).toEqual([]);
+      await store.idle();
+    },
+  );
 });
 
 describe('settings of a bucket', () => {
@@ -127,7 +130,7 @@ describe('settings of a bucket', () => {
 });
 
 describe('a bucket that some drives missed', () => {
-  /** Made, or removed, while two of six drives were away. */
+  /** The bucket was created, or removed, while two of six drives were offline. */
   async function missed(change: 'made' | 'removed') {
     const drives: FaultyDrive[] = [];
     const fresh = new FreshDeployment(6, (drive) => drives[drives.push(new FaultyDrive(drive)) - 1]!);
@@ -140,7 +143,10 @@ describe('a bucket that some drives missed', () => {
     return { away, other: storeOver(fresh), [Symbol.asyncDispose]: () => fresh[Symbol.asyncDispose]() };
   }
 
-  /** What is said with these drives away; one drive's absence, and one that only a few can say, must never decide. */
+  /**
+   * The results of a bucket listing and of a read of the bucket's settings. A minority of drives must never decide
+   * them.
+   */
   const said = async (store: ReturnType<typeof storeOver>): Promise<[string, string]> => {
     const codeOf = (error: unknown): string => (error as StorageError).code;
     const listed = await store.listBuckets().then((buckets) => buckets.map(({ name }) => name).join(), codeOf);

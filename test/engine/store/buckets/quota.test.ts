@@ -88,7 +88,7 @@ it('counts a repeated part once, and an aborted upload not at all', async () => 
   expect([await put('other', 41), await put('other', 40)]).toEqual([REFUSED, 'ok']);
 });
 
-it('learns of a deletion by another process from a scan whose count did not change', async () => {
+it("a quota notices a deletion by another process after a scan, even if the scan's total is unchanged", async () => {
   const { testSet, store, clock, put } = await open();
   const scanned = async (): Promise<void> => {
     const { cycle } = store.healing.scanner();

@@ -55,20 +55,23 @@ async function interrupt(
 it.each([
   [['committed', 'committed', 'staged', 'staged', 'offline', 'offline']],
   [['settled', 'staged', 'staged', 'settled', 'offline', 'offline']],
-] as const)('reads a key whose overwrite lost its writer at %j, before any recovery', async (reached) => {
-  await using testSet = await TestSet.begin(6);
-  const before = await testSet.put('key', OLD);
-  await testSet.idle();
-  await interrupt(
-    testSet,
-    before,
-    reached.map((state) => (state === 'offline' ? 'staged' : state)),
-    false,
-  );
-  await testSet.restart();
-  for (const slot of [4, 5]) testSet.faulty[slot]!.pretend('offline');
-  expect(await testSet.get('key')).toEqual(NEW);
-});
+] as const)(
+  'reads a key before any recovery if the writer of an overwrite died with the drives in the states %j',
+  async (reached) => {
+    await using testSet = await TestSet.begin(6);
+    const before = await testSet.put('key', OLD);
+    await testSet.idle();
+    await interrupt(
+      testSet,
+      before,
+      reached.map((state) => (state === 'offline' ? 'staged' : state)),
+      false,
+    );
+    await testSet.restart();
+    for (const slot of [4, 5]) testSet.faulty[slot]!.pretend('offline');
+    expect(await testSet.get('key')).toEqual(NEW);
+  },
+);
 
 const cases: readonly (readonly [string, readonly Reached[], 'old' | 'new'])[] = [
   ['staged on all, committed nowhere', ['staged', 'staged', 'staged', 'staged'], 'old'],
@@ -87,7 +90,7 @@ describe('after a crash', () => {
       for (const kind of ['put', 'remove'] as const)
         await interrupt(testSet, await testSet.put(`${kind}-${i}`, OLD), reached, kind === 'remove');
     }
-    // Large ones: the part files move as well.
+    // Large objects also have part files to move.
     const large = content(1_500_000, 5);
     await testSet.put('large', OLD);
     for (const slot of [0, 2, 3]) testSet.faulty[slot]!.misbehave('commit', { fail: 'drive-faulty' });
@@ -104,7 +107,7 @@ describe('after a crash', () => {
       const removed = testSet.get(`remove-${i}`);
       if (expected === 'new') await expect(removed, name).rejects.toMatchObject({ code: 'object-not-found' });
       else expect((await removed).equals(OLD), name).toBe(true);
-      // On every drive the same.
+      // All drives must have the same versions.
       const lists = await Promise.all(
         testSet.drives.map((drive) => drive.readXlMeta(BUCKET, `put-${i}`, { inline: true })),
       );

@@ -77,7 +77,7 @@ describe('a drive that misses a change is journaled on the others', () => {
     expect(await writer.changes()).toEqual([JOURNALED, JOURNALED, JOURNALED, '']);
   });
 
-  it('unless no drive had anything to change', async () => {
+  it('unless the change was a no-op on every drive', async () => {
     const writer = new Writer();
     for (const drive of writer.drives) drive.stageResult = { changed: false };
     writer.last.state = 'offline';
@@ -131,15 +131,18 @@ it.each([
     [6n, 8n, 7n, undefined],
     [undefined, 8n],
   ],
-])('stages again with a later time unless the new version is newer than all of %s', async (times, asked) => {
-  const writer = new Writer();
-  for (const [slot, newestModTimeNs] of times.entries())
-    writer.drives[slot]!.stageResult = { changed: true, ...(newestModTimeNs && { newestModTimeNs }) };
-  const seen: unknown[] = [];
-  const changes = (newest: bigint | undefined): (typeof PUT)[] => (seen.push(newest), [PUT, PUT, PUT, PUT]);
-  expect(await writer.write({ changes, modTimeNs: () => 5n })).toMatchObject({ missed: [] });
-  expect([seen, (await writer.changes())[0]]).toEqual([asked, asked.length === 1 ? DONE : `stage, ${DONE}`]);
-});
+])(
+  "stages a version again with a later time unless it is newer than all of the drives' newest times %s",
+  async (times, asked) => {
+    const writer = new Writer();
+    for (const [slot, newestModTimeNs] of times.entries())
+      writer.drives[slot]!.stageResult = { changed: true, ...(newestModTimeNs && { newestModTimeNs }) };
+    const seen: unknown[] = [];
+    const changes = (newest: bigint | undefined): (typeof PUT)[] => (seen.push(newest), [PUT, PUT, PUT, PUT]);
+    expect(await writer.write({ changes, modTimeNs: () => 5n })).toMatchObject({ missed: [] });
+    expect([seen, (await writer.changes())[0]]).toEqual([asked, asked.length === 1 ? DONE : `stage, ${DONE}`]);
+  },
+);
 
 it('leaves a free version for tiered data, unless another pool uses the data', async () => {
   const writer = new Writer();
@@ -164,7 +167,7 @@ describe('a drive that stages after the write was acknowledged', () => {
     ['lacks the object while a majority shows the new version', undefined, 3, {}, true],
     ['lacks the object, which may have been deleted since', undefined, 2, {}, false],
     ['removes a version', undefined, 0, { changes: () => [REMOVE, REMOVE, REMOVE, REMOVE] }, true],
-  ])('and %s', async (_, newestModTimeNs, showing, more, commits) => {
+  ])('commits only if that is known to be safe: it %s', async (_, newestModTimeNs, showing, more, commits) => {
     const writer = new Writer();
     for (const [slot, drive] of writer.drives.entries()) {
       drive.stageResult = { changed: true, newestModTimeNs: 2n };

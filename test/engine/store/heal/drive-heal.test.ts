@@ -25,7 +25,7 @@ function storeOver(testSet: TestSet, more: Partial<StoreOptions> = {}): Store {
 const trackerOf = (testSet: TestSet): ReturnType<typeof decodeHealingTracker> =>
   decodeHealingTracker(readFileSync(join(testSet.paths[SLOT]!, '.minio.sys/buckets/.healing.bin')));
 
-/** What a replaced drive is when the cluster has given it its identity: empty, with a tracker. */
+/** Simulates a replaced drive that the cluster has formatted: empty, with a healing tracker. */
 async function replaceDrive(testSet: TestSet): Promise<void> {
   await testSet.idle();
   rmSync(testSet.paths[SLOT]!, { recursive: true });

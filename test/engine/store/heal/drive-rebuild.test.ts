@@ -102,7 +102,7 @@ const saved = async (): Promise<object> => {
 };
 const WHOLE = 'true: document bucket a b c document bucket b rebuilt healthy';
 
-it('heals system data, the buckets and then what still differs, and counts only changes twice', async () => {
+it('a rebuild heals system data, then the buckets, then what still differs, and counts an object again only if the second pass changes it', async () => {
   const { heal, run, problems, log } = rebuildOf({ b: () => item('ok') });
   problems.block(drive, { kind: 'full', reason: '' });
   expect(await run()).toBe(WHOLE);
@@ -123,7 +123,7 @@ it.each<[Partial<HealingTracker>, string, object]>([
   [{ queuedBuckets: [BUCKET], bucket: 'other', object: 'c' }, 'bucket a b c ', { healId: 'id' }],
   [{ healedBuckets: [BUCKET] }, '', { RetryAttempts: 1 }],
   [{ healedBuckets: [BUCKET], isFinished: true }, 'document bucket a b c ', { RetryAttempts: 0 }],
-])('continues from the tracker %j', async (tracker, queued, after) => {
+])('a rebuild resumes from the saved tracker %j', async (tracker, queued, after) => {
   await track(0, { healId: 'id', ...tracker });
   expect(await rebuildOf().run()).toBe(`true: ${queued}document bucket b rebuilt healthy`);
   expect(await saved()).toMatchObject(after);
@@ -171,14 +171,14 @@ it.each([
   expect([log.info.mock.calls.length, log.warn.mock.calls.length]).toEqual([1, 0]);
 });
 
-it('stops at a bucket that was created since and is denied, but not at a denied object', async () => {
+it('a rebuild stops if the drive denies access to a bucket that was created meanwhile, but not if it denies one object', async () => {
   const denied = (): HealItem => item('failed', 'file-access-denied');
   expect(await rebuildOf({ a: denied }).run()).toBe(WHOLE);
   await track(0, { healedBuckets: ['older'] });
   expect(await rebuildOf({ [BUCKET]: denied }).run()).toBe('false: document bucket');
 });
 
-it('stops when the drive goes offline, at the signal and at a bug, and releases its lease', async () => {
+it('a rebuild stops and releases its lease when the drive goes offline, when it is aborted, and on an unexpected error', async () => {
   const offline = rebuildOf({ a: () => (testSet.faulty[0]!.pretend('offline'), item('ok')) });
   expect(await offline.run()).toMatch(/^false: document bucket a( b)?$/);
   expect([offline.log.warn.mock.calls.length, offline.problems.of(drive)]).toEqual([1, undefined]);
@@ -200,21 +200,24 @@ it.each([
   [200, 200, undefined],
   [202, 100, undefined],
   [202, 101, 'small'],
-])('with %i bytes of objects and %i used on the others, takes a drive of 100 for %s', async (bytes, used, kind) => {
-  for (const each of set.drives) {
-    const info = { usedBytes: each === drive ? 0 : used, freeBytes: 100, totalInodes: 0 };
-    vi.spyOn(each!, 'info').mockResolvedValue(info as DriveInfo);
-  }
-  const { run, problems } = rebuildOf(
-    { a: failing(new StorageError('aborted', '')) },
-    { total: () => ({ objects: 1, bytes }) },
-  );
-  await run();
-  expect(problems.of(drive)?.kind).toBe(kind);
-  problems.block(drive, { kind: 'full', reason: '' });
-  await run();
-  expect(problems.of(drive)?.kind).toBe('full');
-});
+])(
+  'with %i bytes of objects and %i bytes used on the other drives, a drive with 100 free bytes has the problem: %s',
+  async (bytes, used, kind) => {
+    for (const each of set.drives) {
+      const info = { usedBytes: each === drive ? 0 : used, freeBytes: 100, totalInodes: 0 };
+      vi.spyOn(each!, 'info').mockResolvedValue(info as DriveInfo);
+    }
+    const { run, problems } = rebuildOf(
+      { a: failing(new StorageError('aborted', '')) },
+      { total: () => ({ objects: 1, bytes }) },
+    );
+    await run();
+    expect(problems.of(drive)?.kind).toBe(kind);
+    problems.block(drive, { kind: 'full', reason: '' });
+    await run();
+    expect(problems.of(drive)?.kind).toBe('full');
+  },
+);
 
 it('rebuilds a drive that does not report its capacity', async () => {
   testSet.faulty[0]!.misbehave('info', { fail: 'drive-faulty' });
@@ -237,7 +240,7 @@ it('with fewer than half of the drives complete, continues only while all are on
   expect(await run()).toBe('false: bucket');
 });
 
-it('has nothing to heal from only if every drive has an unfinished tracker', async () => {
+it('a rebuild finishes without a healthy source drive only if every drive of the set has an unfinished tracker', async () => {
   for (const slot of [1, 2, 3]) {
     set.setHealing(set.drives[slot]!, true);
     await track(slot, { isFinished: slot === 3 });

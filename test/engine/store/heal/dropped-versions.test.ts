@@ -26,28 +26,34 @@ async function withObject(size: number): Promise<TestSet> {
   return testSet;
 }
 
-it.each([0, 5000, 3_000_000])('restores a dropped version of %d bytes beside a later one with its ID', async (size) => {
-  await using testSet = await withObject(size);
-  await drop(testSet);
-  await testSet.put('key', content(10));
-  rmSync(join(testSet.paths[0]!, '.minio.sys/mts/quarantine'), { recursive: true });
-  await restore(testSet);
-  const [, restored] = await keyVersions(testSet.context, objectRef(BUCKET, 'key'));
-  expect((await testSet.get('key')).equals(content(10))).toBe(true);
-  expect((await testSet.get('key', { versionId: restored!.header.versionId })).equals(content(size))).toBe(true);
-});
+it.each([0, 5000, 3_000_000])(
+  'restores a quarantined version of %d bytes although a later version has the same ID',
+  async (size) => {
+    await using testSet = await withObject(size);
+    await drop(testSet);
+    await testSet.put('key', content(10));
+    rmSync(join(testSet.paths[0]!, '.minio.sys/mts/quarantine'), { recursive: true });
+    await restore(testSet);
+    const [, restored] = await keyVersions(testSet.context, objectRef(BUCKET, 'key'));
+    expect((await testSet.get('key')).equals(content(10))).toBe(true);
+    expect((await testSet.get('key', { versionId: restored!.header.versionId })).equals(content(size))).toBe(true);
+  },
+);
 
 it.each([
   ['moveData', false],
   ['moveData', true],
   ['writeFile', false],
-] as const)('loses no shard if %s fails on half the drives (repeated: %s)', async (call, isRepeated) => {
-  await using testSet = await withObject(3_000_000);
-  const { drives } = testSet.context.deployment.pools[0]!.sets[0]!;
-  for (const drive of drives.slice(2)) vi.spyOn(drive!, call).mockRejectedValueOnce(new Error('I/O error'));
-  await expect(drop(testSet)).rejects.toThrow('cannot be moved to the quarantine');
-  if (isRepeated) await drop(testSet);
-  await restore(testSet);
-  for (const path of testSet.paths.slice(2)) rmSync(join(path, BUCKET, 'key'), { recursive: true });
-  expect((await testSet.get('key')).equals(content(3_000_000))).toBe(true);
-});
+] as const)(
+  'a move to the quarantine loses no shard if %s fails on half the drives (repeated: %s)',
+  async (call, isRepeated) => {
+    await using testSet = await withObject(3_000_000);
+    const { drives } = testSet.context.deployment.pools[0]!.sets[0]!;
+    for (const drive of drives.slice(2)) vi.spyOn(drive!, call).mockRejectedValueOnce(new Error('I/O error'));
+    await expect(drop(testSet)).rejects.toThrow('cannot be moved to the quarantine');
+    if (isRepeated) await drop(testSet);
+    await restore(testSet);
+    for (const path of testSet.paths.slice(2)) rmSync(join(path, BUCKET, 'key'), { recursive: true });
+    expect((await testSet.get('key')).equals(content(3_000_000))).toBe(true);
+  },
+);

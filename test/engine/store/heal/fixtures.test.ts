@@ -8,7 +8,7 @@ import { ofFixture } from '../../../support/fixtures/fixture.js';
 import { FixtureDeployment, storeOver } from '../../../support/drives/deployment.js';
 import { filesBelow, healAll } from '../../../support/drives/damage.js';
 
-/** What a heal has to bring back: not the work areas, uploads under way and caches. */
+/** The files that a heal must restore, which excludes temporary files, open uploads and caches. */
 function lasting(drive: string): Map<string, Buffer> {
   return new Map(
     [...filesBelow(drive)].filter(
@@ -38,29 +38,33 @@ for (const [name, emptied] of Object.entries({
   '2025-sets': [0, 5],
   '2025-pools': [1, 6],
 }))
-  it(`${name}: drives ${emptied.join()} emptied and healed are what a real server wrote`, ofFixture(name), async () => {
-    await using fixture = new FixtureDeployment(name);
-    const drives = fixture.fixture.drives;
-    const before = drives.map(lasting);
-    const store = storeOver(fixture);
-    expect((await healAll(store)).filter(({ outcome }) => outcome !== 'ok')).toEqual([]);
+  it(
+    `${name}: the emptied drives ${emptied.join()} are healed to the same files that MinIO wrote`,
+    ofFixture(name),
+    async () => {
+      await using fixture = new FixtureDeployment(name);
+      const drives = fixture.fixture.drives;
+      const before = drives.map(lasting);
+      const store = storeOver(fixture);
+      expect((await healAll(store)).filter(({ outcome }) => outcome !== 'ok')).toEqual([]);
 
-    for (const i of emptied) {
-      for (const entry of readdirSync(drives[i]!))
-        if (entry !== '.minio.sys') rmSync(join(drives[i]!, entry), { recursive: true });
-      for (const entry of readdirSync(join(drives[i]!, '.minio.sys')))
-        if (entry !== 'format.json') rmSync(join(drives[i]!, '.minio.sys', entry), { recursive: true });
-    }
-    const items = await healAll(store);
-    expect(items.filter(({ outcome }) => outcome !== 'ok' && outcome !== 'healed')).toEqual([]);
-    expect(items.some(({ type, outcome }) => type === 'metadata' && outcome === 'healed')).toBe(true);
+      for (const i of emptied) {
+        for (const entry of readdirSync(drives[i]!))
+          if (entry !== '.minio.sys') rmSync(join(drives[i]!, entry), { recursive: true });
+        for (const entry of readdirSync(join(drives[i]!, '.minio.sys')))
+          if (entry !== 'format.json') rmSync(join(drives[i]!, '.minio.sys', entry), { recursive: true });
+      }
+      const items = await healAll(store);
+      expect(items.filter(({ outcome }) => outcome !== 'ok' && outcome !== 'healed')).toEqual([]);
+      expect(items.some(({ type, outcome }) => type === 'metadata' && outcome === 'healed')).toBe(true);
 
-    drives.forEach((drive, i) => {
-      const now = lasting(drive);
-      expect([...now.keys()], drive).toEqual([...before[i]!.keys()]);
-      for (const [path, bytes] of before[i]!)
-        expect(sameContent(path, now.get(path), bytes), `${drive}/${path}`).toBe(true);
-      expect(readdirSync(drive)).toEqual(expect.arrayContaining(Object.keys(fixture.fixture.manifest.buckets)));
-    });
-    expect((await healAll(store, true)).filter(({ outcome }) => outcome !== 'ok')).toEqual([]);
-  });
+      drives.forEach((drive, i) => {
+        const now = lasting(drive);
+        expect([...now.keys()], drive).toEqual([...before[i]!.keys()]);
+        for (const [path, bytes] of before[i]!)
+          expect(sameContent(path, now.get(path), bytes), `${drive}/${path}`).toBe(true);
+        expect(readdirSync(drive)).toEqual(expect.arrayContaining(Object.keys(fixture.fixture.manifest.buckets)));
+      });
+      expect((await healAll(store, true)).filter(({ outcome }) => outcome !== 'ok')).toEqual([]);
+    },
+  );

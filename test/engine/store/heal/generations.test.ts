@@ -24,8 +24,8 @@ const isHealing = (testSet: TestSet): boolean => {
 };
 const generationOn = (path: string): string => join(path, '.minio.sys/mts/generation', String(SLOT));
 
-describe('a drive that is older than it looks', () => {
-  it('is rebuilt: an old copy under the right identity', async () => {
+describe('a drive that has the right identity but outdated contents', () => {
+  it('is rebuilt if it is an old copy', async () => {
     await using testSet = await TestSet.begin(4);
     const store = storeOver(testSet);
     await store.recover();
@@ -66,7 +66,7 @@ describe('a drive that is older than it looks', () => {
     expect(isHealing(testSet)).toBe(false);
   });
 
-  it('is rebuilt: an old copy that replaced it between two checks of a running server', async () => {
+  it('is rebuilt if an old copy replaced it between two checks of a running server', async () => {
     await using testSet = await TestSet.begin(4);
     const path = testSet.paths[SLOT]!;
     const copy = `${path}-copy`;
@@ -85,7 +85,7 @@ describe('a drive that is older than it looks', () => {
     await store.healing.close();
   });
 
-  it('is rebuilt: an identity without any data', async () => {
+  it('is rebuilt if it has its format.json but no data', async () => {
     await using testSet = await TestSet.begin(4);
     await testSet.put('key', content(3000));
     await testSet.idle();
@@ -119,7 +119,7 @@ describe('a drive that is older than it looks', () => {
   });
 });
 
-describe('drives that MinIO replaced and healed, which have no generation', () => {
+describe('drives that MinIO replaced and healed, and that therefore lack the generation counter of mts,', () => {
   /** Drives 0 and 1 are complete without a generation; the drive in SLOT is empty. */
   async function replaceDrives(testSet: TestSet): Promise<void> {
     for (const path of testSet.paths) rmSync(join(path, BUCKET), { recursive: true });
@@ -147,7 +147,7 @@ describe('drives that MinIO replaced and healed, which have no generation', () =
     expect(existsSync(join(testSet.paths[SLOT]!, BUCKET, 'key/xl.meta'))).toBe(true);
   }
 
-  it('count as complete where the set cannot spare them', async () => {
+  it('count as up to date if the set has too few other drives', async () => {
     await using testSet = await TestSet.begin(4);
     await replaceDrives(testSet);
     const store = storeOver(testSet);

@@ -50,7 +50,7 @@ it.each<[string, Damage[], string, number[]]>([
   ['inline', ['no folder', 'flipped xl.meta'], 'healed: mcoo>oooo', []],
   ['parts', ['no xl.meta', 'short part'], 'healed: mcoo>oooo', []],
   ['parts', ['no part', 'no part', 'no part'], 'dangling: mmmo>mmmo', [0, 1, 2]],
-])('heals the object "%s" with %j', async (key, damages, expected, changed) => {
+])('heals the object "%s" after the damage %j', async (key, damages, expected, changed) => {
   const files = damaged(key, ...damages);
   expect([await heal(key), files.changed()]).toEqual([expected, changed]);
 });
@@ -71,7 +71,7 @@ it('checks all shards once a rebuild has met bitrot, and reports the first state
   expect(new Set(results.filter((result) => result !== 'healed: m>oooo 1'))).toEqual(new Set(['healed: m+c>oooo 0']));
 });
 
-it('locks a healthy object only if damage is likely or the outcome is to be confirmed', async () => {
+it('a heal locks a healthy object only if the caller expects damage or asks to confirm the outcome', async () => {
   damaged('parts');
   const acquire = vi.spyOn(testSet.context.locker, 'acquire');
   const counts: number[] = [];
@@ -129,7 +129,7 @@ it('removes a missed deletion from exactly the drives that have the version, and
   ]);
 });
 
-it('passes corrupted metadata to its hook as soon as the last dangling version is quarantined', async () => {
+it('a heal reports corrupted metadata to its callback as soon as the last dangling version is quarantined', async () => {
   const files = damaged('inline', 'no folder', 'no folder');
   writeFileSync(join(files.folders[2]!, 'xl.meta'), 'corrupted');
   const onRemnant = vi.fn<NonNullable<ObjectHealOptions['onRemnant']>>(({ result }) => Promise.resolve(result));
@@ -144,7 +144,7 @@ it('passes corrupted metadata to its hook as soon as the last dangling version i
   expect(onRemnant.mock.calls.map(([{ holders }]) => holders)).toEqual([[2], [2]]);
 });
 
-it('passes a version to the hook for dangling ones only if its data is lost', async () => {
+it('a heal reports a version as dangling only if its data is lost', async () => {
   const files = damaged('parts');
   const onDangling = vi.fn<NonNullable<ObjectHealOptions['onDangling']>>(({ result }) => Promise.resolve(result));
   await heal('parts', { isLikely: true, onDangling });

@@ -49,7 +49,7 @@ describe('an upload of which different drives missed different parts', () => {
     }
   });
 
-  it('is healed on each of them', async () => {
+  it('is healed on every drive that missed a part', async () => {
     // Four drives have an entry for the object on every drive, and one for the upload on those that took the part.
     expect(await journalEntries(testSet)).toBe(4 * 6 + 4 * 4);
     const healing = healingOf(testSet);

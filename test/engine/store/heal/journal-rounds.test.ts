@@ -50,7 +50,7 @@ it.each([
   [['failed ok ok'], false],
   [['skipped'], false],
   [['healable'], false],
-])('after the outcomes %j, removes the entry: %s', async (outcomes, isRemoved) => {
+])('after the heal outcomes %j, the journal entry is removed: %s', async (outcomes, isRemoved) => {
   const { heal, round, log } = journalOf('a');
   heal.mockImplementation((_, confirm) => confirm(outcomes.map(item), new Set()));
   expect(await round()).toEqual(isRemoved ? [] : ['1:a']);
@@ -69,7 +69,7 @@ it('heals an object once for all local drives that are back, and keeps the entri
   expect(drives.map((drive) => isBehind(drive as never))).toEqual([true, false, true, true]);
 });
 
-it('takes an object for deleted only while a majority of the drives is online', async () => {
+it('treats an object as deleted only while a majority of the drives is online', async () => {
   const { drives, heal, round } = journalOf('deleted', 'kept');
   heal.mockImplementation(({ path }, confirm) => confirm(path === 'kept' ? [item('ok')] : [], new Set()));
   drives[2]!.state = drives[3]!.state = 'offline';
@@ -183,12 +183,15 @@ describe('a missed change of a bucket', () => {
     [[undefined, gone, gone], { deleteVolume: gone }, DELETED, true],
     [[undefined, gone, gone], { deleteVolume: faulty }, 'deleteVolume force', false],
     [[undefined, gone, faulty], {}, '', false],
-  ] as const)('follows half of the other drives: %j, %j', async (others, failures, changes, isDone) => {
-    const { drives, round } = journalOf('');
-    others.forEach((code, index) => (drives[index && index + 1]!.failures['statVolume'] = code ? [code] : []));
-    for (const [method, code] of Object.entries(failures)) drives[1]!.failures[method] = [code];
-    expect([await round(), drives[1]!.changes]).toEqual([isDone ? [] : ['1:'], changes]);
-  });
+  ] as const)(
+    'is healed to the state of at least half of the other drives (their errors: %j, failures of the healed drive: %j)',
+    async (others, failures, changes, isDone) => {
+      const { drives, round } = journalOf('');
+      others.forEach((code, index) => (drives[index && index + 1]!.failures['statVolume'] = code ? [code] : []));
+      for (const [method, code] of Object.entries(failures)) drives[1]!.failures[method] = [code];
+      expect([await round(), drives[1]!.changes]).toEqual([isDone ? [] : ['1:'], changes]);
+    },
+  );
 
   it('is not a deletion if a drive without the bucket is being rebuilt', async () => {
     const { set, drives, round } = journalOf('');
@@ -198,7 +201,7 @@ describe('a missed change of a bucket', () => {
     expect([await round(), drives[1]!.changes]).toEqual([['1:'], '']);
   });
 
-  it('comes after its objects, and a denial is reported as a problem of the drive', async () => {
+  it("is healed after the bucket's objects, and denied access is reported as a problem of the drive", async () => {
     const { set, drives, heal, problems, round } = journalOf('', 'a');
     drives[1]!.failures['makeVolume'] = ['file-access-denied'];
     heal.mockImplementation(() => drives[1]!.settle());

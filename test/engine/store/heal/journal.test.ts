@@ -23,7 +23,7 @@ import { BUCKET, TestSet, content, leftovers } from '../../../support/drives/tes
 import { healingOf, fastPause, journalEntries, wanting } from '../../../support/drives/healing-setup.js';
 import { until } from '../../../support/wait.js';
 
-/** Objects of every kind, as they are before some drive goes away. */
+/** Writes objects of every kind, before a drive goes offline. */
 async function populate(testSet: TestSet): Promise<void> {
   await testSet.put('gone', content(300_000, 1));
   await testSet.put('overwritten', content(300_000, 2));
@@ -71,8 +71,8 @@ function journalOf(testSet: TestSet): Journal {
   });
 }
 
-describe('a missed write', () => {
-  it('makes the journal run more often for a while, and so does a drive that goes or returns', async () => {
+describe('a write that a drive has missed', () => {
+  it('makes the heal journal run more often for a while, as does a drive that goes offline or returns', async () => {
     await using testSet = await TestSet.begin(4);
     const journal = journalOf(testSet);
     const quickRounds = async (): Promise<number> => {
@@ -152,7 +152,7 @@ describe('a missed write', () => {
     await healing.close();
   });
 
-  it('is not a deletion if another drive that lacks the object has missed writes too, or is unavailable', async () => {
+  it('is not healed as a deletion if another drive that lacks the object has missed writes too, or is unavailable', async () => {
     await using testSet = await TestSet.begin(4);
     await testSet.put('key', content(5000));
     await testSet.idle();
@@ -173,7 +173,7 @@ describe('a missed write', () => {
     await healing.close();
   });
 
-  it('is not a deletion if rebuilt drives may have lost the version and another drive cannot be read', async () => {
+  it('is not healed as a deletion if rebuilt drives may have lost the version and another drive cannot be read', async () => {
     await using testSet = await TestSet.begin(4);
     await testSet.put('key', content(300_000));
     await testSet.idle();
@@ -248,7 +248,7 @@ describe('a missed write', () => {
     await healing.close();
   });
 
-  it('that corrupted metadata caused is healed, including a deletion', async () => {
+  it('because of corrupted metadata is healed, including a deletion', async () => {
     await using testSet = await TestSet.begin(4);
     await populate(testSet);
     const rotten = ['gone', 'overwritten'].map((key) => join(testSet.paths[2]!, BUCKET, key, 'xl.meta'));
@@ -378,7 +378,7 @@ describe('damage that a read detects', () => {
     for (const damage of ['no folder', size > 100_000 ? 'flipped part' : 'flipped xl.meta', 'no xl.meta'] as const) {
       for (const slot of [0, 1, 2, 3]) {
         files.damage(slot, damage);
-        // Not every read looks at every drive: those that hold parity are looked at where others cannot say.
+        // A read queries the parity drives only if the data drives do not suffice.
         await testSet.get('key');
         await healing.noticed.idle();
         if (files.changed().length > 0) files.restore();

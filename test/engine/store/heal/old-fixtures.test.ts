@@ -24,7 +24,7 @@ for (const [name, hurt] of Object.entries({
   'life-xl6': [1, 3, 4],
 }))
   it(
-    `${name}: drives ${hurt.join()}, emptied or damaged and then healed, serve every object when the others are lost`,
+    `${name}: after the drives ${hurt.join()} were emptied or damaged and then healed, every object is readable without the other drives`,
     ofFixture(name),
     async () => {
       await using fixture = new FixtureDeployment(name);

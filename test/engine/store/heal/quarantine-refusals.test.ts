@@ -17,7 +17,7 @@ import { BUCKET, content, TestSet } from '../../../support/drives/test-set.js';
 import { lossScene } from '../losses/scene.js';
 
 it.each([false, true])(
-  'a version stays if its data cannot be moved (and the entry is then unreadable: %s)',
+  'a version is not quarantined if its data cannot be moved (the quarantine entry is unreadable: %s)',
   async (isUnreadable) => {
     await using scene = await lossScene();
     const { testSet } = scene;
@@ -37,7 +37,7 @@ it.each([false, true])(
   },
 );
 
-it('a dropped version keeps its entry until enough drives can restore it', async () => {
+it('a quarantined version keeps its quarantine entry until enough drives can restore it', async () => {
   await using testSet = await TestSet.begin(4);
   const store = storeOver(testSet.context);
   const { quarantine } = store.healing;
@@ -68,7 +68,7 @@ it('a version is not dropped into the quarantine while another shares its data',
   for (const id of ['null', versionId]) expect(await testSet.get('key', { versionId: id })).toEqual(content(300_000));
 });
 
-it('lists an entry without a record, so that it can be deleted by its ID', async () => {
+it('lists a quarantine entry that has no record, so that it can be deleted by its ID', async () => {
   await using testSet = await TestSet.begin(1);
   const entry = join(testSet.paths[0]!, '.minio.sys/mts/quarantine/abc');
   mkdirSync(entry, { recursive: true });

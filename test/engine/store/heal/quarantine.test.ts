@@ -47,7 +47,7 @@ async function stranded(size = 300_000): Promise<
 
 describe('the quarantine', () => {
   it.each([5000, 300_000])(
-    'takes a version of %d bytes after two checks and an hour, and restores it unchanged',
+    'takes a dangling version of %d bytes after two checks and an hour, and restores it unchanged',
     async (size) => {
       await using stuck = await stranded(size);
       const { testSet, files, quarantine, clock, heal } = stuck;
@@ -99,7 +99,7 @@ describe('the quarantine', () => {
     await quarantine.restore(entry!.id);
   });
 
-  it('takes nothing that was seen only once, and nothing while a drive is offline', async () => {
+  it('takes no version that was found dangling only once, and none while a drive is offline', async () => {
     await using stuck = await stranded();
     const { testSet, files, clock, heal } = stuck;
     clock.aheadMs = 2 * 61 * MINUTE_MS;

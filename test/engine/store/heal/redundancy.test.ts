@@ -7,7 +7,7 @@ it.each([
   { storageClass: 'REDUCED_REDUNDANCY', fail: 'drive-full', heals: [] },
   { storageClass: 'STANDARD', fail: 'drive-not-found', heals: [] },
 ] as const)(
-  'a $storageClass PUT that loses a drive to $fail waits for the heal of $heals',
+  'a $storageClass PUT during which a drive fails with $fail waits for these keys to be healed: $heals',
   async ({ storageClass, fail, heals }) => {
     await using testSet = await TestSet.begin(4);
     const healed: string[] = [];

@@ -8,7 +8,7 @@ import { Journal } from '../../../../src/engine/store/heal/journal.js';
 import { Retries } from '../../../../src/engine/store/heal/retries.js';
 import { BUCKET, TestSet } from '../../../support/drives/test-set.js';
 
-/** Numbers of the rounds in which something that always fails is tried. */
+/** Returns the numbers of the rounds in which a heal that always fails is attempted. */
 function triesOf(retries: Retries, rounds: number): number[] {
   const tries: number[] = [];
   for (let round = 1; round <= rounds; round++) {

@@ -78,7 +78,7 @@ describe.each(['2025-xl1', '2025-xl4', '2025-xl16', '2025-sets', '2025-pools'])(
             expected.add(end < 0 ? key : key.slice(0, end + delimiter.length));
           }
           const live = [...page.objects.map(({ key }) => key), ...page.prefixes].sort(byBytes);
-          // Without the look below prefixes, one that holds delete markers only may show; fixtures have none such.
+          // A prefix that holds only delete markers could be listed, but the fixtures have no such prefix.
           expect(live).toEqual([...expected].sort(byBytes));
         }
       }

@@ -40,19 +40,22 @@ it.each([
   ['empty empty faulty offline', 'listed'],
   ['empty faulty faulty offline', 'read-quorum'],
   ['offline offline offline offline', 'read-quorum'],
-])('a bucket on the drives %s is %s, and never empty for lack of responses', async (states, expected) => {
-  const drives = states.split(' ').map((state) => ({
-    state: state === 'offline' ? state : 'online',
-    async *walk() {
-      yield await (state === 'empty' ? Promise.resolve([]) : Promise.reject(new StorageError('drive-faulty', 'EIO')));
-    },
-  }));
-  const set = { setIndex: 0, size: 4, drives } as unknown as ErasureSet;
-  const outcome = await keysOfSet(set, 'bucket', { prefix: '', from: '' })
-    .next()
-    .then(
-      () => 'listed',
-      (error: StorageError) => error.code,
-    );
-  expect(outcome).toBe(expected);
-});
+])(
+  'an empty bucket on drives in the states "%s" gives the result "%s", so missing responses never look like an empty listing',
+  async (states, expected) => {
+    const drives = states.split(' ').map((state) => ({
+      state: state === 'offline' ? state : 'online',
+      async *walk() {
+        yield await (state === 'empty' ? Promise.resolve([]) : Promise.reject(new StorageError('drive-faulty', 'EIO')));
+      },
+    }));
+    const set = { setIndex: 0, size: 4, drives } as unknown as ErasureSet;
+    const outcome = await keysOfSet(set, 'bucket', { prefix: '', from: '' })
+      .next()
+      .then(
+        () => 'listed',
+        (error: StorageError) => error.code,
+      );
+    expect(outcome).toBe(expected);
+  },
+);

@@ -36,7 +36,7 @@ const failWalks = ({ testSet }: LossScene): void => {
     };
 };
 
-it('lists more than one page, and rests between the counts of a slow list until an acknowledgement', async () => {
+it('lists lost versions over several pages, and pauses between slow counts of the list until a loss is acknowledged', async () => {
   await using scene = await lossScene();
   const { losses, clock, testSet } = scene;
   await lose(scene, ...Array.from({ length: 103 }, (_, index) => `key-${index}`));
@@ -58,7 +58,7 @@ it('lists more than one page, and rests between the counts of a slow list until 
   expect(await counted(scene)).toMatchObject({ count: 102 });
 });
 
-it('reports an empty list for a minute after it was read, and then as unknown', async () => {
+it('reports no lost versions for a minute after the list was read as empty, and then reports the count as unknown', async () => {
   await using scene = await lossScene();
   const summary = await counted(scene);
   failWalks(scene);
@@ -68,7 +68,7 @@ it('reports an empty list for a minute after it was read, and then as unknown', 
   expect(await scene.losses.summary()).toEqual({ count: 0, first: [] });
 });
 
-it('stops reporting an empty list once a page has shown a loss, and keeps the count while the list is unreadable', async () => {
+it('stops reporting no lost versions once a page has shown one, and keeps the count while the list is unreadable', async () => {
   await using scene = await lossScene();
   await counted(scene);
   await lose(scene, 'key');
@@ -85,7 +85,7 @@ it('stops reporting an empty list once a page has shown a loss, and keeps the co
   expect(await scene.losses.summary()).toEqual({ ...summary, count: 1 });
 });
 
-it('counts an empty list again in the background after half a minute, and no other list', async () => {
+it('recounts the lost versions in the background after half a minute, but only if the list was empty', async () => {
   await using scene = await lossScene();
   const walks = vi.spyOn(scene.testSet.faulty[0]!, 'walk');
   const readsAfter = async (ms: number): Promise<boolean> => {
@@ -105,7 +105,7 @@ it.each<[string, (scene: LossScene) => Promise<unknown>]>([
   ['a heal', (scene) => scene.heal()],
   ['a listing', (scene) => scene.listed()],
   ['the background refresh', async (scene) => (scene.losses as LossList).refresh()],
-])('a dry run writes nothing and logs a loss once, and %s then stores it', async (_, store) => {
+])('a dry-run heal logs a lost version once without storing it, and %s then stores the record', async (_, store) => {
   await using scene = await lossScene();
   await counted(scene);
   scene.destroy(await scene.put('key', content(100)));
@@ -138,7 +138,7 @@ it.each([true, false])('acknowledges only the named loss, and removes its remain
   expect([readdirSync(join(scene.testSet.paths[0]!, 'data')), scene.records('closed')]).toEqual([['b'], []]);
 });
 
-it('remembers an acknowledgement for as long as a drive can have remains', async () => {
+it('remembers an acknowledged loss for as long as a drive can still have files of that version', async () => {
   await using scene = await lossScene();
   const { losses, testSet, store } = scene;
   await lose(scene, 'key');
@@ -161,7 +161,7 @@ it('remembers an acknowledgement for as long as a drive can have remains', async
   expect([await prune(AbortSignal.abort()), await prune()]).toEqual([[id], []]);
 });
 
-it('does not take the remains of a missed deletion for an acknowledged loss', async () => {
+it('does not mistake the files that a missed deletion left for an acknowledged loss', async () => {
   await using scene = await lossScene();
   const { testSet } = scene;
   scene.destroy(await scene.put('key', content(100)));
@@ -178,24 +178,30 @@ it.each([
   [SYSTEM, 'buckets/data/.usage-cache.bin', true],
   [SYSTEM, 'config/config.json', false],
   ['data', 'mts/scanner.json', false],
-])('the loss of %s/%s costs nothing, because the server writes it again: %s', async (bucket, path, isDerived) => {
-  await using scene = await lossScene();
-  const { testSet, store } = scene;
-  await scene.put(bucket === SYSTEM ? 'document' : path, content(100));
-  if (bucket === SYSTEM)
-    for (const drive of testSet.paths)
-      cpSync(join(drive, 'data/document'), join(drive, bucket, path), { recursive: true });
-  for (const drive of testSet.paths) writeFileSync(join(drive, bucket, path, 'xl.meta'), 'damaged');
-  await store.reported.healNow(testSet.context.deployment.pools[0]!.sets[0]!, bucket, path);
-  expect(await isLossSettled(testSet.context, { bucket, key: path, path }, 0n)).toBe(isDerived);
-  expect([await scene.listed(), scene.records('closed')]).toMatchObject([isDerived ? [] : [{ bucket, key: path }], []]);
-});
+])(
+  'decides whether a lost %s/%s is harmless because the server writes it again: %s',
+  async (bucket, path, isDerived) => {
+    await using scene = await lossScene();
+    const { testSet, store } = scene;
+    await scene.put(bucket === SYSTEM ? 'document' : path, content(100));
+    if (bucket === SYSTEM)
+      for (const drive of testSet.paths)
+        cpSync(join(drive, 'data/document'), join(drive, bucket, path), { recursive: true });
+    for (const drive of testSet.paths) writeFileSync(join(drive, bucket, path, 'xl.meta'), 'damaged');
+    await store.reported.healNow(testSet.context.deployment.pools[0]!.sets[0]!, bucket, path);
+    expect(await isLossSettled(testSet.context, { bucket, key: path, path }, 0n)).toBe(isDerived);
+    expect([await scene.listed(), scene.records('closed')]).toMatchObject([
+      isDerived ? [] : [{ bucket, key: path }],
+      [],
+    ]);
+  },
+);
 
 it.each([
   ['that are lost, until that is acknowledged', false, false, 1],
   ['never in a dry run', true, false, 0],
   ['never if their remains are harmless', false, true, 0],
-])('marks the settings of a bucket on the drives: %s', async (_, isDryRun, isRebuilding, count) => {
+])('marks bucket settings as unreadable on the drives: %s', async (_, isDryRun, isRebuilding, count) => {
   await using scene = await lossScene();
   const { context, paths } = scene.testSet;
   const marks = (): number[] =>
@@ -214,7 +220,7 @@ it.each([
   expect(marks()).toEqual([0, 0, 0, 0]);
 });
 
-it('omits a record that is lost itself, but fails if an offline drive may have it', async () => {
+it('omits a loss record that is itself lost, but fails if an offline drive may have that record', async () => {
   await using scene = await lossScene();
   await lose(scene, 'a', 'b');
   const [lost, other] = await scene.listed();
@@ -232,7 +238,7 @@ it.each([
   ['read-quorum', { key: 'key' }, 'online', []],
   ['object-not-found', { bucket: 'data', key: 'key' }, 'online', []],
 ] as const)(
-  'a read that fails with %s for %j, with a drive %s, asks for the heals %j',
+  'a read that fails with %s for %j while a drive is %s requests heals of %j',
   async (code, about, state, heals) => {
     await using testSet = await TestSet.begin(4);
     testSet.faulty[0]!.pretend(state);

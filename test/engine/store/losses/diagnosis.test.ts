@@ -120,10 +120,13 @@ it.each<[string, Case, string?]>([
   ['PPPO', {}, 'lost: only 0 intact'],
   ['HPPO', {}],
   ['HPPS', {}],
-])('the drives %s with %j give: %s', async (drives, given, expected) => {
-  const found = await diagnosisOf(drives, given);
-  expect(found.map((text) => text.replace(/(?<=intact).*/, ''))).toEqual(expected === undefined ? [] : [expected]);
-});
+])(
+  'with the drive states %s and the circumstances %j, the remaining files of a version are diagnosed as: %s',
+  async (drives, given, expected) => {
+    const found = await diagnosisOf(drives, given);
+    expect(found.map((text) => text.replace(/(?<=intact).*/, ''))).toEqual(expected === undefined ? [] : [expected]);
+  },
+);
 
 it.each<[string, Case['disturb'], string[]]>([
   ['a journal is unreadable', ({ faulty }) => faulty[1]!.misbehave('missedBy', { fail: 'drive-timeout' }), []],
@@ -135,7 +138,7 @@ it.each<[string, Case['disturb'], string[]]>([
   ['a write of the key is unfinished', staging(BUCKET, 'key'), []],
   ['a write of another key is unfinished', staging(BUCKET, 'other'), [LOST]],
   ['a write in another bucket is unfinished', staging('other', 'key'), [LOST]],
-])('decides only on complete evidence: %s', async (_, disturb, expected) => {
+])('reports a version as lost only on complete evidence: %s', async (_, disturb, expected) => {
   expect(await diagnosisOf('H---', { disturb: disturb! })).toEqual(expected);
 });
 
@@ -143,7 +146,7 @@ it.each([
   ['HB--', []],
   ['H---', [LOST]],
 ])(
-  'with the drives %s, waits for the end of a forced deletion of the bucket only if one lacks it',
+  'with the drive states %s, the diagnosis waits for a forced bucket deletion to end only if a drive lacks the bucket',
   async (drives, found) => {
     const disturb = ({ context: { locker }, paths }: TestSet): void => {
       const acquire = locker.acquire.bind(locker);
@@ -160,19 +163,22 @@ it.each([
   [4, 0n, 0],
   [4, 1n, 1],
   [6, 0n, 1],
-])('two of %i drives with two layouts of a version, %i ns apart, are %i losses', async (size, laterNs, count) => {
-  await using testSet = await TestSet.begin(size);
-  const { context, paths } = testSet;
-  const set = context.deployment.pools[0]!.sets[0]!;
-  await testSet.put('key', content(100), { origin: { modTimeNs: 10n ** 18n } });
-  Object.assign(set, { defaultParity: 1 });
-  await testSet.put('other', content(100), { origin: { modTimeNs: 10n ** 18n + laterNs } });
-  await testSet.idle();
-  for (const path of paths.slice(1)) rmSync(join(path, BUCKET, 'key'), { recursive: true });
-  cpSync(join(paths[1]!, BUCKET, 'other'), join(paths[1]!, BUCKET, 'key'), { recursive: true });
-  const subject = { context, set, volume: BUCKET, path: 'key' };
-  expect(await diagnose(subject, await survey(subject, 'normal'))).toMatchObject(Array(count).fill({ isLost: true }));
-});
+])(
+  'if only two of %i drives have a version, in two erasure layouts written %i ns apart, %i losses are reported',
+  async (size, laterNs, count) => {
+    await using testSet = await TestSet.begin(size);
+    const { context, paths } = testSet;
+    const set = context.deployment.pools[0]!.sets[0]!;
+    await testSet.put('key', content(100), { origin: { modTimeNs: 10n ** 18n } });
+    Object.assign(set, { defaultParity: 1 });
+    await testSet.put('other', content(100), { origin: { modTimeNs: 10n ** 18n + laterNs } });
+    await testSet.idle();
+    for (const path of paths.slice(1)) rmSync(join(path, BUCKET, 'key'), { recursive: true });
+    cpSync(join(paths[1]!, BUCKET, 'other'), join(paths[1]!, BUCKET, 'key'), { recursive: true });
+    const subject = { context, set, volume: BUCKET, path: 'key' };
+    expect(await diagnose(subject, await survey(subject, 'normal'))).toMatchObject(Array(count).fill({ isLost: true }));
+  },
+);
 
 it.each<[string, boolean, number?]>([
   ['config/config.json', true],
@@ -183,23 +189,26 @@ it.each<[string, boolean, number?]>([
   ['mts/jobs/job.json', false],
   [`buckets/${BUCKET}/.metadata.bin`, true, 2],
   [`buckets/${BUCKET}/.metadata.bin`, false, 3],
-])('the last copy of the document %s is a loss: %s (%s drives lack the bucket)', async (path, isLost, lacking = 0) => {
-  await using testSet = await TestSet.begin(4);
-  const [{ context }, volume] = [testSet, '.minio.sys'];
-  await testSet.put('document', content(100));
-  await testSet.idle();
-  cpSync(join(testSet.paths[0]!, BUCKET, 'document'), join(testSet.paths[0]!, volume, path), { recursive: true });
-  for (const drive of testSet.paths.slice(0, lacking)) rmSync(join(drive, BUCKET), { recursive: true });
-  const subject = { context, set: context.deployment.pools[0]!.sets[0]!, volume, path };
-  expect(await diagnose(subject, await survey(subject, 'normal'))).toMatchObject([{ isLost }]);
-});
+])(
+  'decides whether the system document %s is lost if only one copy remains: %s (%s drives lack the bucket)',
+  async (path, isLost, lacking = 0) => {
+    await using testSet = await TestSet.begin(4);
+    const [{ context }, volume] = [testSet, '.minio.sys'];
+    await testSet.put('document', content(100));
+    await testSet.idle();
+    cpSync(join(testSet.paths[0]!, BUCKET, 'document'), join(testSet.paths[0]!, volume, path), { recursive: true });
+    for (const drive of testSet.paths.slice(0, lacking)) rmSync(join(drive, BUCKET), { recursive: true });
+    const subject = { context, set: context.deployment.pools[0]!.sets[0]!, volume, path };
+    expect(await diagnose(subject, await survey(subject, 'normal'))).toMatchObject([{ isLost }]);
+  },
+);
 
 it.each<[string, number]>([
   ['the same version', 0],
   ['an earlier version', 1],
   ['a later version with another ID', 1],
   ['a damaged copy', 1],
-])('when another pool has %s, the remains in the first count as %i losses', async (copy, count) => {
+])('if another pool has %s, the remaining files in the first pool count as %i losses', async (copy, count) => {
   await using pools = new TwoPools([1, 1]);
   const first = pools.only(0);
   await pools.store.makeBucket(BUCKET, copy.includes('another ID') ? { versioning: 'enabled' } : {});

@@ -48,7 +48,7 @@ async function heal({ healing }: Store, remove = false): Promise<string | undefi
 }
 
 it.each(['data/key', 'data'])(
-  'lists an object without any request after %s was removed from most drives',
+  'lists an object as lost, without any request for it, after %s was removed from most drives',
   async (path) => {
     await using setup = await begin();
     setup.remove(path);
@@ -57,7 +57,7 @@ it.each(['data/key', 'data'])(
   },
 );
 
-it('does not list what an old copy of a drive brings back, also after its rebuild', async () => {
+it('does not list as lost the objects that an old copy of a drive brings back, even after that drive is rebuilt', async () => {
   await using setup = await begin();
   const { set, store } = setup;
   setup.remove('data/key');
@@ -67,7 +67,7 @@ it('does not list what an old copy of a drive brings back, also after its rebuil
   }
 });
 
-it('keeps a listed version and its remains when their drive later misses a change, and after their quarantine', async () => {
+it('keeps a lost version listed, and keeps its remaining files, when their drive misses a change and when they are quarantined', async () => {
   await using setup = await begin();
   const { set, store } = setup;
   setup.remove('data/key');
@@ -90,7 +90,7 @@ it('quarantines nothing until the loss is stored', async () => {
   expect([await listed(store), store.healing.losses.unsaved()]).toEqual([['key'], []]);
 });
 
-it('lists nothing that an unreachable drive could complete, and heals a listed version whose files return', async () => {
+it('lists no version as lost that an unreachable drive could complete, and heals a lost version whose files return', async () => {
   await using setup = await begin();
   const { testSet, store } = setup;
   const [path, saved] = [join(testSet.paths[1]!, 'data/key'), join(testSet.paths[1]!, '.saved')];

@@ -37,7 +37,7 @@ it.each(['is offline', 'hangs'])('keeps a document lost while the drive with its
   expect(await documents.lossOf(PATH)).toBeUndefined();
 });
 
-it('does not count a deletion by MinIO as lost because release 0.5 has listed it', async () => {
+it('does not report a document that MinIO deleted as lost merely because release 0.5 listed it as lost', async () => {
   await using scene = await lossScene();
   const { context } = scene.testSet;
   await write(scene);

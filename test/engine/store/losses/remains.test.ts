@@ -1,4 +1,4 @@
-/** What is no loss, or no longer one, and the losses that the drives alone do not show. */
+/** Leftover files that are not a loss or no longer one, and losses that the drives alone do not show. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
@@ -26,7 +26,7 @@ const counts = async ({ losses }: LossScene): Promise<number[]> => [
   (await losses.list('', 'deleted')).versions.length,
 ];
 
-it('shows what MinIO probably deleted apart, and only ever moves it to the quarantine', async () => {
+it('lists the leftovers of versions that MinIO probably deleted separately from losses, and only ever quarantines them', async () => {
   await using scene = await lossScene();
   await putAsMinio(scene);
   scene.destroy('key');
@@ -59,7 +59,7 @@ it.each<[string, (scene: LossScene) => void]>([
 });
 
 it.each([false, true])(
-  'reclassifies a record of release 0.5, and keeps its remains (quarantined: %s)',
+  "reclassifies a loss record of release 0.5, and keeps the version's remaining files (quarantined: %s)",
   async (remove) => {
     await using scene = await lossScene();
     const { context } = scene.testSet;

@@ -24,7 +24,7 @@ it.each<[string, boolean, (scene: LossScene) => Promise<unknown>, string?]>([
     (scene) => scene.put('key', LOST).then(() => scene.put('key', OTHER)),
   ],
   ['the same content, which is destroyed too', true, async (scene) => scene.destroy(await scene.put('key', LOST))],
-])('after %s, a lost version stays listed: %s', async (_, stays, write, etag) => {
+])('decides whether a lost version stays listed after %s: %s', async (_, stays, write, etag) => {
   await using scene = await lossScene();
   scene.destroy(await scene.put('key', LOST, etag));
   await scene.heal();
@@ -82,7 +82,7 @@ it('the deletion of a lost key does not hide a later loss of the same key', asyn
   expect(await scene.listed()).toMatchObject([{ size: SIZE + 1, isCurrent: true }]);
 });
 
-it('an intact earlier version neither repairs nor follows the lost one', async () => {
+it('a lost current version stays listed as current although an earlier version with the same content is intact', async () => {
   await using scene = await lossScene();
   await scene.put('key', LOST);
   scene.destroy(await scene.put('key', LOST));
@@ -94,7 +94,7 @@ it.each([
   ['marker', 'marker', 0],
   ['marker', 'empty object', 1],
   ['empty object', 'marker', 1],
-])('after the loss of a %s and a new %s, %i versions are listed', async (lost, next, count) => {
+])('after the loss of a %s and a new %s, %i versions are listed as lost', async (lost, next, count) => {
   await using scene = await lossScene();
   const write = (kind: string): Promise<unknown> =>
     kind === 'marker' ? scene.store.delete('data', 'key', {}) : scene.put('key', content(0));
@@ -145,7 +145,7 @@ it.each([
   ['flipped part', 16 * 2 ** 20, 0],
   ['flipped part', 16 * 2 ** 20 + 1, 1],
 ] as const)(
-  'after "%s" in %i bytes and the return of the files, %i versions are listed',
+  'after the damage "%s" to an object of %i bytes and the return of its files, %i versions are listed as lost',
   async (damage, size, count) => {
     await using scene = await lossScene();
     await scene.put('key', content(size));

@@ -67,7 +67,7 @@ describe('among many open uploads', () => {
     expect(calls).toBeLessThanOrEqual(5 * 8);
   });
 
-  it('a page looks up few of the later ones', async () => {
+  it('one page of a listing looks up only a few of the uploads after it', async () => {
     expect(await callsOf(['listDir'], () => list({ limit: 2 }))).toBeLessThan(4 * 110);
   });
 

@@ -261,7 +261,7 @@ describe('a multipart upload', () => {
       (await listUploads(testSet.context, 'elsewhere', { prefix: '', delimiter: '', after: '', limit: 10 })).uploads,
     ).toEqual([]);
 
-    // One that only one drive still has goes with the others, though nobody sees it any more.
+    // An upload that only one drive still has expires with the others, although no listing shows it.
     const folder = (await findUpload(testSet.context, BUCKET, 'other', uploads[5]!.uploadId)).directory;
     for (const drive of testSet.drives.slice(1)) await drive.remove('.minio.sys', folder);
     await expect(findUpload(testSet.context, BUCKET, 'other', uploads[5]!.uploadId)).rejects.toMatchObject({

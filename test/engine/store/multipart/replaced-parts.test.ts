@@ -197,14 +197,14 @@ describe('completing an upload with a replaced part', () => {
   });
 });
 
-describe('an object that was completed with shards of a replaced part', () => {
+describe('an object that was completed while some drives had outdated shards of a re-uploaded part', () => {
   it.each([
     { drives: 2, shards: [0] },
     { drives: 4, shards: [0] },
     { drives: 4, shards: [3] },
     { drives: 5, shards: [0, 1] },
     { drives: 16, shards: [2, 7, 13] },
-  ])('is read and healed with shards $shards of $drives outdated', async ({ drives, shards }) => {
+  ])('is read and healed if the shards $shards on $drives drives are outdated', async ({ drives, shards }) => {
     await using testSet = await TestSet.begin(drives);
     const upload = await completed(testSet);
     upload.plant(2, shards, content(SIZE, 9));
@@ -229,7 +229,7 @@ describe('an object that was completed with shards of a replaced part', () => {
     upload.plant(2, [0, 2], Buffer.concat([content(SIZE / 2, 9), upload.parts[1]!.bytes.subarray(SIZE / 2)]));
   }
 
-  it('is decided by its ETag where most shards agree on the wrong content', async () => {
+  it('is repaired according to its ETag if most shards agree on the wrong content', async () => {
     await using testSet = await TestSet.begin(4);
     const upload = await completed(testSet);
     spread(upload);

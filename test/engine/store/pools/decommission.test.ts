@@ -120,7 +120,7 @@ it('serves a bucket whose directory the new pool has not got', async () => {
   expect(await read(pools.only(1), 'other')).toEqual(content(20));
 });
 
-it('a PUT and a part that began before the decommission and end after it are not left in the pool', async () => {
+it('a PUT and a part upload that span the whole decommission do not leave their data in the emptied pool', async () => {
   await using pools = new TwoPools();
   const { store } = pools;
   await store.makeBucket(BUCKET, {});
@@ -254,7 +254,7 @@ it('a full destination refuses the start, or fails the job and loses nothing; ca
   expect((await moves.status())[0]!.decommission).toMatchObject({ isCanceled: true, isFailed: false });
 });
 
-it('a job that is resumed after a cancellation also moves what the pool took in between', async () => {
+it('a decommission that is resumed after a cancellation also moves the objects that the pool accepted meanwhile', async () => {
   await using pools = new TwoPools([1, 1]);
   const { store } = pools;
   await store.makeBucket(BUCKET, {});
@@ -282,7 +282,7 @@ it.each([
   [[2, 2], 'completed'],
   [[1, 2], 'failed'],
 ])(
-  'continues what MinIO began; with %j sets and an upload without a recorded key it ends as %s',
+  'continues a decommission that MinIO began: with %j sets and an upload without a recorded key, the job ends as %s',
   async (sets, state) => {
     await using pools = new TwoPools(sets);
     const { store, undisturbed } = pools;
@@ -308,7 +308,7 @@ it.each([
   },
 );
 
-it('counts its work while it moves, if the plan had no time to', async () => {
+it('a decommission counts its objects while it moves them, if planning ran out of time to count', async () => {
   await using pools = new TwoPools([1, 1]);
   const old = pools.only(0);
   await old.makeBucket(BUCKET, {});

@@ -248,7 +248,7 @@ it.each(READS)('frees the replaced copy only after a slow %s has found the key',
   }
 });
 
-it('removes the replaced copy without waiting for the scanner, because a bulk delete on MinIO would expose it', async () => {
+it('removes the replaced copy in the full pool without waiting for the scanner, because a bulk delete on MinIO would expose it', async () => {
   await using pools = await begin();
   const { store } = pools;
   store.healing.start();
@@ -261,7 +261,7 @@ it('removes the replaced copy without waiting for the scanner, because a bulk de
   expect([pools.has(0, 'key'), await read(store, 'key')]).toEqual([false, NEW]);
 });
 
-it('marks the old version again if concurrent overwrites have taken all spare files', async () => {
+it("retries marking the old version as superseded if the full pool's drives have no spare file at first", async () => {
   await using pools = await begin();
   for (const drive of pools.faulty[0]!)
     vi.spyOn(drive, 'stage').mockRejectedValueOnce(new StorageError('drive-full', 'full'));

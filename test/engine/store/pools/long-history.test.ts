@@ -39,7 +39,7 @@ const filesOfKey = (pools: TwoPools, pool: number): string[] =>
 const mixed = (rounds: number): Kind[] =>
   Array.from({ length: rounds }, (): Kind[] => [0, 100, 'marker', PART_FILES, 'tiered']).flat();
 
-it('takes as many transactions and reads for 40 versions as for 5, and keeps each of them', async () => {
+it('moving a key between pools takes as many transactions and reads for 40 versions as for 5, and keeps every version', async () => {
   const counts = [];
   for (const rounds of [1, 8]) {
     await using pools = await begin(mixed(rounds));
@@ -78,7 +78,7 @@ it('moves the free versions of a key together', async () => {
   expect(free.sort()).toEqual([0, 1, 2].map((index) => `COLD\nremote-${index}\n`));
 });
 
-it('ends a batch at 32 MiB', async () => {
+it('a move between pools ends a batch of versions at 32 MiB', async () => {
   await using pools = await begin([1, 20 * 2 ** 20, 20 * 2 ** 20, 1]);
   const stage = vi.spyOn(pools.faulty[0]![0]!, 'stage');
   expect(await move(pools)).toEqual([]);

@@ -49,13 +49,16 @@ it.each<[string, (object | undefined)[], (moves: PoolMoves) => Promise<unknown>]
   ['/pool0 is not being decommissioned', [], (moves) => moves.cancelDecommission(0)],
   ['/pool1 is already decommissioned', [undefined, COMPLETE], (moves) => moves.cancelDecommission(1)],
   ['No rebalance has been started', [], (moves) => moves.rebalanceStatus()],
-])('refuses with "%s" for the records %o', async (message, records, request) => {
-  await using pools = await begin();
-  await pools.record(...records);
-  const before = await pools.store.pools.leaving();
-  await expect(request(await pools.moves())).rejects.toThrow(message);
-  expect([await pools.store.jobs.list(), await pools.store.pools.leaving()]).toEqual([[], before]);
-});
+])(
+  'a move between pools is refused with "%s" if the pools have the decommission records %o',
+  async (message, records, request) => {
+    await using pools = await begin();
+    await pools.record(...records);
+    const before = await pools.store.pools.leaving();
+    await expect(request(await pools.moves())).rejects.toThrow(message);
+    expect([await pools.store.jobs.list(), await pools.store.pools.leaving()]).toEqual([[], before]);
+  },
+);
 
 it('does not decommission or rebalance the only pool', async () => {
   await using pools = await begin();
@@ -107,7 +110,7 @@ it.each([
   ['an intact copy', 1, DATA],
   ['a damaged copy', 1, DATA],
   ['a later version', 0, content(10)],
-])('a key of which the other pool has %s stays readable after its move', async (copy, source, expected) => {
+])('a key stays readable after a decommission if the other pool already has %s', async (copy, source, expected) => {
   await using pools = await begin();
   if (copy === 'a later version') await put(pools.only(1), 'key', expected);
   else
@@ -118,7 +121,7 @@ it.each([
   expect([pools.has(source, 'key'), await read(pools.only(1 - source), 'key')]).toEqual([false, expected]);
 });
 
-describe('the job', () => {
+describe('the decommission job', () => {
   const JOB = { id: 'job', params: { pools: ['/pool0'] } };
   const TASKS_DONE = { state: 'completed', tasks: [] } as unknown as JobStatus;
 
@@ -142,7 +145,7 @@ describe('the job', () => {
     expect(await read(pools.only(1), 'key')).toEqual(DATA);
   });
 
-  it('fails if such an object cannot be moved', async () => {
+  it('fails if an object that its tasks have missed cannot be moved', async () => {
     await using pools = await begin();
     await pools.record(RUNNING);
     removeParts(pools, 0);

@@ -25,15 +25,18 @@ it.each([
   ['2025-xl4', 2, ['that MinIO began cannot move'], []],
   ['2020-xl4', 1, [], []],
   ['2020-xl4', 2, [], ['from before 2021 will stay']],
-])('the plan for the open uploads of %s and %i sets has the problems %j', async (name, sets, problems, warnings) => {
-  await using old = new FixtureDeployment(name);
-  const store = storeOver(old);
-  const plan = await (await store.pools.moves()).planResize(toSets(sets));
-  await store.idle();
-  expect(plan).toMatchObject({ problems: containing(...problems), warnings: containing(...warnings) });
-});
+])(
+  'a resize plan for the open uploads of the fixture %s and a target with %i sets reports the problems %j',
+  async (name, sets, problems, warnings) => {
+    await using old = new FixtureDeployment(name);
+    const store = storeOver(old);
+    const plan = await (await store.pools.moves()).planResize(toSets(sets));
+    await store.idle();
+    expect(plan).toMatchObject({ problems: containing(...problems), warnings: containing(...warnings) });
+  },
+);
 
-it('the plan refuses full drives only if they lack their spare files, and a start creates those', async () => {
+it('a resize plan refuses full drives only if they lack their spare files, and starting the resize creates those files', async () => {
   await using pools = new TwoPools([1, 1]);
   const moves = await pools.moves();
   const spares = pools.paths(0).map((path) => join(path, '.minio.sys/mts/spare'));

@@ -38,7 +38,7 @@ async function begin() {
   });
 }
 
-describe('the plan', () => {
+describe('a resize plan', () => {
   it('counts what would move', async () => {
     await using pools = await begin();
     await pools.store.createUpload(BUCKET, 'open', { metaUser: new Map() });
@@ -62,33 +62,42 @@ describe('the plan', () => {
     [COMPLETE, 'completed', 'moved', false],
     [FAILED, 'failed', 'failed', true],
     [FAILED, 'canceled', 'failed', false],
-  ])('for the record %o and a %s job has the stage %s', async (record, state, stage, hasJob, warnings = []) => {
-    await using pools = await begin();
-    await pools.record(record, undefined);
-    if (state !== undefined) pools.pretendJob('decommission', state);
-    const plan = await pools.plan();
-    expect(plan).toMatchObject({ stage, problems: [], warnings: containing(...warnings) });
-    expect([plan.jobId, 'move' in plan]).toEqual([hasJob ? 'job' : undefined, stage === 'ready' || stage === 'failed']);
-  });
+  ])(
+    'with the decommission record %o and a %s job reports the stage %s',
+    async (record, state, stage, hasJob, warnings = []) => {
+      await using pools = await begin();
+      await pools.record(record, undefined);
+      if (state !== undefined) pools.pretendJob('decommission', state);
+      const plan = await pools.plan();
+      expect(plan).toMatchObject({ stage, problems: [], warnings: containing(...warnings) });
+      expect([plan.jobId, 'move' in plan]).toEqual([
+        hasJob ? 'job' : undefined,
+        stage === 'ready' || stage === 'failed',
+      ]);
+    },
+  );
 
   it.each([
     [RUNNING, ['is offline', 'is full']],
     [COMPLETE, ['is full']],
-  ])('for the record %o warns of the drives that the move still needs', async (record, warnings) => {
-    await using pools = await begin();
-    await pools.record(record, undefined);
-    pools.faulty[0]![0]!.pretend('offline');
-    const full = pools.faulty[1]![0]!;
-    vi.spyOn(full, 'info').mockResolvedValue({ ...(await full.info()), usedBytes: 1000 * GIB, freeBytes: 5 * GIB });
-    expect((await pools.plan()).warnings).toEqual(containing(...warnings));
-  });
+  ])(
+    'with the decommission record %o warns of faulty drives only if the move still needs them',
+    async (record, warnings) => {
+      await using pools = await begin();
+      await pools.record(record, undefined);
+      pools.faulty[0]![0]!.pretend('offline');
+      const full = pools.faulty[1]![0]!;
+      vi.spyOn(full, 'info').mockResolvedValue({ ...(await full.info()), usedBytes: 1000 * GIB, freeBytes: 5 * GIB });
+      expect((await pools.plan()).warnings).toEqual(containing(...warnings));
+    },
+  );
 
   it.each([
     [undefined, false, 'problems'],
     [undefined, true, 'warnings'],
     [FAILED, false, 'warnings'],
   ])(
-    'for the record %o and acceptance %s lists an offline target drive in its %s',
+    'with the decommission record %o (lower tolerance accepted: %s) lists an offline target drive among its %s',
     async (record, allowsLowerTolerance, list) => {
       await using pools = await begin();
       await pools.record(record, undefined);
@@ -104,20 +113,23 @@ describe('the plan', () => {
     [false, true, 'problems'],
     [true, false, 'problems'],
     [true, true, 'warnings'],
-  ])('midway: %s, and with an estimate: %s, lists a lack of space in its %s', async (isMidway, isEstimate, list) => {
-    await using pools = await begin();
-    if (isMidway) await pools.record(FAILED, undefined);
-    pools.space[1]!.freeBytes = 1000;
-    const plan = await pools.plan({ signal: isEstimate ? AbortSignal.abort() : undefined });
-    expect(plan).toMatchObject({ problems: [], warnings: [], [list]: containing('and 3 other disks up to as much') });
-    expect([plan.move?.fits, plan.move?.counted === undefined, plan.move!.bytes === 100 * GIB]).toEqual([
-      false,
-      isEstimate,
-      isEstimate,
-    ]);
-  });
+  ])(
+    'reports a lack of space (move in progress: %s, size only estimated: %s) among its %s',
+    async (isMidway, isEstimate, list) => {
+      await using pools = await begin();
+      if (isMidway) await pools.record(FAILED, undefined);
+      pools.space[1]!.freeBytes = 1000;
+      const plan = await pools.plan({ signal: isEstimate ? AbortSignal.abort() : undefined });
+      expect(plan).toMatchObject({ problems: [], warnings: [], [list]: containing('and 3 other disks up to as much') });
+      expect([plan.move?.fits, plan.move?.counted === undefined, plan.move!.bytes === 100 * GIB]).toEqual([
+        false,
+        isEstimate,
+        isEstimate,
+      ]);
+    },
+  );
 
-  it('for drives that the server does not have yet is never started, and waits for no unmeasured drive', async () => {
+  it('for drives that the server does not use yet starts no job, and reports no problem for a drive that was not measured', async () => {
     await using pools = await begin();
     const setOf = (...disks: (number | undefined)[]): PlannedSet[] => {
       const drives = disks.map((freeBytes, deviceId) => ({
@@ -143,15 +155,15 @@ describe('the plan', () => {
   it.each([
     ['running', ['Job job is running']],
     ['completed', []],
-  ])('beside a %s job of another kind has the problems %j', async (state, problems) => {
+  ])('while a %s job of another kind exists reports the problems %j', async (state, problems) => {
     await using pools = await begin();
     pools.pretendJob('heal', state);
     expect(await pools.plan()).toMatchObject({ stage: 'ready', problems: containing(...problems), warnings: [] });
   });
 });
 
-describe('a start', () => {
-  it('changes nothing once its client has gone', async () => {
+describe('starting a resize', () => {
+  it('changes nothing once the client has disconnected', async () => {
     await using pools = await begin();
     pools.space[0]!.freeBytes = 99 * GIB;
     await expect(pools.start({ signal: AbortSignal.abort(new Error('gone')) })).rejects.toThrow('gone');
@@ -178,7 +190,7 @@ describe('a start', () => {
     expect(await pools.store.listBuckets()).toMatchObject([{ name: BUCKET }]);
   });
 
-  it.each([RUNNING, FAILED])('reverses a move with the record %o', async (record) => {
+  it.each([RUNNING, FAILED])('reverses a move whose decommission record is %o', async (record) => {
     await using pools = await begin();
     await pools.record(record, undefined);
     await put(pools.store, 'moved', content(10));
@@ -189,7 +201,7 @@ describe('a start', () => {
   });
 });
 
-describe('the fit', () => {
+describe('the check whether the data fits the new drives', () => {
   const nodeOf = (): string => 'node';
   /** Each drive is `DISK:USED:FREE`. */
   const setOf = (drives: string, parity: number, pool = 1): PlannedSet => ({
@@ -262,7 +274,7 @@ describe('the fit', () => {
     expect(estimateByUsage([holding(shared, {})], [shared], nodeOf)[0]!.contents.bytes).toBe(200);
   });
 
-  it('is estimated from the emptiest measured disk, which the layouts share equally', () => {
+  it('estimates unmeasured disks from the emptiest measured one, which both layouts share equally', () => {
     const sets = [holding(setOf('1:600:0 2:800:0 3', 1, 0), { objects: 5 }), holding(setOf('4', 0, 0), {})];
     expect(estimateByUsage(sets, [...sets, setOf('1:600:0', 0)], nodeOf).map(({ contents }) => contents)).toEqual([
       { ...noContents(), shardBytes: 300, bytes: 600 },

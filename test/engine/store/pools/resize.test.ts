@@ -25,11 +25,14 @@ it.each([
   ['a1 a2 b1 b2 c1 c2', 3, 3000, [3, 2, 1, 1]],
   ['a1 a2 a3 a4 b1 b2 b3 b4', 4, 4000, [4, 3, 1, 0]],
   ['a1 a1 a2 a3', 2, 1000, [1, 0, 0, 0]],
-])('drives on the disks %s count once for capacity and failures', (disks, parity, bytes, failures) => {
-  const { capacityBytes, tolerance } = summarizeLayout([setOf(disks, parity)], nodeOf);
-  const { drives, nodes } = tolerance;
-  expect([capacityBytes, drives.reads, drives.writes, nodes.reads, nodes.writes]).toEqual([bytes, ...failures]);
-});
+])(
+  'drives that share the disks %s count each disk once for capacity and failure tolerance',
+  (disks, parity, bytes, failures) => {
+    const { capacityBytes, tolerance } = summarizeLayout([setOf(disks, parity)], nodeOf);
+    const { drives, nodes } = tolerance;
+    expect([capacityBytes, drives.reads, drives.writes, nodes.reads, nodes.writes]).toEqual([bytes, ...failures]);
+  },
+);
 
 it.each([
   ['the same disks', 'a1 a2 a3 a4', 10, true],
@@ -37,14 +40,14 @@ it.each([
   ["another node's disks that are as full", 'b1 b2 b3 b4', 10, false],
   ['empty disks', 'a5 a6 a7 a8', 1200, true],
   ['two directories on each empty disk', 'a5 a5 a6 a6', 10, false],
-])('the fit is decided for %s', (_, disks, largestBytes, fits) => {
+])('decides whether the data fits the new drives for %s', (_, disks, largestBytes, fits) => {
   const source = { ...setOf('a1 a2 a3 a4', 2), contents: { ...noContents(), largestBytes } };
   const sources = estimateByUsage([source], [source], nodeOf);
   expect(sources[0]!.contents.bytes).toBe(1200);
   expect(shortages(sources, [setOf(disks, 2)], nodeOf).length === 0).toBe(fits);
 });
 
-it('a move starts only if it fits, and with a lower tolerance only if that is accepted', async () => {
+it('a resize starts only if the data fits, and lowers the failure tolerance only if that was accepted', async () => {
   await using pools = new TwoPools([1, 2]);
   Object.assign(pools.deployment.pools[1]!, { isAdded: true });
   await pools.store.makeBucket(BUCKET, {});

@@ -78,7 +78,7 @@ it('a late replica is not read in place of a newer version in the other pool', a
   expect(await latestWithout(pools, 1)).toBe('read-quorum');
 });
 
-it('drops the mark when a move has brought all versions together', async () => {
+it('removes the "superseded" mark when a move has brought all versions of the key into one pool', async () => {
   await using pools = await begin();
   pools.space[0]!.freeBytes = 0;
   const { versionId } = await put(pools.store, 'key', content(3));
@@ -164,7 +164,7 @@ it.each([0, 1].flatMap((source) => [0, 1].map((deleted) => ({ source, deleted })
 );
 
 it.each([0, 1].flatMap((source) => ['PUT', 'delete marker'].map((write) => ({ source, write }))))(
-  'a $write supersedes both copies that a killed move out of pool $source has left',
+  'a $write supersedes both copies of a version that were left when a move out of pool $source was killed',
   async ({ source, write }) => {
     await using pools = await begin([1], source);
     await killBeforeRemoval(pools, source);
@@ -216,7 +216,7 @@ it('a PUT does not bring back the metadata that a killed move has left in the so
   expect((await pools.store.stat(BUCKET, 'key', { versionId })).metaUser.get('x-amz-meta-color')).toBe('red');
 });
 
-it('an older version that moves past a failed one is not read as the latest', async () => {
+it('an older version that is moved although a newer one failed to move is not read as the latest', async () => {
   await using pools = await begin();
   const [newest] = await idsOf(pools);
   for (const drive of pools.faulty[1]!)
@@ -230,7 +230,7 @@ it('an older version that moves past a failed one is not read as the latest', as
   expect(await pools.store.stat(BUCKET, 'key', {})).toMatchObject({ size: 2 });
 });
 
-it('moves the older versions first if the source has no space to mark them', async () => {
+it('moves the older versions first if the source pool has no space to mark them as superseded', async () => {
   await using pools = await begin([1, 2, 3]);
   const before = await snapshot(pools.store);
   for (const drive of pools.faulty[0]!)
@@ -241,7 +241,7 @@ it('moves the older versions first if the source has no space to mark them', asy
   expect(await snapshot(pools.only(1))).toEqual(before);
 });
 
-it('a complete move leaves no trace of its marks', async () => {
+it('a completed move between pools leaves no "superseded" marks', async () => {
   await using pools = await begin([1, 2, 3]);
   const before = await snapshot(pools.store);
   await move(pools);

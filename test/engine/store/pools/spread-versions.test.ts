@@ -17,7 +17,7 @@ const histories = fc.array(
 );
 
 it.each(Array.from({ length: scaled(1, 60) }, (_, index) => index + 1))(
-  'keeps the current version and the newest noncurrent ones (seed %d)',
+  'lifecycle rules keep the current version and the newest noncurrent ones of a key that is spread over pools (seed %d)',
   async (seed) => {
     const [keys = []] = fc.sample(histories, { seed, numRuns: 1 });
     const retained = seed % 3;

@@ -181,7 +181,7 @@ for (const [event, happen] of Object.entries(AFTER_THE_CUT))
   for (const count of [0, 1, 2, 3, 4, 5, 6])
     for (const size of [0, 100, 200_000])
       it(
-        `keeps ${size} bytes through a power cut after ${count} commits, followed by ${event}`,
+        `a parity upgrade keeps an object of ${size} bytes through a power cut after ${count} commits, followed by ${event}`,
         // After two commits, neither layout has a read quorum.
         { tags: count === 2 && size === 200_000 ? [] : ['soak'] },
         async () => {

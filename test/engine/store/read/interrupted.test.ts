@@ -56,7 +56,7 @@ it.each<[string, Parameters<typeof interrupted>, string]>([
   ['all drives respond and disagree', [NEW, 1, OLD, ABSENT, ABSENT, [third]], 'dropped'],
   ['a majority agrees beside a stale drive', [NEW, 1, OLD, OLD, OLD, ABSENT, 'offline'], 'dropped'],
   ['an unreadable drive may have it', [NEW, 1, OLD, OLD, ABSENT, 'drive-faulty'], 'open'],
-])('decides an interrupted change if %s', async (_, scenario, outcome) => {
+])('decides the outcome of a change whose writer died if %s', async (_, scenario, outcome) => {
   const { set, drives } = interrupted(...scenario);
   const leftovers = drives.flatMap((drive) => drive.staged.map((transaction) => ({ drive, transaction })));
   expect(await decideOutcome(set, leftovers as never)).toBe(outcome);
@@ -130,7 +130,7 @@ describe('recovery', () => {
     expect(await recovered(interrupted(NEW, 1, OLD, OLD, 'offline', 'offline'))).toMatchObject(open);
   });
 
-  it("covers other servers' drives only for the transactions on its own", async () => {
+  it("touches other servers' drives only for transactions that are also staged on a local drive", async () => {
     const scripted = interrupted(NEW, 2, OLD, OLD, NEW, NEW);
     scripted.drives[1]!.isLocal = false;
     scripted.drives[1]!.staged.push({ ...staged(NEW), id: 'other' });
@@ -163,7 +163,7 @@ describe('recovery', () => {
     ['drive-timeout', [1], ['commit, settle', 'noteMissed 0', 'noteMissed 0']],
     ['drive-timeout', [1, 2], ['commit', 'noteMissed 0', 'noteMissed 0']],
   ] as const)(
-    'after a commit with %s, gives up only once another drive has journaled it',
+    'gives up on a drive whose commit fails with %s only once another drive has journaled the missed change',
     async (code, failing, changes) => {
       const scripted = interrupted(NEW, 1, OLD, NEW, NEW, 'offline');
       scripted.drives[0]!.failures['commit'] = [code];
@@ -178,7 +178,7 @@ describe('recovery', () => {
   });
 });
 
-describe('the revisions of a change in place', () => {
+describe('the numbered revisions that a metadata change writes', () => {
   const original = decodeVersion(first);
   const next = { ...original, modTimeNs: 9n };
   const numbered = (number: number): XlVersionEntry =>
@@ -209,13 +209,13 @@ describe('the revisions of a change in place', () => {
       [0, 0, undefined, undefined],
       [1, 2],
     ],
-  ])('after %j are %j, and only the last has the new record', (held, numbers) => {
+  ])('on drives that hold the revisions %j are %j, and only the last has the new metadata', (held, numbers) => {
     expect(stepsFor(held).map(({ number, version }) => [number, version])).toEqual(
       numbers.map((number) => [number, number === numbers.at(-1) ? next : original]),
     );
   });
 
-  it('name the records without a number that they replace', () => {
+  it('name the unnumbered records that they replace', () => {
     expect(new Set(stepsFor([1, 1, 1, 0])[0]!.replaced)).toEqual(new Set([revisionOf(original).digest, 'abc']));
   });
 });

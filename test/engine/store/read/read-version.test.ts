@@ -152,7 +152,7 @@ describe('a lookup queries', () => {
   });
 });
 
-it('finds a damaged object for a caller that takes no report of damage', async () => {
+it('finds a damaged object even if the caller passes no callback for damage', async () => {
   expect(await new Lookup(ABSENT, one).find({ onDamage: undefined as never })).toBe('1 on 3');
 });
 
@@ -212,18 +212,18 @@ describe('a drive that does not respond', () => {
   });
 });
 
-describe('absence', () => {
+describe('the conclusion that an object is absent', () => {
   const listed = async ({ set }: Lookup): Promise<unknown> =>
     (await agreedVersions(set, 'bucket', KEY)).map(({ header }) => header.modTimeNs);
 
-  it('is that of the bucket only if half of the drives lack it and none has it', async () => {
+  it('names the bucket as missing only if half of the drives lack the bucket and none has it', async () => {
     const gone = 'volume-not-found';
     await expect(new Lookup(gone, gone, 'offline').find()).rejects.toMatchObject({ code: 'bucket-not-found' });
     expect(await new Lookup(gone, gone, gone, ABSENT).find()).toBeUndefined();
     expect(await new Lookup(gone, gone, gone, one).find()).toBeUndefined();
   });
 
-  it('is not proven by drives that are offline or being healed', async () => {
+  it('does not rely on drives that are offline or being healed', async () => {
     for (const lookup of [new Lookup(ABSENT, 'offline'), new Lookup(ABSENT).heal(0, 1, 2)]) {
       const failure = { code: 'read-quorum', bucket: 'bucket', key: KEY };
       await expect(lookup.find()).rejects.toMatchObject(failure);
@@ -232,7 +232,7 @@ describe('absence', () => {
     expect(await listed(new Lookup(ABSENT, ABSENT, 'offline'))).toEqual([]);
   });
 
-  it('of a newer version is not proven by rebuilt drives on which it could not be healed', async () => {
+  it('in a newer version does not rely on rebuilt drives on which the object could not be healed', async () => {
     const lookup = new Lookup(both, one, 'offline', one);
     expect([await lookup.find(), await listed(lookup)]).toEqual(['1 on 3', [1n]]);
     lookup.drives[1]!.missed = [{ slot: SLOTS[1]!, count: 1, isAll: false, changes: [] }];

@@ -62,7 +62,7 @@ it.each(sampled([5], [4]))(
   },
 );
 
-it('frees its spare slabs after a failed upload and an abandoned download', async () => {
+it('frees the spare buffers (slabs) of a failed upload and of an abandoned download', async () => {
   await using testSet = await TestSet.begin(4);
   await testSet.put('key', content(14 * MIB));
   const opened = await openObject(testSet.context, BUCKET, 'key', { readsAll: true });
@@ -72,7 +72,7 @@ it('frees its spare slabs after a failed upload and an abandoned download', asyn
   await expect.poll(memoryUsage).toEqual(NO_USAGE);
 });
 
-it('keeps the slabs of a hung read until it ends, and frees those of other timeouts at once', async () => {
+it('keeps the buffers of a hung read until it ends, and frees the buffers of other timed-out reads at once', async () => {
   await using testSet = await TestSet.begin(4);
   const bytes = content(5 * MIB);
   await testSet.put('key', bytes);
@@ -129,7 +129,7 @@ it('does not reconstruct a shard in memory that a late read still has', () => {
   block.release();
 });
 
-it('frees the slabs of a hedged block only when all its reads have ended', () => {
+it('frees the buffers of a block only when all its reads have ended, including hedged (duplicate) ones', () => {
   using slabs = watchSlabs();
   const block = blockMemory();
   for (const shard of [0, 1, 2]) block.lend(shard);

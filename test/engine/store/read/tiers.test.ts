@@ -10,7 +10,7 @@ import { FixtureDeployment, storeOver } from '../../../support/drives/deployment
 import { body, finalizeWithMd5 } from '../../../support/drives/test-set.js';
 
 const NOT_THERE = 'object-not-found';
-/** Moved and not restored, in a bucket without versions and in one with them. */
+/** Keys that were transitioned and not restored, in an unversioned and in a versioned bucket. */
 const MOVED = 'cold/1';
 
 const versionsOn = (drive: string, bucket: string, key: string): Version[] => {
@@ -101,7 +101,7 @@ describe('objects on a tier', () => {
     await expect(read(store, 'plainopen', 'cold/3')).rejects.toMatchObject({ code: 'object-on-tier' });
   });
 
-  it('leave a free version on all drives when they are removed or overwritten, as MinIO does', async () => {
+  it("leave a free version (the record that the tier's data must be deleted) on all drives when they are removed or overwritten", async () => {
     await using fixture = new FixtureDeployment('2025-tiered');
     const store = storeOver(fixture);
     const [moved] = versionsOn(fixture.fixture.drives[0]!, 'versionsopen', MOVED);

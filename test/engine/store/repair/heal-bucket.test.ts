@@ -28,7 +28,7 @@ describe('healing a bucket', () => {
     expect((await healBucket(testSet.context, BUCKET, REAL)).outcome).toBe('ok');
   });
 
-  it('reports one that a minority has, and removes it only on request', async () => {
+  it('reports a bucket that only a minority of drives has, and removes it only on request', async () => {
     await using testSet = await TestSet.begin(4);
     for (const path of testSet.paths.slice(1)) rmSync(join(path, BUCKET), { recursive: true });
 
@@ -39,7 +39,7 @@ describe('healing a bucket', () => {
     expect(existsSync(join(testSet.paths[0]!, BUCKET))).toBe(false);
   });
 
-  it('skips one that is being created or removed, until that is done', async () => {
+  it('skips a bucket that is being created or removed, until that is done', async () => {
     await using testSet = await TestSet.begin(4);
     for (const path of testSet.paths.slice(2)) rmSync(join(path, BUCKET), { recursive: true });
     const lock = await testSet.context.locker.acquire([`.minio.sys/buckets/${BUCKET}`], 'write', { timeoutMs: 1000 });
@@ -52,7 +52,7 @@ describe('healing a bucket', () => {
     expect(testSet.paths.map((path) => existsSync(join(path, BUCKET)))).toEqual([false, false, false, false]);
   });
 
-  it('does not remove one that may exist on offline drives', async () => {
+  it('does not remove a bucket that may exist on offline drives', async () => {
     await using testSet = await TestSet.begin(4);
     rmSync(join(testSet.paths[3]!, BUCKET), { recursive: true });
     for (const slot of [1, 2]) testSet.faulty[slot]!.pretend('offline');
@@ -62,7 +62,7 @@ describe('healing a bucket', () => {
     expect((await healBucket(testSet.context, BUCKET, { ...REAL, isDryRun: true })).outcome).toBe('failed');
   });
 
-  it('never removes one that is not empty', async () => {
+  it('never removes a bucket that is not empty', async () => {
     await using testSet = await TestSet.begin(4);
     await testSet.put('key', Buffer.from('hello'));
     await testSet.idle();

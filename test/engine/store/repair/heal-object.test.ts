@@ -24,7 +24,7 @@ const states = (item: HealItem | undefined, when: 'before' | 'after'): string =>
   (item?.drives ?? []).map((drive) => drive[when]).join(' ');
 const PARITY: Readonly<Record<number, number>> = { 4: 2, 6: 3, 8: 4, 16: 4 };
 
-/** Damages for the chosen slots that differ from choice to choice. */
+/** Assigns a damage to each chosen slot, varying with the choice. */
 const rotate = (damages: readonly Damage[], slots: readonly number[], turn: number): [number, Damage][] =>
   slots.map((slot, i) => [slot, damages[(turn + i * (1 + (turn % 3))) % damages.length]!]);
 
@@ -298,7 +298,8 @@ describe('healing an object', () => {
     writeFileSync(damaged, 'rotten');
     await deleteObject(testSet.context, BUCKET, 'key', { versioning: 'unversioned' });
     await testSet.idle();
-    // Nobody knows that it missed anything: its folder may have been lost elsewhere, and come back.
+    // No journal says that this drive missed a deletion. The other drives may have lost the folder, and may get it
+    // back.
     expect(await heal(testSet, 'key')).toMatchObject([{ outcome: 'dangling' }]);
     expect(await heal(testSet, 'key', { isLikely: true, missedBy: new Set([1]) })).toMatchObject([
       { outcome: 'dangling' },

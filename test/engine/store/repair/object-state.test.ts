@@ -85,7 +85,7 @@ it.each<[Response[], Partial<SurveyedVersion>, string]>([
   [[[one], 'absent', 'absent', 'corrupt'], {}, 'dangling'],
   [[[one], 'absent', 'absent', 'unknown'], {}, 'failed'],
   [[[one], 'healing', 'healing', 'healing'], {}, 'failed'],
-])('takes a version for dangling only if no drive can complete it (%#)', (held, more, outcome) => {
+])('treats a version as dangling only if no drive can complete it (case %#)', (held, more, outcome) => {
   const version = surveyed(held, more);
   expect(classifyVersion(version, { responses: held.map(responseOf), versions: [version] }, 4).outcome).toBe(outcome);
 });
@@ -95,7 +95,7 @@ it('says how many drives have a dangling version', () => {
   expect(classifyVersion(version, { responses: [], versions: [] }, 4).reason).toContain('only 1 of 4 drives');
 });
 
-it('takes an empty part file for present, and one of another size for corrupted', () => {
+it('treats an empty part file as present, and a part file of another wrong size as corrupted', () => {
   const shapes = [0, 9].map((fileSizeBytes) => ({ number: 1, fileSizeBytes, pieceSizeBytes: 9 }));
   expect(
     [
@@ -106,7 +106,7 @@ it('takes an empty part file for present, and one of another size for corrupted'
   ).toEqual(['ok', 'corrupt', 'missing']);
 });
 
-it("writes a drive's own shard, or keeps the intact one and the numbering by slot", () => {
+it("a heal writes the shard that belongs to a drive, or keeps the drive's intact shard and its numbering by slot", () => {
   const entry = objectEntry(1, { erasure: { ...erasureOf(2, 2), distribution: [2, 3, 4, 1] } });
   const shards = [0, 1].map((source) => ({ source, inline: Uint8Array.of(10 + source) })) as never;
   const written = (more: Partial<SurveyedVersion>): unknown => {

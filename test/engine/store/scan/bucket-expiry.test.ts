@@ -108,7 +108,7 @@ describe('lifecycle expiration', () => {
     expect(await versionsIn(store)).toEqual(after);
     expect([...new Set(reported)].toSorted()).toEqual(['gone', 'null', 'often', 'red', 'tmp/a', 'tmp/b', 'whole']);
 
-    // A clock that runs far ahead gets a day to be set right.
+    // If the clock jumps far ahead, expiration waits a day so that an operator can correct the clock.
     clock.aheadMs = 400 * DAY_MS;
     await until(() => said.length > 0);
     expect(said).toEqual([

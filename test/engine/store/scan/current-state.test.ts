@@ -177,14 +177,17 @@ it('a noncurrent version that becomes the current one during the scan does not e
 it.each([
   [Number.MAX_SAFE_INTEGER, 'o'],
   [1, ''],
-])('with a join of sites that lasts until %i, the versions "%s" remain', async (joinsUntilMs, history) => {
-  const bucket = await Bucket.open({ LifecycleConfigXML: lifecycle(CURRENT) });
-  await bucket.put();
-  const state = { originMs: 1, replacedMs: 0, liveMs: 1, awaited: [], joinsUntilMs };
-  await bucket.store.updateBucket(BUCKET, siteStateDocuments(state));
-  await bucket.scan();
-  expect(await bucket.history()).toBe(history);
-});
+])(
+  'lifecycle expiration pauses during a site join: if the join lasts until %i ms, the versions "%s" remain',
+  async (joinsUntilMs, history) => {
+    const bucket = await Bucket.open({ LifecycleConfigXML: lifecycle(CURRENT) });
+    await bucket.put();
+    const state = { originMs: 1, replacedMs: 0, liveMs: 1, awaited: [], joinsUntilMs };
+    await bucket.store.updateBucket(BUCKET, siteStateDocuments(state));
+    await bucket.scan();
+    expect(await bucket.history()).toBe(history);
+  },
+);
 
 it('a marker stays when an older version arrives below it during the scan', async () => {
   const bucket = await Bucket.open({ VersioningConfigXML: VERSIONING, LifecycleConfigXML: lifecycle(AFTER_MARKER) });
@@ -334,30 +337,33 @@ it('decides on the tags that a read of the version returns, not on those of its 
 it.each([
   [noncurrent(), 1],
   ['<Expiration><Days>36500</Days></Expiration>', 2],
-])('with %s, leaves %i of two versions that are the newest in their pools', async (action, count) => {
-  await using fresh = new FreshDeployment(2);
-  const { id } = fresh.deployment;
-  const pools = fresh.drives.map((drive, index) => poolOf([[drive]], id, index));
-  const store = storeOver({ deployment: { id, pools } });
-  await store.makeBucket(BUCKET, { versioning: 'enabled' });
-  await store.updateBucket(BUCKET, new Map([['LifecycleConfigXML', Buffer.from(lifecycle(action))]]));
-  for (const [index, drive] of fresh.drives.entries()) {
-    const options = { versioning: 'enabled', metaUser: new Map(), finalize: finalizeWithMd5 } as const;
-    const alone = contextOver({ id, pools: [poolOf([[drive]], id)] });
-    await putObject(alone, BUCKET, 'key', body(content(10)), {
-      ...options,
-      origin: { modTimeNs: LONG_AGO_NS + BigInt(index) },
-    });
-  }
-  const settings = { read: (name: string) => store.bucketSettings(name) };
-  const expiry = await expiryIn(contextOver({ id, pools }), settings, (...call) => store.delete(...call))(
-    BUCKET,
-    Date.now(),
-  );
-  for await (const key of keysOfSet(pools[0]!.sets[0]!, BUCKET, { prefix: '', from: '' })) await expiry!.visit(key);
-  await expiry!.end();
-  await store.idle();
-  expect((await store.listVersions(BUCKET, { prefix: '', delimiter: '', after: '', limit: 9 })).versions).toHaveLength(
-    count,
-  );
-});
+])(
+  'the lifecycle action %s leaves %i of two versions that are each the newest in their own pool',
+  async (action, count) => {
+    await using fresh = new FreshDeployment(2);
+    const { id } = fresh.deployment;
+    const pools = fresh.drives.map((drive, index) => poolOf([[drive]], id, index));
+    const store = storeOver({ deployment: { id, pools } });
+    await store.makeBucket(BUCKET, { versioning: 'enabled' });
+    await store.updateBucket(BUCKET, new Map([['LifecycleConfigXML', Buffer.from(lifecycle(action))]]));
+    for (const [index, drive] of fresh.drives.entries()) {
+      const options = { versioning: 'enabled', metaUser: new Map(), finalize: finalizeWithMd5 } as const;
+      const alone = contextOver({ id, pools: [poolOf([[drive]], id)] });
+      await putObject(alone, BUCKET, 'key', body(content(10)), {
+        ...options,
+        origin: { modTimeNs: LONG_AGO_NS + BigInt(index) },
+      });
+    }
+    const settings = { read: (name: string) => store.bucketSettings(name) };
+    const expiry = await expiryIn(contextOver({ id, pools }), settings, (...call) => store.delete(...call))(
+      BUCKET,
+      Date.now(),
+    );
+    for await (const key of keysOfSet(pools[0]!.sets[0]!, BUCKET, { prefix: '', from: '' })) await expiry!.visit(key);
+    await expiry!.end();
+    await store.idle();
+    expect(
+      (await store.listVersions(BUCKET, { prefix: '', delimiter: '', after: '', limit: 9 })).versions,
+    ).toHaveLength(count);
+  },
+);

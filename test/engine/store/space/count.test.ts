@@ -134,7 +134,7 @@ describe('the scanner', () => {
   });
 
   it.each([new StorageError('aborted', 'the job has stopped'), new TypeError('a bug')])(
-    'ends a count with %s',
+    'fails the whole count if a drive throws %s',
     async (error) => {
       await using testSet = await TestSet.begin(1);
       testSet.faulty[0]!.sweep = () => {
@@ -160,15 +160,18 @@ describe('the scanner', () => {
     [BUCKET, 'l', undefined],
     [BUCKET, undefined, undefined],
     ['other', 'l', 'l'],
-  ])('at the key m of %s, resumes a drive that has measured through %s after %s', async (bucket, through, after) => {
-    await using testSet = await TestSet.begin(1);
-    const count = countOf({ measured: { 0: { through, tally: {} } } });
-    const task = taskOf(testSet, { position: { bucket, key: 'm' } as Task['position'] });
-    const { measureAfter, onMeasured } = measuring(task, count)(testSet.faulty[0]!);
-    onMeasured?.({ tally: finished.tally, orphans: [], through: 'x', isLast: false });
-    expect([measureAfter, count.measured]).toEqual([
-      after,
-      { 0: after ? { ...finished, through: 'x' } : { through, tally: {} } },
-    ]);
-  });
+  ])(
+    'resuming at the key m of the bucket %s, a drive that was measured through %s continues after %s',
+    async (bucket, through, after) => {
+      await using testSet = await TestSet.begin(1);
+      const count = countOf({ measured: { 0: { through, tally: {} } } });
+      const task = taskOf(testSet, { position: { bucket, key: 'm' } as Task['position'] });
+      const { measureAfter, onMeasured } = measuring(task, count)(testSet.faulty[0]!);
+      onMeasured?.({ tally: finished.tally, orphans: [], through: 'x', isLast: false });
+      expect([measureAfter, count.measured]).toEqual([
+        after,
+        { 0: after ? { ...finished, through: 'x' } : { through, tally: {} } },
+      ]);
+    },
+  );
 });

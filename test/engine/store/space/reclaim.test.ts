@@ -75,7 +75,7 @@ it('leaves orphans alone unless it is asked for them', async () => {
   expect(scene.kept()).toEqual(['orphan']);
 });
 
-it('keeps an orphan on all drives while one copy is recent, and ignores the drives that lack it', async () => {
+it('keeps orphaned data on all drives while one copy is recent, and ignores the drives that lack it', async () => {
   await using scene = await begin();
   plant([scene.testSet.paths[3]!], FILES.orphan);
   const rare = `bucket/other/${randomUUID()}`;
@@ -137,13 +137,16 @@ it.each<[string, (scene: Scene) => unknown, string, string[]]>([
     'drive-timeout',
     ['orphan'],
   ],
-])('names a drive that %s, and keeps what depends on it', async (_, disturb, reason, kept) => {
-  await using scene = await begin();
-  disturb(scene);
-  const { failures } = await scene.reclaim();
-  expect([failures.examples, scene.kept()]).toEqual([[expect.stringContaining(reason)], kept]);
-  expect(failures.examples[0]!.split(scene.testSet.paths[3]!)).toHaveLength(2);
-});
+])(
+  'a reclaim names a drive that %s, and keeps the files whose removal depends on that drive',
+  async (_, disturb, reason, kept) => {
+    await using scene = await begin();
+    disturb(scene);
+    const { failures } = await scene.reclaim();
+    expect([failures.examples, scene.kept()]).toEqual([[expect.stringContaining(reason)], kept]);
+    expect(failures.examples[0]!.split(scene.testSet.paths[3]!)).toHaveLength(2);
+  },
+);
 
 it('reports a failure once, and the paths that a drive could not read', async () => {
   await using scene = await begin();

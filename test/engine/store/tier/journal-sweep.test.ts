@@ -75,7 +75,7 @@ it.each<['upload' | 'bucket', number, string, number, number]>([
   ['bucket', 1, 'online', 0, 1],
   ['bucket', 0, 'offline', 1, 0],
 ])(
-  'an entry for an %s that %i drives name, with one drive %s, gives %i deletions and %i entries',
+  'a tier journal entry of the kind %s, whose remote object %i drives reference, with one drive %s, leads to %i deletions and leaves %i entries',
   async (kind, holders, state, ...outcome) => {
     await using scene = await begin(kind, holders);
     DISTURBANCES[state]!(scene);

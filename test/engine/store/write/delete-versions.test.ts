@@ -43,38 +43,42 @@ const idsOn = (set: TestSet, slot: number, key: string): string[] =>
     .versions.map(({ header }) => header.versionId)
     .reverse();
 
-it('gives the results of deleting one by one, and frees the data', { timeout: 120_000 }, async () => {
-  await using set = await TestSet.begin(4);
-  const histories = fc.array(fc.constantFrom(...KINDS), { minLength: 1, maxLength: 7 });
-  const property = fc.asyncProperty(
-    histories,
-    fc.array(fc.nat(7), { minLength: 2 }),
-    fc.boolean(),
-    async (kinds, picks, isDegraded) => {
-      const key = randomUUID();
-      const ids = await writeHistory(set, key, kinds);
-      const left = new Map(kinds.entries());
-      const expected = picks.map((index) => {
-        const kind = left.get(index);
-        if (kind === 'held') return 'object-locked';
-        return left.delete(index) ? (kind === 'marker' ? kind : 'object') : 'missing';
-      });
-      set.faulty[3]!.pretend(isDegraded ? 'offline' : undefined);
-      const results = await Promise.all(picks.map((index) => remove(set, key, ids[index] ?? randomUUID())));
-      await set.idle();
-      set.faulty[3]!.pretend(undefined);
-      expect(results).toEqual(expected);
-      for (const [index, kind] of left)
-        if (kind !== 'marker') expect(await set.get(key, { versionId: ids[index]! })).toEqual(bytesOf(kind, index));
-      if (left.size === 0) return void expect(readdirSync(join(set.paths[0]!, BUCKET))).not.toContain(key);
-      expect(idsOn(set, 0, key)).toEqual([...left.keys()].map((index) => ids[index]));
-      const dataDirs = [...left.values()].filter((kind) => kind === 'parts');
-      expect(readdirSync(join(set.paths[0]!, BUCKET, key))).toHaveLength(dataDirs.length + 1);
-    },
-  );
-  await fc.assert(property, { numRuns: scaled(25, 1500) });
-  expect(leftovers(set)).toEqual([]);
-});
+it(
+  "concurrent deletions of a key's versions give the same results as deleting one by one, and free the data",
+  { timeout: 120_000 },
+  async () => {
+    await using set = await TestSet.begin(4);
+    const histories = fc.array(fc.constantFrom(...KINDS), { minLength: 1, maxLength: 7 });
+    const property = fc.asyncProperty(
+      histories,
+      fc.array(fc.nat(7), { minLength: 2 }),
+      fc.boolean(),
+      async (kinds, picks, isDegraded) => {
+        const key = randomUUID();
+        const ids = await writeHistory(set, key, kinds);
+        const left = new Map(kinds.entries());
+        const expected = picks.map((index) => {
+          const kind = left.get(index);
+          if (kind === 'held') return 'object-locked';
+          return left.delete(index) ? (kind === 'marker' ? kind : 'object') : 'missing';
+        });
+        set.faulty[3]!.pretend(isDegraded ? 'offline' : undefined);
+        const results = await Promise.all(picks.map((index) => remove(set, key, ids[index] ?? randomUUID())));
+        await set.idle();
+        set.faulty[3]!.pretend(undefined);
+        expect(results).toEqual(expected);
+        for (const [index, kind] of left)
+          if (kind !== 'marker') expect(await set.get(key, { versionId: ids[index]! })).toEqual(bytesOf(kind, index));
+        if (left.size === 0) return void expect(readdirSync(join(set.paths[0]!, BUCKET))).not.toContain(key);
+        expect(idsOn(set, 0, key)).toEqual([...left.keys()].map((index) => ids[index]));
+        const dataDirs = [...left.values()].filter((kind) => kind === 'parts');
+        expect(readdirSync(join(set.paths[0]!, BUCKET, key))).toHaveLength(dataDirs.length + 1);
+      },
+    );
+    await fc.assert(property, { numRuns: scaled(25, 1500) });
+    expect(leftovers(set)).toEqual([]);
+  },
+);
 
 it.each([
   { takesSeveral: true, transactions: 1 },

@@ -96,20 +96,23 @@ it.each<[string, Options, string, string, number?]>([
   ['eoeeoe', between(35n), 'marker id', 'dodod', 0],
   ['oe', between(15n, false), 'marker id', 'odd', 0],
   ['od', between(15n), 'marker id', 'odd', 0],
-])('on "%s" with %o gives "%s" and leaves "%s"', async (histories, options, result, expected, freed) => {
-  const { remove, left } = await storeWith(...histories.split(' '));
-  const [onRemoved, onAbsent] = [vi.fn(), vi.fn()];
-  expect([await remove({ ...options, onRemoved, onAbsent }), await left(), onRemoved.mock.lastCall?.[0]]).toEqual([
-    result,
-    expected,
-    freed,
-  ]);
-  expect(onAbsent).toHaveBeenCalledTimes(
-    Number(histories === expected && result !== 'object-locked' && options.versioning === undefined),
-  );
-});
+])(
+  'a deletion in the version history "%s" with %o returns "%s" and leaves "%s"',
+  async (histories, options, result, expected, freed) => {
+    const { remove, left } = await storeWith(...histories.split(' '));
+    const [onRemoved, onAbsent] = [vi.fn(), vi.fn()];
+    expect([await remove({ ...options, onRemoved, onAbsent }), await left(), onRemoved.mock.lastCall?.[0]]).toEqual([
+      result,
+      expected,
+      freed,
+    ]);
+    expect(onAbsent).toHaveBeenCalledTimes(
+      Number(histories === expected && result !== 'object-locked' && options.versioning === undefined),
+    );
+  },
+);
 
-it('shows the precondition the version that is meant, and dates a marker after a version from the future', async () => {
+it('a deletion checks its precondition against the targeted version, and dates a delete marker after a version from the future', async () => {
   const { context, remove, left } = await storeWith('oo');
   const seen: unknown[] = [];
   const precondition = (current?: { modTimeNs: bigint }): never => {
@@ -138,7 +141,7 @@ it.each<[string, Options, DeleteMarker | 'remove' | 'keep', string, string, stri
   ['', LEFT_OUT, 'remove', 'missing', '', 'recordsDeletions'],
   ['n', { versioning: 'unversioned' }, 'keep', '', '', ''],
 ])(
-  'in a replicated bucket, on "%s" with %o, asks the recorder (%#)',
+  'in a replicated bucket, a deletion in the version history "%s" with %o is passed to the replication recorder (case %#)',
   async (histories, options, outcome, result, expected, asked) => {
     const { context, remove, left } = await storeWith(...histories.split(' '));
     const calls: string[] = [];
@@ -165,7 +168,7 @@ it.each<[string, Options, DeleteMarker | 'remove' | 'keep', string, string, stri
   },
 );
 
-it('on full drives, fails only if a marker is needed', async () => {
+it('on full drives, a deletion fails only if it must write a delete marker', async () => {
   for (const [history, options, result] of [
     ['', {}, 'missing'],
     ['o', {}, 'storage-full'],
@@ -184,7 +187,7 @@ it.each<[Partial<Copy>, 'readXlMeta' | 'stage' | undefined, boolean, string, num
   [{ staysInPool: true }, 'readXlMeta', false, 'o o', 0],
   [{ staysInPool: true }, 'readXlMeta', true, 'o ', 0],
 ])(
-  'a write of %j removes the copy in another pool, where %s fails (own pool leaving: %s)',
+  "a write with %j removes the key's copy in another pool (failing drive call there: %s, own pool being decommissioned: %s)",
   async (copy, failing, isLeaving, expected, warnings) => {
     const { context, drives, left, warn } = await storeWith('o', 'o');
     if (failing) drives[1]!.misbehave(failing, { fail: 'drive-faulty' });

@@ -45,7 +45,7 @@ it.each(CHANGES)(
     await using second = new FreshDeployment(1);
     const { id } = first.deployment;
     const pools = [first, second].map(({ drives }, index) => poolOf([drives], id, index));
-    // As MinIO does it: each time in a pool that chance chooses.
+    // Like MinIO, write each copy to an arbitrary pool.
     for (const [index, pool] of pools.entries()) {
       const alone = storeOver({ deployment: { id, pools: [pool] } });
       await alone.makeBucket(BUCKET, {});

@@ -42,7 +42,7 @@ it('does not use direct I/O where it is turned off', async () => {
   expect(await write('EIO', false)).toBe(0);
 });
 
-it('concurrent files get their own bytes, with or without spare chunks, and return all chunks', async () => {
+it('concurrently written part files get their own bytes, with or without spare buffers, and return all buffers', async () => {
   const appends = fc.array(fc.array(fc.nat(3 * CHUNK_BYTES), { maxLength: 4 }), { maxLength: 4 });
   await fc.assert(
     fc.asyncProperty(fc.array(appends, { maxLength: 30, size: 'max' }), async (files) => {
@@ -64,27 +64,31 @@ it('concurrent files get their own bytes, with or without spare chunks, and retu
   );
 });
 
-it.each([16, 0])('a new file takes the chunk of a paused one, with a pool share of %i', async (poolShare) => {
-  using folder = temporaryFolder('part-file');
-  const syncs = new Syncs(new DriveRoot(folder.toString()), poolShare);
-  const memory = new AlignedMemory(CHUNK_BYTES);
-  const create = (name: number): PartFile => new PartFile(join(folder.toString(), `part.${name}`), memory, syncs, true);
-  const bytes = randomBytes(CHUNK_BYTES + 5);
-  const paused = Array.from({ length: 30 }, (_, index) => create(index));
-  for (const file of paused) await file.append([bytes]);
+it.each([16, 0])(
+  'a new part file takes over the buffer of a paused file, with a pool share of %i',
+  async (poolShare) => {
+    using folder = temporaryFolder('part-file');
+    const syncs = new Syncs(new DriveRoot(folder.toString()), poolShare);
+    const memory = new AlignedMemory(CHUNK_BYTES);
+    const create = (name: number): PartFile =>
+      new PartFile(join(folder.toString(), `part.${name}`), memory, syncs, true);
+    const bytes = randomBytes(CHUNK_BYTES + 5);
+    const paused = Array.from({ length: 30 }, (_, index) => create(index));
+    for (const file of paused) await file.append([bytes]);
 
-  const laterMs = performance.now() + 1000;
-  const now = vi.spyOn(performance, 'now').mockReturnValue(laterMs);
-  const fast = create(30);
-  now.mockRestore();
-  const direct = vi.spyOn(syncs, 'direct');
-  await fast.append([bytes]);
-  expect(direct).toHaveBeenCalledOnce();
+    const laterMs = performance.now() + 1000;
+    const now = vi.spyOn(performance, 'now').mockReturnValue(laterMs);
+    const fast = create(30);
+    now.mockRestore();
+    const direct = vi.spyOn(syncs, 'direct');
+    await fast.append([bytes]);
+    expect(direct).toHaveBeenCalledOnce();
 
-  for (const file of [...paused, fast]) {
-    await file.append([bytes]);
-    await file.finish();
-    await file.sync();
-    expect(readFileSync(file.path)).toEqual(Buffer.concat([bytes, bytes]));
-  }
-});
+    for (const file of [...paused, fast]) {
+      await file.append([bytes]);
+      await file.finish();
+      await file.sync();
+      expect(readFileSync(file.path)).toEqual(Buffer.concat([bytes, bytes]));
+    }
+  },
+);

@@ -61,7 +61,7 @@ describe('when two servers change one object', () => {
       changed: true,
     });
     await refusal(drive.commit('slow'), 'drive-timeout');
-    // The network held it back since before.
+    // This request was sent earlier, and was delayed by the network.
     expect(await drive.stage('late', 'bucket', 'key', putOf({ modTimeNs: 4n }, 'late'), 'slow')).toEqual({
       changed: false,
       occupiedBy: 'last',
@@ -106,7 +106,7 @@ describe('after a crash', () => {
     await drive.createPart('t2', dataDir, 1).close();
     await drive.stage('t2', 'bucket', 'a/committed', putOf({ dataDir }));
     await drive.commit('t2', { leavesTrace: true });
-    // Where nothing is left to do, no trace tells of it.
+    // A transaction with nothing left to do leaves no trace.
     await drive.stage('t4', 'bucket', 'a/inline', putOf({}, 'x'));
     await drive.commit('t4');
     await change(drive, 'bucket', 'a/gone', putOf({}, 'x'));

@@ -22,7 +22,7 @@ function put(version: Partial<ObjectVersion>, inline?: Uint8Array): VersionChang
   return { kind: 'put', entry: encodeVersion(whole, { shardIndex: 1 }), ...(inline && { inline }) };
 }
 
-/** What the last of several changes of one object comes to. */
+/** Applies several changes to one object, and returns the result of the last. */
 function lastOf(...changes: VersionChange[]): ChangePlan | undefined {
   let plan: ChangePlan | undefined;
   for (const change of changes) plan = planChange(plan?.bytes, change).plan;
@@ -56,7 +56,7 @@ describe('a change of one version', () => {
     expect(lastOf(only, { kind: 'remove', versionId: other })).toBeUndefined();
   });
 
-  it('leaves a free version for tiered data, unless the data is still referenced', () => {
+  it('leaves a free version (the record that tiered data must be deleted), unless the data is still referenced', () => {
     const metaSys = new Map(
       Object.entries({ status: 'complete', tier: 'COLD' }).map(([name, value]) => [
         `x-minio-internal-transition-${name}`,

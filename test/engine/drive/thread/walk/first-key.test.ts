@@ -9,7 +9,7 @@ import { serializeXlMeta } from '../../../../../src/shared/format/index.js';
 import { putOf } from '../../../../support/contracts/drive-samples.js';
 import { onBuiltin } from '../../../../support/doubles/builtin-spy.js';
 
-describe('the top of a deep tree', () => {
+describe('a listing of the top level of a deep tree', () => {
   let root: string;
   const makeFolder = (path: string): void => void mkdirSync(join(root, 'bucket', path), { recursive: true });
   const put = (key: string, versions = [putOf().entry]): void => {
@@ -34,7 +34,7 @@ describe('the top of a deep tree', () => {
   });
   afterEach(() => rmSync(root, { recursive: true, force: true }));
 
-  it('has only the folders with a key, whatever the layout of the folder before', async () => {
+  it('includes only the folders that contain a key, whatever the structure of the preceding folder', async () => {
     put('1/a/b/key');
     makeFolder('2/a/b/key');
     put('3/a/b/key', []);
@@ -46,7 +46,7 @@ describe('the top of a deep tree', () => {
     expect(await top()).toEqual(['1/', '4/', '5/', '6/']);
   });
 
-  it('is listed without reading each level of folders with the same layout', async () => {
+  it('does not read every level of folders that have the same structure', async () => {
     for (let i = 10; i < 30; i++) put(`${i}/a/b/c/d/e/f/key${i}`);
     const reads = [onBuiltin(vi.spyOn(fs, 'readdirSync')), onBuiltin(vi.spyOn(fs, 'opendirSync'))];
     expect(await top()).toHaveLength(20);

@@ -44,7 +44,7 @@ describe('a packed set of names', () => {
     expect(set.bytes).toBeLessThan(50_000 * 20 * 1.3);
   });
 
-  it('keeps the range at its anchor if the names exceed its limit', () => {
+  it('keeps only a range from its start name if the names exceed its memory limit, and successive ranges cover all names', () => {
     const all = Array.from({ length: 5000 }, (_, i) => String(i).padStart(60, '0'));
     const found: string[] = [];
     let ranges = 0;

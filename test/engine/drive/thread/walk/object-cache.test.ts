@@ -23,7 +23,7 @@ describe('the object cache of a walk', () => {
     writeFileSync(join(folder(key), 'new'), metaOf(size));
     renameSync(join(folder(key), 'new'), join(folder(key), 'xl.meta'));
   };
-  /** What a walk tells of each object. */
+  /** The metadata that a walk reports for each object. */
   const walk = async (detail: WalkOptions['detail']): Promise<Map<string, Uint8Array>> => {
     const reported = new Map<string, Uint8Array>();
     const options = { prefix: '', from: '', recursive: true, detail, expected: 1000 };
@@ -57,7 +57,7 @@ describe('the object cache of a walk', () => {
   });
 
   it('returns the cached metadata without reading it again', async () => {
-    // Written into the file that is there, which no server does: whoever looks for damage reads it.
+    // Overwrite the file in place, which no server does. Only a walk that looks for damage reads it again.
     writeFileSync(join(folder('k20'), 'xl.meta'), 'damaged');
     expect(await sizes()).toEqual(unchanged);
     expect((await walk('records')).get('k20')).toHaveLength(0);
