@@ -23,7 +23,8 @@ export async function rotatedKey(
   const kind = encryptionKind(stored.metaSys) ?? encryption.kind;
   const objectKey = await openObjectKey(kind, stored.metaSys, name, { kms });
   const { metaSys: seal } = await newObjectKey(encryption, name, kms, objectKey);
-  // A sealed ETag is shown differently for each kind, so it is stored as clients know it.
+  // Clients see an encrypted ETag differently for each kind of encryption. If the kind changes, store the ETag that
+  // clients know, unencrypted, so that it stays the same.
   const etag = kind === encryption.kind ? undefined : await clientEtag(stored, name, { kms });
   const ivOf = ({ metaSys }: Metadata): string => Buffer.from(findName(metaSys, IV) ?? []).toString();
   return (current) => {

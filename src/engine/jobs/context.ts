@@ -4,7 +4,9 @@ import type { Deployment, Held, Locker, Guard } from '../cluster/index.js';
 import { SYSTEM_VOLUME } from '../../shared/format/index.js';
 import type { StoredDocument } from '../../shared/encoding/index.js';
 
-/** The part of the store's `Documents` that jobs use. The store depends on this module, so its type is out of reach. */
+/**
+ * The part of the store's `Documents` that jobs use. It cannot be imported, because the store depends on this module.
+ */
 interface JobDocuments {
   load<T>(path: string, codec: StoredDocument<T>): Promise<T | undefined>;
   update<T>(
@@ -33,7 +35,7 @@ export const JOBS_PREFIX = 'mts/jobs/';
 
 const LEASE_WAIT_MS = 1000;
 
-/** A cluster-wide lock that ends with its holder's process. Undefined if another has it, or without a lock quorum. */
+/** Takes a cluster-wide lock that ends with its holder's process. Undefined if it is taken, or has no quorum. */
 export async function tryLease(locker: Locker, name: string, signal?: AbortSignal): Promise<Held | undefined> {
   const acquiring = locker.acquire([`${SYSTEM_VOLUME}/${name}`], 'write', { timeoutMs: LEASE_WAIT_MS, signal });
   return orUndefined(acquiring, 'timed-out', 'write-quorum');

@@ -9,7 +9,7 @@ import type { TaskRecord } from './task.js';
 import type { Amount, FailedItem, JobHeader, JobStatus } from './types.js';
 
 export interface JobEntry extends JobHeader {
-  /** Unique, and names the job's documents. */
+  /** A unique ID of this run of the job, which names the job's documents. */
   readonly run: string;
   /** How often the job was resumed. */
   readonly attempt: number;
@@ -57,7 +57,7 @@ export const indexDocument = storedDocument<{ readonly jobs: readonly JobEntry[]
       jobs: v.array(
         v.openFields({
           ...headerFields(v),
-          // Part of the paths that are removed with the job.
+          // Validated because it becomes part of the paths that are deleted with the job.
           run: v.pipe(v.string(), v.regex(/^[\w-]+$/, 'expected a UUID')),
           attempt: wholeNumber(v),
           exclusive: v.optional(v.string()),

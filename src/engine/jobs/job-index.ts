@@ -54,7 +54,9 @@ export function setsOf({ pools }: Deployment, entry: JobEntry): GroupSet[] {
   });
 }
 
-/** Throws job-conflict if a resize has divided the keys of the job's pool into other sets than its checkpoints cover. */
+/**
+ * Throws job-conflict if a resize has moved the job's keys to other erasure sets, so that its checkpoints are invalid.
+ */
 export function refuseOtherSets(deployment: Deployment, entry: JobEntry): void {
   for (const { poolIndex, setIndex, set } of setsOf(deployment, entry)) {
     if (set === undefined || setIndex > 0) continue;

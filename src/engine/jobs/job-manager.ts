@@ -29,9 +29,9 @@ const DESCRIPTION_LENGTH_MAX = 500;
 
 export class JobManager implements Jobs {
   readonly #kinds = new Map<string, () => Promise<JobKind>>();
-  /** Of active jobs, by run. */
+  /** The task groups of active jobs, by run ID. */
   readonly #groups = new Map<string, TaskGroup>();
-  /** Jobs whose round is in progress. A slow `finish` delays no other job. */
+  /** Jobs that are being checked or finished now. Each has its own promise, so a slow `finish` delays no other job. */
   readonly #advancing = new Map<string, Promise<void>>();
   /** An ended job changes only when it is resumed, so its checkpoints are read once. */
   readonly #ended = new Map<string, JobStatus>();
@@ -238,7 +238,7 @@ export class JobManager implements Jobs {
   async #round(): Promise<void> {
     const entries = await readIndex(this.context).catch((error: unknown) => {
       if (!isStorageError(error, 'state-unreadable')) throw error;
-      // Any job may have been canceled, so all of them stop.
+      // Without the index, any job may have been canceled, so stop all of them.
       this.#report(error);
       return [];
     });
@@ -296,7 +296,7 @@ export class JobManager implements Jobs {
         ended = { ...ended, state: 'failed', error: errorMessage(error) };
       }
       const { done, failed, error } = jobStatus(ended, records, endedMs);
-      // On full drives the checkpoint with the reason may not have been saved.
+      // Store the error in the index too: on full drives, the checkpoint that has it may not have been saved.
       await this.#change(async () => {
         await lease.check();
         return ended.state === 'failed' ? { ...ended, error } : ended;
@@ -309,7 +309,7 @@ export class JobManager implements Jobs {
     }
   }
 
-  /** Missing quorums are reported where they are detected. */
+  /** Logs an error, unless it is a missing quorum, which is logged where it is detected. */
   #report(error: unknown): void {
     const reason = errorMessage(error);
     if (isTransient(error) || (isStorageError(error, 'state-unreadable') && reason === this.#reported)) return;
@@ -324,7 +324,10 @@ function find(entries: readonly JobEntry[], id: string): JobEntry {
   return entry;
 }
 
-/** Throws timed-out, after which the task waits. The index is ordered under its lock, so no two jobs wait for each other. */
+/**
+ * Throws timed-out, which makes the task wait, if an earlier job of one of `kinds` is active. All nodes see the same
+ * order in the index, so two jobs never wait for each other.
+ */
 function requireTurn(entries: readonly JobEntry[], { run }: JobEntry, kinds: readonly string[]): void {
   const earlier = entries.slice(entries.findIndex((one) => one.run === run) + 1);
   const other = earlier.find((one) => isActive(one) && kinds.includes(one.kind));

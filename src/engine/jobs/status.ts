@@ -76,8 +76,8 @@ export function hasFailed({ failed, error }: TaskRecord): boolean {
 }
 
 /**
- * The longer of the estimates by objects and by bytes. Undefined while the job stands still, until both have a basis,
- * and once the work has exceeded the estimated total.
+ * The longer of the estimates by objects and by bytes. Undefined if the job makes no progress, if either estimate lacks
+ * data, or if the work has exceeded the estimated total.
  */
 function etaMs(total: Amount, processed: Amount, rate: Amount, elapsedMs: number): number | undefined {
   const units = (['objects', 'bytes'] as const).filter((unit) => total[unit] > processed[unit]);
@@ -86,7 +86,8 @@ function etaMs(total: Amount, processed: Amount, rate: Amount, elapsedMs: number
   for (const unit of units) {
     const byAverageMs = estimatedTimeLeftMs(processed[unit] / total[unit], elapsedMs);
     if (byAverageMs === undefined) return undefined;
-    // An interruption lowers the average, and a run of tiny objects lowers the recent rate of bytes.
+    // Take the shorter of the estimates by average and by recent rate, because each can be far too long: the first
+    // after an interruption, the second during a run of tiny objects.
     longestMs = Math.max(longestMs, Math.min(byAverageMs, ((total[unit] - processed[unit]) / rate[unit]) * 1000));
   }
   return Math.round(longestMs);

@@ -11,7 +11,7 @@ import type { Throttle } from './throttle.js';
 import type { Task } from './types.js';
 
 export interface GroupSet {
-  /** As they were when the job started. */
+  /** The set's indexes at the time when the job started. */
   readonly poolIndex: number;
   readonly setIndex: number;
   /** Undefined if the pool has been removed since. */
@@ -27,7 +27,7 @@ interface TaskGroupOptions<State> {
   readonly sets: readonly GroupSet[];
   readonly throttle: Throttle;
   readonly stateSchema: () => Promise<StoredSchema<State> | undefined>;
-  /** Checked under a task's lease, because this node may have missed the end of the run. */
+  /** False if the run has ended. Checked once a task's lease is held, because this node may have missed the end. */
   readonly isCurrent: () => Promise<boolean>;
   /** This node runs all tasks without waiting for other nodes. */
   readonly isAlone?: boolean;
@@ -38,7 +38,7 @@ interface TaskGroupOptions<State> {
   readonly onEnded: () => void;
 }
 
-/** Of one job on one node. */
+/** The most tasks of one job that one node runs concurrently. */
 const TASKS_AT_ONCE = 4;
 /** Rounds for which a task is left to its preferred node before another node tries to lease it. */
 const TAKEOVER_ROUNDS = 5;
@@ -52,7 +52,7 @@ export class TaskGroup<State = unknown> {
   readonly #live = new Map<GroupSet, TaskRun<State>>();
   /** Ended tasks do not change within an attempt, so they are not read again. */
   readonly #ended = new Map<GroupSet, TaskRecord<State>>();
-  /** How this node's tasks stopped. It outlasts a failed save. */
+  /** The last record of each task that this node stopped. It is kept in memory in case it could not be saved. */
   readonly #last = new Map<GroupSet, TaskRecord<State>>();
   /** Why tasks could not start. Each reason is logged once. */
   readonly #reported = new Set<string>();
@@ -201,14 +201,16 @@ function resumed<State>(
   record: TaskRecord<State>,
   { attempt, restartsOnResume }: TaskGroupOptions<State>,
 ): TaskRecord<State> {
-  // Only the last failed items are known, so retrying them takes another walk.
+  // The record lists only the last failed items, so retrying all of them means starting from the beginning.
   if (record.failed.objects > 0) return newRecord(record.run, attempt);
   if (restartsOnResume === true) return { ...record, attempt, phase: 'interrupted', position: undefined, error: '' };
   const isComplete = record.phase === 'ended' && record.error === '';
   return { ...record, attempt, phase: isComplete ? 'ended' : 'interrupted', error: '' };
 }
 
-/** The sets of a job are dealt in turn to the nodes that have an online drive in them. */
+/**
+ * True if this node should run the set's task. Sets are assigned round-robin to the nodes with online drives in them.
+ */
 function isPreferredHere(set: ErasureSet | undefined, ordinal: number): boolean {
   const hosts = (set?.drives ?? []).flatMap((drive) => {
     if (drive?.state !== 'online') return [];

@@ -56,7 +56,7 @@ interface TaskRunOptions<State> extends Pick<JobContext, 'clock' | 'schedule' | 
   readonly throttle: Throttle;
   /** The checkpoint to continue from. */
   readonly from: TaskRecord<State>;
-  /** Must serialize the record in the same step in which it takes it: `state` keeps changing. */
+  /** Saves a checkpoint. It must serialize `record()` without awaiting in between, because `state` keeps changing. */
   readonly write: (record: () => TaskRecord<State>) => Promise<void>;
 }
 
@@ -90,7 +90,7 @@ export class TaskRun<State = unknown> implements Task<State> {
     this.set = set;
     this.#pausedMs = options.throttle.pausedMs;
     this.signal = AbortSignal.any([signal, lease.signal]);
-    // Every item in progress may listen.
+    // Every item in progress may add a listener, which would trigger Node's leak warning.
     setMaxListeners(0, this.signal);
     this.position = from.position;
     this.state = from.state;
@@ -142,7 +142,8 @@ export class TaskRun<State = unknown> implements Task<State> {
     const since = (this.#pausedMs = throttle.pausedMs);
     const paces = this.#paces;
     const result = await work();
-    // Work that calls `pace` has waited during the pauses, and has been charged up to its last call.
+    // Charge the throttle for the pauses during which this work kept running. If the work called `pace`, it has already
+    // been charged up to its last call.
     throttle.charge(this.#paces === paces ? since : this.#pausedMs);
     return result;
   }

@@ -14,9 +14,9 @@ export interface ThrottleOptions {
   readonly schedule: Schedule;
   readonly isBusy: () => boolean;
   readonly speed: () => Speed;
-  /** For cheap items: a slice lasts for at least this many, or a second. */
+  /** For cheap items: work continues between pauses for at least this many items, or for a second. */
   readonly sliceItems?: number;
-  /** The throttles of a node that have tasks. Together they take no more than the largest of their shares. */
+  /** The node's throttles that have running tasks. Together they get no more time than the fastest would alone. */
   readonly active?: Set<Throttle> | undefined;
 }
 
@@ -24,14 +24,17 @@ export interface ThrottleOptions {
 const SLICE_MS = 50;
 const SLICE_MAX_MS = 1000;
 
-/** All tasks that share a throttle pause together, so the share does not grow with their number or concurrency. */
+/** All tasks that share a throttle pause together, so more tasks or more concurrency do not take more of the time. */
 export class Throttle {
   #tasks = 0;
   #items = 0;
   #sliceStartMs = 0;
   #pauseStartMs = 0;
   #pausedMs = 0;
-  /** Work during pauses that no pause has made up for yet, and the last range of `pausedMs` that was charged. */
+  /**
+   * The time that work kept running during pauses, for which a later pause must make up. `#charged` is the last range
+   * of `pausedMs` that was added to it.
+   */
   #debtMs = 0;
   #charged = { from: 0, to: 0 };
   #pause: Promise<void> | undefined;
@@ -39,7 +42,7 @@ export class Throttle {
 
   constructor(private readonly options: ThrottleOptions) {}
 
-  /** Registers a task until the result is called. Time without any task does not count as work. */
+  /** Registers a task until the returned function is called. Time without any task does not count as work. */
   enter(): () => void {
     if (this.#tasks++ === 0) {
       this.#beginSlice();
@@ -84,7 +87,9 @@ export class Throttle {
     return (this.#pause = this.#wait(workedMs, this.#shared(current)));
   }
 
-  /** Reduces the share in proportion to those of the other active throttles. */
+  /**
+   * Lengthens the pauses if other throttles are active, so that all together work only as long as the fastest alone.
+   */
   #shared({ pauseFactor, pauseMaxMs }: Speed): Speed {
     const shares = [...new Set(this.options.active).add(this)]
       .map(({ options }) => options.speed().pauseFactor)
@@ -99,7 +104,8 @@ export class Throttle {
     let leftMs = pauseMaxMs;
     let dueMs = workedMs * pauseFactor;
     do {
-      // Work that ran during a pause counts twice: that pause is made up for, and the work needs a pause of its own.
+      // Work that ran during a pause counts twice: it cancelled that much of the pause, and it needs a pause of its
+      // own.
       const delayMs = Math.min(dueMs + this.#debtMs * (pauseFactor + 1), leftMs);
       this.#debtMs = 0;
       dueMs = 0;

@@ -75,9 +75,9 @@ export interface StoreContext {
   readonly log: Log;
   readonly driveQueues: DriveQueues;
   readonly uploads: RunningUploads;
-  /** Of metadata reads. */
+  /** The recent latency of metadata reads. */
   readonly metaLatency: Latency;
-  /** Of shard reads. */
+  /** The recent latency of shard reads. */
   readonly dataLatency: Latency;
   readonly notices: HealNotices;
   readonly lockTime: LockTime;
@@ -106,8 +106,8 @@ export function inUse(context: Pick<StoreContext, 'deployment' | 'inUse'>): Depl
 }
 
 /**
- * The pools in which keys are looked up: `inUse`, and each decommissioned pool while all its drives are online. What
- * MinIO left there by accident then stays visible, and can be saved or deleted.
+ * The pools in which keys are looked up: `inUse`, and each decommissioned pool while all its drives are online. Objects
+ * that MinIO's decommission left behind then stay visible, and can be saved or deleted.
  */
 export function searched(context: Pick<StoreContext, 'deployment' | 'inUse'>): Deployment {
   const { deployment } = context;
@@ -124,7 +124,9 @@ export const isComplete = (set: ErasureSet): boolean => set.drives.every((drive)
 /** How long a listing waits for the drives of a decommissioned pool. */
 const EMPTIED_POOL_WAIT_MS = 500;
 
-/** `searched`, without the decommissioned pools that cannot list this bucket: they were offline when it was created. */
+/**
+ * Like `searched`, without the decommissioned pools that lack this bucket because they were offline at its creation.
+ */
 export async function poolsToList(context: StoreContext, bucket: string): Promise<Deployment> {
   const candidates = searched(context);
   const unfit = new Set(candidates.pools.filter(({ index }) => isEmptiedPool(context, index)));
@@ -205,7 +207,10 @@ export interface LocateOptions {
   readonly withAllData?: boolean;
   /** The version will be updated in place: query every drive, and wait for enough of them. */
   readonly isForChange?: boolean;
-  /** Pools from which the caller has just removed the version. Drives that are being rebuilt could not prove that. */
+  /**
+   * Pools from which the caller has just removed the version. They count as lacking it, which a lookup could not prove
+   * while their drives are being rebuilt.
+   */
   readonly cleared?: ReadonlySet<number>;
 }
 
@@ -235,7 +240,8 @@ export async function locate(
   if (only !== undefined && pools.length === 1) return look(setFor(only, ref.path));
   const inPools = (): Promise<FoundVersion | undefined> => tracked(context, newestInPools(context, ref, options, look));
   const found = await inPools();
-  // A deletion removes a replaced copy before the newer one. The lookup may have read the first before, and the second after.
+  // Look again if the null version is marked as superseded by a copy in another pool. A concurrent deletion removes
+  // both copies, and this lookup may have seen the old copy before its removal and the newer one's pool afterwards.
   return found?.version.versionId === NULL_VERSION_ID && mayBeSuperseded(found.version) ? inPools() : found;
 }
 
@@ -263,7 +269,8 @@ async function newestInPools(
   const failure =
     failures.find(({ reason }) => !isStorageError(reason, 'bucket-not-found')) ??
     (failures.length === results.length ? failures[0] : undefined);
-  // A pool that did not respond can have newer versions than a source pool, or the copy that a change has to reach.
+  // A pool that failed matters if nothing was found, or if it may have a newer version: that is so if the result is
+  // from a pool that objects are leaving, or is marked as superseded. During a move, a change needs every pool too.
   const isUncertain =
     newest === undefined ||
     moving.includes(newest.set.poolIndex) ||
@@ -274,8 +281,9 @@ async function newestInPools(
 }
 
 /**
- * An interrupted move leaves two copies with the same time, and a change in place may reach only one. The move's mark on
- * the source is a revision too, but counts less than any other.
+ * True if `one` is newer than `other`. An interrupted move leaves two copies with the same time, and a later change in
+ * place may reach only one, so revision numbers break the tie. With equal numbers, the copy that the move has not
+ * marked as superseded is newer.
  */
 export function isLater(one: Version, other: Version): boolean {
   if (one.modTimeNs !== other.modTimeNs) return one.modTimeNs > other.modTimeNs;
@@ -284,8 +292,8 @@ export function isLater(one: Version, other: Version): boolean {
 }
 
 /**
- * The result of each pool, in their order. Pools that objects are moving out of are read first: a version that is gone
- * from there is in its destination by then.
+ * The result of each pool, in pool order. Pools that objects are moving out of are read first: a version that has
+ * already left such a pool is then sure to be found in its destination.
  */
 async function queryPools<T>(
   context: StoreContext,
@@ -309,14 +317,14 @@ export function nextModTime(context: StoreContext, key: string, versionId: strin
 }
 
 /**
- * Up to 66 microseconds. Several sites can write after the same version, and each orders versions with equal times in its
- * own way, so their latest versions would differ permanently.
+ * An offset of up to 66 microseconds, derived from the version ID, that keeps mod times distinct. Two sites can each
+ * write a version just after the same one. With equal times, each site could pick a different latest version for good.
  */
 export const versionSpreadNs = (versionId: string): bigint => BigInt(parseInt(versionId.slice(-4), 16) || 0);
 
 /**
- * The time of a write while the clock is behind the key's newest version. A folder object is replaced also in a replicated
- * bucket, and other sites order its writes by a listing, which has only milliseconds.
+ * The time for a write if the clock is behind the key's newest version. For a folder object (`dir/`) the step is a
+ * millisecond: it has no versions, and other sites compare its times in listings, which show only milliseconds.
  */
 export const modTimeAfter = (key: string, versionId: string, newestNs: bigint): bigint =>
   newestNs + (key.endsWith('/') ? 1_000_000n : 1n) + versionSpreadNs(versionId);
@@ -384,7 +392,8 @@ async function chooseSet(
   }
   const usual = holder ?? setFor(first, path);
   if (leaving.has(usual.poolIndex)) return usual;
-  // A server's objects leave a full pool for one with space. If there is none, the drives' spare files may still take them.
+  // System objects leave a full pool for one with space. If there is none, they may still fit into the drives' spare
+  // files.
   return setWithSpace(context, ref, size ?? 0, { preferred: [usual.poolIndex] }).catch((error: unknown) => {
     if (!isStorageError(error, 'storage-full', 'write-quorum')) throw error;
     return usual;
@@ -393,7 +402,10 @@ async function chooseSet(
 
 const isFound = (place: { readonly set: ErasureSet }): place is FoundVersion => 'version' in place;
 
-/** The set in which a key has no quorum although all drives are online, so that a restore can overwrite it there. */
+/**
+ * After a lookup failed with `error`: the set in which the key has no read quorum although all drives are online. The
+ * key is lost there, and the write that restores it must replace those remains. Rethrows `error` otherwise.
+ */
 async function locateRemains(
   context: StoreContext,
   ref: ObjectRef,
@@ -412,7 +424,7 @@ async function locateRemains(
  * The key's set in a pool that takes new objects, chosen at random by free space. Throws storage-full, and
  * write-quorum if a pool's space is unknown.
  *
- * @param move the first of the `preferred` pools that has space is chosen, and never the pool `except`
+ * @param move the first pool in `preferred` that has space is chosen; the pool `except` is never chosen
  */
 export async function setWithSpace(
   context: StoreContext,

@@ -113,7 +113,11 @@ export class Documents {
     await orUndefined(this.store.under(guard).delete(SYSTEM_VOLUME, path, {}), ...MISSING);
   }
 
-  /** @param name below `.minio.sys`; not the path of a document, because each write locks that */
+  /**
+   * Runs `work` under a lock.
+   * @param name below `.minio.sys`. It must not be a document's path, because writing that document takes the same
+   * lock.
+   */
   locked<T>(name: string, work: (lock: Held) => Promise<T>, timeoutMs = LOCK_TIMEOUT_MS): Promise<T> {
     return whileHeld(this.store.locker.acquire([`${SYSTEM_VOLUME}/${name}`], 'write', { timeoutMs }), work);
   }

@@ -25,7 +25,7 @@ export async function poolSpace(
     const outcomes = await gather(infos, quorum, { ...SHORT_GRACE, isWaitedFor });
     const drives = outcomes.map((outcome) => (outcome?.ok === true ? outcome.value : undefined));
     const space = { ...common, drives, needsEveryDrive };
-    // If the fast drives are full, the slow ones decide.
+    // Wait for more drives if those that responded are full and the slow ones could still make up a write quorum.
     if (!outcomes.includes(undefined) || quorum >= set.size || !dependsOnLateDrives(space, size)) return space;
   }
 }

@@ -172,8 +172,9 @@ export function decideVersion(all: readonly DriveVersions[], versionId: string |
 }
 
 /**
- * A free version belongs on all drives if any has it: deleting tier data twice is harmless, but forgetting it leaks it
- * permanently. undefined if some drive still has the version that owns the data.
+ * Decides on a free version, the hidden record of tier data that awaits deletion. It belongs on all drives if any has
+ * it: deleting tier data twice is harmless, but forgetting it leaks it permanently. Undefined if some drive still has
+ * the version that owns the data.
  */
 export function decideFreeVersion(responses: readonly DriveVersions[], versionId: string): AgreedVersion | undefined {
   const holders = responses
@@ -186,7 +187,7 @@ export function decideFreeVersion(responses: readonly DriveVersions[], versionId
   return isUsed ? undefined : representative(holders);
 }
 
-/** Kept for each response, because a key can have thousands of free versions to decide. */
+/** Caches the tier objects that each response names, because a key can have thousands of free versions to decide. */
 const tierDataOf = new WeakMap<readonly XlVersionEntry[], ReadonlySet<string | undefined>>();
 
 function usedTierData(versions: readonly XlVersionEntry[]): ReadonlySet<string | undefined> {
@@ -307,7 +308,7 @@ function quorumsOf(
   const { dataShards, parityShards } = version.erasure;
   const write = writeQuorum(dataShards, parityShards);
   if (version.size === 0) return { read: half, write };
-  // These need no shards from the drives.
+  // Deleted, tiered and empty versions need no shards, so fewer drives are enough to read them.
   const enough = isPurged(version.metaSys) ? half : tierOf(version) === undefined ? setSize : deleteQuorum(setSize);
   return { read: Math.min(readQuorum(dataShards), enough), write };
 }

@@ -42,8 +42,8 @@ interface Candidate extends ChosenRecord {
 const LOCK_PROPERTIES = ['retention', 'legalHold'] as const;
 
 /**
- * The latest record, however few drives hold it. Where revisions do not order the records, the most frequent one with
- * the strongest lock. undefined if none can be decoded.
+ * The latest record by revision number, however few drives hold it. If revisions do not order the records, it is the
+ * most frequent record, with the strongest object lock of any. Undefined if none can be decoded.
  *
  * @param entries one for each drive that holds the version
  */
@@ -56,7 +56,7 @@ export function latestRecord(entries: readonly XlVersionEntry[], setSize: number
   if (most === undefined) return undefined;
   // Signatures also differ if an old release wrote the version, and xl.json has no checksum.
   const isMatching = open.every(({ revision }) => revision.digest === most.revision.digest);
-  // Two revisions have one number only if a change failed.
+  // Two different records have the same revision number only if one of the changes failed.
   if (isMatching || open.every(({ revision }) => revision.isNumbered))
     return { entry: most.entry, version: most.version };
   const isOnMajority = most.count >= majorityOf(setSize);
@@ -77,7 +77,7 @@ function candidatesOf(entries: readonly XlVersionEntry[]): Candidate[] {
   });
 }
 
-/** A lock gives way only if a majority of the set holds the weaker one and MinIO recorded a later time for it. */
+/** The strongest object lock of the records. A weaker one wins only if a majority holds it and MinIO set it later. */
 function strongestLock(most: Candidate, all: readonly Candidate[], isOnMajority: boolean): VersionLock {
   const locksFor = (property: keyof VersionLock): VersionLock[] =>
     all
@@ -94,7 +94,7 @@ function lockIn(version: Version): VersionLock {
   return version.kind === 'object' ? lockOf(version.metaUser) : {};
 }
 
-/** A record that no drive holds yet. */
+/** The record with another object lock. No drive holds the result yet. */
 function relocked({ entry, version: before }: ChosenRecord, lock: VersionLock): ChosenRecord {
   if (before.kind !== 'object') return { entry, version: before };
   const version = { ...before, metaUser: withLock(before.metaUser, lock) };

@@ -30,7 +30,10 @@ export function sameVersions(a: readonly XlVersionEntry[], b: readonly XlVersion
 const SEARCHED_MAX = 16;
 const indexes = new WeakMap<readonly XlVersionEntry[], ReadonlyMap<string, readonly XlVersionEntry[]>>();
 
-/** A drive's entries with this ID: none or one, unless its file is faulty. Looking up every ID takes linear time. */
+/**
+ * A drive's entries with this ID: none or one, unless its file is faulty. Long histories are indexed, so that looking
+ * up all of their IDs does not take quadratic time.
+ */
 export function entriesWithId(versions: readonly XlVersionEntry[], versionId: string): readonly XlVersionEntry[] {
   if (versions.length <= SEARCHED_MAX) return versions.filter(({ header }) => header.versionId === versionId);
   let index = indexes.get(versions);

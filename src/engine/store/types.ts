@@ -1,6 +1,4 @@
-/**
- * The interface of the store. Object codes of StorageError are all that it throws.
- */
+/** The interface of the store. It throws only StorageErrors with object-level codes, never those of a single drive. */
 import type { FeedProgress } from '../../shared/base/index.js';
 import type { BucketSettings, ReplicaUpdate, VersionLock, Versioning } from '../../shared/bucket/index.js';
 import type { DigestName, RangeOwner } from '../../shared/hash/index.js';
@@ -189,7 +187,7 @@ export interface DeleteOptions {
   readonly quarantineReason?: string | undefined;
   /** The deletion of a version is replicated even if the version is not here. */
   readonly replicatesIfAbsent?: boolean;
-  /** With `marker`: it takes the place of a marker that a lifecycle rule has put above the same version here. */
+  /** With `marker`: it replaces a delete marker that a local lifecycle rule has put on top of the same version. */
   readonly replacesExpiryMarker?: boolean;
   /** Called if nothing changed, because the version is missing, or the key is missing or hidden by a marker. */
   readonly onAbsent?: () => void;
@@ -221,7 +219,7 @@ export interface ReplicaUpdateOptions {
 export interface DeleteResult {
   /** True if a delete marker was written or removed. */
   readonly isDeleteMarker: boolean;
-  /** Of the marker written, or the version removed. */
+  /** The ID of the marker that was written, or of the version that was removed. */
   readonly versionId?: string;
   /** There was nothing to delete, and nothing was done. */
   readonly wasMissing?: true;
@@ -269,7 +267,7 @@ export interface UploadInfo {
   readonly key: string;
   readonly uploadId: string;
   readonly initiatedMs: number;
-  /** Only of a replica, whose ID is known from the start. */
+  /** Set only for the upload of a replica, whose version ID is known from the start. */
   readonly versionId?: string;
   readonly metaUser: ReadonlyMap<string, string>;
   readonly metaSys: ReadonlyMap<string, Uint8Array>;

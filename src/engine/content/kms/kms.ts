@@ -35,9 +35,9 @@ export interface Kms {
   readonly name: string;
   /** The key for requests that specify none. */
   readonly defaultKey: string;
-  /** Since it was opened. */
+  /** Counted since the KMS was opened. */
   readonly counts: KmsCounts;
-  /** Of the longest-running server at the last `status` call; undefined if none reported it. */
+  /** The uptime of the longest-running server at the last `status` call; undefined if none reported it. */
   readonly uptimeSeconds: number | undefined;
   /**
    * Generates a data key, in plaintext and sealed for `openDataKey`. Throws kms-key-unknown.
@@ -73,7 +73,7 @@ export function requireKms(kms: Kms | undefined): Kms {
   );
 }
 
-/** @param state of MINIO_KMS_SECRET_KEY: `is not set` */
+/** @param state what is wrong with MINIO_KMS_SECRET_KEY, such as `is not set` */
 export const keyMissing = (keyName: string, state: string): StorageError =>
   new StorageError(
     'kms-key-missing',

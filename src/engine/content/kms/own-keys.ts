@@ -3,8 +3,9 @@
  * `NAME:BASE64` (32 bytes); until then MINIO_KMS_MASTER_KEY, `NAME:HEX`, whose data keys are DARE streams under
  * HMAC-SHA256(key, name and context).
  *
- * A data key's ciphertext: sealed key | 16 bytes iv | 12 bytes nonce, sealed by AES-256-GCM with HMAC-SHA256(key, iv). Releases before May
- * 2024 write a JSON document of these, and read nothing else, so we do the same; it may name ChaCha20-Poly1305, with HChaCha20(key, iv).
+ * A data key's ciphertext is: sealed key | 16 bytes iv | 12 bytes nonce, sealed by AES-256-GCM with HMAC-SHA256(key,
+ * iv). MinIO releases before May 2024 read only a JSON document of these fields, so mts writes that form. The document
+ * may name ChaCha20-Poly1305 instead, whose key is HChaCha20(key, iv).
  */
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
 import { isStorageError, StorageError, tryParseJson, UsageError } from '../../../shared/base/index.js';
@@ -177,7 +178,7 @@ class OwnKeys implements Kms {
   }
 
   close(): void {
-    // There is nothing open.
+    // Static keys hold no resources.
   }
 }
 
@@ -226,7 +227,7 @@ function halvesOf(text: string): { readonly name: string; readonly text: string 
 
 interface Ciphertext {
   readonly cipher: 'aes-256-gcm' | 'chacha20-poly1305';
-  /** With the tag. */
+  /** The sealed key, including its authentication tag. */
   readonly bytes: Uint8Array;
   readonly iv: Uint8Array;
   readonly nonce: Uint8Array;

@@ -20,7 +20,7 @@ import { openPackages } from './packages.js';
 import { decodeFrames } from './s2/frames.js';
 import { findInIndex } from './s2/seek.js';
 
-/** The index of a smaller part is ignored. */
+/** The seek index of a part up to this size is ignored. */
 const INDEXED_BYTES_MIN = 8 * 1024 * 1024;
 
 export interface ContentRange {
@@ -150,7 +150,7 @@ export class Content {
     );
   }
 
-  /** A stream that is not the last must be read to its end, for the next part begins there. */
+  /** Reads one part's range. Every part but the last is read to its end, because the next part follows it in `feed`. */
   async *#readPiece(feed: ByteFeed, piece: Piece, entry: Entry, isLast: boolean): AsyncGenerator<Uint8Array, void> {
     const { number, from, to, size, storedSize } = piece;
     const stored = feed.take(entry.end - entry.start);

@@ -4,7 +4,7 @@ import { findName } from '../../../shared/format/index.js';
 import type { StoredObject } from '../content-info.js';
 import { encryptionKind, openObjectKey, openValue, type ContentKeys, type ObjectName } from '../object-key.js';
 
-/** A sealed MD5 has 96 digits. */
+/** The hex digits of an MD5. An encrypted MD5 has 96. */
 const DIGITS = 32;
 
 /** The ETag of an object as clients see it; see `etagOpener`. */

@@ -62,7 +62,8 @@ class PackageCutter {
     if (whole > 0) {
       this.left -= whole;
       const packages = rest.subarray(0, whole);
-      // Unshared memory may be read again by its owner: a small object stored inline with its metadata.
+      // Decryption overwrites its input, so copy memory that is not shared. It is the inline data of a small object,
+      // which its owner may read again.
       const copy = packages.buffer instanceof SharedArrayBuffer ? undefined : copyOf(packages);
       yield copy ?? packages;
       if (copy !== undefined) freeMemory(copy);

@@ -1,18 +1,18 @@
 /**
- * Memory for one block of a body and its encrypted packages. Large blocks are slabs of the arena, so that other transfers
- * reuse their pages.
+ * Memory for one block of a body and its encrypted packages. Large blocks are borrowed from the memory that all
+ * transfers share (a "slab" of `transferMemory`), so that other transfers reuse their pages.
  */
 import { sharedMemory } from '../../../shared/base/index.js';
 import { transferMemory } from '../../../shared/erasure/index.js';
 import { PAYLOAD_BYTES, sealedSize } from '../dare.js';
 
 const LARGE_BYTES = 8 * PAYLOAD_BYTES;
-/** With the packages' overhead, it fits 256 KiB of the general pool. */
+/** With the packages' overhead, a small block fits a 256 KiB buffer of `sharedMemory`. */
 const SMALL_BYTES = 3 * PAYLOAD_BYTES;
 const SLAB_BYTES = LARGE_BYTES + sealedSize(LARGE_BYTES);
 
 export class Block {
-  /** Resolves when no thread works on it. */
+  /** Resolves when no thread works on the block. */
   #unused: Promise<unknown> = Promise.resolve();
 
   private constructor(
@@ -23,7 +23,9 @@ export class Block {
     readonly isInPlace = false,
   ) {}
 
-  /** Undefined if a small block holds the whole body, or there is no slab to keep for as long as the client takes. */
+  /**
+   * Undefined if a small block holds the whole body, or if no slab can be spared for as long as the client may take.
+   */
   static tryLarge(bodySize = Infinity): Block | undefined {
     const slab = bodySize > SMALL_BYTES ? transferMemory.trySpare('encryption', SLAB_BYTES, 1) : undefined;
     if (slab?.tryPin() !== true) return void slab?.release();

@@ -82,7 +82,7 @@ export class CompressedStream implements AsyncIterable<Uint8Array> {
         spare = chunk.memory;
         chunk = next;
       }
-      // Not after a failure, when a thread may still use them.
+      // The memory is returned only on success: after a failure, a thread may still be using it.
       for (const used of [chunk.memory, spare]) if (used !== undefined) sharedMemory.give(used);
       this.#checkSize();
       if (this.options.isPadded) yield this.#counted(padding(this.#compressedSize, PADDED_BYTES));

@@ -64,12 +64,12 @@ export class NewContent {
     private readonly isCiphertext = false,
   ) {}
 
-  /** Of bytes that another server encrypted with the sealed key in `metaSys`. They are stored unchanged. */
+  /** For bytes that another server encrypted with the sealed key in `metaSys`. They are stored unchanged. */
   static ofCiphertext(metaSys: Metadata): NewContent {
     return new NewContent(metaSys, undefined, true);
   }
 
-  /** Of a new object. Throws kms-key-missing, kms-key-unknown. */
+  /** For a new object. Throws kms-key-missing, kms-key-unknown. */
   static async ofObject(keeping: ContentEncoding, name: ObjectName, kms: Kms | undefined): Promise<NewContent> {
     const mark = keeping.isCompressed === true ? [COMPRESSED] : [];
     if (keeping.encryption === undefined) return new NewContent(new Map(mark), undefined);
@@ -145,13 +145,16 @@ export class NewContent {
       finalize: (digests, size) => ({
         ...finalize(digests, size),
         clientSize: plaintextSize(size),
-        // A checksum of the ciphertext says nothing about the object.
+        // Replace the metadata from `finalize`: its checksum covers the ciphertext, and says nothing about the object.
         ...(partNumber === undefined && { metaSys: this.metaSys }),
       }),
     };
   }
 
-  /** Clients see a sealed ETag as it was only with SSE-S3, so other kinds of encryption leave a foreign one unsealed. */
+  /**
+   * Encrypts the ETag if the object is encrypted. Clients get the original value back only with SSE-S3, so with other
+   * kinds an ETag from another server, which must not change, is stored unencrypted.
+   */
   #storedEtag({ etag, isEtagForeign }: ContentMetadata): string {
     const { objectKey, metaSys } = this;
     const staysOpen = objectKey === undefined || (isEtagForeign === true && encryptionKind(metaSys) !== 'SSE-S3');

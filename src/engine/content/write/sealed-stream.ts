@@ -98,8 +98,9 @@ async function* sealRest(read: Read, first: Block): AsyncGenerator<Uint8Array, t
 }
 
 /**
- * Yields the packages that complete an erasure block, and returns true at the end of the body. After each erasure block
- * an upload waits for its turn, so the last byte and the rest of its package are a copy, and `block` is free by then.
+ * Yields the packages that complete an erasure block, and returns true at the end of the body. The consumer may pause
+ * for long once it has a full erasure block. The block's last byte and the rest of that package are therefore yielded
+ * as a copy, after `block` has been released for other uploads.
  *
  * @param offset of the first package in the encrypted stream
  */

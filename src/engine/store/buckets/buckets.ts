@@ -52,7 +52,9 @@ export class Buckets {
     return allSets(inUse(context));
   }
 
-  /** MinIO still reads the directories in decommissioned pools, so those that are online follow each change. */
+  /**
+   * Applies a change to the online drives of decommissioned pools, because MinIO still reads their bucket directories.
+   */
   async #inEmptiedPools(sets: readonly ErasureSet[], call: (drive: Drive) => Promise<void>): Promise<void> {
     const others = allSets(this.options.context.deployment).filter((set) => !sets.includes(set));
     await Promise.all(others.map((set) => onMostDrives(set, call)));
@@ -73,7 +75,7 @@ export class Buckets {
       for (const set of sets) await createDirectories(set, bucket, lock);
       throw new StorageError('bucket-exists', `The bucket ${bucket} already exists`, { bucket });
     }
-    // A deletion may have been interrupted, or made by MinIO, which keeps the uploads.
+    // Remove what an earlier bucket of this name left: its deletion may have been interrupted, and MinIO keeps uploads.
     await this.#removeSettings(sets, bucket, lock);
     const newestUploadMs = await removeUploads(context, bucket);
     if (newestUploadMs !== undefined) await recordEarlierUploads(context, bucket, newestUploadMs, lock);
@@ -81,18 +83,22 @@ export class Buckets {
     const created: Drive[] = [];
     try {
       for (const set of sets) await createDirectories(set, bucket, lock, created);
-      // Another creation may have replaced the settings, so success would not mean that these apply.
+      // If the lock was lost, another creation may have replaced the settings, so this one must not report success.
       await lock.check();
     } catch (error) {
       await Promise.allSettled(created.map((drive) => lock.on(drive).deleteVolume(bucket, { force: false })));
-      // The settings stay: a slow drive may still create its directory, and the next creation replaces them.
+      // Drop only the cached settings. The stored ones stay in case a slow drive still creates the bucket's directory,
+      // and the next creation replaces them.
       await settings.remove(bucket);
       throw error;
     }
     await this.#inEmptiedPools(sets, (drive) => lock.on(drive).makeVolume(bucket));
   }
 
-  /** Stricter than `check`, because a creation replaces the settings. Throws write-quorum, read-quorum. */
+  /**
+   * Stricter than `check`, because wrongly reporting "absent" would let a creation replace an existing bucket's
+   * settings. Throws write-quorum, read-quorum.
+   */
   async #exists(sets: readonly ErasureSet[], bucket: string): Promise<boolean> {
     let isUncertain = false;
     for (const set of sets) {
@@ -253,7 +259,7 @@ export class Buckets {
         throw new StorageError('bucket-not-empty', `The bucket ${bucket} is not empty`, { bucket });
       throw quorumError('write-quorum', 'Removing the bucket', bucket, set, outcomes);
     }
-    // The bucket is deleted. Without the lock, what is left under its name may belong to a new one.
+    // The bucket is deleted. Clean up only while the lock is held, or the leftovers could be those of a new bucket.
     const cleanUp = async (what: string, remove: () => Promise<unknown>): Promise<void> => {
       try {
         await lock.check();
@@ -319,7 +325,7 @@ function byDirectory(outcomes: readonly DriveOutcome<unknown>[]): Record<'having
 
 /**
  * Like `onEachDrive`, but a drive much slower than most fails with drive-timeout, though it may still execute the call.
- * An error that states whether the directory exists is a response: the grace period begins after a majority of those.
+ * The wait for slow drives begins once a majority has responded, which includes errors such as volume-not-found.
  */
 async function onMostDrives<T>(set: ErasureSet, call: (drive: Drive) => Promise<T>): Promise<DriveOutcome<T>[]> {
   const votes = set.drives.map(async (drive): Promise<Outcome<Outcome<T>>> => {
@@ -328,7 +334,8 @@ async function onMostDrives<T>(set: ErasureSet, call: (drive: Drive) => Promise<
   });
   const timeouts = { ...SHORT_GRACE, isWaitedFor: () => true };
   let outcomes = await gather(votes, majorityOf(set.size), timeouts);
-  // A read needs half of the drives, however slow they are. One that is being rebuilt proves nothing.
+  // Wait for half of the drives, however slow they are. A drive that is being rebuilt does not count, because it may
+  // lack a bucket that exists.
   const isWitness = set.drives.map((drive) => drive !== undefined && !set.isHealing(drive));
   if (outcomes.filter((vote, slot) => vote?.ok === true && isWitness[slot]).length < halfOf(set.size)) {
     const others = outcomes.filter((vote, slot) => vote?.ok === true && !isWitness[slot]).length;

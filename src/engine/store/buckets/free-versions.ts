@@ -5,7 +5,8 @@ import { deleteObject } from '../write/delete.js';
 import { keysOfSet } from '../list/set-keys.js';
 
 /**
- * Free versions do not keep a bucket from being deleted.
+ * Removes a bucket's free versions (hidden records of tier data that awaits deletion), which would otherwise keep the
+ * bucket from being deleted.
  * @param isJournaled their remote data will be deleted through the tier journal
  */
 export async function dropFreeVersions(context: StoreContext, bucket: string, isJournaled: boolean): Promise<void> {

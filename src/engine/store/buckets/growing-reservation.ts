@@ -1,7 +1,7 @@
 /** Quota for a body whose size is not known in advance. */
 import type { QuotaLedger } from './quota.js';
 
-/** In a request worker, each step is a call to the main process. */
+/** The reservation grows in steps of this size, because in a request worker each step is a call to the main process. */
 const STEP_BYTES = 4 * 1024 * 1024;
 
 export class GrowingReservation {
@@ -13,7 +13,10 @@ export class GrowingReservation {
     private readonly replacedBytes: number,
   ) {}
 
-  /** The same bytes. The stream ends only when all of them are reserved, and throws quota-exceeded otherwise. */
+  /**
+   * Passes the stream through, and reserves quota as bytes arrive. Throws quota-exceeded before the end if any do not
+   * fit.
+   */
   async *covering(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     let [size, reserved] = [0, 0];
     for await (const piece of stream) {

@@ -4,9 +4,10 @@ import type { Drive } from '../../drive/index.js';
 import { SHORT_GRACE, gather, outcomeOf } from '../outcomes.js';
 
 /**
- * An acknowledged change is on more than half of a set's drives, so fewer than half lacking a bucket proves nothing.
- * Fewer than half having it may be left over from a removal, unless no drive lacks it: the others are then new, slow or
- * offline. If the counts do not decide, the heal journal may name the side that missed a change.
+ * Decides by the number of drives with and without the bucket's directory. An acknowledged creation or removal reaches
+ * more than half of the drives, so a minority may simply have missed it. If a minority has the directory and no drive
+ * reports it missing, the others are new, slow or offline. If the counts do not decide, the heal journal may show which
+ * drives missed a change.
  *
  * @param having the drives that have the directory
  * @param without the drives that report it missing

@@ -35,7 +35,7 @@ class LocalLedger implements QuotaLedger {
   #countedAtMs: number | undefined;
   /** The last count, plus what was stored and minus what was deleted since. */
   #storedBytes = 0;
-  /** Of writes in progress. */
+  /** The bytes of writes in progress. */
   #reservedBytes = 0;
   /** Sizes of the parts that were uploaded since the last count, by upload id and part number. */
   readonly #uploads = new Map<string, Map<number, number>>();
@@ -51,7 +51,7 @@ class LocalLedger implements QuotaLedger {
     this.#quota = quota;
     if (finishedMs === this.#countedAtMs) return;
     this.#countedAtMs = finishedMs;
-    // An earlier count is that of a deleted bucket with the same name.
+    // A count from before the bucket's creation is that of a deleted bucket with the same name.
     if (finishedMs >= this.createdMs) this.reset(buckets.get(this.bucket)?.size ?? 0);
   }
 
@@ -81,7 +81,9 @@ class LocalLedger implements QuotaLedger {
     this.#storedBytes += bytes;
   };
 
-  /** Another node may have stored the version, and no count may have seen it. */
+  /**
+   * Stops at zero: the deleted version may have been stored by another node since the last count, and never added here.
+   */
   readonly removed = (bytes: number): void => {
     this.#storedBytes = Math.max(0, this.#storedBytes - bytes);
   };

@@ -18,8 +18,8 @@ import { onEachDrive } from '../outcomes.js';
 const UPLOAD_CONCURRENCY = 16;
 
 /**
- * Returns the start of the newest upload whose bucket is unknown, if there is one. The caller holds the bucket's lock.
- * Throws read-quorum, write-quorum.
+ * Removes the uploads that record this bucket. Uploads that MinIO began record no bucket and stay; the start time of
+ * the newest of those is returned. The caller holds the bucket's lock. Throws read-quorum, write-quorum.
  */
 export async function removeUploads(context: StoreContext, bucket: string): Promise<number | undefined> {
   let newestMs: number | undefined;
@@ -42,7 +42,7 @@ export async function removeUploads(context: StoreContext, bucket: string): Prom
   return newestMs;
 }
 
-/** Returns the upload's start if its bucket is unknown. */
+/** Removes the upload if it records this bucket. Returns its start time if it records no bucket. */
 async function removeIfOwn(
   context: StoreContext,
   bucket: string,
@@ -57,7 +57,7 @@ async function removeIfOwn(
   return undefined;
 }
 
-/** A record without a read quorum can regain it when drives return. */
+/** Reads the upload's record from any single drive. Without a read quorum now, it could reappear when drives return. */
 async function recordOnAnyDrive(set: ErasureSet, directory: string): Promise<ObjectVersion | undefined> {
   const reads = await onEachDrive(set, async (drive) =>
     parseXlMeta(await drive.readXlMeta(SYSTEM_VOLUME, directory, { inline: false })).versions.map(decodeVersion),

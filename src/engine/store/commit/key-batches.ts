@@ -29,7 +29,10 @@ interface Steps<Change, Result> {
 }
 
 export class KeyBatches<Change, Result> {
-  /** By locker, because the locks of some contexts also check an outer lock; then by lock name. */
+  /**
+   * The waiting changes by locker, then by lock name. Changes with different lockers must not share a batch, because
+   * some lockers also check an outer lock.
+   */
   readonly #waiting = new WeakMap<Locker, Map<string, Waiting<Change, Result>[]>>();
 
   constructor(private readonly steps: Steps<Change, Result>) {}
@@ -64,7 +67,7 @@ export class KeyBatches<Change, Result> {
       return [];
     };
     try {
-      // Each of the others takes the lock again, so that writers of the key do not wait for all of them.
+      // The changes that could not be made together each take the lock again, so that other writers can get in between.
       for (const { change, resolve, reject } of await withLock(context, lockName(ref), make))
         await withLock(context, lockName(ref), (lock) => steps.alone(context, change, lock)).then(resolve, reject);
     } catch (error) {

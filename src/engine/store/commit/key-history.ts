@@ -7,7 +7,7 @@ import { versionsOfError, type DriveVersions } from '../quorum.js';
 import { decideIfClear } from '../read/other-versions.js';
 import type { FoundVersion } from '../read/read-version.js';
 
-/** By version ID: the version, after the next newer one if there is any. */
+/** For each version ID on one drive: the next newer version, if there is one, followed by that version itself. */
 type DriveHistory = ReadonlyMap<string, readonly XlVersionEntry[]> | 'absent' | 'unknown';
 
 export class KeyHistory {

@@ -46,7 +46,7 @@ export async function recover(
   const unread: string[] = [];
   for (const set of allSets(context.deployment)) {
     for (const [id, leftovers] of await leftoversOf(set, options, unread)) {
-      // Each can wait seconds for its lock, which must not add up in a shutdown.
+      // Stop between transactions: each can wait seconds for its lock, which would add up and delay a shutdown.
       if (signal?.aborted === true) break;
       const [{ transaction }] = leftovers;
       const name = `${transaction.volume}/${transaction.path}`;
@@ -115,8 +115,9 @@ async function recoverOne(
   if (decision === 'open') return undefined;
   await lock.check();
   const isDone = decision === 'done';
-  // Drives without leftovers either settled the transaction or missed it; healing checks which. An offline drive may
-  // have committed a dropped one, whose version would look lost without a journal entry.
+  // Add heal journal entries for the drives without leftovers, which either settled the transaction or missed it. For a
+  // dropped transaction, only offline drives get one: they may have committed it, and without an entry that version
+  // would later look like a lost object.
   const missed = set.drives.flatMap((drive, slot) =>
     leftovers.some((leftover) => leftover.drive === drive) || (!isDone && drive?.state === 'online') ? [] : [slot],
   );

@@ -26,7 +26,7 @@ export async function removeFrom(
   try {
     return await changeEach(context, ref, set, lock, removals, options);
   } catch (error) {
-    // No deletion depends on a decommissioned pool.
+    // Ignore a failure in a decommissioned pool, whose drives may be offline for good.
     if (!isStorageError(error) || !isEmptiedPool(context, set.poolIndex)) throw error;
     return UNCHANGED;
   }
@@ -53,7 +53,7 @@ export async function changeEach(
 /**
  * Writes a marker with its own time in place of whatever has its ID in the set. Throws write-quorum.
  *
- * @param found what has its ID, from a lookup on all drives
+ * @param found the version that has the marker's ID, from a lookup on all drives
  */
 export async function replaceWithMarker(
   context: StoreContext,
@@ -69,7 +69,9 @@ export async function replaceWithMarker(
     await changeOnAll(context, ref, set, lock, () => step, { ...options, isInPlace });
 }
 
-/** The changes of `replaceWithMarker`, each for a transaction of its own. With all drives in step, there is only one. */
+/**
+ * The changes of `replaceWithMarker`, each for its own transaction. If all drives are up to date, there is only one.
+ */
 export function markerSteps(found: FoundVersion | undefined, marker: DeleteMarker): OneChange[] {
   const records =
     found?.version.kind === 'delete-marker'
@@ -106,7 +108,8 @@ export async function changeOnAll(
   try {
     return await runTransaction(context.driveQueues, request, context.log);
   } catch (error) {
-    // Full drives cannot even stage a marker for a key that they lack, although it would then be dropped.
+    // Deleting a key that does not exist must succeed on full drives too. They cannot even stage the marker that would
+    // then be dropped, so look the key up instead.
     if (!isStorageError(error, 'storage-full') || more.isNeeded === undefined) throw error;
     const found = await locate(context, { ...ref, versionId: undefined }, { inline: false });
     if (found !== undefined || more.isNeeded([{ changed: true }])) throw error;

@@ -1,8 +1,9 @@
 /**
- * Numbers a change in place, so that it outranks every record that a drive can hold (docs/internals/writes.md).
+ * A change in place (of tags, for example) keeps a version's ID and time, so it gets a revision number that is higher
+ * than any that a drive can hold (docs/internals/writes.md).
  *
- * A change that failed may have left its revision on drives that do not respond now. No revision is written before the
- * previous number is on a majority of the set, so such a revision is at most one higher than the highest that is seen.
+ * A failed change may have left a higher number on a drive that does not respond now. A number is written only after
+ * the previous one is on a majority of the set, so such a hidden number is at most one above the highest that is seen.
  */
 import { unlessStorageError } from '../../../shared/base/index.js';
 import { majorityOf } from '../../cluster/index.js';
@@ -15,7 +16,8 @@ export interface RevisionStep<T extends Version> extends Pick<Revision, 'number'
 }
 
 /**
- * The records to write, each on a write quorum before the next. With all drives in step, that is only `next`.
+ * The records to write, in order; each must reach a write quorum before the next. If all drives are up to date, that is
+ * only `next`. Otherwise `current` is first written again under the numbers that some drives may lack or hide.
  *
  * @param found from a lookup on all drives, under the object's lock
  */

@@ -4,9 +4,11 @@ import type { Drive } from '../../drive/index.js';
 
 /** The most versions in one transaction. It bounds the size of its messages, and the time for which the key is locked. */
 export const SEVERAL_MAX = 1000;
-/** For `inSlices`, where each version of a batch is decoded, hashed or encoded for every drive. */
+/** The slice size for `inSlices` when every version of a batch is decoded, hashed or encoded for every drive. */
 export const VERSIONS_PER_TURN = 25;
-/** A drive that responds later is likely to miss the transaction anyway, and is then healed. */
+/**
+ * A drive that takes longer to report its abilities is ignored: it will probably miss the transaction, and be healed.
+ */
 const INFO_WAIT_MS = 1000;
 
 /** False during a rolling upgrade, while a node of release 0.6 has one of the drives. That drive would miss the change. */

@@ -3,9 +3,9 @@ import { StorageError } from '../../../shared/base/index.js';
 import type { Drive, StageResult, VersionChange } from '../../drive/index.js';
 
 /**
- * Stages a change, replacing an uncommitted one whose server failed or is late. The object's lock decides which wins:
- * `isLate` reports whether the caller has released it since the request. Throws drive-timeout in that case, and what
- * the drive throws.
+ * Stages a change. If another server's uncommitted change of the object is in the way, it is replaced, provided that
+ * the caller still holds the object's lock. If `isLate` says that the lock was released, throws drive-timeout instead.
+ * Also throws what the drive throws.
  */
 export async function stageOver(
   drive: Drive,

@@ -15,7 +15,10 @@ import { stageOver } from './stage-over.js';
 export type DriveChange = VersionChange | StorageError;
 
 export interface TransactionRequest extends Named {
-  /** A UUID. It names the files in `.minio.sys/tmp`, and the free version of what the change leaves on a tier. */
+  /**
+   * A UUID. It names the files in `.minio.sys/tmp`, and the free version (the record of tier data that awaits deletion)
+   * if the change removes a tiered version.
+   */
   readonly id: string;
   readonly drives: readonly (Drive | undefined)[];
   readonly volume: string;
@@ -29,11 +32,13 @@ export interface TransactionRequest extends Named {
   readonly quorum: number;
   /** The object's lock, rechecked before anything becomes visible. */
   readonly lock: Guard;
-  /** True if the change keeps the version's mod time, so that a late drive cannot tell whether it is still the latest. */
+  /**
+   * True if the change keeps the version's mod time. A late drive then cannot tell whether a later change has followed.
+   */
   readonly isInPlace?: boolean;
   /** Slots that take the change but lack some of its data. They are journaled as having missed it. */
   readonly incomplete?: readonly number[];
-  /** True if these slots together have a write quorum of all data. It matters where `incomplete` slots take part. */
+  /** True if these slots hold enough shards of every part for a write quorum. Needed only if `incomplete` is set. */
   readonly hasDataQuorum?: (slots: readonly number[]) => boolean;
   /** Leaves no free version for a tiered version that it removes: a copy in another pool uses the remote data. */
   readonly keepsTierData?: boolean;
@@ -56,8 +61,8 @@ export interface TransactionResult {
 export class DataQuorumError extends StorageError {}
 
 /**
- * `leavesTrace`: some drive misses the change, which must survive a crash until it is in the heal journal.
- * `newestModTimeNs`: of the object, on the drives that staged the change in time.
+ * `leavesTrace`: some drive misses the change, so the others must keep the transaction's files until the heal journal
+ * has an entry for it. `newestModTimeNs`: the object's newest mod time on the drives that staged the change in time.
  */
 type Decision =
   | { readonly kind: 'commit'; readonly leavesTrace: boolean; readonly newestModTimeNs: bigint | undefined }
@@ -112,7 +117,8 @@ export async function runTransaction(
       const error = refusal ?? new StorageError('drive-not-found', 'This slot has no drive');
       const failed = Promise.resolve<Outcome<never>>({ ok: false, error });
       stagedOnce.push(failed);
-      // A drive that no longer takes part may still hold shards, and may be offline.
+      // Clean up on a drive that no longer takes part, because it may still hold shards. It may be offline, so do not
+      // wait.
       if (drive !== undefined) void outcomeOf(drive.settle(request.id));
       return { staged: failed, committed: failed };
     }
@@ -291,8 +297,9 @@ function commitErrorOf({ newestModTimeNs }: StageResult, decision: Decision, dri
 }
 
 /**
- * The same check for a late new version on a drive without the object, since a removal leaves no trace. A version that
- * a majority of drives still shows was not removed, and any later removal will find it on this drive.
+ * Keeps a late drive from bringing back a version that was deleted since. A drive without the object cannot tell that
+ * itself, so the other drives are asked. If a majority still has the version, it was not deleted, and any later
+ * deletion will find it on this drive.
  */
 async function removedSince(
   { drives, volume, path }: TransactionRequest,

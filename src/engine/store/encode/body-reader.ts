@@ -14,7 +14,10 @@ export class BodyReader {
   readonly #signal: AbortSignal | undefined;
   #rest: Uint8Array = NO_BYTES;
   #target: Uint8Array = NO_BYTES;
-  /** The bytes of the latest `fill`. It is kept after the end, because `moveTo` can precede the caller's continuation. */
+  /**
+   * The bytes that the latest `fill` has copied. It stays set after `fill` ends, because `moveTo` can be called before
+   * the caller of `fill` resumes.
+   */
   #copiedBytes = 0;
   #receivedBytes = 0;
   #size = 0;
@@ -42,7 +45,9 @@ export class BodyReader {
     return this.#body.input?.()?.isWaiting === false;
   }
 
-  /** Continues the current `fill` in a copy of its target, which must have the same length. */
+  /**
+   * Copies the bytes received so far to `target`, and continues the current `fill` there. The lengths must be equal.
+   */
   moveTo(target: Uint8Array): void {
     copyBytes(this.#target, target.subarray(0, this.#copiedBytes));
     this.#target = target;

@@ -10,10 +10,10 @@ import type { Outcome } from '../quorum.js';
 
 /** The most changes queued for a lagging drive; it misses any further ones. */
 const PENDING_MAX = 512;
-/** The cleanup after object deletions takes only milliseconds. */
+/** The limit of `settled`. It is generous, because the cleanup after object deletions takes only milliseconds. */
 const SETTLED_WAIT_MS = 5000;
 
-/** One drive's unfinished changes, by object; the last of each object. */
+/** One drive's unfinished changes. For each object, only the last change in its chain is kept. */
 interface DriveQueue {
   readonly last: InFlightMap<string, Promise<void>>;
   pending: number;

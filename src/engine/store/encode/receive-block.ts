@@ -1,15 +1,18 @@
-/** Receives a block of an upload. Until the upload has a slab for it, the data waits in the socket. */
+/**
+ * Receives one block of an upload into a slab, which is a buffer of the memory that all transfers share. Until the
+ * upload has a slab, its data waits in the socket.
+ */
 import { copyBytes } from '../../../shared/base/index.js';
 import { transferMemory, type Slab } from '../../../shared/erasure/index.js';
 import type { BodyReader } from './body-reader.js';
 
-/** A client must send this much per step to keep a slab that others wait for. */
+/** If other transfers wait for memory, a client must send this much per check interval to keep its slab. */
 const STEP_BYTES = 32 * 1024;
 
 /** The blocks of one upload. */
 export interface BlockSource {
   readonly reader: BodyReader;
-  /** Its share of the transfer memory. */
+  /** Names the part of the transfer memory that the upload draws from. */
   readonly share: string;
   readonly blockSize: number;
   readonly slabSize: number;
@@ -22,8 +25,8 @@ export interface ReceivedBlock {
 }
 
 /**
- * Takes over a slab and fills it. If it is taken back meanwhile, the block is completed in parked memory, and then gets
- * another slab. Throws what the reader throws.
+ * Takes over a slab and fills it. If the client is so slow that the slab is taken back, the block is completed in a
+ * temporary ("parked") buffer, and then copied to a new slab. Throws what the reader throws.
  */
 export async function receiveBlock(
   slab: Slab,
@@ -32,7 +35,8 @@ export async function receiveBlock(
   const earlierBytes = reader.receivedBytes;
   let parked: Slab | undefined;
   const endWait = transferMemory.awaitClient(share, slabSize, {
-    // The progress is limited, because a compressed block can take any number of bytes.
+    // Count at most two blocks of progress. A compressed block can consume any number of client bytes, and would
+    // otherwise earn the right to keep the slab indefinitely.
     keepsUp: (stepCount) =>
       reader.isEncoding || Math.min(reader.receivedBytes - earlierBytes, 2 * blockSize) >= stepCount * STEP_BYTES,
     giveBack: () => {

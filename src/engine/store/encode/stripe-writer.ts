@@ -1,6 +1,7 @@
 /**
- * Streams a body into part files: splits it into blocks, then encodes, hashes and writes them to all drives. While
- * the drives write one run of blocks, the next is filled from the socket, as far as there are slabs to spare.
+ * Streams a body into part files: splits it into blocks, then encodes, hashes and writes them to all drives. Each block
+ * is held in a slab (a buffer of the shared transfer memory). While the drives write one run of consecutive blocks, the
+ * next run is filled from the socket, as far as there are slabs to spare.
  */
 import { BLOCK_SIZE_BYTES } from '../../../shared/base/index.js';
 import { erasureCodec, transferMemory, type Slab } from '../../../shared/erasure/index.js';
@@ -100,7 +101,7 @@ class Run {
   readonly uses: Promise<void>[] = [];
 
   use(call: Promise<void>): void {
-    // Awaited before the next run but one; until then a rejection must not count as unhandled.
+    // The call is awaited later, while the next run is filled; until then a rejection must not count as unhandled.
     call.catch(() => undefined);
     this.uses.push(call);
   }
@@ -123,7 +124,8 @@ class Runs {
     if (frames.length === RUN_BLOCKS_MAX || performance.now() - startedMs > RUN_MS_MAX) await this.#send();
     let slab = transferMemory.trySpare(source.share, source.slabSize, this.#slabCount);
     if (slab === undefined) {
-      // Waiting while holding blocks that are not being written could deadlock the uploads.
+      // Send the blocks held so far before waiting for a slab. Uploads that all hold slabs and wait for more would
+      // deadlock.
       await this.#send();
       slab = await transferMemory.acquire(source.share, source.slabSize);
     }

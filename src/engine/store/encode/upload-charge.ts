@@ -1,6 +1,6 @@
 /**
- * An upload is charged for its memory and its part files before it reads its body, and for both at once. So it never
- * holds one while it waits for the other, and is never refused halfway.
+ * An upload reserves ("is charged for") its memory and its file descriptors together, before it reads its body. So it
+ * never holds one while it waits for the other, and is never refused halfway.
  */
 import { BLOCK_SIZE_BYTES, charges, onRoom, StorageError, type Shortage } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
@@ -9,11 +9,14 @@ import type { Named } from '../quorum.js';
 export interface UploadNeeds {
   readonly bytes: number;
   readonly files: number;
-  /** The holder starts further uploads, so it leaves at least half of the room to them. */
+  /** True if the holder starts further uploads. It must then leave at least half of the budget to them. */
   readonly startsOthers?: boolean;
 }
 
-/** An upload in part files. A block that its client is slow to send is parked, and cannot be read again. */
+/**
+ * The needs of an upload that writes part files: one file per drive, and memory for one block, because the bytes of a
+ * slow client must be kept until their block is complete.
+ */
 export const stripedNeeds = (driveCount: number, size: number | undefined): UploadNeeds => ({
   bytes: Math.min(size ?? BLOCK_SIZE_BYTES, BLOCK_SIZE_BYTES),
   files: driveCount,
@@ -38,7 +41,9 @@ function shortageFor({ bytes, files, startsOthers = false }: UploadNeeds): Short
   return buffers.fits(startsOthers ? 2 * bytes + buffers.used : bytes) ? undefined : 'memory';
 }
 
-/** Waits for room, unless the object is the server's own. Throws out-of-files, out-of-memory and aborted. */
+/**
+ * Waits until the budget allows the upload; system objects never wait. Throws out-of-files, out-of-memory and aborted.
+ */
 export function chargeUpload(
   needs: UploadNeeds,
   { bucket, key }: Named,

@@ -42,7 +42,7 @@ export interface DriveHealOptions {
   readonly schedule: Schedule;
   readonly node: string;
   readonly throttle: Throttle;
-  /** Keys that are healed concurrently. Of those that are not small, no more than the queue runs at once. */
+  /** The number of keys that are healed concurrently. Large keys are also limited by the concurrency of `queue`. */
   readonly workers: () => number;
   readonly queue: HealQueue;
   readonly problems: DriveProblems;
@@ -72,7 +72,9 @@ const OLD_UPLOAD = 'MinIO began this multipart upload before 2023; complete or a
 
 interface Sources {
   readonly drives: readonly Drive[];
-  /** Set if too few drives are complete: the error that ends the rebuild at the first failure. */
+  /**
+   * Set if too few drives are complete. The first object that cannot be healed then ends the rebuild with this error.
+   */
   readonly shortage?: StorageError;
 }
 
@@ -80,7 +82,7 @@ export class DriveHeal {
   readonly failures: HealFailure[] = [];
   #tracker: HealingTracker | undefined;
   #task: TaskRun | undefined;
-  /** Users or settings are on the list of lost versions. */
+  /** True if users or settings are on the list of lost versions. */
   #lacksDocuments = false;
 
   constructor(
@@ -214,7 +216,8 @@ export class DriveHeal {
     const sources = await this.#sources();
     if (sources === undefined) return;
     const concurrency = this.options.workers();
-    // Keys that waited in the queue would continue during the throttle's pauses.
+    // Start no more large keys than the heal queue runs at once. Keys that waited in the queue would otherwise be
+    // healed during the throttle's pauses.
     const largeWeight = Math.max(1, concurrency / this.options.queue.concurrency);
     await walkRange(task, range, {
       concurrency,
@@ -228,7 +231,7 @@ export class DriveHeal {
     });
   }
 
-  /** It has no checkpoint: parts that the drive has are not copied again. */
+  /** Heals the multipart uploads. This needs no checkpoint, because parts that the drive has are not copied again. */
   async #healUploads(task: Task): Promise<void> {
     const { set } = this;
     const { uploadsOf, healUpload, queue } = this.options;
@@ -265,7 +268,7 @@ export class DriveHeal {
           required: drive,
           work: async (listed) => {
             const { key, isSame } = listed;
-            // A key that has failed is counted, and the journal retries it.
+            // Skip a key that has a heal journal entry: its failure is already counted, and the journal retries it.
             if (isSame || (await drive.missedBy({ volume: bucket, path: encodeObjectPath(key) })).includes(slot))
               return NOTHING;
             // A lost system document, such as the scanner's state, must not block a set that is short of drives.
@@ -275,7 +278,7 @@ export class DriveHeal {
           commit: (_, result) => this.#count(task, result),
         },
       );
-      // A finished rebuild would prove them absent, although the missing drives may still return.
+      // Do not finish: the lost users or settings would then count as deleted, although the missing drives may return.
       if (sources.shortage !== undefined && this.#lacksDocuments)
         throw new StorageError(
           'read-quorum',
@@ -330,7 +333,7 @@ export class DriveHeal {
     if (!('reason' in items))
       this.#lacksDocuments ||= items.some((item) => item.type === 'metadata' && item.isAccepted === false);
     const result = tally(items, slot);
-    // The journal retries a failed object, so a few failures never restart the rebuild.
+    // Add a heal journal entry, so that a failed object is retried without restarting the rebuild.
     if (result.failures.length > 0) await onEachDrive(set, (each) => each.noteMissed([slot], name));
     return result;
   }

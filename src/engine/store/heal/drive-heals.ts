@@ -14,7 +14,7 @@ import type { DriveHealStatus } from './types.js';
 export class DriveHeals {
   readonly #trackers = new Map<Drive, HealingTracker>();
   readonly #heals = new Map<Drive, DriveHeal>();
-  /** Replace the scanner's totals while a set has rebuilds. */
+  /** Counts that are used instead of the scanner's totals while a set has rebuilds. */
   readonly #counts = new Map<ErasureSet, SetCount>();
   readonly #retries = new Map<ErasureSet, Retries>();
 

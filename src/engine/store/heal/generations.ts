@@ -27,7 +27,7 @@ export class Generations {
    * generation is lower: it was then swapped too quickly to be seen offline.
    */
   readonly #known = new Map<Drive, number>();
-  /** Each drive's number of changes when its generation was last incremented. */
+  /** Each drive's count of changes at the time when its generation was last incremented. */
   readonly #incrementedAt = new WeakMap<Drive, number>();
 
   constructor(private readonly options: GenerationsOptions) {}
@@ -35,7 +35,7 @@ export class Generations {
   /** Checks the local drives that have newly come online. Never rejects for drive errors. */
   async checkDrives(): Promise<void> {
     for (const set of allSets(this.options.deployment)) {
-      // Counted once, before any drive of the set is given a number.
+      // Evaluated at most once per set, so that a number which this loop writes cannot change the result.
       let majority: Promise<boolean> | undefined;
       const canSpare = (): Promise<boolean> => (majority ??= hasNumberedMajority(set));
       for (const [slot, drive] of set.drives.entries()) {
@@ -78,7 +78,8 @@ export class Generations {
     const { highest: recorded, isConclusive } = await this.#recordedByOthers(set, slot, drive);
     // A node that starts before the others checks its drives again when they are there.
     if (own >= recorded && !isConclusive) throw new StorageError('read-quorum', 'too few drives of the set responded');
-    // Without any number it is an old copy or was replaced under MinIO. A heal settles that, if the set can spare it.
+    // A drive without any number is either an old copy, or was replaced and healed under MinIO. Rebuild it to be safe,
+    // but only if a majority of the set has numbers and can serve the data meanwhile.
     const isBehind = own < recorded && (own > 0 || known !== undefined || (await canSpare()));
     if (!isBehind && (own > 0 || !(await lacksAllBuckets(set, drive)))) {
       if (own >= recorded) return own;
@@ -96,7 +97,7 @@ export class Generations {
   async #incrementOne(set: ErasureSet, slot: number, drive: Drive): Promise<void> {
     const own = await read(drive, slot);
     const { highest } = await this.#recordedByOthers(set, slot, drive);
-    // The drive must be checked first: a higher number would hide what it missed.
+    // The drive is behind and has not been checked yet. Raising its number now would hide the writes that it missed.
     if (own < (this.#known.get(drive) ?? 0)) return;
     if (own < highest) {
       this.#known.set(drive, highest);

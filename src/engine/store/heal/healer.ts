@@ -87,7 +87,7 @@ export class Healer {
     });
   }
 
-  /** Heals a change that drives missed. If only they have a version, they missed its deletion. */
+  /** Heals a change that drives missed. A version that only those drives have was deleted meanwhile, and is removed. */
   missed(missed: MissedObject, confirm: NonNullable<ObjectHealOptions['confirm']>): Promise<HealItem[]> {
     if (isUploadDirectory(missed)) return healMissedUpload(this.options.context, missed, confirm);
     const { set, volume, path, slots } = missed;
@@ -151,9 +151,9 @@ export class Healer {
         onDangling: async (dangling) => {
           const { loss, result } = dangling;
           if (loss?.state === 'derived') return removeStale(dangling);
-          // Remains can make the listing of their prefix fail.
+          // The loss is acknowledged or restored. Quarantine the remains now, because they can make a listing fail.
           if (loss?.state === 'closed') return quarantine.put(dangling);
-          // Without its remains, a lost document would read as deleted.
+          // Keep the remains of a lost system document. Without them it would look deleted instead of lost.
           if (loss !== undefined && location.volume === SYSTEM_VOLUME) return result;
           return onDangling?.(dangling) ?? result;
         },
@@ -169,8 +169,9 @@ export class Healer {
 }
 
 /**
- * True if the heal journal lists exactly these drives as having missed a change: all the others then lack the version
- * because it was deleted. Another drive that also missed something may never have had it.
+ * True if the drives that hold the version (`holders`) are exactly those that the heal journal lists as having missed a
+ * change. The change that they missed was then its deletion. If the journal lists another drive too, that drive may
+ * lack the version only because it missed the write.
  */
 async function missedRemoval(set: ErasureSet, name: ChangedName, holders: readonly number[]): Promise<boolean> {
   const notes = await onEachDrive(set, (drive) => drive.missedBy(name));

@@ -74,7 +74,9 @@ export interface HealingOptions extends Pick<ScannerOptions, 'visitorsOf'> {
 const SET_CONCURRENCY = 16;
 const DRIVES_PAUSE_MS = 10_000;
 const PRUNE_PAUSE_MS = 3_600_000;
-/** An old copy of a drive is recognized when it is older than this. */
+/**
+ * How often the drives' generation numbers are raised. A restored copy of a drive is detected if it is older than this.
+ */
 const GENERATION_INTERVAL_MS = 60_000;
 /** The scanner pauses at most once for this many keys. */
 const SCAN_SLICE_KEYS = 200;
@@ -284,7 +286,7 @@ export class StoreHealing implements Healing {
   }
 
   async close(): Promise<void> {
-    // Tasks are aborted first, so that they take the closed queue for an interruption.
+    // Abort the tasks before closing the queue, so that they treat its errors as an interruption and not as failures.
     const loops = [this.#scanner, ...this.#rounds].map((loop) => loop.close());
     this.#queue.close();
     await Promise.all([
@@ -321,12 +323,12 @@ export class StoreHealing implements Healing {
       );
       for (const bucket of incomplete) await this.#healer.bucket(bucket);
       if (isComplete(set)) await outcomeOf(this.#checkVanished(set, belowQuorum, signal));
-      // New directories would make lost objects look deleted, so they are created after that check.
+      // Create the directories only after the check above: in an existing directory, lost objects would look deleted.
       for (const bucket of halfCreated) await this.#healer.bucket(bucket);
     }
   }
 
-  /** The scanner does not see the buckets that most drives lack. */
+  /** Checks the buckets that most drives of the set lack, because the scanner does not list those. */
   async #checkVanished(set: ErasureSet, buckets: readonly string[], signal: AbortSignal): Promise<void> {
     const checked: string[] = [];
     for (const bucket of buckets)

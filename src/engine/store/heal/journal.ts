@@ -39,7 +39,7 @@ const BATCH = 1000;
 const CONCURRENCY = 4;
 const PAUSE_MS = 5000;
 const QUICK_PAUSE_MS = 500;
-/** Together longer than other nodes take to reconnect. */
+/** The number of rounds with the short pause. Together they last longer than other nodes take to reconnect. */
 const QUICK_ROUNDS = 20;
 
 export interface JournalOptions {
@@ -96,7 +96,10 @@ export class Journal {
     return total === 0 ? undefined : estimatedTimeLeftMs(healed / total, performance.now() - startedMs);
   }
 
-  /** The pause before the next round. Drives that go or return, and missed writes, are signs of more missed writes. */
+  /**
+   * The pause before the next round. It is short for a while after a drive has gone offline, returned or missed a
+   * write, because more missed writes are then likely.
+   */
   get pauseMs(): number {
     return this.#quickRounds > 0 ? QUICK_PAUSE_MS : PAUSE_MS;
   }
@@ -214,7 +217,8 @@ export class Journal {
       completed += done.length;
     };
     try {
-      // If the bucket was deleted and created again, only this entry shows that its earlier objects are not lost.
+      // Heal the bucket's differing keys while its journal entry exists. If the bucket was deleted and created again,
+      // that entry is the only evidence that the old objects on this drive were deleted and not lost.
       if (path === '') await this.options.healDiffering?.(set, volume, signal);
       await this.options.queue.run(set, volume === SYSTEM_VOLUME ? 'system' : 'journal', async () => {
         const { locker } = this.options;

@@ -216,7 +216,7 @@ export class DriveQuarantine implements Quarantine {
         if ('ids' in selection && !selection.ids.has(id)) continue;
         const info = await readEntryInfo(drives, id);
         if (info instanceof Error) {
-          // It may be recent.
+          // Keep the entry: its age is unknown, so it may be recent.
           this.context.log.warn('a quarantine entry was not deleted', { id, reason: info.message });
           continue;
         }
@@ -236,7 +236,7 @@ export class DriveQuarantine implements Quarantine {
     const meta = await readVersions(drive, volume, path, true, { versionIds: [versionId], allRecords: true });
     const entry = meta.versions.find(({ header }) => header.versionId === versionId);
     if (entry === undefined) return;
-    // Without the lock, what was just read may be a newer object.
+    // If the lock was lost, the metadata that was just read may belong to a newer object.
     await locked.lock.check();
     const inline = meta.inline.get(versionId);
     await writeEntry(drive, id, { entry, inline }, info);
@@ -260,7 +260,10 @@ export class DriveQuarantine implements Quarantine {
     await lock.on(drive).remove(volume, `${path}/xl.meta`);
   }
 
-  /** Replaces nothing: if another version has its ID or may get it, it gets a new one. The entry stays until all is done. */
+  /**
+   * Restores a version that site replication dropped, without replacing anything. If another version has its ID, or may
+   * still arrive with it, the restored version gets a new ID. The quarantine entry is removed last.
+   */
   async #restoreDropped(
     { set, drives }: { readonly set: ErasureSet; readonly drives: readonly Drive[] },
     id: string,
@@ -288,7 +291,7 @@ export class DriveQuarantine implements Quarantine {
         for (const drive of drives) await this.#restoreOnDrive({ subject, lock }, drive, id, versionId);
       const restored = await find(versionId);
       if (restored?.version.kind === 'object') {
-        // A decommission may have passed the key already.
+        // Move the version now: the pool's decommission may already have passed this key.
         if (isClosedPool(await context.leavingPools(), restored.set.poolIndex))
           await moveWritten(context, { ref, set: restored.queried, lock }, versionId);
         return versionId;
@@ -300,7 +303,9 @@ export class DriveQuarantine implements Quarantine {
     await Promise.all(drives.map((drive) => drive.remove(SYSTEM_VOLUME, `${DIRECTORY}/${id}`)));
   }
 
-  /** A record that the drive still has, after an interrupted move or restore, stays and only gets its data back. */
+  /**
+   * Restores a version on one drive. If an interrupted move or restore left its record there, only the data is moved.
+   */
   async #restoreOnDrive(locked: LockedObject, drive: Drive, id: string, versionId: string): Promise<void> {
     const { volume, path } = locked.subject;
     const { versions, inline } = parseXlMeta(await drive.readFile(SYSTEM_VOLUME, `${DIRECTORY}/${id}/xl.meta`));
@@ -333,7 +338,10 @@ async function recordsOf(drives: readonly Drive[], id: string): Promise<XlVersio
 const isSameVersion = (one: XlVersionEntry, other: XlVersionEntry): boolean =>
   one.header.modTimeNs === other.header.modTimeNs && contentOf(one) === contentOf(other);
 
-/** Another site's null version may still be on its way, and one of the two would then replace the other. */
+/**
+ * True for a null version, because another site's null version may still arrive, and one of the two would then replace
+ * the other. Versions in the format before 2020 can have no other ID, so they keep it, or wait for the catch-up.
+ */
 async function mayBeTakenElsewhere(
   records: readonly XlVersionEntry[],
   { bucket, object: key, versionId }: EntryInfo,

@@ -4,7 +4,10 @@ import type { ErasureSet } from '../../cluster/index.js';
 import { keysOfSet } from '../list/set-keys.js';
 import { storedAs } from '../repair/heal-items.js';
 
-/** Below this many versions, one drive is listed in seconds, and the writes since the last scan can outnumber them. */
+/**
+ * A set with fewer versions than this is counted again for a rebuild. That takes only seconds, and with so few versions
+ * the writes since the last scan can make the scanner's count far too low.
+ */
 export const RECOUNT_BELOW = 100_000;
 
 export interface SetCount {
@@ -32,6 +35,6 @@ export async function countSet(
     if (error instanceof StorageError) return undefined;
     throw error;
   }
-  // Every set has some of the server's own objects, so that even an empty one has a progress.
+  // Count at least one object, so that a percentage can be shown: even an empty set has some system objects.
   return { objectsTotal: Math.max(1, objectsTotal), bytesTotal };
 }

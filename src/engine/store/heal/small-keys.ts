@@ -1,4 +1,4 @@
-/** The keys of which a rebuild heals many at once, so that they share messages, round trips and journal commits. */
+/** Identifies small keys. A rebuild heals many of them at once, so that they share messages, round trips and syncs. */
 import type { SetKey } from '../list/set-keys.js';
 import { storedAs } from '../repair/heal-items.js';
 

@@ -10,7 +10,7 @@ export interface Tally {
   /** Those of `counts` that failed or changed the drive. */
   readonly changes: readonly Count[];
   readonly failures: readonly HealFailure[];
-  /** They count as failed, but are not retried. */
+  /** Lost versions. They count as failed, but are not retried. */
   readonly lost?: readonly HealFailure[];
 }
 
@@ -39,7 +39,7 @@ export function tally(result: readonly HealItem[] | HealFailure, slot: number): 
   return { counts: [...unchanged, ...changes], changes, failures, lost };
 }
 
-/** For a key that may have been counted before. */
+/** The tally without the versions that needed no change, for a key that an earlier pass may already have counted. */
 export function withoutUnchanged(result: Tally): Tally {
   return { ...result, counts: result.changes, lost: [] };
 }

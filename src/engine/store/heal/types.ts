@@ -41,7 +41,7 @@ export interface DriveHealStatus extends Pick<
   /** From the last usage count; 0 where nothing was counted yet. */
   readonly objectsTotal: number;
   readonly bytesTotal: number;
-  /** Versions. */
+  /** Counts versions, not keys. */
   readonly itemsHealed: number;
   readonly itemsFailed: number;
   readonly itemsSkipped: number;
@@ -52,7 +52,7 @@ export interface DriveHealStatus extends Pick<
   readonly bucket: string;
   /** The most recent failures; `itemsFailed` counts all. */
   readonly failures: readonly HealFailure[];
-  /** The same as a job; only on the drive's own node. */
+  /** The rebuild in the form of a job status; set only on the drive's own node. */
   readonly job?: JobStatus | undefined;
 }
 
@@ -107,7 +107,7 @@ export interface QuarantinedObject extends HealFailure {
   readonly drives: readonly string[];
 }
 
-/** They are called only for a version that site replication has dropped. */
+/** These hooks are called only when restoring a version that site replication has dropped. */
 export interface RestoreHooks {
   readonly before?: (bucket: string) => Promise<void>;
   readonly isCatchingUp?: (bucket: string) => Promise<boolean>;

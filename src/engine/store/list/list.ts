@@ -23,7 +23,7 @@ import { compareEntries, SetListing, type SetEntry } from './set-listing.js';
 /** Entries skipped under one common prefix before the walk is reopened past it, which costs a descent on each drive. */
 const SKIP_MAX = 256;
 
-/** In a large page, no set has much more than an even share of the keys. */
+/** Each set is expected to have at most this multiple of an even share of a large page's keys. */
 const UNEVEN_SHARE = 1.2;
 
 /** Bounds for the entries that are read at a time from the pools that objects are moving out of. */
@@ -172,13 +172,16 @@ async function walkPage(
   }
 }
 
-/** A deletion removes a replaced copy before the newer one. The walks may have read the first before, and the second after. */
+/**
+ * Reads a key whose null version is marked as superseded by a copy in another pool. A concurrent deletion removes both
+ * copies, and the listing may have seen the old copy before its removal and the newer one's pool afterwards.
+ */
 async function readAgain({ pools }: Deployment, bucket: string, entry: SetEntry): Promise<SetEntry> {
   const sets = pools.map((pool) => setFor(pool, encodeObjectPath(entry.key)));
   return { ...entry, versions: await versionsInSets(sets, bucket, entry.key) };
 }
 
-/** A marker at or inside a rolled-up prefix is past all of it. */
+/** If the marker `from` is a common prefix or lies inside one, returns the position after that whole prefix. */
 function skipRolledUp(from: string, prefix: string, delimiter: string): string {
   if (delimiter === '' || !from.startsWith(prefix)) return from;
   const end = from.indexOf(delimiter, prefix.length);

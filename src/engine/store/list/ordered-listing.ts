@@ -17,7 +17,7 @@ interface OrderedListingOptions {
   readonly windowSize: number;
   readonly openSources: (from: string) => Listing;
   readonly openOthers: (from: string) => Listing;
-  /** Combines the entries of a key that both have. */
+  /** Combines the entries of a key that is both in a source pool and in another pool. */
   readonly mergeEntries: (a: SetEntry, b: SetEntry) => SetEntry;
 }
 

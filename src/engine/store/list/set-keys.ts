@@ -10,7 +10,7 @@ import { WalkCursor, parseOrUndefined, sameHeaders, smallestKey } from './set-li
 
 export interface SetKey {
   readonly key: string;
-  /** Of the first drive that has it, newest first; empty where its xl.meta cannot be read. */
+  /** The versions on the first drive that has the key, newest first; empty if its xl.meta cannot be read. */
   readonly versions: readonly XlVersionEntry[];
   /** True if all listed drives have these versions. */
   readonly isSame: boolean;

@@ -186,8 +186,8 @@ export class SetListing {
   }
 
   /**
-   * True if only healing drives are walked, which would agree on omitting the keys that are not rebuilt yet. If most
-   * drives are marked for healing, they may be complete and there is no better source.
+   * True if all walked drives are being healed: they would agree on omitting the keys that are not rebuilt yet. False
+   * if most drives of the set are marked for healing, because there is no better source then.
    */
   #lacksCompleteDrive(): boolean {
     const set = this.#set;

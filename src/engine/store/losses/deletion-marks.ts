@@ -7,20 +7,20 @@ import type { LossRecord } from './records.js';
 
 type Mark = ReturnType<typeof lostMarkOf>;
 
-/** Never rejects. */
+/** Marks the version as lost on the drives. Never rejects. */
 export async function markLost(context: StoreContext, record: LossRecord): Promise<void> {
   await onMarks(context, record, (drive, { lost }) =>
     drive.writeFile(SYSTEM_VOLUME, lost, Buffer.from(record.modTimeNs)),
   );
 }
 
-/** Never rejects. */
+/** True if a drive's mark shows that a client has deleted the lost version. Never rejects. */
 export async function isMarkedDeleted(context: StoreContext, record: LossRecord): Promise<boolean> {
   const times = await onMarks(context, record, (drive, { deleted }) => timeIn(drive, deleted));
   return times.some((modTimeNs) => modTimeNs !== undefined && modTimeNs >= BigInt(record.modTimeNs));
 }
 
-/** Leaves the marks of a later loss of the same key. Never rejects. */
+/** Removes the version's marks, but not those of a later loss of the same key. Never rejects. */
 export async function removeMarks(context: StoreContext, record: LossRecord): Promise<void> {
   for (const kind of ['lost', 'deleted'] as const)
     await onMarks(context, record, async (drive, mark) => {
@@ -35,7 +35,7 @@ async function timeIn(drive: Drive, path: string): Promise<bigint | undefined> {
   return /^-?\d+$/.test(text) ? BigInt(text) : undefined;
 }
 
-/** A lost document of the server has no marks: it stays listed until it is rewritten or acknowledged. */
+/** Runs a call on each drive's marks. System documents have none: they stay listed until rewritten or acknowledged. */
 async function onMarks<T>(
   context: StoreContext,
   { bucket, key, versionId }: LossRecord,

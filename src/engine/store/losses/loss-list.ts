@@ -29,7 +29,7 @@ const UNSAVED_MAX = 1000;
 const UNKNOWN: LossSummary = { count: 0, first: [] };
 const EMPTY_AGE_MAX_MS = 60_000;
 const SUMMARY_WAIT_MS = 1000;
-/** A list that takes longer than that wait is read again only after this multiple of its duration. */
+/** If counting the list takes longer than `SUMMARY_WAIT_MS`, the next count waits this multiple of that duration. */
 const REST_FACTOR = 5;
 
 /** The scanner writes these documents again, and MinIO its caches, so their loss costs nothing. */
@@ -55,7 +55,7 @@ export async function isLossSettled(
 export class LossList implements Losses {
   readonly documents: LostDocuments;
   readonly #records: LossRecords;
-  /** They were found by a dry run, or while nothing could be written. */
+  /** Losses that are not stored yet, because a dry run found them or the drives took no writes. */
   readonly #unsaved = new Map<string, LossRecord>();
   #summary = UNKNOWN;
   #counting: Promise<unknown> | undefined;
@@ -79,7 +79,7 @@ export class LossList implements Losses {
     const { volume, path } = subject;
     const isDerived = volume === SYSTEM_VOLUME && DERIVED.test(path);
     const lost = new Map<string, Loss>();
-    // Each has its record if that is not stored yet.
+    // Remains that are not losses, by version ID. The value is the record to store; undefined if it is stored already.
     const harmless = new Map<string, LossRecord | undefined>();
     for (const { entry, isLost, reason, mayBeDeleted, isProbablyDeleted } of await diagnose(subject, look)) {
       const { versionId = '', modTimeNs = 0n } = entry?.header ?? {};
@@ -106,13 +106,15 @@ export class LossList implements Losses {
       const [mark, loss] = [entry && lossMarkOf(subject, modTimeNs), lost.get(versionId)];
       const state = loss?.isProbablyDeleted === true ? undefined : loss?.state;
       if (mark === undefined || state === undefined || isDryRun) continue;
-      // The remains of a user whom MinIO deleted must not lock out all others.
+      // Write no mark for a user or policy that MinIO may simply have deleted. A mark makes its reads fail, which would
+      // lock out all other users too.
       if (mayBeDeleted === true && state !== 'closed' && path.startsWith('config/')) continue;
       await onEachDrive(subject.set, (drive) =>
         state === 'closed' ? drive.remove(SYSTEM_VOLUME, mark) : drive.writeFile(SYSTEM_VOLUME, mark, new Uint8Array()),
       );
     }
-    // The journal entry or the rebuild that explains the remains ends before they are quarantined.
+    // Record that these remains are harmless. The heal journal entry or the rebuild that proves it will be gone before
+    // they are quarantined, and they would then look like a loss.
     const keep = async (versionIds: ReadonlySet<string>): Promise<void> => {
       for (const record of isDerived ? [] : harmless.values())
         if (record !== undefined && versionIds.has(record.versionId))
@@ -130,7 +132,8 @@ export class LossList implements Losses {
     const { tiers } = this.context;
     if (tiers === undefined || !items.some(({ isOnTier }) => isOnTier === true)) return items;
     const results = new Map<string, Partial<HealItem>>();
-    // A download costs money, so further reads that fail do not repeat it, and a heal needs a reason for it.
+    // Downloads from a tier cost money. After a failed read, download the whole version unless it is already listed as
+    // lost. In any other heal, download it only if it is listed, and otherwise check a sample.
     const extentOf = async (entry: XlVersionEntry): Promise<TierExtent> => {
       const { id } = this.#recordOf(subject, entry, '');
       const isListed = this.#unsaved.has(id) || (await this.#records.stateOf(id)) !== undefined;
@@ -276,7 +279,10 @@ export class LossList implements Losses {
     return 'unsaved';
   }
 
-  /** Undefined if the version is no longer lost. Its record then goes, now or in a later review. */
+  /**
+   * Checks one record against the drives. Undefined if the version is no longer lost; the record is then removed, now
+   * or in a later review.
+   */
   async #review(state: ListedState, id: string): Promise<LostVersion | undefined> {
     const record = await this.#records.read(state, id);
     if (record === undefined) return undefined;
@@ -311,7 +317,10 @@ export class LossList implements Losses {
     for (const pool of inUse(this.context).pools) await this.context.notices.healNow(setFor(pool, path), bucket, path);
   }
 
-  /** Never rejects. Until it ends, the summary is the previous one, or what it has counted if that is more. */
+  /**
+   * Counts the list. Never rejects. Meanwhile the summary is the previous count, or the partial count if that is
+   * higher.
+   */
   async #count(): Promise<void> {
     const { clock } = this.context;
     const startedMs = clock.monotonicMs();

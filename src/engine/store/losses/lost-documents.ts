@@ -12,12 +12,12 @@ import { lossId, type LossRecord, type LossRecords } from './records.js';
 import { isMisfiledDeletion } from './standing.js';
 
 /**
- * `ambiguous`: it is listed as lost, but a deletion by MinIO leaves the same remains. `doubtful`: its remains are probably
- * a deletion, or only offline drives can decide. `settled`: it counts as deleted.
+ * `ambiguous`: the document is listed as lost, but a deletion by MinIO leaves the same remains. `doubtful`: its remains
+ * are probably from a deletion, or only offline drives can decide. `settled`: it counts as deleted.
  */
 export type DocumentLoss = 'lost' | 'ambiguous' | 'doubtful' | 'settled';
 
-/** A revocation waits no longer than this for a hung drive. */
+/** The longest wait for a hung drive in the search for remains, so that a revocation of access is not delayed. */
 const REMAINS_WAIT_MS = 1000;
 
 const LISTS = ['open', 'deleted'] as const;
@@ -28,9 +28,14 @@ const worstOf = (losses: readonly (DocumentLoss | undefined)[]): DocumentLoss | 
 const lossFor = (reason: string): DocumentLoss => (reason.endsWith(DOUBT) ? 'ambiguous' : 'lost');
 
 export class LostDocuments {
-  /** By path: the IDs of the records that this process knows of. A record outlasts the remains of its document. */
+  /**
+   * By document path: the IDs of its loss records that this process knows. A record stays after the remains are gone.
+   */
   readonly #recorded = new Map<string, Set<string>>();
-  /** By path: the version that this process read last. Its time gives the ID of a record that is newer than `scan`. */
+  /**
+   * By document path: the mod time that this process last read. The ID of a loss record is derived from that time, so a
+   * record that was added after `scan` can be found too.
+   */
   readonly #lastRead = new Map<string, bigint>();
 
   constructor(
@@ -52,14 +57,16 @@ export class LostDocuments {
     this.#lastRead.set(path, modTimeNs);
   }
 
-  /** Runs a write of a document and ends its losses. A record that stayed would make a later deletion look like a loss. */
+  /**
+   * Runs a write of a document, and then clears its loss records. Otherwise a later deletion would look like a loss.
+   */
   async restoring(path: string, write: () => Promise<void>): Promise<void> {
     const ids = this.#idsOf(path);
     await write();
     await this.#review(ids);
   }
 
-  /** Runs the deletion of a document, after ending the losses that another server has restored. */
+  /** Runs the deletion of a document, after clearing the loss records of versions that another server has restored. */
   async deleting(path: string, remove: () => Promise<void>): Promise<void> {
     await this.#review(this.#idsOf(path));
     await remove();
@@ -103,7 +110,8 @@ export class LostDocuments {
       for await (const { path, tag } of this.documents.list(prefix)) tags.set(path, tag);
     } catch (error) {
       if (!isStorageError(error, 'read-quorum')) throw error;
-      // One lost document fails the listing. A document that moves to another pool is seen by one of two walks.
+      // A single lost document fails the normal listing, so walk the drives instead. Walk twice, because one walk can
+      // miss a document that is moving to another pool.
       await walk(true);
       await walk(true);
       return tags;
@@ -134,7 +142,10 @@ export class LostDocuments {
     return undefined;
   }
 
-  /** A record that cannot be read throws read-quorum, so that its loss does not pass for a deletion. */
+  /**
+   * The loss that the records show. Throws read-quorum if one is unreadable, so that a loss never passes for a
+   * deletion.
+   */
   async #recordedLoss(path: string): Promise<DocumentLoss | undefined> {
     const losses = this.#idsOf(path).map(async (id): Promise<DocumentLoss | undefined> => {
       const record = (await this.records.read('open', id)) ?? (await this.records.read('deleted', id));
@@ -168,7 +179,9 @@ export class LostDocuments {
     return worstOf(found);
   }
 
-  /** Takes no lock, so that an ordinary deletion stays cheap. */
+  /**
+   * Checks whether any drive has remains of the document. It takes no lock, so that an ordinary deletion stays cheap.
+   */
   async #remainsOf(path: string): Promise<'some' | 'none' | 'unknown'> {
     const seen = { hasRemains: false, isComplete: false };
     const reads = inUse(this.context).pools.map((pool) =>

@@ -1,6 +1,7 @@
 /**
- * The stored list of lost versions: one system object for each, so that it is healed and moved like any other. A closed
- * record keeps remains that were acknowledged, restored or never lost from being listed again.
+ * The stored list of lost versions. Each record is a system object, so it is healed and moved like any other. A record
+ * is `closed` once the loss was acknowledged, restored or found harmless, which keeps its remains from being listed
+ * again.
  */
 import { isStorageError, keyAfter, mapInOrder, orUndefined } from '../../../shared/base/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
@@ -30,7 +31,10 @@ export type RecordState = 'open' | 'deleted' | 'closed';
 export const lossId = (volume: string, path: string, versionId: string, modTimeNs: bigint): string =>
   hashOf(`${volume}/${path}\0${versionId}\0${modTimeNs}`);
 
-/** A record's label names the lost document of the server, so that a listing finds it. Others have this label. */
+/**
+ * The record of a lost system document has that document's path as its label, which a listing shows without reading the
+ * record. All other records have this label.
+ */
 const NO_DOCUMENT = '/';
 const labelOf = ({ bucket, key }: LossRecord): string => (bucket === SYSTEM_VOLUME ? key : NO_DOCUMENT);
 const READ_AT_ONCE = 32;
@@ -73,11 +77,12 @@ export class LossRecords {
   /** Throws read-quorum, state-unreadable. */
   read(state: RecordState, id: string): Promise<LossRecord | undefined> {
     const reading = this.objects.load(pathOf(state, id), recordDocument);
-    // A record that was lost itself is listed under its own path, and must not hide the others.
+    // If all drives are online and the record has no quorum, it is lost itself. Skip it, so that the others stay
+    // readable.
     return allSets(inUse(this.context)).every(isComplete) ? orUndefined(reading, 'read-quorum') : reading;
   }
 
-  /** A record is closed before its open form is removed, so this order misses neither. */
+  /** Reads `open` before `closed`: closing writes the closed record before it removes the open one, so one is found. */
   async stateOf(id: string): Promise<RecordState | 'harmless' | undefined> {
     for (const state of ['open', 'closed', 'deleted'] as const) {
       const record = await orUndefined(this.read(state, id), 'read-quorum');

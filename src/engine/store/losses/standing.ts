@@ -27,7 +27,10 @@ import { tierLocationOf } from './tier-check.js';
  */
 export type Standing = 'repaired' | 'replaced' | 'current' | 'noncurrent' | 'unknown';
 
-/** A status must not read large objects, so their bitrot stays listed until they are replaced or acknowledged. */
+/**
+ * Only objects up to this size are verified for a status. Larger ones with bitrot stay listed until they are replaced
+ * or acknowledged.
+ */
 const VERIFIED_BYTES_MAX = 16 * 1024 ** 2;
 
 /** The size and ETag that a client's copy of the version has. The ETag is empty unless it is the MD5 of the content. */
@@ -61,7 +64,7 @@ export async function standingOf(
       responses.filter(lacksBucket).length >= majorityOf(responses.length),
   );
   if (isBucketGone && !(await mayHaveSettings({ context, volume }))) return { standing: 'replaced', hasRemains };
-  // A deletion that failed has set the mark too, but has left the version on a quorum of drives.
+  // The mark alone is not proof: a deletion that failed also sets it, but leaves the version on a quorum of drives.
   if (!same.some(({ state }) => state.kind === 'agreed') && (await isMarkedDeleted(context, record)))
     return { standing: 'replaced', hasRemains };
   // The drives hold the whole record of a tiered version, so its absence is a deletion.
@@ -97,7 +100,10 @@ const entryIn = ({ state }: SurveyedVersion): XlVersionEntry =>
 const isIntact = ({ state, intactCount }: SurveyedVersion): boolean =>
   state.kind === 'agreed' && intactCount === undefined;
 
-/** A new version with other content leaves the lost one on the list, because the bucket would have kept both. */
+/**
+ * True if `entry` makes up for the lost version: it has the same ID, or the same content written since the loss. A new
+ * version with other content does not, because a versioned bucket would have kept both.
+ */
 function replaces(entry: XlVersionEntry, lost: LossRecord): boolean {
   if (entry.header.versionId === (lost.versionId || NULL_VERSION_ID)) return true;
   const { size, etag, isDeleteMarker } = contentOf(entry);

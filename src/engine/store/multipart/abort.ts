@@ -12,7 +12,10 @@ export async function abortUpload(context: StoreContext, bucket: string, key: st
   );
 }
 
-/** Removes an upload, its successor first. Throws read-quorum, write-quorum. */
+/**
+ * Removes an upload. If it is from before 2021, its successor (see resume.ts) goes first. Throws read-quorum,
+ * write-quorum.
+ */
 export async function removeWithSuccessor(context: StoreContext, upload: Upload, lock: Held): Promise<void> {
   const successor = isOldUpload(upload) ? await findSuccessor(context, upload) : undefined;
   if (successor !== undefined)

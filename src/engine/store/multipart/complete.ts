@@ -68,7 +68,8 @@ export async function completeUpload(
     return attempt().catch(async (error: unknown) => {
       const lacksRecord = isStorageError(error, 'write-quorum') && hasRebuildingDrive(known.set);
       if (!lacksRecord && !(error instanceof DataQuorumError)) throw error;
-      // A drive that missed parts, or that is being rebuilt, can stand in for a failing one once it has them.
+      // Heal the upload and try again. A drive that missed parts or is being rebuilt can then complete the write
+      // quorum.
       const again = await outcomeOf(healUpload(context, known.set, known.directory, { isDryRun: false }).then(attempt));
       if (!again.ok) throw error;
       return again.value;
@@ -112,7 +113,7 @@ async function complete(
   return info;
 }
 
-/** The successor from which a pre-2021 upload is completed: all requested parts, verified and in the current format. */
+/** Rewrites the requested parts of a pre-2021 upload into its successor (see resume.ts), and returns that successor. */
 async function successorWith(
   context: StoreContext,
   old: Upload,
@@ -147,7 +148,7 @@ async function removeOrphanedUpload(context: StoreContext, old: Upload): Promise
 }
 
 /**
- * Removes an upload, left without parts by a completion that was interrupted after the object was committed. Then
+ * Detects an upload whose completion was interrupted after the object was committed. Removes what is left of it, and
  * throws upload-not-found, as for any completed upload.
  */
 async function rejectIfCompleted(context: StoreContext, upload: Upload, lock: Held): Promise<void> {
@@ -270,7 +271,7 @@ async function commit(
     quorum,
     lock,
     incomplete,
-    // A drive without a part counts toward the quorum of the record, but not toward that of the part.
+    // A drive that lacks a part still commits the metadata, so check separately that each part has a write quorum.
     hasDataQuorum: (taking: readonly number[]): boolean =>
       chosen.every(({ slots }) => slots.filter((slot) => taking.includes(slot)).length >= quorum),
   };
@@ -344,7 +345,7 @@ function finalVersion(
 
 /**
  * Removes the part metadata, the unused parts and the upload. A failure here only leaves orphaned data. Returns true if
- * a drive turned out to have another upload of a listed part.
+ * some drive held the wrong copy of a part that was uploaded twice.
  */
 async function cleanUp(
   context: StoreContext,

@@ -2,8 +2,8 @@
  * Keeps the multipart uploads of a deleted bucket out of the next bucket with its name. Uploads are stored outside the
  * bucket's directory, under a hash of bucket and key.
  *
- * An upload that records its bucket is removed. One that MinIO began does not record it, so a new bucket records the
- * start of the newest such upload instead, and accepts none that is not newer.
+ * An upload that records its bucket is removed. Uploads that MinIO began do not record it. A new bucket therefore
+ * stores the start time of the newest such upload, and rejects those that began at or before that time.
  */
 import { nsToMs, type ObjectVersion } from '../../../shared/format/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
@@ -28,7 +28,9 @@ export function recordEarlierUploads(
   return documentsOf(context).write(pathOf(bucket), boundaryDocument.encode({ newestMs }), lock);
 }
 
-/** For an upload that does not record its bucket. Throws read-quorum, state-unreadable. */
+/**
+ * True if an upload that records no bucket began before this bucket was created. Throws read-quorum, state-unreadable.
+ */
 export async function predatesBucket(context: StoreContext, bucket: string, upload: ObjectVersion): Promise<boolean> {
   const boundary = await documentsOf(context).load(pathOf(bucket), boundaryDocument);
   return boundary !== undefined && nsToMs(upload.modTimeNs) <= boundary.newestMs;

@@ -71,7 +71,8 @@ export async function healMissedUpload(
   await withLock(context, uploadLock({ directory }), async (lock) => {
     const found = await outcomeOf(uploadIn(context, set, directory));
     if (!found.ok) {
-      // An interrupted creation or removal can leave an upload that no heal makes readable. It expires.
+      // An interrupted creation or removal can leave an upload that no heal makes readable. With all drives healthy,
+      // drop its journal entries and let it expire.
       if (set.drives.every((drive) => drive?.state === 'online' && !set.isHealing(drive))) await confirm([], new Set());
       return;
     }
@@ -84,7 +85,8 @@ export async function healMissedUpload(
           : item === undefined || item.drives[slot]?.before === 'ok';
       if (!isDone) behind.add(slot);
     }
-    // A new holder of the lock may have added to the journal entry that this removes.
+    // Check the lock first: a new holder may have recorded another missed change in the journal entry that is removed
+    // here.
     await lock.check();
     await confirm([], behind);
   });

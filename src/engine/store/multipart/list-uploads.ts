@@ -76,7 +76,7 @@ async function firstUploads(
     const info = await listedInfo(context, upload, bucket, prefix);
     if (info === undefined) continue;
     found.push(info);
-    // The marker's own key counts for nothing, because the previous page may have had all its uploads.
+    // Do not count the marker's own key toward the page, because the previous page may have had all of its uploads.
     if (info.key === after) continue;
     const entry = commonPrefixOf(info.key, options) ?? info.key;
     if (entry !== last && count++ > limit) break;

@@ -12,7 +12,7 @@ import { onEachDrive, outcomeOf } from '../outcomes.js';
 import { shapeFor } from '../commit/shape.js';
 import { copyPart } from './copy-part.js';
 
-/** Keeps the directory of the copy in existence until it has a record. */
+/** The name of a file that keeps the copy's directory from being pruned as empty until the copy has a record. */
 const PLACEHOLDER = 'moving';
 /** Names that are hashed to see whether the keys of one set all belong to one set of another pool. */
 const SAMPLE_KEYS = 64;
@@ -108,8 +108,9 @@ function unmovable(directory: string, reason: string): StorageError {
 }
 
 /**
- * Clears what an interrupted move left. False if that move had finished its copy and clients already use it: lookups
- * take the earliest pool.
+ * Removes the copies that an interrupted move left. If that move had finished a copy in an earlier pool, clients
+ * already use the copy, because lookups take the earliest pool. The source is then removed instead, and the result is
+ * false.
  */
 async function prepare(context: StoreContext, source: Upload, target: Upload, lock: Held): Promise<boolean> {
   for (const set of candidateSets(context, source)) {

@@ -33,8 +33,8 @@ import { determinesSet } from './move-upload.js';
 type Location = Pick<Upload, 'set' | 'directory'>;
 
 /**
- * The directory to move for this upload. Undefined if there is nothing to move: the upload has ended, it moves with the
- * upload that it continues, or it stays behind. Throws what reads and writes throw.
+ * The directory to move for this upload. Undefined if there is nothing to move: the upload has ended, it is a successor
+ * that moves together with its old upload, or it must stay behind. Throws what reads and writes throw.
  */
 export async function movableDirectory(context: StoreContext, location: Location): Promise<string | undefined> {
   const upload = await uploadAt(context, location);
@@ -47,7 +47,8 @@ export async function movableDirectory(context: StoreContext, location: Location
     const targets = context.deployment.pools.flatMap((pool) => (leaving.has(pool.index) ? [] : pool.setIndexOf));
     const reason = existing === undefined ? unmovableReason(context, upload, targets) : undefined;
     if (reason !== undefined) {
-      // It never expires, and without its key it cannot be aborted, so it must not hold up the decommission.
+      // Leave the upload behind. It never expires and cannot be aborted without its key, so it would block the job
+      // forever.
       context.log.warn(`a multipart upload from before 2021 stays in the decommissioned pool: ${reason}`, {
         upload: upload.directory,
       });
@@ -55,7 +56,7 @@ export async function movableDirectory(context: StoreContext, location: Location
     }
     const successor = await rewrite(context, upload, existing, lock).catch((error: unknown) => {
       if (!isStorageError(error, 'storage-full')) throw error;
-      // Not storage-full, which would end the job: this pool gains space as its objects move.
+      // storage-full would end the job. Use another code, because this pool gains space as its objects move.
       throw new StorageError(
         'precondition-failed',
         `The upload ${upload.directory} cannot be converted: ${error.message}`,
@@ -124,7 +125,9 @@ async function rewrite(context: StoreContext, old: Upload, existing: Upload | un
   return successor;
 }
 
-/** Unlike one that a client causes, it keeps the start time, and may not know its key. */
+/**
+ * Creates the successor. Unlike one that a client's request creates, it keeps the old start time and may lack the key.
+ */
 async function beginSuccessor(context: StoreContext, old: Upload, lock: Held): Promise<Upload> {
   const { ref, set, info } = old;
   const { erasure, metaSys } = shapeFor(set, ref, undefined);

@@ -1,6 +1,6 @@
 /**
- * A drive that missed the replacement of a part still has the shard of the earlier upload, with valid bitrot hashes. It
- * must not become a part of the object.
+ * If a client uploads a part twice, a drive that missed the second upload still has a shard of the first, with valid
+ * bitrot hashes. That shard must not become part of the object.
  */
 import { isStorageError, StorageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
@@ -12,8 +12,9 @@ import type { Upload } from './upload.js';
 import { unshared, type Held } from '../../cluster/index.js';
 
 /**
- * Before the commit: removes the drive's files of listed parts unless they are proven to be of the listed upload.
- * Returns false if it has none of the parts left. Throws drive errors; the drive must then be left out.
+ * Call it before the commit. Removes the drive's files of the requested parts, unless they are proven to be from the
+ * upload that the client named. Returns false if none of the parts is left. Throws drive errors; the drive must then be
+ * left out.
  */
 export async function removeOutdatedParts(
   { driveQueues }: StoreContext,

@@ -21,7 +21,7 @@ import type { Upload } from './upload.js';
 
 const ALL_PARTS: PartRange = { first: 1, last: Infinity };
 
-/** Files in one call to a drive, for which its other calls wait. */
+/** The most files in one call to a drive. Its other calls wait while it reads them. */
 const FILES_PER_CALL = 128;
 /** Calls in progress on each drive. */
 const CALLS_MAX = 2;
@@ -60,7 +60,7 @@ export function readParts(
       return outcomeOf(partsOn(drive, upload, range));
     });
     let held: readonly (HeldParts | undefined)[] = [];
-    // A drive that is left out here gets no part of the object.
+    // Wait long for slow drives, because a drive that is left out here gets no part of the object.
     const agreed = await outcomeOf(
       decideInTime(requests, readQuorum(upload.version.erasure.dataShards), LONG_GRACE, (responses) => {
         held = responses.map((response) => (response?.ok === true ? response.value : undefined));
@@ -75,7 +75,9 @@ export function readParts(
   });
 }
 
-/** Describes the parts that a read quorum of drives has, but not from one upload: they may be being replaced. */
+/**
+ * Describes the parts that enough drives have, but from different uploads of the part: a replacement may be running.
+ */
 function splitOfParts(
   { version }: Upload,
   held: readonly (HeldParts | undefined)[],
@@ -145,7 +147,10 @@ async function partsOn(drive: Drive, { directory, version }: Upload, range: Part
   return held;
 }
 
-/** A heal asks for each part by itself, and a short page for a few. Listing the directory each time would be quadratic. */
+/**
+ * The part files on a drive. A small range is read without listing the directory: a heal asks for each part separately,
+ * and listing each time would take quadratic time.
+ */
 async function partFilesOn(
   drive: Drive,
   { directory, version }: Pick<Upload, 'directory' | 'version'>,
@@ -164,7 +169,7 @@ function isIn({ first, last }: PartRange, number: number): boolean {
   return number >= first && number <= last;
 }
 
-/** Includes parts without metadata: a replacement removes it for a moment. */
+/** Includes parts without a metadata file, because replacing a part removes that file for a moment. */
 function partNumbersOf(names: readonly string[]): number[] {
   return names.flatMap((name) => {
     const number = /^part\.([1-9]\d{0,4})$/.exec(name)?.[1];
@@ -212,7 +217,9 @@ export async function readMetas(
 /** Equal for two uploads of a part only if they stored the same bytes. */
 type PartIdentity = (meta: PartMeta) => string;
 
-/** Encryption and compression can store the same content differently each time, so the time of the upload counts too. */
+/**
+ * With encryption or compression, the same content can be stored as different bytes, so the upload time is included.
+ */
 export function partIdentity(upload: ObjectVersion): PartIdentity {
   return isEncoded(upload) ? (meta) => `${contentOf(meta)} ${meta.modTimeNs}` : contentOf;
 }

@@ -49,7 +49,7 @@ export async function resumedUpload(
     const found = await findSuccessor(context, upload);
     if (found !== undefined) return found;
     const { ref, set, info } = upload;
-    // It has ended meanwhile, or a decommission has moved it.
+    // The upload has ended meanwhile, or a decommission has moved it.
     if ((await findUploadIn(context, upload)) === undefined)
       return findUpload(context, ref.bucket, ref.key, info.uploadId);
     const version = await beginUpload(
@@ -176,7 +176,7 @@ async function migratePart(
       isWanted: async () => !(await readParts(context, successor)).has(part.number),
     });
   } catch (error) {
-    // An offline or overloaded drive may have it.
+    // The part is not lost if an offline or overloaded drive may have it.
     const isLost =
       shortageOf(error) === undefined &&
       old.set.drives.every((drive) => drive?.state === 'online') &&
@@ -208,9 +208,9 @@ function findDirectory(
   );
 }
 
-/** Named after the old upload, with a start time of 0 because its record has none. */
+/** The directory of an old upload's successor. Its name has a start time of 0, because the old record has none. */
 export function successorDirectory({ ref, info, directory }: Upload): string {
-  // A decommission knows only the directory, whose parent is then the hash of the key.
+  // A decommission does not know the upload's key. It uses the parent directory, whose name is the hash of the key.
   const parent =
     ref.bucket === '' ? directory.slice(0, directory.lastIndexOf('/')) : uploadsFolder(ref.bucket, ref.path);
   return `${parent}/${successorName(info.uploadId)}`;

@@ -172,7 +172,7 @@ async function findInPools(
           return { ref, set, directory, version: found.value, info: uploadInfoOf(ref.key, uploadId, found.value) };
       }
     }
-    // It may have moved to a pool that was read before its source.
+    // During a move, search again: the upload may have moved into a pool that had already been searched.
     if (!isRepeated && movingPools(await context.leavingPools()).length > 0) continue;
     if (failures.length > 0) throw failures[0];
     return undefined;
@@ -207,8 +207,8 @@ export async function removeUploadAndCopies(context: StoreContext, upload: Uploa
 }
 
 /**
- * The current version, if this upload created it: a client that got no response to its completion retries. Uploads that
- * MinIO began are not recognized.
+ * The key's current version, if this upload created it. It lets a client repeat a completion whose response it did not
+ * get. Uploads that MinIO began are not recognized.
  *
  * Throws upload-not-found, read-quorum.
  */

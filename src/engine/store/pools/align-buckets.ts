@@ -3,7 +3,10 @@ import type { Pool } from '../../cluster/index.js';
 import { onEachDrive } from '../outcomes.js';
 import type { MoveContext } from './set-drain.js';
 
-/** Unused pools miss the creation and deletion of buckets. Only empty directories are removed. */
+/**
+ * Gives unused pools the bucket directories that exist now, because those pools miss the creation and deletion of
+ * buckets. Only empty directories are removed.
+ */
 export async function alignBuckets(context: MoveContext, unused: readonly Pool[]): Promise<void> {
   const buckets = new Set((await context.listBuckets()).map(({ name }) => name));
   for (const set of unused.flatMap(({ sets }) => sets))

@@ -1,8 +1,9 @@
 /**
  * The job that empties pools. `pool.bin` holds the state that MinIO shares; the job holds checkpoints and counters.
  *
- * Once every process knows that a pool is closed, a write that still lands there moves itself before it is acknowledged.
- * Uploads are moved before keys, so one that is completed in the pool becomes an object that the walk finds.
+ * Once every process knows that a pool takes no new objects, a write that still lands there moves its version to
+ * another pool before it is acknowledged. Uploads are moved before keys, so an upload that is completed in the pool
+ * becomes an object that the walk still finds.
  */
 import { isStorageError, mapInOrder, StorageError } from '../../../shared/base/index.js';
 import { allSets, isResizing, unmarkDrives, type ErasureSet, type Pool } from '../../cluster/index.js';
@@ -53,7 +54,7 @@ import { PoolError } from './types.js';
 export interface DecommissionParams {
   /** The drive arguments of the pools. */
   readonly pools: readonly string[];
-  /** The plan ran out of time, so each task counts its set while it moves it. */
+  /** True if planning ran out of time to count the objects. Each task then counts its set while it moves it. */
   readonly needsCount?: boolean | undefined;
 }
 
@@ -119,7 +120,8 @@ async function closePools(context: MoveContext, names: readonly string[], isAdop
     return;
   }
   await checkDecommission(context, names);
-  // A pool that is decommissioned a second time is in use again, and would bring back the buckets deleted since.
+  // Decommissioning a pool again puts it back in use. Update its bucket directories first, or buckets that were deleted
+  // since would reappear.
   const isReopened = ({ index, commandLine }: Pool): boolean =>
     names.includes(commandLine) && isEmptiedPool(context, index);
   await context.leavingPools();
@@ -130,7 +132,7 @@ async function closePools(context: MoveContext, names: readonly string[], isAdop
   let before: readonly PoolState[] | undefined;
   const close = (pool: PoolState): PoolState => {
     const { index, id, commandLine } = pool;
-    // MinIO writes to no pool that has a record, even of a canceled decommission.
+    // Clear finished and canceled records of the other pools: MinIO writes to no pool that has any decommission record.
     if (!names.includes(commandLine))
       return isDecommissioning(pool) ? pool : { index, id, commandLine, lastUpdateNs: nowNs };
     const { totalBytes = 0, freeBytes = 0 } = sizes[index] ?? {};
@@ -148,7 +150,10 @@ async function closePools(context: MoveContext, names: readonly string[], isAdop
   }
 }
 
-/** A listing is much faster than a move, so few keys leave the set before they are counted. */
+/**
+ * Counts the set while it is being moved. Listing is much faster than moving, so few keys leave before they are
+ * counted.
+ */
 async function countWork(context: MoveContext, task: Task<TaskState>, isOver: () => boolean): Promise<void> {
   const buckets = (await context.listBuckets()).map(({ name }) => name);
   const counts = noContents();
@@ -164,7 +169,8 @@ async function drainSet(context: MoveContext, task: Task<TaskState>): Promise<vo
       'precondition-failed',
       `pool.bin no longer marks pool ${set.poolIndex + 1} for decommission`,
     );
-  // The pool took new objects between a cancellation and the resumption.
+  // Start over if the checkpoint is from an earlier decommission: the pool took new objects after that one was
+  // canceled.
   const run = String(pool.decommission?.startedNs);
   if (task.state !== run) task.position = undefined;
   task.state = run;
@@ -245,7 +251,10 @@ function drainUploads(
   );
 }
 
-/** Tasks that ended before a cancellation, or before MinIO served the drives, prove nothing. Throws if anything stays. */
+/**
+ * Throws if the pools still hold anything. Finished tasks are no proof, because a pool can have taken new objects
+ * since, after a cancellation or while MinIO served it.
+ */
 async function verifyEmpty(context: MoveContext, { pools: names }: DecommissionParams): Promise<void> {
   const { pools } = context.deployment;
   const states = await readNewestPoolList(context);
@@ -292,7 +301,7 @@ async function recordEnd(context: MoveContext, { pools: names }: DecommissionPar
   await context.announce();
 }
 
-/** A running decommission's record, which has the counters from before the job, with the job's added. */
+/** A running decommission's record, with the job's counters added to those that the record had before the job began. */
 export function withProgress(record: DecommissionRecord, job: JobStatus, poolIndex: number): DecommissionRecord {
   const tasks = job.tasks.filter((task) => task.poolIndex === poolIndex);
   const sum = (kind: 'done' | 'failed', unit: 'objects' | 'bytes'): number =>

@@ -5,18 +5,18 @@ import type { SetKey } from '../list/set-keys.js';
 import { driveInfos } from './move-plan.js';
 import { MOVE_CONCURRENCY } from './set-drain.js';
 
-/** Of the free space; the rest is for clients, and for the last key, which can exceed the limit. */
+/** The share of the free space that moves may use. The rest is for clients, and for one key that exceeds the limit. */
 const USED_SHARE = 0.25;
 const AGE_MAX_MS = 1000;
 
 export class Headroom {
-  /** What one task may be moving at a time. */
+  /** The bytes that one task may be moving at a time. */
   #bytes = Infinity;
   #measuredMs = -Infinity;
 
   constructor(private readonly context: StoreContext) {}
 
-  /** A key's part of the walk's concurrency. */
+  /** How much of the walk's concurrency a key takes. Larger keys take more. */
   weightOf(key: SetKey): number {
     return MOVE_CONCURRENCY.weightOf(key, this.#bytes);
   }

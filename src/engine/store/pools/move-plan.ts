@@ -16,7 +16,9 @@ import type { MovePlan, PoolCapacity } from './types.js';
 export const RESERVED_SHARE = 0.01;
 /** A directory and an xl.meta take at least one block each, on every drive of a set. */
 export const KEY_OVERHEAD_BYTES = 2 * 4096;
-/** How long a dry run counts objects, and a start for which the drives' usage does not fit. */
+/**
+ * The time limit for counting objects in a dry run, and in a start if the drives' usage suggests that they do not fit.
+ */
 export const COUNTING_MS = 20_000;
 /** A pool whose share of free space is this close to the average is balanced. */
 const BALANCED_WITHIN = 0.01;
@@ -67,7 +69,7 @@ export interface Contents {
   bytes: number;
   /** What `bytes` take on each drive, with the parity that they were written with. */
   shardBytes: number;
-  /** Of a version or an upload. */
+  /** The size of the largest version or upload. */
   largestBytes: number;
 }
 
@@ -87,7 +89,9 @@ function addBytes(counts: Contents, version: Version, bytes: number): void {
 }
 
 interface DecommissionPlanOptions {
-  /** How long objects are counted before the drives' usage is taken instead, given whether that usage would fit. */
+  /**
+   * The time limit for counting objects, after which the drives' usage is used. `fitsByUsage`: that usage would fit.
+   */
   readonly countingMs: (fitsByUsage: boolean) => number;
   readonly signal?: AbortSignal | undefined;
 }

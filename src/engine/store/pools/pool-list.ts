@@ -104,7 +104,8 @@ export async function isListedByMinio(context: StoreContext, pool: Pool): Promis
 /**
  * Changes the list under a cluster-wide lock. Throws what `change` throws, and the error of a write.
  *
- * @param required `every` for a change that allows data to move or a pool to be removed: each pool in use must have it
+ * @param required `every`: the write must succeed in each pool in use. Needed if the change lets data move or a pool
+ * go.
  */
 export function updatePoolList(
   context: StoreContext,
@@ -124,8 +125,8 @@ export function updatePoolList(
 }
 
 /**
- * True while the other layout of a resize may have objects. MinIO would serve this one without them, accept writes, and
- * store default settings that replace the real ones.
+ * True while the other layout of a resize may have objects. If MinIO were started on this pool's layout alone, it would
+ * hide those objects, accept writes, and store default settings that replace the real ones.
  */
 function needsOtherLayout({ deployment }: StoreContext, { isAdded }: Pool, states: readonly PoolState[]): boolean {
   return states.some(
@@ -153,8 +154,9 @@ export function updateRebalance(
 }
 
 /**
- * During a resize, a pool that the newest copy omits keeps its last state. One that was never listed counts as
- * decommissioned: it is empty, takes no objects and may be left out again.
+ * The state of each pool, from the copies of the list. During a resize, a pool that the newest copy omits keeps its
+ * last state. A pool that was never listed counts as decommissioned: it is empty, takes no objects and may be left out
+ * again.
  */
 function statesOf({ deployment, clock }: StoreContext, copies: readonly (PoolList | undefined)[]): PoolState[] {
   const sorted = copies.filter((copy) => copy !== undefined).sort((a, b) => (a.writtenNs > b.writtenNs ? -1 : 1));

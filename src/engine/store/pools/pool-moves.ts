@@ -26,7 +26,9 @@ import type { MoveContext } from './set-drain.js';
 import { PoolError, type MovePlan, type PoolMoves, type PoolStatus } from './types.js';
 import { startParityUpgrade } from './upgrade-parity-job.js';
 
-/** How long a start that fits by the drives' usage counts objects, only for the ETA. */
+/**
+ * The time limit for counting objects if the drives' usage already shows that they fit. The count is only for the ETA.
+ */
 const QUICK_COUNTING_MS = 300;
 
 export function poolMoves(context: MoveContext): PoolMoves {
@@ -72,7 +74,7 @@ export function poolMoves(context: MoveContext): PoolMoves {
 
 const isActive = ({ state }: JobStatus): boolean => state === 'running' || state === 'canceling';
 
-/** Another node was first, or the job has just ended. */
+/** Ignores a refusal to start a job, which means that another node was first or that the job has just ended. */
 function ifConflict(error: unknown): undefined {
   if (error instanceof PoolError || (error instanceof JobError && error.code === 'job-conflict')) return undefined;
   throw error;
@@ -147,7 +149,10 @@ async function startJob(
   await context.jobs.start({ ...decommissionRequest(context, pools, plan), startedBy });
 }
 
-/** A job records its end in MinIO's files a moment before it is listed as ended. A client may have seen only that. */
+/**
+ * Waits for a job that is about to end. A job records its end in MinIO's files just before it is listed as ended, so a
+ * client that saw the end there would otherwise have its next request refused.
+ */
 async function awaitEndedJob({ jobs }: MoveContext): Promise<void> {
   for (let polls = 0; polls < 50; polls++) {
     const active = (await jobs.list()).filter(isActive);

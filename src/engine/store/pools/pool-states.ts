@@ -34,7 +34,10 @@ export class PoolStates {
     return Promise.resolve(this.#known);
   }
 
-  /** As last read. An outdated state omits no pool that has objects, because a resize reopens pools in two steps. */
+  /**
+   * The deployment without its decommissioned pools, as last read. Even if that is outdated, it omits no pool with
+   * objects: a resize makes every process read from a reopened pool before the pool takes any.
+   */
   inUse(): Deployment {
     const { deployment } = this.context();
     if (this.#known.size === 0) return deployment;
@@ -71,7 +74,8 @@ export class PoolStates {
       if (generation === this.#generation) this.#loading = undefined;
     }
     if (generation !== this.#generation) return this.current();
-    // If no copy is readable, the next request tries again. Either layout of a resize may be about to be dropped.
+    // No copy of the list was readable; the next request tries again. During a resize, treat every pool as being
+    // emptied, because either layout may be about to be dropped.
     if (loaded === undefined && isResizing(context.deployment))
       return new Map(context.deployment.pools.map(({ index }) => [index, 'emptying']));
     if (loaded === undefined) return this.#known;

@@ -93,7 +93,7 @@ async function begin(context: MoveContext, params: RebalanceParams, isAdopting: 
   const { id, goal } = params;
   const current = await readRebalance(context);
   if (isAdopting && current?.id === id && rebalancingPools(current).length > 0) return;
-  // Writes since then have changed what there is to move.
+  // An ended rebalance cannot be resumed, because writes since then have changed what there is to move.
   if (
     goal === undefined ||
     (await context.jobs.list({ kind: 'rebalance' })).some((job) => job.id === rebalanceJobId(id))
@@ -127,7 +127,7 @@ async function rebalanceSet(context: MoveContext, task: Task<TaskState>, params:
     context.schedule,
     SAVE_EVERY_MS,
     () => progress.save(),
-    // The counts are kept for the next attempt.
+    // Ignore a failed save: the counts are kept for the next one.
     () => undefined,
   );
   saver.start({ isDelayed: true });
@@ -178,7 +178,7 @@ class SetProgress {
     if (this.#stop !== undefined) throw this.#stop;
     const leftBytes = (): number =>
       Math.min(this.#shareBytes - (task.state ?? 0), this.#poolRemainingBytes - this.#unsaved.bytes);
-    // Keys in progress may reach the goal, or fail.
+    // If the keys in progress would reach the goal, wait for them, because they may also fail.
     while (this.#moving.size > 0 && leftBytes() <= [...this.#moving.values()].reduce((sum, bytes) => sum + bytes, 0))
       await Promise.allSettled(this.#moving.keys());
     if (leftBytes() <= 0) throw new GoalReached();
@@ -224,7 +224,10 @@ class SetProgress {
   };
 }
 
-/** All pools end together: one that ended earlier would take objects while readers still treat it as a source. */
+/**
+ * Records the end for all pools at once. A pool that ended earlier would take objects while reads still treat it as a
+ * source.
+ */
 export async function recordRebalanceEnd(context: MoveContext, id: string, state: JobStatus['state']): Promise<void> {
   const endedNs = msToNs(context.clock.now());
   const status = state === 'completed' ? 'Completed' : state === 'failed' ? 'Failed' : 'Stopped';

@@ -1,7 +1,9 @@
 /**
- * Removes the null versions that an overwrite in another pool has replaced: soon after the write, because a bulk delete
- * on MinIO removes only one copy, and otherwise in the next scan cycle. A lookup or listing may have read that pool
- * before the overwrite, so a copy is removed only after every process has confirmed that all its earlier reads have ended.
+ * Removes the null versions that an overwrite in another pool has replaced. This happens soon after the write, because
+ * a bulk delete under MinIO would remove only one of the copies; the scanner removes any that are missed.
+ *
+ * A lookup or listing that read the new pool before the overwrite would find neither copy. So a copy is removed only
+ * after every process has confirmed that its earlier reads have ended.
  */
 import { errorMessage, forEachParallel, pause, withLimit, type Schedule } from '../../../shared/base/index.js';
 import { NULL_VERSION_ID, hasMarkedNullVersion } from '../../../shared/format/index.js';
@@ -11,7 +13,7 @@ import type { FoundVersion } from '../read/read-version.js';
 import type { BucketScan, ScanVisitor } from '../scan/hooks.js';
 import { removeReplacedCopy } from '../write/superseded.js';
 
-/** So many keys share one confirmation. */
+/** The most keys that share one confirmation from the other processes. */
 const BATCH_KEYS = 500;
 const CONCURRENCY = 4;
 /** How long overwrites are collected for one confirmation. */
@@ -106,7 +108,7 @@ async function removeAll({ context, endReads, signal, fail }: Removal, batch: re
         fail({ bucket: item.ref.bucket, key: item.ref.key, reason: errorMessage(error) });
       });
     });
-  /** With the pool that had the newer copy before the confirmation. */
+  /** Each replaced copy, with the pool that had the newer copy before the confirmation was requested. */
   const replaced: (Candidate & { readonly poolIndex: number })[] = [];
   await forEach(batch, async ({ ref, set }) => {
     const poolIndex = (await newestCopy(context, ref))?.set.poolIndex;

@@ -1,4 +1,7 @@
-/** What a layout holds and tolerates, and whether the objects of another fit into it. A disk counts once. No I/O. */
+/**
+ * Computes the capacity and fault tolerance of a layout, and whether another layout's objects fit into it. Drives on
+ * the same disk share its space. No I/O.
+ */
 import { groupBy, sum } from '../../../shared/base/index.js';
 import { halfOf, majorityOf, writeQuorum } from '../../cluster/index.js';
 import { toleratedFailures, type LayoutSummary } from '../../../shared/health/index.js';
@@ -24,7 +27,7 @@ function diskOf({ endpoint, disk }: PlannedDrive, nodeOf: NodeOf): string {
   return disk === undefined ? endpoint : `${nodeOf(endpoint)} ${disk.diskId ?? disk.deviceId}`;
 }
 
-/** The drives that report the same used space have the same value. ZFS reports it for each dataset. */
+/** A key that is equal for drives that report the same used space: those on one disk, or in one dataset on ZFS. */
 function usageOf(drive: PlannedDrive, nodeOf: NodeOf): string {
   return `${diskOf(drive, nodeOf)} ${drive.disk?.diskId?.startsWith('zfs:') === true ? drive.disk.deviceId : ''}`;
 }
@@ -114,7 +117,8 @@ export function shortages(
   targets: readonly PlannedSet[],
   nodeOf: NodeOf,
 ): { readonly endpoint: string; readonly missingBytes: number }[] {
-  // On many file systems a directory takes no block. The metadata cannot take more than the disks have in use.
+  // Limit the estimated overhead per key by what the disks really use, because on many file systems a directory takes
+  // no block.
   const keyBytes = Math.max(
     0,
     least([

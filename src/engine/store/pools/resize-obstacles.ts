@@ -11,13 +11,13 @@ import { fateOfUpload } from '../multipart/old-upload.js';
 import { driveInfos } from './move-plan.js';
 import { withPool } from './pool-list.js';
 
-/** With so many spare files, a full drive can store the pool list and remove versions. */
+/** With this many spare files (preallocated space), a full drive can still store the pool list and remove versions. */
 const SPARE_FILES_MIN = 24;
 /** With this much free, a drive's next write creates all its spare files. */
 const FREE_MIN = { bytes: 1024 * 1024, inodes: 128 };
 
 export interface Obstacles {
-  /** The move would fail on these. */
+  /** The problems on which the move would fail. */
   readonly stops: string[];
   readonly warnings: string[];
 }
@@ -53,7 +53,7 @@ export async function obstaclesIn(
   return found;
 }
 
-/** A source must store the pool list, and the removal of each version. */
+/** Why drives of a source set cannot be written. A move must store the pool list there, and remove each version. */
 async function unwritable(set: ErasureSet): Promise<string[]> {
   const infos = await driveInfos(set, set.drives.filter((drive) => drive?.state === 'online').length);
   const reasons = (await Promise.all(set.drives.map((drive, slot) => refusalOf(drive, infos[slot])))).flat();

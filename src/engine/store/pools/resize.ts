@@ -81,7 +81,8 @@ export async function planResize(context: MoveContext, request: ResizeRequest): 
   const problems: string[] = [];
   const warnings: string[] = [];
   const isMidway = (await statesOf(context, to)).some((pool) => !isEmptied(pool));
-  // The usage of a shared disk does not show which layout holds how much, so it must not stop a move that has begun.
+  // Only warn if a move has begun and the sizes are estimates. The usage of a disk that both layouts share does not
+  // show how much each of them holds.
   if (worst !== undefined)
     (isMidway && total.counted === undefined ? warnings : problems).push(
       `The disk of ${worst.endpoint} needs ${formatSize(worst.missingBytes)} more free space` +
@@ -119,7 +120,7 @@ function choosersOf(context: MoveContext, request: ResizeRequest): SetChooser[] 
   return pools.map((sets) => setChooser('SIPMOD+PARITY', context.deployment.id, sets.length));
 }
 
-/** A job that waits for such drives may be unable to store the reason. */
+/** Warns about drives that take no writes. A job that waits for them may be unable to store that reason itself. */
 function driveWarnings(sets: readonly PlannedSet[]): string[] {
   return sets
     .flatMap(({ drives }) => drives)
@@ -183,8 +184,8 @@ export function startResize(context: MoveContext, request: ResizeRequest, moves:
 }
 
 /**
- * Lets pools take objects. Before that, every copy of the pool list must require them, and every process must read from
- * them. A failed decommission is such a state.
+ * Lets pools take new objects. First, every copy of the pool list must require these pools and every process must read
+ * from them. They are therefore first recorded as a failed decommission, which has both effects.
  */
 async function openPools(context: MoveContext, pools: readonly Pool[]): Promise<void> {
   const states = await statesOf(context, pools);

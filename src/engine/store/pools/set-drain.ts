@@ -24,26 +24,29 @@ export interface MoveContext extends StoreContext {
 }
 
 /**
- * Small keys of one set that are moved at a time. They share messages to the drives and directory syncs. Twice as many
- * double the time spent in garbage collection.
+ * The small keys of one set that are moved at a time. They share messages to the drives and directory syncs. Doubling
+ * this number doubles the time spent in garbage collection.
  */
 const KEY_CONCURRENCY = 32;
-/** Large ones gain nothing from that, and each holds stripes in memory. */
+/** The same limit for large keys, which gain nothing from shared messages and each hold stripes in memory. */
 const LARGE_KEY_CONCURRENCY = 8;
 const LARGE_BYTES = 1024 * 1024;
 /** Attempts before a failure is final. They outlast the time that it takes to notice an offline node. */
 export const ATTEMPTS = 3;
 const RETRY_PAUSE_MS = 700;
-/** Covers requests that read the earlier state just before it expired. */
+/** Extra wait for requests that read the earlier state of the pools just before their cached copy expired. */
 const EXPIRY_MARGIN_MS = 2000;
 
-/** The jobs that walk each set by itself and do not exclude a move. They would miss a key that moves behind their walk. */
+/**
+ * Kinds of jobs that walk one set at a time and may run beside a move. They would miss a key that is moved into a part
+ * of a set that they have already walked.
+ */
 export const SET_WALKERS = ['replication-resync'];
 
 export interface Failure extends FailedItem {
   readonly bytes: number;
   readonly error: StorageError;
-  /** Of the version. */
+  /** The mod time of the version. */
   readonly modTimeNs?: bigint;
 }
 
@@ -104,7 +107,7 @@ export function drainKey(
 
 interface Attempts {
   readonly attempts: number;
-  /** On disks that serve both layouts of a resize, the other moves free space. */
+  /** Retry if the destination is full. On disks that serve both layouts of a resize, other moves free space. */
   readonly awaitsSpace?: boolean;
   readonly signal?: AbortSignal | undefined;
 }

@@ -37,7 +37,7 @@ export function upgradeParityJob(context: MoveContext): JobKind<Required<ParityS
     stateSchema: (v) => v.number(),
     async run(task, { params: { bucket, prefix } }) {
       const { set } = task;
-      // `finish` reports the copies that remain.
+      // Safety copies (see transfer/upgrade-parity.ts) that cannot be removed now are reported by `finish`.
       await settleSafetyCopies(context, set);
       if (task.state !== set.defaultParity) task.position = undefined;
       task.state = set.defaultParity;

@@ -1,9 +1,12 @@
-/** The memory that one block is read into, with its data shards contiguous. */
+/**
+ * The memory that one block is read into: a slab (a buffer of the shared transfer memory) with the data shards in
+ * order.
+ */
 import { transferMemory, type Lease } from '../../../shared/erasure/index.js';
 import { HungCallError } from '../../drive/index.js';
 
 export interface BlockShape {
-  /** The share of the transfer memory. */
+  /** Names the part of the transfer memory that the read draws from. */
   readonly share: string;
   /** All data shard indexes (from 0) in read order; parity is read into the places of the last ones. */
   readonly dataShards: readonly number[];
@@ -29,8 +32,9 @@ export class BlockMemory {
   }
 
   /**
-   * The buffer to read a shard's piece into: a data shard's own, or for a parity shard that of a data shard it
-   * replaces. Takes an extra one if it is taken or released. The drive has it until `readEnded`.
+   * The buffer to read a shard's piece into. A data shard gets its own place; a parity shard gets the place of a data
+   * shard that it replaces. If that place is in use or released, an extra buffer is taken. The drive has it until
+   * `readEnded`.
    */
   lend(shard: number): Uint8Array {
     const { share, dataShards, shardSize } = this.shape;

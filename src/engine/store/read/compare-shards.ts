@@ -1,7 +1,7 @@
 /**
  * Finds shards that pass their bitrot hashes but belong to another write, such as an earlier upload of the same part.
- * The ETag decides where it can: a heal that read such a shard has derived more that agree with it, so the largest
- * consistent group may be the wrong one (docs/internals/healing.md).
+ * The ETag decides where it can. A majority is not reliable, because a heal that read a wrong shard has derived further
+ * shards that agree with it (docs/internals/healing.md).
  */
 import { createHash, type Hash } from 'node:crypto';
 import type { StoredVersion } from './drive-shard.js';
@@ -16,9 +16,9 @@ export interface ShardComparison {
   readonly certainty: 'proven' | 'likely' | 'none';
 }
 
-/** Choices of one group per part that are compared with the ETag. */
+/** The most combinations of shard groups (one group per part) that are compared with the ETag. */
 const CHOICES_MAX = 4096;
-/** One spare shard can be the product of a single heal. */
+/** The shards beyond k that must confirm a group. One is not enough, because a single heal can have produced it. */
 const MULTIPART_MARGIN_MIN = 2;
 
 /** Reads all shards of a version, and the data again if they disagree. Never rejects for drive errors. */
@@ -102,7 +102,10 @@ async function partDigests(
   return [...hashes.values()].map((ofPart) => ofPart.map(({ hash }) => hash.digest()));
 }
 
-/** One number below each count. The same drives are usually outdated in every part, so equal numbers come first. */
+/**
+ * Yields every combination of one index below each count. The same drives are usually outdated in every part, so
+ * combinations of equal indexes come first.
+ */
 function* choices(counts: readonly number[]): Generator<readonly number[], void> {
   for (let same = 0; same < Math.max(...counts); same++) yield counts.map((count) => Math.min(same, count - 1));
   const total = counts.reduce((product, count) => product * count, 1);

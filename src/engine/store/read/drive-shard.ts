@@ -66,7 +66,10 @@ export function describeShards(recorded: RecordedVersion, holders: readonly (Sha
   return shards;
 }
 
-/** Undefined where nothing on the drive can be used: legacy part files need their own record for their hashes. */
+/**
+ * Undefined if nothing on the drive can be used. Legacy part files are usable only with the record that has their
+ * hashes.
+ */
 export function describeShard(
   { entry, version }: RecordedVersion,
   { drive, slot, meta }: ShardHolder,

@@ -31,7 +31,7 @@ export async function acrossCommits<T>(read: () => Promise<Reading<T>>, complete
   const startedMs = performance.now();
   let [changedMs, readMs] = [startedMs, startedMs];
   while (reading.split !== undefined && readMs - changedMs < UNCHANGED_MS && readMs - startedMs < TOTAL_MS) {
-    // Unlike `pause`, this keeps a command alive that has nothing else to wait for.
+    // Unlike `pause`, this timer keeps the process alive, so a CLI command does not exit during the wait.
     await withLimit(new Promise(() => undefined), Math.min(1 + (performance.now() - startedMs) / 2, PAUSE_MAX_MS));
     if (complete !== undefined && readMs - changedMs >= STALLED_MS) await withLimit(complete(), UNCHANGED_MS);
     const { split } = reading;

@@ -75,12 +75,12 @@ export function possibleAssignments({ shards, version }: StoredVersion): Assignm
     });
   const isOwn = (shard: DriveShard): boolean => namesOwnShard(shard, version);
   const asRecorded = assign(({ recordedIndex, index }) => recordedIndex ?? index);
-  // Numbered by slot first, then moved to other drives.
+  // The records may have been numbered by slot, and the directories then moved to other drives.
   const byFormerSlot = assign(({ recordedIndex, slot }) => indexOfSlot(version, recordedIndex ?? slot));
   if (!shards.some((shard) => namesSlot(shard) && !isOwn(shard)))
     return shards.some(isOwn) ? [asRecorded] : [asRecorded, byFormerSlot];
   const bySlot = assign((shard) => (isOwn(shard) || namesSlot(shard) ? indexOfSlot(version, shard.slot) : undefined));
-  // Two drives that name the same shard survive the comparison only where one is a copy of the other.
+  // If two drives name the same shard, the data confirms that only if one directory is a copy of the other.
   const isMoved = bySlot.length < shards.length || distinctShards(asRecorded).length < shards.length;
   return isMoved ? [asRecorded, bySlot, byFormerSlot] : [bySlot, asRecorded, byFormerSlot];
 }
@@ -112,7 +112,7 @@ async function chooseAssignment(stored: StoredVersion): Promise<Assignment | und
     if (result === 'matches') return assignment;
     results.push(result);
   }
-  // An ETag that no assignment matches is not an MD5.
+  // If no assignment matches the ETag, the ETag is not an MD5, so use the most likely assignment.
   return results.includes('unreadable') ? undefined : possible[results.indexOf('differs')];
 }
 

@@ -12,7 +12,7 @@ export interface Leftover {
   readonly transaction: StagedTransaction;
 }
 
-/** Of one transaction. */
+/** What one transaction has left on the drives. */
 export type Leftovers = readonly [Leftover, ...Leftover[]];
 
 /**
@@ -39,13 +39,15 @@ export async function completeInterrupted(set: ErasureSet, { volume, path }: Cha
 }
 
 /**
- * Decides an interrupted change. It is done if a drive has committed it, or if drives without leftovers
- * show its result. One drive with the new version is enough, because the version it replaced may exist nowhere else.
- * Absence has other causes too, so for a removal those drives and the ones that staged it must form a majority.
+ * Decides the outcome of an interrupted change.
  *
- * It is dropped if no offline drive can have committed it, or if a majority of the set agrees on a state without it
- * and the version that it replaces is readable there. Otherwise it stays open: it may have replaced that version on the
- * offline drives, leaving too few shards of either version.
+ * `done`: a drive has committed it, or drives without leftovers show its result. One drive with the new version is
+ * enough, because the version that it replaced may exist nowhere else. A removal needs more, because an object can be
+ * absent for other reasons: the drives without it and those that staged the removal must form a majority.
+ *
+ * Dropped: no offline drive can have committed it, or a majority agrees on a state without it and can read the version
+ * that it would replace. Otherwise it stays open: offline drives may have replaced that version, so that dropping the
+ * change could leave too few shards of either version.
  */
 export async function decideOutcome(set: ErasureSet, leftovers: Leftovers): Promise<'done' | 'dropped' | 'open'> {
   if (leftovers.some(({ transaction }) => transaction.state === 'committed')) return 'done';
@@ -78,8 +80,9 @@ export async function decideOutcome(set: ErasureSet, leftovers: Leftovers): Prom
 }
 
 /**
- * False if the object has changed on the drive since staging, so that committing would undo a later change. The drive
- * checks that for a change of several versions. Any other adds, replaces or removes one, so only free versions may differ too.
+ * False if the object has changed on the drive since staging, so that committing would undo a later change. For a
+ * change of several versions, the drive has checked that itself. Any other change affects one version, so the staged
+ * and the current xl.meta may differ only in that version and in free versions.
  */
 export async function isStillNext(drive: Drive, transaction: StagedTransaction): Promise<boolean> {
   if (transaction.isBaseCurrent === true) return true;

@@ -23,8 +23,9 @@ export function setBehind(drive: Drive, lacksChanges: boolean): void {
 export const LOSS_MARKS = 'mts/unreadable';
 
 /**
- * The file with which each drive marks a lost identity, policy or bucket setting. Its absence would grant access or end
- * versioning, so its reads fail until it is rewritten or its loss is acknowledged. Undefined for other objects.
+ * The path of the file with which each drive marks a lost identity, policy or bucket setting. Treating such a document
+ * as absent could grant access or end versioning, so reads of it fail until it is rewritten or its loss is
+ * acknowledged. Undefined for other objects.
  */
 export function lossMarkOf({ volume, path }: ChangedName, modTimeNs: bigint): string | undefined {
   if (volume !== SYSTEM_VOLUME || !/^config\/iam\/(?!sts\/)|^buckets\/[^/]+\/\.metadata\.bin$/.test(path))
@@ -33,8 +34,8 @@ export function lossMarkOf({ volume, path }: ChangedName, modTimeNs: bigint): st
 }
 
 /**
- * The drives' responses, with `unknown` for rebuilt drives on which this object could not be healed: they may have lost
- * a version. A drive that merely missed a change never had it. A mark of its loss also gives `unknown`.
+ * Changes a drive's response to `unknown` if the drive may have lost a version of the object: its rebuild failed for
+ * this object, or it has the mark of a loss. A drive that merely missed a write keeps its response.
  */
 export async function withoutUnhealed(
   reports: readonly DriveVersions[],

@@ -23,7 +23,10 @@ export function trackRead(drive: Drive, read: Promise<unknown>): void {
   read.then(end, end);
 }
 
-/** The age of the drive's oldest read, or the duration of its last one less the time since then. Zero if it is idle. */
+/**
+ * How long a new read would probably take: the age of the drive's oldest running read, or the duration of its last read
+ * minus the time since that ended. Zero for a drive that has been idle.
+ */
 export function readDelayMs(drive: Drive): number {
   const reads = drives.get(drive);
   if (reads === undefined) return 0;

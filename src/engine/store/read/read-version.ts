@@ -57,8 +57,7 @@ export interface FoundVersion extends AgreedVersion {
   readonly set: ErasureSet;
   readonly isLatest: boolean;
   /**
-   * The set's drives as queried: a drive that has since appeared under another path is in another slot, with another
-   * shard.
+   * The set's drives as they were when queried. A drive that has since reappeared under another path has another slot.
    */
   readonly queried: ErasureSet;
   /**
@@ -161,14 +160,17 @@ class VersionLookup {
     if (decision.kind !== 'found') return 'undecided';
     if (this.query.versionId === undefined && !this.#isAboveHorizons(decision)) return 'undecided';
     const { agreed } = decision;
-    // An unexpected shard index can only be assessed with the records of all drives.
+    // If a drive's record names another shard than its slot should hold, the records of all drives are needed to
+    // resolve it.
     if (!agreed.slots.every((slot) => this.#namesOwnShard(slot, agreed))) return 'undecided';
     if (this.query.inline && !agreed.entry.header.isInline) await this.#queryLocal(slots);
     const latest = first.find(({ header }) => !header.isFreeVersion);
     return this.#found(agreed, agreed.entry.header.versionId === latest?.header.versionId);
   }
 
-  /** Queries local drives to read data from instead of remote ones: only their own records name their shards. */
+  /**
+   * Also queries local drives, whose shards are cheaper to read than remote ones. A shard needs its drive's own record.
+   */
   async #queryLocal(requested: readonly number[]): Promise<void> {
     const remoteCount = requested.filter((slot) => this.#drives[slot]?.isLocal === false).length;
     const near = this.#order
@@ -232,8 +234,8 @@ class VersionLookup {
   }
 
   /**
-   * True if no drive left out a version that is as new as the one decided to be the latest. Older versions play no part
-   * in that decision, so the whole files would give the same one.
+   * Drives send excerpts of long histories, which omit the versions up to `horizonNs`. True if the version decided to
+   * be the latest is newer than all omitted ones, so that the whole files would give the same decision.
    */
   #isAboveHorizons(latest: Decision): boolean {
     return this.#responses.every(
@@ -271,7 +273,7 @@ class VersionLookup {
       : decided;
     const wider = hasNewer ? this.#widerSelection(verified) : undefined;
     if (wider !== undefined) return wider;
-    // A heal finds out whether that version is lost.
+    // Report the newer version, so that a heal finds out whether it is lost.
     if (hasNewer) this.query.onDamage?.(reports.flatMap((report, slot) => (typeof report === 'string' ? [] : slot)));
     const decision = verified.kind === 'unknown' ? verified : decided;
     const isOpen = decision.kind === 'unknown' || (hasNewer && skipsListedVersion(reports, versionId, decision));
@@ -318,7 +320,8 @@ class VersionLookup {
   #reportDamage(agreed: AgreedVersion): void {
     const { onDamage } = this.query;
     if (onDamage === undefined) return;
-    // MinIO's numbering by slot needs no heal as long as all drives have it.
+    // After some metadata updates, MinIO records each drive's slot as its shard index. That needs no heal if all drives
+    // agree.
     const isBySlot = agreed.slots.every((slot) => this.#recordedNumber(slot, agreed) === slot + 1);
     const damaged = this.#responses.flatMap((response, slot) => {
       if (

@@ -1,6 +1,7 @@
 /**
- * The blocks between the drives and the client of one download. It reads ahead as far as the client's speed justifies and
- * memory allows. When its slabs are taken back, it parks the rest of the current block and reads the others again later.
+ * Buffers the blocks of one download between the drives and the client. It reads ahead as far as the client's speed
+ * justifies and memory allows. Each block is in a slab of the shared transfer memory. If a slow client's slabs are
+ * taken back, the rest of the current block is copied aside ("parked"), and the other blocks are read again later.
  */
 import { allocateBytes, copyBytes, skipBytes, StorageError, totalLength } from '../../../shared/base/index.js';
 import { shardSize, transferMemory, type Lease } from '../../../shared/erasure/index.js';
@@ -19,9 +20,9 @@ const WINDOW_BYTES_MAX = 32 * MIB;
 const AHEAD_MS = 200;
 /** Beyond this number of downloads, many are usually slow, so each starts with one block. */
 const EAGER_READERS_MAX = 10;
-/** A client must take this much per step to keep slabs that others wait for. */
+/** If other transfers wait for memory, a client must take this much per check interval to keep its slabs. */
 const STEP_BYTES = 4 * 1024;
-/** The copy in the socket is the only memory that a paused client keeps. */
+/** The smallest copy that is handed to the socket. Such a copy is the only memory that a paused client keeps. */
 const COPY_BYTES_MIN = 32 * 1024;
 const COPY_BYTES_MAX = 256 * 1024;
 /** A client that takes nothing for this long has paused, and loses its parked bytes. */
@@ -175,7 +176,10 @@ export class ReadWindow {
     for (const [index, placed] of blocks.entries()) this.#requested.push({ placed, run, index });
   }
 
-  /** A slice of the slab itself if it can be pinned, and otherwise a copy, so that the slab can be taken back. */
+  /**
+   * The next bytes for the client: a slice of the slab if it may be kept for long, or else a copy, so that the slab can
+   * be taken back while the socket write is pending.
+   */
   #nextPiece(): Uint8Array | undefined {
     const current = this.#current;
     let piece = current?.slices[0];
@@ -185,7 +189,7 @@ export class ReadWindow {
     if (!current.isPinned) {
       const allowed = Math.min(Math.floor(transferMemory.parkingAllowance() / 4), COPY_BYTES_MAX);
       this.#copy ??= allocateBytes(Math.max(allowed, COPY_BYTES_MIN));
-      // Small copies show that a slow client has not paused.
+      // Give a slow client small pieces, so that its progress shows before it is taken for paused.
       piece = gather(current.slices, isSlow ? this.#copy.subarray(0, 2 * COPY_BYTES_MIN) : this.#copy);
     }
     current.slices = skipBytes(current.slices, piece.length);

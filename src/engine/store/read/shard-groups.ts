@@ -5,7 +5,9 @@ import { firstMismatch } from './parity.js';
 /** Shard indexes, ascending. */
 export type ShardGroup = readonly number[];
 
-/** Any k shards are consistent, so a wide set has thousands of groups. Only the most likely ones are kept. */
+/**
+ * Any k shards (k = data shards) are consistent, so a wide set has thousands of groups. Only the likeliest are kept.
+ */
 const GROUPS_MAX = 20;
 const TESTS_MAX = 4000;
 const TESTS_PER_TURN = 50;

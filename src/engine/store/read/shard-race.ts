@@ -1,4 +1,7 @@
-/** Hedged reads of any k of n shards: preferred shards go first, and each failed or late read starts the next. */
+/**
+ * Reads any k of n shards, where k is the number of data shards. Preferred shards go first, and each failed or late
+ * read starts the read of another shard (a hedged read).
+ */
 import { StorageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { isLate, markLate } from './late-drives.js';

@@ -21,13 +21,16 @@ import { raceShards } from './shard-race.js';
 import { ShardReader } from './shard-reader.js';
 import { ShardSource } from './shard-source.js';
 
-/** A read this short rarely needs its spare drives, and a message of its own to each would be much of its cost. */
+/**
+ * For a read up to this size, remote drives open the data lazily. Such a read rarely needs its spare drives, and a
+ * separate message to each of them would be much of its cost.
+ */
 const DEFERRED_PIN_BYTES_MAX = 12 * 1024 * 1024;
 
 interface StripeReaderOptions {
   /** Called once per source and kind of damage: missing or corrupt files. */
   readonly onDamage?: (scan: 'normal' | 'deep') => void;
-  /** Its drives that are being healed are read last, and its downloads have their own share of the memory. */
+  /** The erasure set. Its healing drives are read last, and each set's downloads have their own share of the memory. */
   readonly set?: ErasureSet;
   /** The time that the drives took to return the metadata. */
   readonly lookupMs?: number;
@@ -75,7 +78,8 @@ export class StripeReader {
       version,
       share: set === undefined ? 'read' : `read ${set.poolIndex}/${set.setIndex}`,
       dataShards: this.#dataShards(),
-      // Other reads fill the link too, and have delayed the lookup. A larger window would only lengthen their queue.
+      // Divide the round trip among the running reads. They share the link and have delayed the lookup, so reading
+      // further ahead would only lengthen their queue.
       roundTripMs: remote === undefined ? 0 : lookupMs / (1 + runningReadCount(remote.drive)),
       readRun: (run) => this.#readRun(run),
     });
@@ -166,8 +170,8 @@ export class StripeReader {
   }
 
   /**
-   * For a drive whose record has not been read yet. Rejects where it holds another shard than the one assumed, which
-   * its bitrot hashes would not reveal. Without a readable record, the assumption stands.
+   * Reads the record of a drive whose shard was only assumed. Rejects if the record names another shard, which bitrot
+   * hashes would not reveal. If the record is unreadable, the assumption stands.
    */
   async #checkRecord(assumed: DriveShard): Promise<ShardReader | undefined> {
     const { drive, source, index } = assumed;

@@ -23,7 +23,7 @@ export function classifyVersion(version: SurveyedVersion, look: Survey, size: nu
   if (state.kind === 'dangling')
     return danglingOr(version, danglingReason(state.metas.filter((meta) => meta === 'ok').length, size));
   if (isHealthy(version, look)) return { outcome: 'ok', reason: '' };
-  // Rebuilding from them would derive a wrong shard from correct ones.
+  // The shards contradict each other. A rebuild could overwrite a correct shard with one derived from a wrong shard.
   if (version.isContradictory === true)
     return {
       outcome: 'failed',
@@ -53,8 +53,8 @@ export function unrecoverableReason(
 }
 
 /**
- * True if every drive's state is conclusive: ok, missing or outdated, or corrupted if that cannot give the version a
- * quorum.
+ * True if every drive's state is conclusive: ok, missing or outdated. A corrupted drive is conclusive only if the
+ * version would lack a quorum even with it.
  */
 export function isCertain({ state, data }: SurveyedVersion): boolean {
   return state.metas.every((meta, slot) => {

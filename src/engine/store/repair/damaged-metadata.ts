@@ -69,8 +69,9 @@ export function remnantsOf({ responses }: Survey): number[] {
 }
 
 /**
- * Removes a deletion's remnants from drives that are known to have missed a change. Other remnants go to `onRemnant`,
- * because the other drives may have lost the directory instead. Undefined if there is no remnant.
+ * A remnant is an unreadable xl.meta of an object that all other drives lack. It is removed if its drive is known to
+ * have missed a change. Otherwise it goes to `onRemnant`, because the other drives may have lost the object. Undefined
+ * if there is no remnant.
  */
 export async function healRemnants(
   subject: HealSubject,

@@ -22,7 +22,7 @@ export interface Diagnosis {
   readonly entry: XlVersionEntry | undefined;
   readonly isLost: boolean;
   readonly reason: string;
-  /** It looks the same as a deletion by MinIO that some drives missed. */
+  /** The remains look the same as those of a deletion by MinIO that some drives missed. */
   readonly mayBeDeleted?: boolean;
   /** Such a deletion is also the likelier explanation. */
   readonly isProbablyDeleted?: boolean;
@@ -38,11 +38,11 @@ const PERMANENT = /^(?:config\/config\.json|buckets\/[^/]+\/\.metadata\.bin)$/;
 
 /** What the drives have recorded about a key, by slot. */
 interface Evidence {
-  /** They missed a change of the key or of its bucket. */
+  /** The drives that missed a change of the key or of its bucket. */
   readonly behind: ReadonlySet<number>;
-  /** Their rebuild has not covered the key, so what they lack proves nothing. */
+  /** The drives whose rebuild has not covered the key, so that what they lack proves nothing. */
   readonly blank: ReadonlySet<number>;
-  /** It is a document of the server that nothing needs any more. */
+  /** True for a system document that nothing needs any more. */
   readonly isObsolete: boolean;
 }
 
@@ -70,14 +70,17 @@ export async function diagnose(subject: HealSubject, look: Survey): Promise<Diag
   );
 }
 
-/** mts records the drives that miss a deletion, so only what MinIO wrote is expected to leave unexplained remains. */
+/**
+ * True if MinIO may have deleted the version. mts journals the drives that miss a deletion, so only MinIO leaves
+ * remains without an explanation.
+ */
 export function isDeletableByMinio(volume: string, path: string, entry: XlVersionEntry | undefined): boolean {
   if (entry === undefined) return volume !== SYSTEM_VOLUME;
   const version = unlessStorageError(() => decodeVersion(entry), 'metadata-corrupt');
   return version !== undefined && !isWrittenByMts(version) && !(volume === SYSTEM_VOLUME && PERMANENT.test(path));
 }
 
-/** True if the drives that lack a version are not as a deletion leaves them: they have its data, or lack its bucket. */
+/** True if the drives without the version's record still have its data, or lack its bucket. No deletion leaves that. */
 async function showsDamage(
   subject: HealSubject,
   { responses }: Survey,
@@ -159,7 +162,7 @@ function diagnoseRemains(
   const lacking = slotsWhere(
     ({ kind }, slot) => (kind === 'meta' || kind === 'absent') && !holders.includes(slot) && !blank.has(slot),
   );
-  // A drive that has taken every change lacks the version only after its deletion, or after damage from outside.
+  // Count the drives that lack the version but missed no change. They show a deletion, or damage from outside.
   const witnesses = lacking.filter((slot) => !behind.has(slot)).length;
   const shape = entry && storedAs(entry);
   const quorum = shape === undefined ? deleteQuorum(set.size) : writeQuorum(shape.dataShards, shape.parityShards);
@@ -174,7 +177,8 @@ function diagnoseRemains(
 
   const needed = shape === undefined || shape.size === 0 ? halfOf(set.size) : shape.dataShards;
   if (silent > 0 && holders.length + silent >= needed) return undefined;
-  // If new and damaged drives could have completed its write quorum, they explain the absence without a deletion.
+  // No deletion is needed as an explanation if the version may have had its write quorum on drives that have since been
+  // replaced or damaged.
   const isProbablyDeleted =
     holders.length < halfOf(set.size) && set.size - witnesses < quorum && isDeletableByMinio(volume, path, entry);
   if (entry === undefined)
@@ -202,12 +206,13 @@ async function evidenceOf(
   { context, set, volume, path }: HealSubject,
   { responses }: Survey,
 ): Promise<Evidence | undefined> {
-  // A forced deletion of a bucket takes no object locks, so its end is awaited.
+  // Wait for any running deletion of the bucket, because a forced deletion takes no object locks.
   if (volume !== SYSTEM_VOLUME && responses.some(lacksBucket))
     await withLock(context, `${SYSTEM_VOLUME}/buckets/${volume}`, () => Promise.resolve());
   const outcomes = await onEachDrive(set, async (drive) => {
     if (responses[set.drives.indexOf(drive)]?.kind === 'meta') await drive.readXlMeta(volume, path, { inline: false });
-    // A transaction is settled only after its journal entries exist, so this order sees one of the two.
+    // Check the transactions before the journal. A transaction is settled only after its journal entries are written,
+    // so in this order a missed change shows in at least one of them.
     if ((await drive.listStaged()).some((staged) => staged.volume === volume && staged.path === path)) return undefined;
     return { ofKey: await drive.missedBy({ volume, path }), ofBucket: await drive.missedBy({ volume, path: '' }) };
   });

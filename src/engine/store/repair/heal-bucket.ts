@@ -104,7 +104,7 @@ async function repair(
   lock: Guard,
 ): Promise<Map<number, unknown>> {
   const repaired = new Map<number, unknown>();
-  // A new set has not lost any of the bucket's data.
+  // If fewer than half of this set's drives have the bucket, the set is new, and its drives have lost none of its data.
   const existed = outcomes.filter(({ error }) => error === undefined).length >= halfOf(set.size);
   const wanted: HealDriveState | undefined = exists ? 'missing' : remove ? 'ok' : undefined;
   await Promise.all(

@@ -101,7 +101,7 @@ async function healLocked(subject: HealSubject, options: LockedHealOptions): Pro
   const isBare =
     remnant === undefined && results.length > 0 && results.every(({ outcome }) => outcome === 'quarantined');
   if (isBare && now.responses.some(({ kind }) => kind === 'corrupt')) {
-    // Once the dangling versions are quarantined, corrupted metadata is their remnant, and no further loss.
+    // The dangling versions are quarantined. A corrupted xl.meta that is left belongs to them, and is no separate loss.
     const [loss] = assessment?.lost.values() ?? [];
     const inherited = assessment && {
       ...assessment,
@@ -142,7 +142,7 @@ async function healVersions(
 ): Promise<VersionResult[]> {
   const found = look.versions.map((version) => ({ version, result: classifyVersion(version, look, subject.set.size) }));
   const healable = found.flatMap(({ version, result }) => (result.outcome === 'healable' ? version : []));
-  // First, because a dangling version takes its data directory along unless a healed version on the drive shares it.
+  // Heal first: removing a dangling version also removes its data directory, unless a healed version already shares it.
   const results = await healVersionsOnDrives(subject, options, healable);
   const stale: StaleVersion[] = [];
   for await (const { version, result } of inSlices(found)) {
@@ -170,7 +170,7 @@ async function handleIfDangling(
   const isSplit = loss !== undefined && state.kind === 'undecided';
   if ((result.outcome !== 'dangling' && state.kind !== 'dangling' && !isSplit) || options.onDangling === undefined)
     return result;
-  // The remains are the only evidence of a loss until the list has it.
+  // Keep the remains until the list of lost versions has stored the loss, because they are its only evidence.
   const isUndecided = loss === undefined && assessment?.harmless.has(state.versionId) === false && !isHidden(entry);
   if (isUndecided || loss?.state === 'unsaved') return { ...result, isUndecided };
   return options.onDangling({

@@ -32,13 +32,18 @@ export interface DanglingAction extends Pick<VersionResult, 'outcome' | 'reason'
 
 export interface Loss {
   readonly reason: string;
-  /** `open`: it is on the list. `closed`: it was restored or acknowledged. `derived`: the server writes it again. */
+  /**
+   * `open`: the loss is on the list. `closed`: it was restored or acknowledged. `unsaved`: it is not stored yet.
+   * `derived`: the server will write the document again.
+   */
   readonly state: 'open' | 'closed' | 'unsaved' | 'derived';
-  /** It is reported as remains, but kept like a lost version. */
+  /** The version is reported as the remains of a deletion, but kept like a lost version. */
   readonly isProbablyDeleted?: boolean;
 }
 
-/** By version ID, which is empty for unreadable metadata. An unreadable version that it omits is undecided. */
+/**
+ * Which unreadable versions are lost or harmless, by version ID (empty for unreadable metadata). Others are undecided.
+ */
 export interface Assessment {
   readonly lost: ReadonlyMap<string, Loss>;
   /** The remains of deletions and of failed writes. */

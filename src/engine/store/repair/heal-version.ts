@@ -47,7 +47,7 @@ export async function healVersionsOnDrives(
 const drivesOf = (repairs: readonly Repair[]): Map<number, Drive> =>
   new Map(repairs.flatMap(({ wanting }) => [...wanting]));
 
-/** Versions that share a data directory, as copies in place do, cannot both write it in one transaction. */
+/** Splits repairs into transactions. Versions that share a data directory (copies in place) go into separate ones. */
 function* batchesOf(repairs: readonly Repair[], size: number): Generator<Repair[]> {
   let batch: Repair[] = [];
   let bytes = 0;
@@ -161,7 +161,8 @@ export function changeFor(
   const shardIndex = version.erasure.distribution[slot] ?? 1;
   const kept = data[slot] === 'ok' ? shards.find(({ source }) => source === slot)?.inline : undefined;
   const inline = kept ?? streams.get(shardIndex - 1);
-  // Uniform numbering by slot is kept: mixed records would have to be resolved by decoding.
+  // If all drives record their slot as the shard index, as MinIO sometimes does, keep it that way. With mixed records,
+  // readers would have to decode data to tell which shard each drive has.
   const recorded = isNumberedBySlot === true ? slot + 1 : shardIndex;
   return { kind: 'put', entry: withShardIndex(entry, recorded), ...(inline && { inline }) };
 }

@@ -27,8 +27,10 @@ export async function createMissingDirectory(
 }
 
 /**
- * Buckets that some drive of this server lacks: `incomplete` if half of the set's drives have them. `halfCreated` are
- * those that have that many drives either in this set or in `first`, with which every set is compared.
+ * Finds the buckets whose directories are missing from some drives.
+ * `incomplete`: a local drive lacks the bucket, and at least half of the set's drives have it.
+ * `belowQuorum`: a local drive lacks it, and fewer than half have it.
+ * `halfCreated`: it is on half of the drives in only one of `set` and `first`, the set that all are compared with.
  */
 export async function missingDirectories(
   set: ErasureSet,

@@ -20,7 +20,8 @@ export function noteCorruption({ set, volume, path }: HealSubject, before: Surve
   let byVersion: ReadonlyMap<string, HealItem> | undefined;
   for (const { state, shards } of before.versions)
     for (const { source, own, hasBitrot } of shards) {
-      // Without the current record, the files can be those of a write that the drive missed in part.
+      // Skip a drive without the current record: its files may be from a write that it missed in part, which is not
+      // bitrot.
       if (hasBitrot !== true || state.kind !== 'agreed' || state.metas[source] !== 'ok') continue;
       const item = (byVersion ??= new Map(items.map((one) => [one.versionId, one]))).get(state.versionId);
       note(source, `${own.versionId} ${own.modTimeNs}`, item === undefined ? [] : [item]);

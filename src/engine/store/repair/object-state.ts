@@ -62,7 +62,8 @@ function versionState(
     return agreed && agreedState(agreed);
   }
   const decision = decideVersion(reports, versionId);
-  // A heal would spread the guess, and destroy the evidence that the other drives can add.
+  // If the latest record is only a guess and some drives have not responded, do not heal. That would overwrite the
+  // records that could settle the question once those drives are back.
   const isGuess = decision.kind === 'found' && decision.agreed.isDisputed === true && responses.some(isUnresponsive);
   if (decision.kind === 'found' && !isGuess) return agreedState(decision.agreed);
   const metas = responses.map((response, slot): HealDriveState =>

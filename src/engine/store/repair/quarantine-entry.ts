@@ -21,7 +21,9 @@ import type { FoundVersion } from '../read/read-version.js';
 import type { HealFailure } from './types.js';
 
 export const DIRECTORY = 'mts/quarantine';
-/** The IDs of the versions that site replication has dropped begin with it, so they are counted without being read. */
+/**
+ * The prefix of the entry IDs of versions that site replication has dropped. It lets them be counted without a read.
+ */
 export const DROPPED_PREFIX = 'site-';
 
 /** `versionId` is empty where the metadata cannot be read. */

@@ -27,7 +27,7 @@ export function rebuildInline(
   return streams;
 }
 
-/** `checkShard` has verified every hash of an inline shard that is `ok`, in this same memory. */
+/** Takes a piece without hashing it again: `checkShard` has verified every hash of an inline shard that is `ok`. */
 function verifiedPiece({ state, inline }: CheckedShard, block: Block): Uint8Array | undefined {
   return state === 'ok' && inline !== undefined ? pieceOf(inline, block) : intactPiece(inline, block);
 }

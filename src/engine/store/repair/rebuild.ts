@@ -115,7 +115,9 @@ async function rebuildPart(
   }
 }
 
-/** The frames lie behind the block in its slab, where the kernel and the drive threads use them without a copy. */
+/**
+ * Rebuilds one stripe. Its frames follow the block in the same shared buffer, so the drives write them without a copy.
+ */
 async function rebuildStripe(
   { version: { erasure }, latency }: RebuildJob,
   block: PartBlock,

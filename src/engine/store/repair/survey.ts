@@ -86,7 +86,7 @@ async function queryMeta(
   only: VersionSelection | undefined,
 ): Promise<MetaResponse> {
   if (drive?.state !== 'online') return { kind: 'offline', reason: `the drive is ${drive?.state ?? 'missing'}` };
-  // What a drive lacks counts as lost if it is new, and as deleted if it is not.
+  // Without its tracker, the drive's response cannot be judged: what it lacks is lost if it is new, and deleted if not.
   if (set.isHealingUnknown(drive)) return { kind: 'unknown', reason: 'its healing tracker could not be read' };
   const busy = context.driveQueues.pendingChange(drive, `${volume}/${path}`);
   if (busy !== undefined) {
@@ -140,7 +140,10 @@ function storedOn(
   return { ...recorded, volume, path, shards: describeShards(recorded, holders) };
 }
 
-/** Too few drives have this record, but others may have the same data under the record from before a copy in place. */
+/**
+ * Checks a version that too few drives have. After a copy in place, other drives may still hold the same data under the
+ * older record, and the version is then not dangling.
+ */
 async function confirmDangling(
   subject: HealSubject,
   responses: readonly MetaResponse[],
@@ -207,8 +210,9 @@ function isReusable(shard: DriveShard, version: ObjectVersion): boolean {
 }
 
 /**
- * Only multipart objects can get shards of two writes without damage to a drive. They are compared in full before a
- * rebuild overwrites any shard, and by samples before it fills a drive that has none.
+ * True if the shards must be compared with each other before a rebuild. Only multipart objects can have shards of two
+ * different writes on healthy drives. They are compared in full before a shard is overwritten, and by samples before an
+ * empty drive is filled.
  */
 async function needsComparison(
   stored: StoredVersion,

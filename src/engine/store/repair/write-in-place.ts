@@ -42,7 +42,7 @@ export async function writeInPlace(
   try {
     await writeRecords(context, locked, [{ found, next: version, keepsRevision }]);
   } catch (error) {
-    // Drives that were too slow for the lookup can stand in, and so can those that have yet to receive the version.
+    // Try again with more drives: those that were too slow for the lookup, and those that a heal can give the version.
     const hasOthers = found.set.drives.some((drive, slot) => drive?.state === 'online' && !found.slots.includes(slot));
     if (!isStorageError(error, 'write-quorum') || !hasOthers) throw error;
     await healIfLacking(context, locked);

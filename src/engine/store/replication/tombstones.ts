@@ -1,4 +1,4 @@
-/** The tombstones of a bucket that is being removed. */
+/** The tombstones of a bucket that is being removed: hidden records of deleted versions that await replication. */
 import { StorageError } from '../../../shared/base/index.js';
 import { awaitsDeletion, type BucketSettings } from '../../../shared/bucket/index.js';
 import { decodeVersion, isHidden } from '../../../shared/format/index.js';

@@ -83,7 +83,7 @@ async function updateTogether(
 ): Promise<readonly WaitingUpdate[]> {
   const options = { inline: true, withAllData: true, isForChange: true };
   const lookup = await orUndefined(locate(context, { ...ref, versionId: undefined }, options), 'read-quorum');
-  // In several pools, a change also has to remove the other copy of its version.
+  // With several pools, use `updateOne`, because a change must also remove the version's copy in another pool.
   if (lookup === undefined || !(await isOnlyPool(context, ref, lookup.set))) return batch;
   if (!(await takesSeveral(lookup.queried.drives))) return batch;
   const [rewritten, removed] = [[] as RecordUpdate[], [] as string[]];

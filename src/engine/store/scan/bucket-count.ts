@@ -27,12 +27,15 @@ export interface BucketCount {
   readonly versionCounts: Record<string, number>;
   /** The share of each tier. */
   tiers?: Record<string, TierUsage> | undefined;
-  /** Nodes of release 0.4 do not count them, so they can add up to fewer than `versions`. */
+  /** The versions by parity. The sum can be below `versions` in a count that release 0.4 stored. */
   parities?: ParityUsage[] | undefined;
-  /** One drive's share of the data and parity, and how many of `versions` it covers. Only a checkpoint has them. */
+  /**
+   * One drive's share of the data and parity bytes; `sharesOf` is the number of versions that it covers. Only in a
+   * checkpoint.
+   */
   shares?: SpaceTally | undefined;
   sharesOf?: number | undefined;
-  /** By slot, what each drive has measured up to the key `through`, or without one, to the end. Only in a checkpoint. */
+  /** By slot: the space that the drive has measured up to the key `through`, or to the end. Only in a checkpoint. */
   measured?: Record<string, { through?: string | undefined; readonly tally: SpaceTally }> | undefined;
   /** The space of the whole set. A last count for `.minio.sys` carries it, because release 0.4 expects a list of counts. */
   readonly space?: SpaceCount | undefined;

@@ -81,12 +81,16 @@ interface Evaluation {
 }
 
 class BucketExpiry implements ScanVisitor {
-  /** The keys of a round start together, so that their calls share the messages to each drive, and its syncs. */
+  /**
+   * The running round of deletions. Its keys start together, so that they share messages to each drive and its syncs.
+   */
   #round: Promise<void> | undefined;
   readonly #waiting: (() => Promise<void>)[] = [];
-  /** As last read: once a rule is gone, the rest of the scan nominates nothing for it. */
+  /** The settings as last read. Once a rule is removed, the rest of the scan nominates nothing for it. */
   #settings: BucketSettings;
-  /** By the versions that deletions have read under the key's lock. Those in one transaction share the entry. */
+  /**
+   * Caches the evaluation of each version list that was read under a key's lock. Deletions in one transaction share it.
+   */
   readonly #evaluations = new WeakMap<readonly XlVersionEntry[], Promise<Evaluation>>();
   #removed = 0;
   #failed = 0;
@@ -145,7 +149,10 @@ class BucketExpiry implements ScanVisitor {
     return dueNow(expiryRules(this.#settings), key, versions, earliestMs, context.lifecycleDayMs);
   }
 
-  /** Another pool can have newer versions of the key. At the earliest, they replaced a version when it was written. */
+  /**
+   * True if a version here could be due as noncurrent because another pool has a newer one. The time when it became
+   * noncurrent is unknown, so the earliest possible one is assumed: the time when it was written.
+   */
   #mayBeDueAsNoncurrent(key: string, versions: readonly ListedVersion[]): boolean {
     const { nowMs, context } = this.options;
     const oldestMs = versions.at(-1)?.modTimeMs ?? Infinity;
@@ -224,7 +231,8 @@ class BucketExpiry implements ScanVisitor {
     entries: readonly XlVersionEntry[],
   ): Promise<boolean> {
     const { versions, byId, due } = await getOrInsert(this.#evaluations, entries, () => this.#evaluate(key, entries));
-    // Its role comes from all pools: `target.isLatest` is true for the newest version in each of them.
+    // Take `isLatest` from the versions of all pools, because `target.isLatest` is true for the newest one in each
+    // pool.
     const current = byId.get(target.versionId);
     if (current?.is(target) !== true || current.isLatest !== nominated.version.isLatest) return false;
     const expiry = current.useRecord(target)

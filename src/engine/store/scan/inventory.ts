@@ -14,7 +14,9 @@ export interface SetInventory {
   readonly id: string;
   /** When the count began. Later changes may be missing from it. */
   readonly countedMs: number;
-  /** The first entry of the parity history whose versions the count may lack. */
+  /**
+   * The index of the first entry in the parity history (parity-history.ts) that versions outside this count may have.
+   */
   readonly parityFrom: number;
   readonly buckets: readonly BucketCount[];
   /** Absent if a node of release 0.4 scanned the set. */
@@ -79,7 +81,10 @@ export class Inventory {
     this.#loadedFor = finishedMs;
   }
 
-  /** The counts are complete, so they also replace an unreadable document. On full drives only this node has them. */
+  /**
+   * Stores complete counts, so an unreadable document may be replaced. If the drives are full, they stay in memory
+   * only.
+   */
   async save(sets: readonly SetInventory[], lock: Held): Promise<void> {
     this.#sets = sets;
     await orUndefined(this.objects.write(PATH, inventoryDocument.encode({ sets }), lock), 'storage-full');

@@ -24,7 +24,7 @@ export async function readLastCount(objects: Documents): Promise<LastCount> {
   };
 }
 
-/** The scanner reports a state that cannot be read. The count then has only its own time. */
+/** Ignores an unreadable scanner state, which the scanner itself reports. The count's own time is then used. */
 async function optional<T>(reading: Promise<T>): Promise<T | undefined> {
   return orUndefined(reading, 'metadata-corrupt', 'state-unreadable');
 }

@@ -30,7 +30,9 @@ export class ParityHistory {
     return this.#parities.length;
   }
 
-  /** An index beyond the end belongs to a history that was lost, so all entries count then. */
+  /**
+   * The lowest parity from this entry on. An index past the end is from a history that was lost, so all entries count.
+   */
   lowestFrom(index: number): number {
     return Math.min(...new Set(this.#parities.slice(index < this.length ? index : 0)));
   }

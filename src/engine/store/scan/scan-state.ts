@@ -74,7 +74,10 @@ export async function readScanState(objects: Documents): Promise<ScanState> {
   return (await objects.load(STATE_PATH, stateDocument)) ?? NOTHING_SCANNED;
 }
 
-/** Throws state-unreadable instead of replacing such a state: a cycle can last for days after it was read. */
+/**
+ * Throws state-unreadable if the stored state has become unreadable, instead of overwriting it. It is checked again
+ * here because a cycle can last for days.
+ */
 export async function writeScanState(objects: Documents, state: ScanState, lock: Held): Promise<void> {
   await readScanState(objects);
   await objects.write(STATE_PATH, stateDocument.encode(state), lock);

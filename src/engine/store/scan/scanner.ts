@@ -42,7 +42,7 @@ import type { Documents } from '../documents.js';
 export interface ScanTiming {
   /** A fixed pause between cycles, whether or not anything changed. */
   readonly cycleMs: number | undefined;
-  /** Otherwise: how often changes are looked for, and for how many times its duration the scanner rests after a cycle. */
+  /** Without `cycleMs`: how often to look for changes, and the rest after a cycle as a multiple of its duration. */
   readonly pollMs: number;
   readonly restFactor: number;
 }
@@ -92,7 +92,7 @@ export class Scanner {
   #tookMs = 0;
   /** Why the stored state cannot be used, as last logged. */
   #unreadable = '';
-  /** Aborted to check the tasks without delay. */
+  /** Aborted to end the current wait, so that the tasks are checked at once. */
   #woken = new AbortController();
 
   constructor(private readonly options: ScannerOptions) {
@@ -214,7 +214,9 @@ export class Scanner {
     return running !== undefined && canResume(running, this.#layout, this.options.clock.now()) ? running : undefined;
   }
 
-  /** The lock is kept between rounds, so that one node's memory decides what has changed. */
+  /**
+   * Becomes or stays the leader. The lock is kept between rounds, because only the leader's memory tracks what changed.
+   */
   async #lead(signal: AbortSignal): Promise<Held | undefined> {
     if (this.#isLeader) return this.#lock;
     this.#lock?.release();
@@ -243,7 +245,8 @@ export class Scanner {
       this.#isRequested ||
       // The clock was set back.
       idleMs < 0 ||
-      // Objects expire at midnight UTC, and part of a cycle that spanned midnight ran before it.
+      // Objects expire at midnight UTC, so scan again if the last cycle started before midnight, even if it ended
+      // after.
       dayOf(clock.now()) > dayOf(this.#startedMs ?? finishedMs) ||
       (idleMs >= this.#tookMs * timing().restFactor && (await changeMark(deployment, changes)) !== this.#seenChanges)
     );
@@ -268,7 +271,8 @@ export class Scanner {
     await announce();
     // A resumed cycle has not seen what changed before its checkpoints.
     if (resumed !== undefined || error !== '' || counters[RETRY_COUNTER] !== undefined) this.#seenChanges = '';
-    // In a cluster the scanner's own writes show in the drives' free space.
+    // In a cluster, take the mark again: it includes the drives' free space, which the scanner's own writes have
+    // changed.
     else this.#seenChanges = isSingleNode(deployment) ? mark : await changeMark(deployment, changes);
   }
 
@@ -279,7 +283,7 @@ export class Scanner {
     const nowMs = clock.now();
     const deepMs = before.deepMs === 0 ? nowMs : before.deepMs;
     const hours = Math.max(0, Math.floor((nowMs - deepMs) / DEEP_STEP_MS));
-    // After MinIO, the time of the last cycle is that of the usage count.
+    // If only MinIO has scanned so far, the time of the last cycle is that of its usage count.
     const lastMs = before.finishedMs || (this.#usage.lastUpdateMs ?? 0);
     return {
       run: random.uuid(),

@@ -8,8 +8,9 @@ import { divided, slotName, sweepInto } from './space-count.js';
 import type { BucketCount } from './bucket-count.js';
 
 /**
- * The options with which each drive continues to measure a bucket. A drive's walk is ahead of the scan, so the
- * checkpoint has a position for each. A drive that is behind it has missed keys, and stays uncounted in this cycle.
+ * The walk options with which each drive continues to measure a bucket. Each drive's walk runs ahead of the scan, so
+ * the checkpoint has a position per drive. A drive whose position is behind the scan's has skipped keys, and is not
+ * counted in this cycle.
  */
 export function measuring(
   { set, position }: Task,
@@ -73,7 +74,7 @@ export async function countSpace(
   };
 }
 
-/** The directories in a drive's root that hold drives of the other layout of a resize, which count themselves. */
+/** The directories in a drive's root that hold drives of the other layout of a resize. Those are counted separately. */
 function nestedDrives({ endpoint }: Drive, deployment: Deployment): string[] {
   const pathOf = (name: string): string => name.replace(/^\w+:\/\/[^/]*/, '').replaceAll('\\', '/');
   const root = pathOf(endpoint).replace(/\/*$/, '/');

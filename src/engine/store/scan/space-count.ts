@@ -27,7 +27,7 @@ export const spaceCountSchema: StoredSchema<SpaceCount> = (v) =>
     rest: tallySchema(v),
   });
 
-/** A directory and a file: those of a key, or a data dir with its first part. */
+/** The inodes of a directory with one file: a key with its xl.meta, or a data dir with its first part. */
 const PAIR_INODES = 2;
 
 /**

@@ -27,9 +27,11 @@ import { quarantineAction } from '../repair/quarantine-orphans.js';
 import { slotName, sweepInto, WHOLE_BUCKET } from '../scan/space-count.js';
 
 const EXAMPLES_MAX = 100;
-/** Each becomes an entry of the quarantine, which is listed in one response. */
+/** The most orphans in one run. Each becomes a quarantine entry, and the whole quarantine is listed in one response. */
 const ORPHANS_MAX = 10_000;
-/** Every drive reports its copy of an orphan. One that has been forgotten is only checked again. */
+/**
+ * Limits the memory of orphans already seen, which every drive reports again. Forgetting one only repeats its check.
+ */
 const SEEN_MAX = 100_000;
 const NOT_SHOWN = 'it has changed since the preview; run the command again';
 const USAGE_CACHES = ['.usage-cache.bin', '.usage-cache.bin.bkp'];
@@ -91,7 +93,7 @@ export class Reclaim {
     return this.options.shown === undefined || inodes <= (this.#shown.get(hashOf(place)) ?? 0);
   }
 
-  /** The age is that at the start of the run, however long the run takes. */
+  /** The minimum age, raised by the time that this run has taken, so that files are judged as of its start. */
   get #ageMinMs(): number {
     return this.options.olderThanMs + this.context.clock.monotonicMs() - this.#beganMs;
   }

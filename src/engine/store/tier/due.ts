@@ -29,7 +29,9 @@ export interface TierAction {
 
 export interface TierRules {
   readonly transitions: readonly LifecycleRule[];
-  /** A version that is about to expire is not uploaded first. Empty if object lock may keep such a version. */
+  /**
+   * The expiration rules, so that a version about to expire is not uploaded first. Empty if object lock may keep it.
+   */
   readonly expirations: readonly LifecycleRule[];
 }
 

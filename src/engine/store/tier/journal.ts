@@ -17,7 +17,9 @@ export interface RemoteObject {
 }
 
 export type JournalEntry = { readonly bucket: string } &
-  /** Written before an upload: the remote object is deleted unless the version came to name it. */
+  /**
+   * Written before an upload to a tier. The remote object is deleted later unless the version's record refers to it.
+   */
   (
     | ({ readonly kind: 'upload'; readonly size: number } & RemoteObject)
     /** Written before a bucket is deleted: its remote objects are deleted unless their versions still exist. */

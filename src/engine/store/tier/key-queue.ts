@@ -1,4 +1,7 @@
-/** The keys that wait for tier work on this node. It is held in memory; the scanner finds what it loses. */
+/**
+ * The keys that wait for tier work on this node. The queue is only in memory; after a crash, the scanner finds them
+ * again.
+ */
 import { getOrInsert, type Schedule } from '../../../shared/base/index.js';
 
 const KEYS_MAX = 100_000;
@@ -8,9 +11,9 @@ const RETRY_MS = 1000;
 
 /** Why a key must be processed again. */
 export interface RetryReason {
-  /** A sentence for operators. Keys with the same one wait together. */
+  /** A sentence for operators. Keys with the same reason wait together. */
   readonly name: string;
-  /** Until it is, only one of those keys is retried at a time. */
+  /** While this returns false, only one of the keys with this reason is retried at a time. */
   readonly isResolved: () => boolean;
 }
 

@@ -170,7 +170,7 @@ class KeyWork {
       const restore = async (): Promise<void> =>
         this.#publish('s3:ObjectRestore:Completed', await copyFromTier(context, ref, { isPermanent: false, signal }));
       await this.#attempt('restore', tier, restore, async (error) => {
-        // Clients wait for as long as the request is marked as ongoing.
+        // Remove the mark of the failed restore, because clients keep waiting for as long as it is marked as ongoing.
         if (!isStorageError(error, 'tier-away', 'timed-out')) await dropRestore(context, ref, 'ongoing');
       });
     } else await this.#attempt('restore', tier, () => this.#expireCopy(ref));

@@ -1,6 +1,6 @@
 /**
- * The names of remote objects, and the buckets that their data came from. A tier's bucket can have transition rules of
- * its own. If they lead back to a bucket that the data has left, each transition would cause another one, without end.
+ * The names of remote objects, and tracking of the buckets that their data came from. A tier's bucket can have
+ * transition rules of its own. If those lead back to a bucket that the data has left, it would circulate forever.
  */
 import { findName } from '../../../shared/format/index.js';
 import { xxh3 } from '../../../shared/hash/index.js';
@@ -23,7 +23,7 @@ export function remoteName(hash: string, uuid: string): string {
 /** The metadata to transition an object with, or undefined if it has to stay in the bucket with this hash. */
 export function originMetadata({ key, metaUser }: ObjectInfo, hash: string): Record<string, string> | undefined {
   if (!REMOTE_NAME.test(key)) return {};
-  // MinIO passes on only the key, as the name.
+  // MinIO does not pass the list of origins on. It stores only the previous key, as `x-amz-meta-name`.
   const named = [key, findName(metaUser, 'x-amz-meta-name') ?? ''].flatMap((name) => REMOTE_NAME.exec(name)?.[1] ?? []);
   const origins = new Set([...named, ...(findName(metaUser, ORIGINS_HEADER)?.match(/[0-9a-f]{1,16}/g) ?? [])]);
   return origins.has(hash) || origins.size >= ORIGINS_MAX ? undefined : { [ORIGINS_HEADER]: [...origins].join(',') };

@@ -4,7 +4,7 @@ import type { StoreContext } from '../context.js';
 import type { TierTarget } from '../types.js';
 
 const BACKOFF = { firstMs: 1000, maxMs: 30_000 };
-/** For an object that fails while the tier serves other requests. */
+/** The attempts for an object that fails while the tier serves other requests. */
 const ATTEMPTS_MAX = 3;
 
 /** Tracked separately: a full tier still reads and deletes. */
@@ -78,10 +78,11 @@ async function attempted<T>(
     try {
       return await work(target);
     } catch (error) {
-      // Overload can hit an object several times between successful probes, and says nothing about it.
+      // An overloaded tier can reject one object several times while probes succeed, so do not blame the object.
       if (!isStorageError(error, 'tier-away') || isOverload(error)) throw error;
       const { status = 500, code, message } = (error.cause ?? error) as Error & { status?: number; code?: unknown };
-      // A full tier can be listed but not written, and a refused read says nothing about its other objects.
+      // Test the tier with a write, because a full tier can still be listed. After a refused read, test only that it
+      // responds.
       const isRefusedRead = operation === 'restore' && isRejectionStatus(status, code);
       await (isRefusedRead ? target.ping(signal) : target.probe(signal)).catch((failure: unknown) => {
         throw signal.aborted ? failure : error;

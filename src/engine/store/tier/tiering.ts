@@ -154,7 +154,7 @@ export class StoreTiering implements Tiering {
     };
     return {
       visit: (listed) => {
-        // A newer version in another pool can make these noncurrent.
+        // These versions may be noncurrent although they look current here, because another pool can have a newer one.
         const mayBeNoncurrent =
           hasNoncurrent && this.#context.deployment.pools.length > 1 && listed.versions[0]?.header.usesDataDir === true;
         return mayBeNoncurrent || this.#hasWork(rules, listed) ? process(listed.key) : undefined;
@@ -165,7 +165,8 @@ export class StoreTiering implements Tiering {
   #processQueued(bucket: string, key: string, tierQueue: string | undefined): Promise<RetryReason | undefined> {
     const filter: TierFilter = (operation, tier) => {
       if (this.#context.isIsolated === true && operation !== 'restore') return false;
-      // Only the first queue passes keys on: two tiers could otherwise pass a key back and forth while its work fails.
+      // Only the queue without a tier passes keys on. Two tiers' queues could otherwise pass a failing key back and
+      // forth.
       if (tierQueue === undefined) this.#queue.add(bucket, key, tier);
       return tier === tierQueue;
     };

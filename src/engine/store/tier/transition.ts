@@ -19,7 +19,9 @@ interface Transition {
   readonly ref: ObjectRef & { readonly versionId: string };
   readonly tier: string;
   readonly target: TierTarget;
-  /** Tells the journal's reader that the upload is still in progress. */
+  /**
+   * While this lock is held, the sweep of the tier journal knows that the upload is in progress and leaves it alone.
+   */
   readonly workLock: Held;
   readonly signal: AbortSignal;
 }
@@ -55,8 +57,8 @@ export async function transition(tools: TierContext, work: Transition): Promise<
 }
 
 /**
- * Decides again, while the tier, the bucket and its rules, and the object cannot change. Returns undefined only if
- * nothing was written.
+ * Checks again that the transition is due, and commits it, under locks that keep the tier, the bucket's rules and the
+ * object from changing. Returns undefined only if nothing was written.
  */
 function commit(
   { context, settings }: TierContext,

@@ -11,7 +11,7 @@ export interface TierEvent {
   readonly info: ObjectInfo;
 }
 
-/** Of one hour, counted from 1970. */
+/** The transitions in one hour. Hours are counted from 1970. */
 export interface TransitionCount {
   readonly tier: string;
   readonly hour: number;

@@ -36,7 +36,9 @@ import { isSameVersion, type VersionSource } from './version-source.js';
 
 /** Larger batches are copied without the key's lock, so that writers do not wait for them. */
 const LOCKED_COPY_BYTES_MAX = 1024 * 1024;
-/** Of a batch of several versions. It bounds the inline shards in memory, and the space that both pools hold at once. */
+/**
+ * The limit for a batch of several versions. It bounds the inline shards in memory, and the data that is in both pools.
+ */
 const BATCH_BYTES_MAX = 32 * 1024 * 1024;
 
 export interface MoveOptions {
@@ -65,7 +67,10 @@ interface HeldVersion extends Source {
 /** Consecutive versions that move together, newest first. */
 type HeldBatch = readonly [HeldVersion, ...HeldVersion[]];
 
-/** If `kept` does not use the removed version's data on a tier, a free version remains and is moved next. */
+/**
+ * A version that left the source, and the copy that stays elsewhere. If only `removed` uses some data on a tier, its
+ * removal leaves a free version (a record of that data), which is moved next.
+ */
 interface Removal {
   readonly removed: Version;
   readonly kept: Version;
@@ -108,9 +113,12 @@ export async function moveWritten(
 
 class KeyMove {
   readonly #failures = new Map<string, MoveFailure>();
-  /** A drive that missed the removal of a free version still has it. */
+  /** The free versions that were already moved. A drive that missed their removal still lists them. */
   readonly #movedFree = new Set<string>();
-  /** The versions that failed because the next older one took no mark. They are retried when another version has left. */
+  /**
+   * Versions that could not move because the next older one could not be marked as superseded. They are retried after
+   * another version has left.
+   */
   readonly #deferred = new Set<string>();
   /** The latest versions of the other pools at the last step, and the copies to which that step gave a mark. */
   #lastStep: { readonly latest: readonly FoundVersion[]; readonly markedIds: readonly string[] } | undefined;
@@ -118,7 +126,10 @@ class KeyMove {
   #staged: { readonly versions: readonly Version[]; readonly copy: StagedCopy | StorageError } | undefined;
   /** The most versions in the next batch. It halves when a batch fails, until the version at fault is alone. */
   #batchLimit = SEVERAL_MAX;
-  /** It shrinks for good when a client overtakes a copy without the lock, until batches are copied under the lock. */
+  /**
+   * The most bytes in the next batch. It shrinks whenever a client changes a batch that is being copied without the
+   * lock, until batches are small enough to be copied under the lock.
+   */
   #bytesLimit = BATCH_BYTES_MAX;
   #takesSeveral: Promise<boolean> | undefined;
 
@@ -151,7 +162,7 @@ class KeyMove {
     if (found === undefined) return;
     const held = this.#held(found);
     const elsewhere = await this.#elsewhere(held.version);
-    // A replica can be older than the versions that stay.
+    // The written version need not be the latest: a replica can be older than the versions that stay.
     const latest = versionId === undefined ? undefined : await this.#find(this.from, undefined, false);
     await this.#replace([held], await this.#stage([held], elsewhere), elsewhere, latest ? [latest] : [], lock);
   }
@@ -225,7 +236,10 @@ class KeyMove {
     return (this.#takesSeveral ??= takesSeveral([this.from, ...this.#otherSets()].flatMap(({ drives }) => drives)));
   }
 
-  /** An error counts only if the versions are still the same under the lock: an overwrite makes the data unreadable. */
+  /**
+   * Copies a batch without the lock. An error is kept for later, and counts only if the versions turn out to be
+   * unchanged under the lock: an overwrite also makes the data unreadable.
+   */
   async #stageUnlocked(batch: HeldBatch, elsewhere: Elsewhere): Promise<void> {
     const sources = batch.map(({ version, read }) => ({ version, read: paced(read, this.options.pace) }));
     const copy = await this.#stage(sources, elsewhere).catch((error: unknown) => {

@@ -1,4 +1,8 @@
-/** The marks that let a move be killed and canceled after any step. See docs/internals/pools.md. */
+/**
+ * While a key's versions are in two pools, those that may not be the latest get a "superseded" mark. A read that finds
+ * a marked version needs all pools, so it never returns old data while one is offline. The marks are set so that this
+ * holds even if a move is killed after any step and then canceled. See docs/internals/pools.md.
+ */
 import { errorMessage, inSlices, isStorageError } from '../../../shared/base/index.js';
 import {
   hasSupersededMark,
@@ -20,8 +24,9 @@ import { findIn, mark, markFound, markRevisionOf, unmark, type LockedKey } from 
 export type Batch = readonly [FoundVersion, ...FoundVersion[]];
 
 /**
- * Marks the version that is the latest in the source once the versions `leaving` are gone. A lost version that takes no
- * mark is skipped: it cannot be read, and must not hold back the newer ones. Throws what a metadata update throws.
+ * Marks the version that will be the latest in the source once the versions in `leaving` are gone. A lost version that
+ * cannot be marked is skipped: it cannot be read, and must not hold back the newer ones. Throws what a metadata update
+ * throws.
  */
 export async function markNextOlder(
   context: StoreContext,
@@ -45,12 +50,12 @@ export async function markNextOlder(
 }
 
 /**
- * Marks versions before they get copies, because a write that follows a crash cannot mark them while their pool is
- * offline. Drives that have no space for the mark of a single version do not stop the move, which is what frees their
- * space. Returns the records to copy. Throws what a metadata update throws, for several versions.
+ * Marks the source's versions before they are copied, because after a crash a later write could not mark them if their
+ * pool is offline. If a single version's mark fails for lack of space, the move continues, since it frees that space.
+ * Returns the records to copy. For several versions, throws what a metadata update throws.
  *
- * Only the copy of the first version can do without a mark. After a crash both pools have the batch, and a change of the
- * first version's tags, for example, removes one of its copies. The second version is then the latest in that pool.
+ * All copies but the first keep the mark. After a crash both pools have the batch, and changing the first version's
+ * tags, for example, removes one of its two copies. The second version is then the latest in that pool.
  *
  * @param isSuperseded true if a version that is newer than the batch stays outside the destination
  */
@@ -75,8 +80,8 @@ export async function markBeforeCopy(
 }
 
 /**
- * The next change of the copy must outrank the source, whose mark takes several revisions if a drive is offline. Of two
- * records with one number, the one without a mark is the later.
+ * The record for the destination. Its revision number is raised so that the next change of the copy outranks the marked
+ * source, whose mark can use up several numbers if a drive is offline. With equal numbers, the unmarked record wins.
  */
 function copyOf(version: Version, markRevision: number, hasMark: boolean): Version {
   const record = hasMark ? withSupersededMark(version) : withoutSupersededMark(version);

@@ -1,4 +1,4 @@
-/** Whether one lookup stands for all versions of a key. */
+/** Checks that a key is in only one pool, so that one lookup covers all of its versions. */
 import type { ErasureSet } from '../../cluster/index.js';
 import { setsOf, type ObjectRef, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';

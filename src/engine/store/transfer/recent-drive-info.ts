@@ -2,7 +2,9 @@
 import type { Clock } from '../../../shared/base/index.js';
 import type { Drive, DriveInfo } from '../../drive/index.js';
 
-/** Small versions cannot use up the space that placement leaves free in this time. */
+/**
+ * How long a report is reused. Small versions cannot use up the space that placement leaves free in so short a time.
+ */
 const AGE_MAX_MS = 250;
 
 export function recentDriveInfo(clock: Clock, ageMaxMs = AGE_MAX_MS): (drive: Drive) => Promise<DriveInfo> {

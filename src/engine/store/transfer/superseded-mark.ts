@@ -19,7 +19,10 @@ export interface LockedKey {
   readonly lock: Held;
 }
 
-/** Concurrent marks can each hold a spare file of one full drive and wait for that of another, until all of them fail. */
+/**
+ * Full drives take one mark at a time. Concurrent marks could each hold a preallocated spare file on one drive and wait
+ * for one on another, until all of them fail.
+ */
 const oneAtATime = new Slots(1);
 
 /** False if the version does not exist. */
@@ -37,8 +40,9 @@ export function markFound(context: StoreContext, key: LockedKey, versions: reado
 }
 
 /**
- * An existing mark is written again, because a failed attempt may have left it on too few drives. It keeps its revision:
- * an interrupted move may have left a copy in another pool, and a change that only the copy got must stay the later one.
+ * The update that marks a version. An existing mark is written again, because a failed attempt may have left it on too
+ * few drives. Its revision number is not raised then: an interrupted move may have left a copy in another pool, and a
+ * change that only this copy received must remain the newer one.
  */
 function marking(found: FoundVersion): RecordUpdate {
   return { found, next: withSupersededMark(found.version), keepsRevision: mayBeSuperseded(found.version) };
@@ -74,8 +78,8 @@ function rewrite(context: StoreContext, key: LockedKey, updates: readonly Record
 }
 
 /**
- * Marks the newest matching version in a pool that objects are moving out of, in case the move is canceled. Reads
- * distrust that pool until then, so its damaged or offline drives do not fail the caller.
+ * Marks the newest matching version in a pool that objects are moving out of, in case the move is canceled. While the
+ * move runs, reads never rely on that pool alone, so a failure to mark it does not fail the caller.
  */
 export async function markInSource(
   context: StoreContext,
@@ -92,7 +96,10 @@ export async function markInSource(
   }
 }
 
-/** A new pool may lack the bucket's directory, and no request depends on a decommissioned pool. */
+/**
+ * Looks a version up in one set. A missing bucket directory, as in a new pool, or a failure of a decommissioned pool
+ * counts as "not found".
+ */
 export function findIn(
   context: StoreContext,
   { bucket, key, path }: ObjectRef,

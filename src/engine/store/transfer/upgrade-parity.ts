@@ -136,7 +136,7 @@ async function removeSafetyCopy(context: StoreContext, { ref, set }: KeyInSet): 
   await withLock(context, lockName(ref), (lock) => removeFrom(context, ref, set, NULL_VERSION_ID, lock));
 }
 
-/** It has the original's time, but none of its metadata, which stays on every drive throughout the commit. */
+/** The safety copy's record. It has the original's time but not its metadata, which stays on every drive throughout. */
 function safetyRecord({ bucket, key }: ObjectRef, version: ObjectVersion): ObjectVersion {
   const metaUser = new Map(Object.entries({ bucket, key: encodeURIComponent(key), version: version.versionId }));
   return {

@@ -104,7 +104,7 @@ export class ChangeRecorder {
     return marked === after ? after : this.#track(settings, before, marked);
   }
 
-  /** The same for a change that a replication source has sent. */
+  /** Like the previous method, for a change that a replication source has sent. */
   async received(before: ObjectVersion, after: ObjectVersion): Promise<ObjectVersion> {
     const marked = afterReplicaUpdate(before, after);
     const settings = marked === after ? undefined : await this.#settings();
@@ -112,8 +112,8 @@ export class ChangeRecorder {
   }
 
   /**
-   * What becomes of a version that is deleted: a tombstone takes its place, it is removed, or it is a tombstone already
-   * and is kept.
+   * What happens to a deleted version. It is removed, or replaced by a tombstone (a hidden record that stays until the
+   * deletion is replicated), or kept because it is a tombstone already.
    */
   async deleted(
     version: Version,

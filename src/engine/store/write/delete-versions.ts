@@ -85,7 +85,8 @@ async function commit(
 ): Promise<void> {
   const removed = decided.flatMap(({ versionId, steps }) => (steps === 'remove' ? versionId : []));
   for (const set of sets) {
-    // From every pool: recovery could complete an interrupted move of a version that too few drives have there.
+    // Remove from every pool: an interrupted move can leave a copy on a few drives, which recovery would later
+    // complete.
     await removeFrom(context, ref, set, removed, lock, { isDeletion: true });
     const marked = decided.flatMap(({ found, steps }) =>
       steps !== 'remove' && found?.set === set ? { found, steps } : [],

@@ -88,7 +88,7 @@ async function deleteLocked(context: StoreContext, { ref, options }: Deletion, l
   });
 }
 
-/** Only those next to the given marker, which hides the same version. */
+/** Removes the delete markers that lifecycle rules have put next to the given marker, which hides the same version. */
 async function removeExpiryMarkers(context: StoreContext, ref: ObjectRef, markerId: string, lock: Held): Promise<void> {
   const versions = await keyVersions(context, ref);
   const index = versions.findIndex(({ header }) => header.versionId === markerId);
@@ -99,7 +99,7 @@ async function removeExpiryMarkers(context: StoreContext, ref: ObjectRef, marker
   }
 }
 
-/** From every pool: a copy that lost a race long ago must not come back. */
+/** Removes the object from every pool. An outdated copy in another pool would otherwise become visible again. */
 async function removeUnversioned(context: StoreContext, ref: ObjectRef, lock: Held): Promise<DeleteResult> {
   const sets = setsOf(context, ref);
   const lookup = sets.length === 1 ? undefined : locate(context, ref, { inline: false });
@@ -126,7 +126,7 @@ async function removeVersion(
   let found: FoundVersion | undefined;
   const cleared = new Set<number>();
   for (;;) {
-    // A lock counts even if only some drives record it.
+    // Query all drives, because an object lock counts even if only some drives record it.
     const next = await locate(context, ref, { inline: false, queryAll: true, cleared });
     rejectIfLocked(context, ref, next, mayBypass);
     if (next !== undefined && found === undefined && versionId === NULL_VERSION_ID)
@@ -144,7 +144,8 @@ async function removeVersion(
       );
       break;
     }
-    // Several pools can have a copy. One below the quorum is removed too: recovery could complete an interrupted move.
+    // Several pools can have a copy. Remove even a copy that too few drives have: it may be from an interrupted move,
+    // which recovery would complete.
     const sets =
       next === undefined ? setsOf(context, ref).filter((set) => !cleared.has(set.poolIndex)) : [next.queried];
     for (const { poolIndex } of sets) cleared.add(poolIndex);

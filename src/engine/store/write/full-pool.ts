@@ -18,12 +18,17 @@ export function setForNewVersion(
   );
 }
 
-/** An older version, alone in another pool, would be read as the latest while the key's own pool is offline. */
+/**
+ * True if the write will be the key's latest version. Only such a write may go to another pool: an older version, alone
+ * there, would be read as the latest while the key's own pool is offline.
+ */
 function becomesLatest({ versionId, modTimeNs }: Origin = {}, latest: FoundVersion): boolean {
   return modTimeNs === undefined ? versionId === undefined : modTimeNs > latest.version.modTimeNs;
 }
 
-/** If no pool has space, the key keeps its set, where the write may still fit into the last percent. */
+/**
+ * If no pool has space, the key stays in its set, where the write may still fit into the 1% that placement leaves free.
+ */
 async function setWithRoom(
   context: StoreContext,
   ref: ObjectRef,

@@ -1,7 +1,7 @@
 /**
- * Keeps one copy of a version, in a pool that stays. MinIO overwrites an object in any pool and leaves the older copy
- * behind, and an interrupted move leaves two equal copies. Reads return the newest, but MinIO's next move would write
- * the older one over it.
+ * Ensures that a version has only one copy, in a pool that is not being decommissioned. Second copies arise when MinIO
+ * overwrites an object in another pool, or when a move is interrupted. Reads return the newest copy, but MinIO's next
+ * move would write the older one over it.
  */
 import { isStorageError } from '../../../shared/base/index.js';
 import type { ErasureSet, Held } from '../../cluster/index.js';
@@ -61,7 +61,7 @@ export async function writeOnlyCopy<T>(context: StoreContext, copy: Copy, write:
       const keepsTierData = record !== undefined && sharesTierData(record, other ?? record);
       await removeFrom(context, ref, set, versionId, lock, { keepsTierData });
     } catch (error) {
-      // A system document can change its pool, and the older copy is read whenever the new pool is offline.
+      // For a system document, fail if the older copy stays: it would be read whenever the new copy's pool is offline.
       const mayBeRead = ref.bucket === SYSTEM_VOLUME && other !== undefined && !leaving.has(set.poolIndex);
       if (!isStorageError(error) || mayBeRead) throw error;
       context.log.warn('an older copy in another pool could not be removed; reads return the newest copy', {
@@ -75,7 +75,10 @@ export async function writeOnlyCopy<T>(context: StoreContext, copy: Copy, write:
   return written;
 }
 
-/** A running listing may have missed the write that superseded this copy, and would then omit the key. */
+/**
+ * True for an overwritten null version, which is removed in the background (pools/replaced-copies.ts). A running
+ * listing may have missed the new copy, and would omit the key if the old one disappeared now.
+ */
 function isRemovedLater(other: Version, record: Version | undefined): boolean {
   const isOlder = record === undefined || other.modTimeNs < record.modTimeNs;
   return other.versionId === NULL_VERSION_ID && mayBeSuperseded(other) && isOlder;

@@ -39,9 +39,11 @@ import type { Body, BodyMetadata, ObjectInfo, PutOptions } from '../types.js';
 type VersionedPut = PutOptions &
   RemovalObserver & { readonly versioning: KeyVersioning; readonly recorder?: ChangeRecorder };
 
-/** An inline object is in memory as its shards, and again in the messages to the drives. */
+/**
+ * How many times an inline object's size it takes in memory: as its shards, and again in the messages to the drives.
+ */
 const INLINE_COPIES = 4;
-/** The charge of the request itself covers this much. */
+/** Up to this size, the memory that was reserved for the request itself is enough. */
 const UNCHARGED_BYTES_MAX = 128 * 1024;
 
 const INLINE_MARK = [INLINE_DATA_KEY, Buffer.from('true')] as const;
@@ -90,7 +92,7 @@ async function putInline(put: Put, reader: BodyReader, body: Body): Promise<Obje
   await digest.update(bytes);
   const bodyMetadata = put.options.finalize(await digest.finish(), bytes.length);
   const committed = commitInline(put, bytes, bodyMetadata);
-  // The shards are copies.
+  // The body can be freed, because the shards are copies.
   if (bytes.length >= LARGE_BUFFER_BYTES) freeMemory(bytes);
   return committed;
 }
@@ -215,7 +217,8 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
   };
   const [info, { missed, unreachable }] = await withLock(context, lockName(ref), work, options.signal);
   const version = { set, ref, erasure: put.shape.erasure, lacking: missed };
-  // A drive that was only cut off can take its shard now. One that is full or failing would slow every write in vain.
+  // If the version has no spare shard, heal the drives that were only briefly unreachable before responding. Drives
+  // that are full or failing are not retried, which would slow every write in vain.
   if (!hasSpareShard(version) && unreachable.some((slot) => isHealable(context, set, slot)))
     await restoreRedundancy(context, version);
   return info;

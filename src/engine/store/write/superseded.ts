@@ -39,7 +39,8 @@ export async function supersedeOtherPools(
   originNs: bigint | undefined,
 ): Promise<OtherPools> {
   const { ref, set, versionId } = copy;
-  // The server's own documents are not listed by clients, and `writeOnlyCopy` insists on the removal of their copies.
+  // System documents need no marks: clients do not list them, and `writeOnlyCopy` fails unless their old copies are
+  // removed.
   if (context.deployment.pools.length === 1 || ref.bucket === SYSTEM_VOLUME)
     return { newestNs: undefined, areEmpty: false };
   const others = otherSets(context, ref, set);
@@ -49,7 +50,8 @@ export async function supersedeOtherPools(
   if (found.length === 0 && silent.length === 0) return { newestNs: undefined, areEmpty: true };
 
   const leaving = await context.leavingPools();
-  // A key that is lost in a pool which is being emptied must be restored elsewhere, so that the move can end.
+  // Ignore an unreadable key in a pool that is being decommissioned. If the key is lost there, it must be possible to
+  // write it to another pool, or the decommission could never end.
   const isHarmless = (other: ErasureSet): boolean =>
     isClosedPool(leaving, other.poolIndex) && (versionId === NULL_VERSION_ID || isComplete(other));
   if (!silent.every(isHarmless)) await locate(context, { ...ref, versionId: undefined }, { inline: false });
@@ -60,7 +62,7 @@ export async function supersedeOtherPools(
   for (const { version, queried } of found) {
     const { modTimeNs } = version;
     if (newestNs === undefined || modTimeNs > newestNs) newestNs = modTimeNs;
-    // An interrupted move leaves the latest version in both pools.
+    // Equal times count as latest too, because an interrupted move leaves the latest version in both pools.
     const wasLatest = ownNs === undefined || modTimeNs >= ownNs;
     if (!wasLatest || (originNs !== undefined && originNs <= modTimeNs)) continue;
     if (isClosedPool(leaving, queried.poolIndex)) {
@@ -73,7 +75,10 @@ export async function supersedeOtherPools(
   return { newestNs, areEmpty: false };
 }
 
-/** A late replica gets the mark itself, because it becomes the latest in its pool when the newer ones there are deleted. */
+/**
+ * Marks a new version that is older than one in another pool, such as a late replica. It would become the latest in its
+ * own pool once the newer versions there are deleted.
+ */
 export function markedIfOlder<T extends Version>(version: T, { newestNs }: OtherPools): T {
   const isOlder = newestNs !== undefined && newestNs > version.modTimeNs && version.versionId !== NULL_VERSION_ID;
   return isOlder ? withSupersededMark(version) : version;

@@ -12,7 +12,10 @@ export interface KesSettings extends KesServersOptions {
 
 /** Maximum number of cached data keys: about 5 MB. */
 const KNOWN_MAX = 10_000;
-/** Matches the key cache of KES itself, so that an operator who deletes a key knows when that takes effect here. */
+/**
+ * How long a data key is cached. It matches the key cache of KES itself, so that an operator who deletes a key knows
+ * when that takes effect here.
+ */
 const KNOWN_MS = 5 * 60_000;
 
 export class KesKms implements Kms {
@@ -124,7 +127,7 @@ export class KesKms implements Kms {
       );
     if (answer.status === 404)
       return new StorageError(
-        // The object still exists, even if its key was deleted.
+        // A key that decryption needs is missing, not unknown: the object still exists although its key was deleted.
         verb === 'decrypt' ? 'kms-key-missing' : 'kms-key-unknown',
         `The key "${keyName}" does not exist on the KES server.`,
       );
@@ -147,7 +150,7 @@ function valueOf<Name extends string, Value>({ text }: KesResponse): Readonly<Re
 
 const base64 = (bytes: Uint8Array | string): string => Buffer.from(bytes).toString('base64');
 
-/** A digest, because the client chooses the context: every entry of the cache has the same size. */
+/** The cache key of a data key. It is a digest, because the client chooses the context and could make it large. */
 const locationOf = (keyName: string, ciphertext: string, bound: string): string =>
   createHash('sha256')
     .update(JSON.stringify([keyName, ciphertext, bound]))

@@ -115,7 +115,7 @@ export class KesServers {
     );
   }
 
-  /** An overloaded process repeats the last result, and throws if it has none. */
+  /** If this process is too overloaded to ask, returns the last result, or throws if there is none. */
   async #statusOf(server: Server): Promise<string | undefined> {
     try {
       await this.#look(server);
@@ -151,7 +151,10 @@ export class KesServers {
     return answer;
   }
 
-  /** Returns the failure reason if there is no response. Throws only for a shortage, which says nothing about the server. */
+  /**
+   * Returns the failure reason if there is no response. Throws only if this process lacks resources such as file
+   * descriptors, which says nothing about the server.
+   */
   async #send(
     { url }: Pick<Server, 'url'>,
     method: 'GET' | 'POST',
